@@ -30,8 +30,8 @@ const DISABLED_FEATURES = [
   "PreconnectToSearch",
 ];
 
-/** Pages live for seconds, so optimising their code and collecting their garbage early would not pay off. */
-const V8_FLAGS = "--max-optimized-bytecode-size=0 --no-maglev --single-threaded-gc --min-semi-space-size=32";
+/** Pages live for seconds, so mid-tier compilation and frequent garbage collection would not pay off. */
+const V8_FLAGS = "--no-maglev --single-threaded-gc --min-semi-space-size=32";
 
 export default defineConfig({
   testDir: "e2e",

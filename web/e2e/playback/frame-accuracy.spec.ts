@@ -8,7 +8,7 @@ import { button, openVideo } from "../support/ui.mjs";
 
 const FRAMES = 200;
 
-test.use({ seed: "ladder", viewport: { width: 1100, height: 700 } });
+test.use({ seed: "empty", viewport: { width: 1100, height: 700 } });
 
 async function uploadNumbered(node, api, ...options) {
   const file = join(node.folder, "numbered.mp4");
@@ -46,39 +46,43 @@ for (const [rate, framesPerSecond] of [
     },
   );
 
-test("shows the right frames while switching between a copied and an encoded rendition", async ({
-  page,
-  node,
-  api,
-}) => {
-  const video = await uploadNumbered(node, api, "25/1", FRAMES, { keys: 45 });
-  const [copied, encoded] = video.renditions;
-  expect([copied.copy, encoded.copy], video.encoded_because ?? undefined).toEqual([true, false]);
-  await openVideo(page, video);
+test.describe("with several renditions", () => {
+  test.use({ seed: "ladder" });
 
-  await page.evaluate(`globalThis.paintedNumber = ${paintedNumber}`);
-  const frames = await page.locator("video").evaluateHandle((media, shape) => {
-    const frames = [];
-    const record = () => {
+  test("shows the right frames while switching between a copied and an encoded rendition", async ({
+    page,
+    node,
+    api,
+  }) => {
+    const video = await uploadNumbered(node, api, "25/1", FRAMES, { times: 0.5, keys: 45 });
+    const [copied, encoded] = video.renditions;
+    expect([copied.copy, encoded.copy], video.encoded_because ?? undefined).toEqual([true, false]);
+    await openVideo(page, video);
+
+    await page.evaluate(`globalThis.paintedNumber = ${paintedNumber}`);
+    const frames = await page.locator("video").evaluateHandle((media, shape) => {
+      const frames = [];
+      const record = () => {
+        media.requestVideoFrameCallback(record);
+        if (media.readyState < media.HAVE_CURRENT_DATA) return;
+        // The image and its timestamp come from one object, so they match however late this callback is.
+        const frame = new VideoFrame(media);
+        const due = Math.round(frame.timestamp / 40_000);
+        frames.push({ painted: globalThis.paintedNumber(shape, frame), due, width: frame.displayWidth });
+        frame.close();
+      };
       media.requestVideoFrameCallback(record);
-      if (media.readyState < media.HAVE_CURRENT_DATA) return;
-      // The image and its timestamp come from one object, so they match however late this callback is.
-      const frame = new VideoFrame(media);
-      const due = Math.round(frame.timestamp / 40_000);
-      frames.push({ painted: globalThis.paintedNumber(shape, frame), due, width: frame.displayWidth });
-      frame.close();
-    };
-    media.requestVideoFrameCallback(record);
-    media.loop = true;
-    return frames;
-  }, SHAPE);
+      media.loop = true;
+      return frames;
+    }, SHAPE);
 
-  for (const { name, resolution } of [copied, encoded, copied, encoded]) {
-    await button(page, /^Quality/).click();
-    await page.getByRole("menuitemradio", { name, exact: true }).click();
-    await page.$eval("video", (media) => media.play());
-    const count = (all, width) => all.length - 1 - all.findLastIndex((frame) => frame.width !== width);
-    await poll(() => frames.evaluate(count, resolution.width), `frames of ${name}`).toBeGreaterThan(25);
-  }
-  expect((await frames.jsonValue()).filter(({ painted, due }) => painted !== due)).toEqual([]);
+    for (const { name, resolution } of [copied, encoded, copied, encoded]) {
+      await button(page, /^Quality/).click();
+      await page.getByRole("menuitemradio", { name, exact: true }).click();
+      await page.$eval("video", (media) => media.play());
+      const count = (all, width) => all.length - 1 - all.findLastIndex((frame) => frame.width !== width);
+      await poll(() => frames.evaluate(count, resolution.width), `frames of ${name}`).toBeGreaterThan(25);
+    }
+    expect((await frames.jsonValue()).filter(({ painted, due }) => painted !== due)).toEqual([]);
+  });
 });

@@ -20,8 +20,8 @@ import {
   press,
 } from "../support/ui.mjs";
 
-/** One hour at 25 frames per second. The painted numbers repeat after `LOOP` frames. */
-const FRAMES = 90_000;
+/** Twenty minutes at 25 frames per second. The painted numbers repeat after `LOOP` frames. */
+const FRAMES = 30_000;
 const LOOP = 251;
 const SEGMENT = /\/part-\d+\.m4s$/;
 
@@ -53,36 +53,36 @@ async function chooseQuality(page, name) {
 test.describe("a video that is still rendering", () => {
   test.use({ seed: "slow" });
 
-  async function uploadHour(node, api) {
+  async function uploadLongVideo(node, api) {
     const loop = join(node.folder, "loop.mp4");
     await makeNumbered(loop, "25/1", LOOP, { bframes: 0, keys: 250 });
-    const id = await api.upload(await makeLoop(join(node.folder, "hour.mp4"), loop, FRAMES / 25));
+    const id = await api.upload(await makeLoop(join(node.folder, "long.mp4"), loop, FRAMES / 25));
     await poll(() => api.get(`/videos/${id}`)).toMatchObject({ seekable: true, duration_frames: FRAMES });
     return { id };
   }
 
   test("shows any frame, and takes a comment there", async ({ page, node, api }) => {
-    const video = await uploadHour(node, api);
+    const video = await uploadLongVideo(node, api);
     const segments = watchSegments(page);
 
     await test.step("a deep link loads only the segments at its frame", async () => {
-      await page.goto(`/videos/${video.id}?frame=75010`);
-      await expectExactFrame(page, 75_010, 75_010 % LOOP);
+      await page.goto(`/videos/${video.id}?frame=25010`);
+      await expectExactFrame(page, 25_010, 25_010 % LOOP);
       // A segment has 50 frames.
-      expect(segments[0]).toBe(1500);
-      expect(Math.max(...segments)).toBeLessThanOrEqual(1502);
+      expect(segments[0]).toBe(500);
+      expect(Math.max(...segments)).toBeLessThanOrEqual(502);
     });
 
     await test.step("a slow seek says why, and a later seek doesn't wait for it", async () => {
-      const release = await holdRequests(page, SEGMENT, (request) => request.url().includes("part-000900"));
+      const release = await holdRequests(page, SEGMENT, (request) => request.url().includes("part-000300"));
       await press(page, "Shift+5");
       await expect(rendering(page)).toBeVisible();
       await press(page, "9");
-      await expectExactFrame(page, 81_000, 81_000 % LOOP);
+      await expectExactFrame(page, 27_000, 27_000 % LOOP);
       await expect(rendering(page)).toBeHidden();
       release();
       await press(page, "ArrowLeft");
-      await expectExactFrame(page, 80_999, 80_999 % LOOP);
+      await expectExactFrame(page, 26_999, 26_999 % LOOP);
     });
 
     await press(page, "m");
@@ -91,14 +91,14 @@ test.describe("a video that is still rendering", () => {
     await press(page, "Enter");
     await expect(comment(page, "Boom in shot")).toBeVisible();
     const [marker] = await api.list(`/videos/${video.id}/markers`);
-    expect(marker).toMatchObject({ in_frame: 80_999 });
+    expect(marker).toMatchObject({ in_frame: 26_999 });
 
     await test.step("a link to the comment starts at its frame", async () => {
       await page.goto("about:blank");
       segments.length = 0;
       await page.goto(`/videos/${video.id}?comment=${marker.id}`);
-      await expectExactFrame(page, 80_999, 80_999 % LOOP);
-      expect(segments[0]).toBe(1619);
+      await expectExactFrame(page, 26_999, 26_999 % LOOP);
+      expect(segments[0]).toBe(539);
     });
 
     await test.step("a guest seeks and comments, also in a subclip", async () => {
@@ -112,23 +112,23 @@ test.describe("a video that is still rendering", () => {
 
       await openLink(page, (await createLink(api, [video])).url);
       await press(page, "8");
-      await expectPosition(72_000, "00:48:00:00");
+      await expectPosition(24_000, "00:16:00:00");
       await press(page, "m");
       await enter(page, "Too dark");
       await giveName(page, "Ann");
       await poll(() => api.list(`/videos/${video.id}/markers`)).toMatchObject([
-        { in_frame: 72_000 },
-        { in_frame: 80_999 },
+        { in_frame: 24_000 },
+        { in_frame: 26_999 },
       ]);
 
       const clip = await api.post(`/videos/${video.id}/clips`, {
         name: "Late",
-        in_frame: 60_070,
-        out_frame: 60_170,
+        in_frame: 20_070,
+        out_frame: 20_170,
       });
       await openLink(page, (await createLink(api, [], { items: [{ clip: clip.id }] })).url);
       await press(page, "Shift+5");
-      await expectPosition(60_120, "00:40:04:20");
+      await expectPosition(20_120, "00:13:24:20");
     });
     expect(await api.get(`/videos/${video.id}`)).toMatchObject({ status: "rendering" });
   });
@@ -140,7 +140,7 @@ test.describe("a lazy video", () => {
   // A node that has just started lists the larger renditions once it has tested its encoder.
   test.beforeEach(async ({ node, videos }) => {
     const playlist = async () => (await fetch(new URL(videos.main.hls_url, node.url))).text();
-    await poll(playlist).toContain("360p");
+    await poll(playlist).toContain("180p");
   });
 
   test("plays its top rendition, and keeps the frame when all renditions are rendered", async ({
@@ -152,14 +152,14 @@ test.describe("a lazy video", () => {
     // The old generation can be retired before the page has heard of the new one.
     errors.allow(/404.*\/hls\//);
     await openVideo(page, videos.main);
-    await chooseQuality(page, "360p");
+    await chooseQuality(page, "180p");
     await press(page, "7", "ArrowRight");
     await expectExactFrame(page, 351);
-    await pollVideo(page, "videoHeight").toBe(360);
+    await pollVideo(page, "videoHeight").toBe(180);
 
     await page.getByRole("tab", { name: "Info" }).click();
     const marked = page.getByRole("listitem").filter({ hasText: "rendered when watched" });
-    await expect(marked).toHaveText([/^360p/, /^270p/]);
+    await expect(marked).toHaveText([/^180p/, /^144p/]);
     const reloaded = page.waitForRequest(/master\.m3u8$/);
     await chooseFromMenu(page, "More actions", /^Render all renditions/);
     await expectText(page, "Rendering all renditions.");
@@ -180,13 +180,13 @@ test.describe("a lazy video", () => {
     await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
     release();
     await opened;
-    const refused = page.waitForResponse((response) => /360p\/part/.test(response.url()) && !response.ok());
-    await chooseQuality(page, "360p");
+    const refused = page.waitForResponse((response) => /180p\/part/.test(response.url()) && !response.ok());
+    await chooseQuality(page, "180p");
     await press(page, "7");
     expect((await refused).status()).toBe(503);
     await expectExactFrame(page, 350);
-    await pollVideo(page, "videoHeight").toBe(180);
-    await expect(button(page, /^Quality/)).toHaveText("180p");
+    await pollVideo(page, "videoHeight").toBe(90);
+    await expect(button(page, /^Quality/)).toHaveText("90p");
 
     await test.step("later seeks finish, also on a slow network", async () => {
       await page.route(SEGMENT, (route) => setTimeout(300).then(() => route.fallback()));

@@ -19,12 +19,9 @@ export const VIDEO_COUNT = 24;
 /** Every start would test the hardware encoders. */
 export const SETTINGS = '[render]\nhardware = "never"';
 
-/** Gives a 360p video three renditions, for a quarter of the work that the default ladder needs for that. */
-const SMALL_LADDER = `ladder = [
-  { height = 360, video_kbps = 2800 },
-  { height = 270, video_kbps = 1500 },
-  { height = 180, video_kbps = 800 },
-]`;
+/** A ladder that gives small videos several renditions. They take a fraction of the time to render. */
+const ladder = (...heights) =>
+  `ladder = [${heights.map((height) => `{ height = ${height}, video_kbps = ${8 * height} }`)}]`;
 
 const FX6 = { "com.apple.quicktime.make": "Sony", "com.apple.quicktime.model": "FX6" };
 
@@ -46,22 +43,22 @@ const SEEDS = {
   /** No videos. The node has already tested its encoders. */
   empty: { build: (node) => node.encoders() },
 
-  /** No videos. A 360p video is copied for its top rendition, and encoded for two more. */
-  ladder: { render: SMALL_LADDER, build: (node) => node.encoders() },
+  /** No videos. A 180p video is copied for its top rendition, and encoded for two more. */
+  ladder: { render: ladder(180, 144, 90), build: (node) => node.encoders() },
 
   /** No videos. The node encodes all renditions in one slot, so a long video stays in rendering for the whole test. */
   slow: {
-    render: `${SMALL_LADDER}\nkeep_top = "never"`,
+    render: `${ladder(360, 270, 180)}\nkeep_top = "never"`,
     section: "slots = 1",
     build: (node) => node.encoders(),
   },
 
-  /** One lazy video in 360p, whose frames show their numbers. */
+  /** One lazy video in 180p, whose frames show their numbers. */
   lazy: {
-    render: `${SMALL_LADDER}\nlazy = "always"\nkeep_top = "never"`,
+    render: `${ladder(180, 144, 90)}\nlazy = "always"\nkeep_top = "never"`,
     async build(node, api) {
       const file = join(node.folder, "numbered.mp4");
-      await makeNumbered(file, "25/1", 500, { seconds: 20 });
+      await makeNumbered(file, "25/1", 500, { times: 0.5, seconds: 20 });
       return { videos: { main: await api.waitForVideo(await api.upload(file)) } };
     },
   },

@@ -5,12 +5,12 @@ import { button, expectFrame, expectText, heading, pollVideo, press } from "../s
 
 test.use({ seed: "slow" });
 
-const SECONDS = 12;
+const SECONDS = 8;
 
 test("uploads a file and plays it, during and after rendering", async ({ page, context, node, api }) => {
   const file = await makeVideo(`${node.folder}/reel.mp4`, {
     seconds: SECONDS,
-    size: "640x360",
+    size: "480x270",
     tracks: ["Mix"],
   });
   const play = () => page.$eval("video", (video) => void video.play());
