@@ -82,6 +82,11 @@ export class Round {
     return { refused, gapMs, versions, levels, ...this.#figures() };
   }
 
+  /** The nodes for the checks that are the same at each. */
+  get #sampledNodes() {
+    return this.cluster.nodes.slice(0, this.isShort ? 1 : undefined);
+  }
+
   #figures() {
     const { writers, uploads, player, events, restarts } = this;
     return {
@@ -160,7 +165,7 @@ export class Round {
     const before = (await levelAt(this.cluster.nodes[0])).level;
     const after = await raiseAndKill(this.cluster, this.restarts);
     this.say(`level ${after} has begun: ${await this.#checkAll("after the raise")}`);
-    for (const node of this.cluster.nodes) {
+    for (const node of this.#sampledNodes) {
       const said = await mustNotStart(node, this.older);
       this.say(`the older program leaves the data of ${node.name} alone: ${said}`);
     }
@@ -172,7 +177,7 @@ export class Round {
     const { folder, config, nodes } = this.cluster;
     const { level } = await levelAt(nodes[0]);
     const help = (await run(this.older, ["--help"])).stdout;
-    for (const { url, name: node } of nodes.slice(0, this.isShort ? 1 : 3)) {
+    for (const { url, name: node } of this.#sampledNodes) {
       // Unique names and contents, because deleted videos stay in the trash.
       const label = `${node} level ${level}`;
       const name = `older commands ${label}.mp4`;
