@@ -1,17 +1,19 @@
 //! Defines a route: a handler together with its permission and its idempotency.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::DefaultBodyLimit;
+use axum::extract::{DefaultBodyLimit, Request};
 use axum::handler::Handler;
 use axum::http::Method;
 use axum::middleware::from_fn;
+use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
 use catalog::access::users::Permission;
-use utoipa::openapi::path::Operation;
+use futures::future::BoxFuture;
+use utoipa::openapi::path::{HttpMethod, Operation};
 use utoipa::openapi::{RefOr, Schema};
-use utoipa_axum::router::UtoipaMethodRouter;
 
 use super::error::Error;
 use super::state::Api;
@@ -66,24 +68,54 @@ pub(super) enum Idempotency {
 /// `utoipa::path` annotation. `route!(GET "/path", handler, permission, idempotency)` declares a
 /// route that is not part of the API description.
 macro_rules! route {
-    ($($handler:ident)::+, $permission:expr, $idempotency:expr) => {
+    ($($handler:ident)::+, $permission:expr, $idempotency:expr) => {{
+        let mut schemas = Vec::new();
+        // The public form of this macro would also give axum the unboxed handler.
+        let annotation = utoipa_axum::routes!(@resolve_types $($handler)::+ : schemas);
         $crate::route::Route::described(
-            utoipa_axum::routes!($($handler)::+),
+            annotation,
+            schemas,
+            $crate::route::BoxedHandler::new($($handler)::+),
             $permission,
             $idempotency,
         )
-    };
+    }};
     ($method:ident $path:expr, $handler:expr, $permission:expr, $idempotency:expr) => {
         $crate::route::Route::undescribed(
             axum::http::Method::$method,
             $path,
-            $handler,
+            $crate::route::BoxedHandler::new($handler),
             $permission,
             $idempotency,
         )
     };
 }
 pub(super) use route;
+
+/// A handler without its type.
+///
+/// axum wraps a handler in dozens of generic types, and for each of them the compiler checks again
+/// that the handler's future is `Send`. With one type for all handlers, it does so only once.
+#[derive(Clone)]
+pub(super) struct BoxedHandler<S>(Arc<dyn Fn(Request, S) -> ResponseFuture + Send + Sync>);
+
+type ResponseFuture = BoxFuture<'static, Response>;
+
+impl<S: 'static> BoxedHandler<S> {
+    pub(super) fn new<T: 'static>(handler: impl Handler<T, S, Future = ResponseFuture>) -> Self {
+        Self(Arc::new(move |request, state| {
+            handler.clone().call(request, state)
+        }))
+    }
+}
+
+impl<S: Clone + 'static> Handler<(), S> for BoxedHandler<S> {
+    type Future = ResponseFuture;
+
+    fn call(self, request: Request, state: S) -> ResponseFuture {
+        self.0(request, state)
+    }
+}
 
 /// Everything about a route except its handler.
 pub(super) struct Declaration {
@@ -107,46 +139,32 @@ pub(super) struct Route<S = Api> {
 
 impl<S: Clone + Send + Sync + 'static> Route<S> {
     pub(super) fn described(
-        (schemas, paths, handler): UtoipaMethodRouter<S>,
+        (path, operation, methods): (String, Operation, Vec<HttpMethod>),
+        schemas: Vec<(String, RefOr<Schema>)>,
+        handler: BoxedHandler<S>,
         permission: RouteAccess,
         idempotency: Idempotency,
     ) -> Self {
-        let (path, item) = paths
-            .paths
-            .into_iter()
-            .next()
-            .expect("an annotation has a path");
-        let operations = [
-            (Method::GET, item.get),
-            (Method::HEAD, item.head),
-            (Method::OPTIONS, item.options),
-            (Method::POST, item.post),
-            (Method::PUT, item.put),
-            (Method::PATCH, item.patch),
-            (Method::DELETE, item.delete),
-        ];
-        let (method, operation) = operations
-            .into_iter()
-            .find(|(_, operation)| operation.is_some())
-            .expect("an annotation has a method");
-        Self {
-            declaration: Declaration {
-                method,
-                path,
-                permission,
-                idempotency,
-                operation,
-                schemas,
-            },
-            handler,
-            body_max_bytes: BODY_MAX_BYTES,
-        }
+        let method = match methods[..] {
+            [HttpMethod::Get] => Method::GET,
+            [HttpMethod::Head] => Method::HEAD,
+            [HttpMethod::Options] => Method::OPTIONS,
+            [HttpMethod::Post] => Method::POST,
+            [HttpMethod::Put] => Method::PUT,
+            [HttpMethod::Patch] => Method::PATCH,
+            [HttpMethod::Delete] => Method::DELETE,
+            _ => unreachable!("an annotation has one method"),
+        };
+        let mut route = Self::undescribed(method, &path, handler, permission, idempotency);
+        route.declaration.operation = Some(operation);
+        route.declaration.schemas = schemas;
+        route
     }
 
-    pub(super) fn undescribed<T: 'static>(
+    pub(super) fn undescribed(
         method: Method,
         path: &str,
-        handler: impl Handler<T, S>,
+        handler: BoxedHandler<S>,
         permission: RouteAccess,
         idempotency: Idempotency,
     ) -> Self {
