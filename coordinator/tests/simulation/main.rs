@@ -806,7 +806,7 @@ fn seeds(usual: u64) -> Range<u64> {
 
 #[test]
 fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
-    let outcomes = run_all(seeds(8), Scenario::Anything);
+    let outcomes = run_all(seeds(40), Scenario::Anything);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -867,8 +867,6 @@ fn whatever_breaks_workers_know_their_own_work_and_finish_it() {
     assert!(rendered > outcomes.len() as u64, "{rendered} units");
 }
 
-/// Control run for upgrades: raising the format level without collecting promises must stop nodes
-/// that run an older version.
 #[test]
 fn uploads_at_a_disconnected_site_arrive_exactly_once() {
     let outcomes = run_all(seeds(8), Scenario::Sites);
@@ -885,6 +883,8 @@ fn uploads_at_a_disconnected_site_arrive_exactly_once() {
     ));
 }
 
+/// Control run for upgrades: raising the format level without collecting promises must stop nodes
+/// that run an older version.
 #[test]
 fn a_level_that_is_raised_unasked_stops_old_nodes() {
     let found = (0..40).find(|&seed| !run(seed, Scenario::RaiseUnasked).violations.is_empty());

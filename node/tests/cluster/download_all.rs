@@ -62,7 +62,7 @@ fn every_file_can_be_downloaded_extracted_and_restored() {
     }
     write(&root.join("one/take.mov"), "first");
     write(&root.join("two/TAKE.mov"), "second");
-    done(&["__reel", &path("reel.mp4"), "--seconds", "1"]);
+    super::write_video(&path("reel.mp4"), "320x180", 1);
     done(&["upload", "--to", &url, "--wait", &path("reel.mp4")]);
     done(&["comments", "create", "reel.mp4", "Too dark", "--to", &url]);
     done(&["tags", "add", "reel.mp4", "selects", "--to", &url]);

@@ -44,6 +44,7 @@ fn command(cluster: &Cluster, args: &[&str]) -> Command {
     let mut command = Command::new(PROGRAM);
     command.args(args).stdin(Stdio::null());
     command.env("REELMESH_PAUSE_DIR", cluster.path("pause"));
+    command.env("REELMESH_TEST_NORMAL_PRIORITY", "1");
     command
 }
 
@@ -87,7 +88,7 @@ fn a_worker_renders_pauses_and_leaves_nothing_behind() {
     let (cluster, token) = cluster_with_pool();
     let mut worker = Worker::start(&cluster, &token, &[]);
     let reel = cluster.path("reel.mp4").display().to_string();
-    done(&["__reel", &reel, "--seconds", "2"]);
+    super::write_video(&reel, "320x180", 2);
     done(&["upload", "--to", &cluster.machines[0].url, &reel]);
     eventually("the video is ready", || {
         let page: Page<Video> = cluster.json(0, "/api/v1/videos")?;

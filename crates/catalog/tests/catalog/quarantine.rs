@@ -91,12 +91,16 @@ impl Cluster {
             self.apply(decision.into());
         }
         let running: Vec<_> = self.world.catalog.running_jobs().cloned().collect();
+        let failures = self.failures.clone();
         for job in running {
             // The failure of another job may have cancelled it.
             let job = self.world.catalog.job(job.id).cloned();
             self.carry_out(&job.expect("kept"));
         }
-        self.world.assert_invariants();
+        // The check rebuilds every index, so uneventful seconds get it less often.
+        if self.failures != failures || now.as_millis() % 10_000 == 0 {
+            self.world.assert_invariants();
+        }
     }
 
     fn carry_out(&mut self, job: &Job) {

@@ -95,7 +95,7 @@ impl Studio {
         }
     }
 
-    fn apply(&mut self, command: Command) -> Result<Reply, Rejection> {
+    fn apply_unchecked(&mut self, command: Command) -> Result<Reply, Rejection> {
         self.index += 1;
         let stamp = Stamp {
             index: self.index,
@@ -106,8 +106,12 @@ impl Studio {
             who: Principal::Machine(NodeId(1)),
             project: project(1),
         };
-        let catalog = &mut self.world.catalog;
-        let reply = catalog.apply_by(stamp, Some(by), command).reply;
+        self.world.catalog.apply_by(stamp, Some(by), command).reply
+    }
+
+    fn apply(&mut self, command: Command) -> Result<Reply, Rejection> {
+        let reply = self.apply_unchecked(command);
+        let catalog = &self.world.catalog;
         let records = catalog.records().collect::<Vec<_>>();
         assert_eq!(bytes_of(&Catalog::from_records(records)), bytes_of(catalog));
         reply
@@ -243,11 +247,14 @@ fn a_receiver_that_fails_is_tried_again_for_three_days() {
 fn a_dead_receiver_does_not_fill_the_catalogue() {
     let mut studio = Studio::new();
     studio.done(create(1, None));
-    for _ in 0..600 {
-        studio.done(notify(NotifyCommand::Test {
-            webhook: webhook_id(1),
-        }));
+    let test = notify(NotifyCommand::Test {
+        webhook: webhook_id(1),
+    });
+    // `done` compares a snapshot after each command, which is slow with hundreds of messages.
+    for _ in 0..599 {
+        assert_eq!(studio.apply_unchecked(test.clone()), Ok(Reply::Done));
     }
+    studio.done(test);
     assert_eq!(studio.waiting().len(), 500);
     assert_eq!(studio.webhook().dropped, 100);
     for _ in 0..60 {

@@ -596,7 +596,7 @@ mod tests {
         }
 
         /// The address of a socket on which no server runs.
-        fn at(address: std::net::SocketAddr) -> Self {
+        fn at(address: SocketAddr) -> Self {
             Self {
                 url: format!("http://{address}"),
                 requests: Arc::default(),

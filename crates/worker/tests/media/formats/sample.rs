@@ -20,10 +20,11 @@ pub(crate) struct TestVideo {
     pub(crate) core: bool,
 }
 
-/// Shell prelude shared by the commands: a moving pattern, a white flash at frame 50, a beep at the
-/// same time, and an encoder.
+/// Shell prelude shared by the commands: a moving pattern in two sizes, a white flash at frame 50, a
+/// beep at the same time, and an encoder.
 const SHELL_PRELUDE: &str = r#"
 MOVING="-f lavfi -i testsrc2=s=640x360:r=25:d=4"
+SMALL="-f lavfi -i testsrc2=s=320x180:r=25:d=4"
 FLASH="-f lavfi -i \"color=black:s=640x360:r=25:d=4,drawbox=c=white:t=fill:enable='eq(n,50)'\""
 BEEP="-f lavfi -i \"aevalsrc='0.8*sin(6283*t)*between(t,2,2.04)':s=48000:d=4\""
 TONE="-f lavfi -i sine=d=4:r=48000"

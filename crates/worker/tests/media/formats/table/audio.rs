@@ -6,7 +6,7 @@ pub(super) const SOUNDS: &[Row] = &[
     (
         true,
         "surround-pcm-left.mov",
-        r#"out $MOVING -f lavfi -i "'aevalsrc=0.5*sin(2*PI*440*t)|0|0|0|0|0:c=5.1:s=48000:d=4'" $AVC -c:a pcm_s24le"#,
+        r#"out $SMALL -f lavfi -i "'aevalsrc=0.5*sin(2*PI*440*t)|0|0|0|0|0:c=5.1:s=48000:d=4'" $AVC -c:a pcm_s24le"#,
         "layouts=5.1 sides=l",
     ),
     (
@@ -30,7 +30,7 @@ pub(super) const SOUNDS: &[Row] = &[
     (
         true,
         "96-khz.mov",
-        "out $MOVING -f lavfi -i sine=r=96000:d=4 $AVC -c:a pcm_s24le",
+        "out $SMALL -f lavfi -i sine=r=96000:d=4 $AVC -c:a pcm_s24le",
         "rates=96000 bits=24 tones=440",
     ),
     (

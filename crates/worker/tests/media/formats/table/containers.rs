@@ -6,8 +6,8 @@ pub(super) const TRACKS: &[Row] = &[
     (
         true,
         "still-in-front.mov",
-        "out -f lavfi -i color=red:s=1280x720:r=1:d=1 $MOVING -map 0 -map 1 -c:v:0 mjpeg -c:v:1 libx264 -pix_fmt:v:1 yuv420p",
-        "codec=h264 size=640x360 frames=100",
+        "out -f lavfi -i color=red:s=640x360:r=1:d=1 $SMALL -map 0 -map 1 -c:v:0 mjpeg -c:v:1 libx264 -pix_fmt:v:1 yuv420p",
+        "codec=h264 size=320x180 frames=100",
     ),
     (
         false,
@@ -42,7 +42,7 @@ pub(super) const TRACKS: &[Row] = &[
     (
         true,
         "unknown-second-sound.mov",
-        "out $MOVING $TONE -map 0 -map 1 -map 1 $AVC -c:a aac -ac:a:1 4 -tag:a:1 apac -strict unofficial",
+        "out $SMALL $TONE -map 0 -map 1 -map 1 $AVC -c:a aac -ac:a:1 4 -tag:a:1 apac -strict unofficial",
         "frames=100 tones=440",
     ),
     (
@@ -60,7 +60,7 @@ pub(super) const TRACKS: &[Row] = &[
     (
         true,
         "one-frame.mp4",
-        "out -f lavfi -i testsrc2=s=640x360:r=25:d=0.04 -f lavfi -i sine=d=0.04 $AVC -c:a aac",
+        "out -f lavfi -i testsrc2=s=320x180:r=25:d=0.04 -f lavfi -i sine=d=0.04 $AVC -c:a aac",
         "frames=1 sound_of=none",
     ),
     (
@@ -75,7 +75,7 @@ pub(super) const EDITS: &[Row] = &[
     (
         true,
         "trimmed-between-keyframes.mp4",
-        "ff -f lavfi -i testsrc2=s=640x360:r=25:d=12 -c:v libx264 -pix_fmt yuv420p -bf 0 -g 25 -sc_threshold 0 l.mp4; out -ss 1.32 -i l.mp4 -t 4 -c copy",
+        "ff -f lavfi -i testsrc2=s=320x180:r=25:d=12 -c:v libx264 -pix_fmt yuv420p -bf 0 -g 25 -sc_threshold 0 l.mp4; out -ss 1.32 -i l.mp4 -t 4 -c copy",
         "frames=100",
     ),
     (
@@ -127,13 +127,13 @@ pub(super) const TIMECODES: &[Row] = &[
     (
         true,
         "drop-frame-at-30.mov",
-        r#"out -f lavfi -i testsrc2=s=640x360:r=30:d=2 $AVC -timecode "'16:37:10;02'""#,
+        r#"out -f lavfi -i testsrc2=s=320x180:r=30:d=2 $AVC -timecode "'16:37:10;02'""#,
         "timecode=16:37:10;02 rate=30/1",
     ),
     (
         true,
         "counts-30-at-60.mov",
-        r#"ff -f lavfi -i testsrc2=s=640x360:r=60000/1001:d=2 $AVC -timecode 00:30:00:00 a.mov; perl -0777 -pe 's/(tmcd\0{7}\x01\0{4}.{12})\x3c/$1\x1e/s' a.mov > "$OUT""#,
+        r#"ff -f lavfi -i testsrc2=s=320x180:r=60000/1001:d=2 $AVC -timecode 00:30:00:00 a.mov; perl -0777 -pe 's/(tmcd\0{7}\x01\0{4}.{12})\x3c/$1\x1e/s' a.mov > "$OUT""#,
         "timecode=01:00:00:00 frames=120",
     ),
     (
@@ -244,7 +244,7 @@ pub(super) const RECORDINGS: &[Row] = &[
     (
         true,
         "phone.mov",
-        "out $MOVING $AVC -movflags use_metadata_tags -metadata com.apple.quicktime.make=Apple -metadata com.apple.quicktime.model=iPhone -metadata com.apple.quicktime.creationdate=2026-05-01T12:34:56+0200",
+        "out $SMALL $AVC -movflags use_metadata_tags -metadata com.apple.quicktime.make=Apple -metadata com.apple.quicktime.model=iPhone -metadata com.apple.quicktime.creationdate=2026-05-01T12:34:56+0200",
         "recorded=2026-05-01T12:34:56+02:00 camera=Apple_iPhone",
     ),
     (

@@ -106,7 +106,7 @@ pub(super) const CODECS: &[Row] = &[
     (
         true,
         "animation.mov",
-        "out $MOVING -c:v qtrle",
+        "out $SMALL -c:v qtrle",
         "codec=qtrle frames=100",
     ),
     (
@@ -220,7 +220,7 @@ pub(super) const CODECS: &[Row] = &[
     (
         true,
         "uncompressed-odd.mov",
-        "out $MOVING -vf crop=iw-2:ih-2 -c:v rawvideo -pix_fmt rgb24",
+        "out $SMALL -vf crop=iw-2:ih-2 -c:v rawvideo -pix_fmt rgb24",
         "codec=raw frames=100",
     ),
     (
@@ -232,7 +232,7 @@ pub(super) const CODECS: &[Row] = &[
     (
         true,
         "wmv.wmv",
-        "out $MOVING $TONE -c:v wmv2 -b:v 4M -c:a wmav2",
+        "out $SMALL $TONE -c:v wmv2 -b:v 4M -c:a wmav2",
         "codec=wmv2 tones=440",
     ),
     (
