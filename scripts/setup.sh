@@ -48,7 +48,7 @@ for purpose in "$@"; do
     clients) wanted+=("${packages_clients[@]}") ;;
     moto) wanted+=("${packages_python[@]}") ;;
     footage | quality-clips | takes | clip) wanted+=(ffmpeg) ;;
-    web | nextest | linters | monitoring | slurm | s3s | azurite | older) ;;
+    web | nextest | linters | monitoring | slurm | s3s | azurite | older | older-debug) ;;
     python | colour | oiio | otio) wanted+=("${packages_python[@]}") ;;
     references) wanted+=("${packages_references[@]}") ;;
     package) wanted+=("${packages_package[@]}") ;;
@@ -182,24 +182,35 @@ install_tool() {
   fi
 }
 
-# Builds the newest release that has data in tests/released. The folders there are named after their commits.
+# Builds the newest release in tests/released, whose folders are named after their commits, as target/older/PROFILE.
 build_previous_release() {
-  local commit source=target/older/source
-  local releases=(tests/released/*)
+  local profile=$1 source=target/older/source releases=(tests/released/*) commit
   commit=$(git rev-list --max-count=1 "${releases[@]##*/}" -- 2>/dev/null) || {
     echo "This clone lacks the released commits. Set OLDER to the path of an older binary." >&2
     exit 1
   }
-  [ "$(cat target/older/commit 2>/dev/null)" = "$commit" ] && return
-  echo "Building the previous release, $commit. Set OLDER to use an existing binary instead."
-  rm -rf target/older
-  git clone --quiet --shared --no-checkout . $source
-  git -C $source checkout --quiet --detach "$commit"
-  (cd $source/web && npm ci --no-audit --no-fund && npm run --silent build)
-  (cd $source && cargo build --release --locked --package reelmesh --target-dir target)
-  mv $source/target/release/reelmesh target/older/
-  rm -rf $source
-  echo "$commit" >target/older/commit
+  local cached=${XDG_CACHE_HOME:-$HOME/.cache}/reelmesh/releases/$commit-$profile
+  if [ ! -x "$cached" ]; then
+    echo "Building the previous release, $commit. Set OLDER to use an existing binary instead."
+    rm -rf $source
+    mkdir -p $source "${cached%/*}"
+    git archive "$commit" | tar --extract --touch --directory $source
+    local options=(--release --package reelmesh)
+    if [ "$profile" = debug ]; then
+      # With today's profiles and the features of the tests, it reuses the compiled dependencies.
+      sed -i '/^\[profile\./,$d' $source/Cargo.toml
+      sed -n '/^\[profile\./,$p' Cargo.toml >>$source/Cargo.toml
+      options=(--workspace --no-default-features --features reelmesh/server --bin reelmesh --test recut)
+    fi
+    # A workspace wrapper keeps its own crates apart from today's in the shared build folder.
+    CARGO_BUILD_BUILD_DIR=$(realpath -m "${CARGO_TARGET_DIR:-target}") CARGO_INCREMENTAL=0 RUSTC_WORKSPACE_WRAPPER=env \
+      cargo build --locked --manifest-path $source/Cargo.toml --target-dir $source/target "${options[@]}"
+    install "$source/target/$profile/reelmesh" "$cached.part"
+    mv "$cached.part" "$cached"
+    rm -rf $source
+  fi
+  mkdir -p target/older
+  ln -sf "$cached" "target/older/$profile"
 }
 
 for group in "$@"; do
@@ -241,6 +252,7 @@ for group in "$@"; do
         -c:v libx264 -g 25 -pix_fmt yuv420p -c:a aac -movflags +faststart target/clip.part.mp4
       mv target/clip.part.mp4 target/clip.mp4
       ;;
-    older) [ -n "${OLDER:-}" ] || build_previous_release ;;
+    older) [ -n "${OLDER:-}" ] || build_previous_release release ;;
+    older-debug) [ -n "${OLDER:-}" ] || build_previous_release debug ;;
   esac
 done

@@ -7,7 +7,7 @@
 //
 // @setup clip older
 // @build release
-// @args "${OLDER:-target/older/reelmesh}" "${CLIP:-target/clip.mp4}"
+// @args "${OLDER:-target/older/release}" "${CLIP:-target/clip.mp4}"
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
