@@ -16,7 +16,10 @@ const REPORTS = {
 const ENTITIES = { amp: "&", apos: "'", gt: ">", lt: "<", quot: '"' };
 
 const read = (path) => (existsSync(path) ? readFileSync(path, "utf8") : "");
-const decode = (text) => text.replace(/&(\w+);/g, (entity, name) => ENTITIES[name] ?? entity);
+const decode = (text) =>
+  text
+    .replace(/&#(\d+);/g, (_, code) => String.fromCodePoint(Number(code)))
+    .replace(/&(\w+);/g, (entity, name) => ENTITIES[name] ?? entity);
 const clock = (seconds) => `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, "0")}`.padStart(6);
 
 /** The test cases of a JUnit report. */

@@ -24,9 +24,9 @@ for (const name of ["CONFIG", "DATA_DIR", "NODE", "JOIN_TOKEN"]) delete process.
 
 // Renders at the product's idle priority would starve behind other tests.
 const runsAlone = /\/(bench\/(scripts|support)|tests\/system\/long)\//.test(process.argv[1]);
-process.env.REELMESH_TEST_NORMAL_PRIORITY ??= runsAlone ? "0" : "1";
+process.env.REELMESH_TEST_SHARED_MACHINE ??= runsAlone ? "0" : "1";
 /** Benchmarks and long tests have the machine to themselves and measure times, so their nodes get no shortcuts. */
-export const measuresTimes = process.env.REELMESH_TEST_NORMAL_PRIORITY === "0";
+export const measuresTimes = process.env.REELMESH_TEST_SHARED_MACHINE === "0";
 
 const REGISTRY = join(import.meta.dirname, "../../target/gstreamer.registry");
 /** As the node sets it: GStreamer scans some plug-ins again if these variables differ. */

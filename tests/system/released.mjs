@@ -8,17 +8,21 @@
 // tested.
 //
 // @setup test
+// @seconds 120
 
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { enterNamespaces, hasNamespaces } from "../support/farm/namespaces.mjs";
 import { run } from "../support/process.mjs";
 import { nodeOver, restoredNode, unpack, withoutCatalogue } from "../support/released/fixture.mjs";
 import { Reader, holds } from "../support/released/reader.mjs";
 import { finishUploads } from "../support/released/uploads.mjs";
 import { checkWithUsers } from "../support/released/users.mjs";
 
-const [program = "target/debug/reelmesh", given] = process.argv.slice(2);
+const [binary = "target/debug/reelmesh", given] = process.argv.slice(2);
+// The recorded clusters first dial their old ports, which a developer's own node may be using.
+const program = hasNamespaces() ? await enterNamespaces(binary, { keepsTmp: true }) : binary;
 const releases = "tests/released";
 
 async function check(release) {

@@ -16,7 +16,8 @@ pub(crate) fn offline_after() -> Option<Span> {
     *VALUE
 }
 
-/// Whether workers keep the node's CPU priority, so that a busy browser can't starve a render.
-pub fn renders_at_normal_priority() -> bool {
-    env::var_os("REELMESH_TEST_NORMAL_PRIORITY").is_some_and(|value| value == "1")
+/// Whether the node shares a small machine with other tests. Its workers then keep its CPU priority,
+/// fewer of them wait as spares, and Raft tolerates longer delays.
+pub fn shares_machine() -> bool {
+    env::var_os("REELMESH_TEST_SHARED_MACHINE").is_some_and(|value| value == "1")
 }

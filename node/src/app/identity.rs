@@ -149,7 +149,13 @@ pub(super) fn raft_options(
         );
     }
     let promising = folder.clone();
+    let mut pace = raft::RaftTiming::default();
+    if node_core::test_overrides::shares_machine() {
+        pace.heartbeat_ms = 400;
+        (pace.election_min_ms, pace.election_max_ms) = (900, 1300);
+    }
     Ok(raft::Options {
+        pace,
         cluster: Some(identity.cluster()),
         promise: Arc::new(move |level| promising.support(level)),
         address: node.peer_address().unwrap_or_default(),

@@ -165,7 +165,7 @@ impl Cluster {
         let mut command = Command::new(PROGRAM);
         command
             .args(["serve", "--config", &self.file(), "--node", name])
-            .env("REELMESH_TEST_NORMAL_PRIORITY", "1")
+            .env("REELMESH_TEST_SHARED_MACHINE", "1")
             .env_remove("REELMESH_JOIN_TOKEN")
             .stdin(Stdio::null())
             .stdout(Stdio::null())

@@ -44,7 +44,7 @@ fn command(cluster: &Cluster, args: &[&str]) -> Command {
     let mut command = Command::new(PROGRAM);
     command.args(args).stdin(Stdio::null());
     command.env("REELMESH_PAUSE_DIR", cluster.path("pause"));
-    command.env("REELMESH_TEST_NORMAL_PRIORITY", "1");
+    command.env("REELMESH_TEST_SHARED_MACHINE", "1");
     command
 }
 

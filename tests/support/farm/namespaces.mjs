@@ -13,6 +13,8 @@ export const skip = (reason) => {
   process.exit(3);
 };
 
+export const hasNamespaces = () => spawnSync("unshare", [...NAMESPACES, "true"]).status === 0;
+
 /**
  * Restarts the script inside the namespaces, and returns only there. `/run`, `/tmp` and `/var/tmp` are empty afterwards,
  * so import all modules first, or set `keepsTmp` to use tools from a checkout that may be in `/tmp`. Returns a path of
@@ -20,7 +22,7 @@ export const skip = (reason) => {
  */
 export const enterNamespaces = async (program, { keepsTmp = false } = {}) => {
   if (!process.env.REELMESH_FARM_INSIDE) {
-    if (spawnSync("unshare", [...NAMESPACES, "true"]).status !== 0) skip("this test needs root and namespaces");
+    if (!hasNamespaces()) skip("this test needs root and namespaces");
     // The shell is PID 1, and reaps orphaned processes.
     const command = ["bash", "-c", '"$@"; exit $?', "init", process.execPath, ...process.argv.slice(1)];
     const env = { ...process.env, REELMESH_FARM_INSIDE: "1", TMPDIR: "/tmp" };

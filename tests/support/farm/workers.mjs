@@ -64,7 +64,7 @@ export class PoolWorker {
   /** Starts a worker without waiting. `command` is everything from the first environment variable or the program on. */
   constructor(cluster, pool, command) {
     Object.assign(this, { cluster, pool });
-    const priority = `REELMESH_TEST_NORMAL_PRIORITY=${process.env.REELMESH_TEST_NORMAL_PRIORITY}`;
+    const priority = `REELMESH_TEST_SHARED_MACHINE=${process.env.REELMESH_TEST_SHARED_MACHINE}`;
     this.child = start(AS_NOBODY[0], [...AS_NOBODY.slice(1), priority, ...command], { cwd: "/" });
     for (const stream of [this.child.stdout, this.child.stderr])
       stream.on("data", (text) => {

@@ -9,7 +9,7 @@ import { atExit, run } from "../process.mjs";
 
 const PASSWORD = "correct horse battery";
 const PROLOGUE = 'unset COMMANDS; cd; source .variables; set -aeo pipefail; exec <<<"$PASSWORD"';
-const ENVIRONMENT = ["TERM=dumb", "NO_COLOR=1", "TZ=UTC", "REELMESH_TEST_NORMAL_PRIORITY=1"];
+const ENVIRONMENT = ["TERM=dumb", "NO_COLOR=1", "TZ=UTC", "REELMESH_TEST_SHARED_MACHINE=1"];
 const COMMAND_TIMEOUT_MS = 120_000;
 /** Switches to an ordinary user, who keeps only the capabilities that the `sudo` shim needs. */
 const AS_USER = [

@@ -24,6 +24,7 @@ use std::process::ExitStatus;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use node_core::test_overrides::shares_machine;
 use protocol::failure::{Failure, FailureClass};
 use protocol::job::Progress;
 use protocol::worker::{self, Event, Output, Request};
@@ -190,7 +191,8 @@ impl Launcher {
     /// # Errors
     /// A worker could not be started.
     pub async fn stand_by(&self) -> Result<(), Error> {
-        self.start_spares(SPARES).await
+        let spares = if shares_machine() { RESERVE } else { SPARES };
+        self.start_spares(spares).await
     }
 
     /// Starts only the spare workers that are reserved for urgent tasks. Does nothing while a

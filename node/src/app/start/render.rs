@@ -113,7 +113,7 @@ pub(crate) fn options(
         address_space_bytes: config.render.worker_memory.as_bytes(),
         ..node_render::sandbox::Limits::default()
     };
-    if node_core::test_overrides::renders_at_normal_priority() {
+    if node_core::test_overrides::shares_machine() {
         // Outweighs the niceness that any task adds.
         limits.nice = -20;
     }

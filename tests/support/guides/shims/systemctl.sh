@@ -15,7 +15,7 @@ start() {
   umask "$(setting UMask)"
   # As in tests/support/node.mjs.
   sudo -u "$user" cp /usr/local/share/gstreamer.registry /var/lib/reelmesh/
-  variables+=(REELMESH_TEST_NORMAL_PRIORITY=1)
+  variables+=(REELMESH_TEST_SHARED_MACHINE=1)
   setsid sudo -u "$user" env "${variables[@]}" "${command[@]}" </dev/null &>>/run/reelmesh.log &
   echo $! >/run/reelmesh.pid
   until curl --silent --fail --output /dev/null http://127.0.0.1:8080/readyz; do
