@@ -1,6 +1,5 @@
 // Opens data of released versions and compares the API's responses with those of the release: a data folder
-// with unfinished uploads, a backup of the catalogue, and a cluster with offline uploads. The releases are checked at
-// the same time.
+// with unfinished uploads, a backup of the catalogue, and a cluster with offline uploads.
 //
 //     node tests/system/released.mjs target/debug/reelmesh [FOLDER]
 //
@@ -72,4 +71,4 @@ async function check(release) {
 }
 
 const folders = given ? [given] : (await readdir(releases)).map((name) => join(releases, name));
-await Promise.all(folders.map(check));
+for (const folder of folders) await check(folder);

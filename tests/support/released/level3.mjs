@@ -61,7 +61,7 @@ async function checkPoolTokens(node, notes, admin) {
     "--sandbox",
     "best-effort",
   ];
-  const { stderr } = await failsWith(1, run(node.program, work(notes.revoked_pool_token)));
+  const { stderr } = await failsWith(5, run(node.program, work(notes.revoked_pool_token)));
   assert.match(stderr, /revoked/);
   const worker = start(node.program, work(notes.pool_token));
   const hasJoined = async () => {
@@ -87,7 +87,8 @@ export async function checkLevel3(node, notes, headers) {
   assert.deepEqual([deleted_at, items.length], [null, 1], "the string-out has its item");
 
   const { hls_url } = await admin.json(`/api/v1/videos/${notes.lazy}`);
-  const segment = await admin.bytes(new URL("180p/part-000001.m4s", new URL(hls_url, node.url)));
+  const { prefix } = await (await send(node, headers, "POST", `videos/${notes.lazy}/grant`)).json();
+  const segment = await admin.bytes(hls_url.replace("/hls/", prefix).replace("master.m3u8", "180p/part-000001.m4s"));
   assert.ok(segment.includes?.("mdat"), `a segment renders on demand: ${segment.code}`);
 
   await checkPoolTokens(node, notes, admin);

@@ -173,9 +173,9 @@ export async function checkWithUsers(program, release, work, json) {
   const say = (text) => console.log(`released: ${basename(release)}: ${text}`);
   const { pending } = await json("notes.json");
   const lost = await withoutCatalogue(work);
-  await Promise.all([
-    nodeOver(program, release, work).then((node) => checkDataFolder(node, work, json, say)),
-    restoredNode(program, release, lost).then((node) => checkBackup(node, lost, json, say)),
-    pending && checkPending(program, work, pending).then(() => say("offline uploads sync")),
-  ]);
+  await checkDataFolder(await nodeOver(program, release, work), work, json, say);
+  await checkBackup(await restoredNode(program, release, lost), lost, json, say);
+  if (!pending) return;
+  await checkPending(program, work, pending);
+  say("offline uploads sync");
 }
