@@ -201,6 +201,10 @@ build_previous_release() {
       sed -i '/^\[profile\./,$d' $source/Cargo.toml
       sed -n '/^\[profile\./,$p' Cargo.toml >>$source/Cargo.toml
       options=(--workspace --no-default-features --features reelmesh/server --bin reelmesh --test recut)
+      # The upgrade renders only a few small H.264 videos.
+      for crate in audio-sync colour frames prores worker; do
+        options+=(--config "profile.dev.package.$crate.opt-level=0")
+      done
     fi
     # A workspace wrapper keeps its own crates apart from today's in the shared build folder.
     CARGO_BUILD_BUILD_DIR=$(realpath -m "${CARGO_TARGET_DIR:-target}") CARGO_INCREMENTAL=0 RUSTC_WORKSPACE_WRAPPER=env \

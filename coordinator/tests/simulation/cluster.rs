@@ -586,7 +586,7 @@ impl Cluster {
     /// Checks the invariants after an entry, and that all nodes have the same catalogue.
     fn check_entry(&self, index: u64, handle: &Handle) {
         let seen = self.state().seen.get(&index).cloned();
-        // Each entry is checked by at least one node, and every eighth by all.
+        // Every eighth entry is compared on all nodes.
         if seen.is_some() && !index.is_multiple_of(8) {
             return;
         }
@@ -605,6 +605,10 @@ impl Cluster {
             return;
         }
         self.state().seen.insert(index, catalog);
+        // The check rebuilds every index, and a broken invariant lasts for more than one entry.
+        if !index.is_multiple_of(4) {
+            return;
+        }
         let broken = handle.read(invariant::check);
         if !broken.is_empty() {
             self.shared

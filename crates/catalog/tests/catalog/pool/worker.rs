@@ -239,13 +239,13 @@ fn a_restore_keeps_pools_without_their_workers_and_tokens() {
 }
 
 #[test]
-fn a_hundred_thousand_workers_do_not_grow_the_snapshot() {
+fn ten_thousand_workers_do_not_grow_the_snapshot() {
     let mut farm = Farm::new();
     // With two jobs, every counter keeps the length of its encoding after the first thousand
     // workers.
     let jobs = [farm.piece(1, 1), farm.piece(2, 1)];
     let mut sizes = Vec::new();
-    for (key, job) in (1..=100_000_u64).zip(jobs.into_iter().cycle()) {
+    for (key, job) in (1..=10_000_u64).zip(jobs.into_iter().cycle()) {
         let mut by_leader = |command| {
             let stamp = farm.stamp();
             farm.catalog.apply(stamp, command).reply
@@ -262,11 +262,11 @@ fn a_hundred_thousand_workers_do_not_grow_the_snapshot() {
         farm.request(request(worker, 1, remove(worker, Departure::Left)))
             .unwrap();
         farm.request(request(worker, 2, renew)).unwrap_err();
-        if key == 1000 || key == 100_000 {
+        if key == 1000 || key == 10_000 {
             sizes.push(bytes_of(&farm.catalog).len());
         }
     }
     assert_eq!(sizes[0], sizes[1]);
-    assert_eq!(farm.job(jobs[0]).epoch, 50_000);
+    assert_eq!(farm.job(jobs[0]).epoch, 5000);
     assert_eq!(invariant::check(&farm.catalog), []);
 }

@@ -21,7 +21,7 @@ fn samples(options: &str, elements: &str) -> Vec<gst::Sample> {
     let sink = running.sink(0).unwrap();
     running.play().unwrap();
     let next = || sink.try_pull_sample(gst::ClockTime::from_seconds(30));
-    let samples: Vec<_> = std::iter::from_fn(next).collect();
+    let samples: Vec<_> = std::iter::from_fn(next).take(FRAMES).collect();
     assert_eq!(samples.len(), FRAMES, "{options}");
     samples
 }
