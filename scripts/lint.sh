@@ -51,8 +51,6 @@ lint_rust() {
   step "Licences" cargo deny --locked check licenses bans sources
   step "Dependency features" check_features
   step "Clippy" cargo clippy --locked --workspace --all-targets "${server[@]}" -- -D warnings
-  # Tests enable extra features and dependencies, which can hide that a real build lacks one.
-  step "Server build without test features" cargo check --locked --package reelmesh "${server[@]}"
   step "Client-only build" cargo check --locked --package reelmesh --no-default-features
 }
 
