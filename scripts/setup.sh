@@ -187,7 +187,7 @@ build_previous_release() {
   local profile=$1 source=target/older/source releases=(tests/released/*) commit
   commit=$(git rev-list --max-count=1 "${releases[@]##*/}" -- 2>/dev/null) || {
     echo "This clone lacks the released commits. Set OLDER to the path of an older binary." >&2
-    exit 1
+    return
   }
   local cached=${XDG_CACHE_HOME:-$HOME/.cache}/reelmesh/releases/$commit-$profile
   if [ ! -x "$cached" ]; then
