@@ -1,20 +1,8 @@
-//! Environment variables with which system and browser tests make a real node wait less.
+//! The environment variable with which tests adapt a real node to a busy machine.
 //!
-//! They are not settings: they have no compatibility promise, and only `CONTRIBUTING.md` lists them.
+//! It is not a setting: it has no compatibility promise, and only `CONTRIBUTING.md` describes it.
 
 use std::env;
-use std::sync::LazyLock;
-
-use protocol::time::Span;
-
-/// Replaces the time after which a silent node counts as offline.
-pub(crate) fn offline_after() -> Option<Span> {
-    static VALUE: LazyLock<Option<Span>> = LazyLock::new(|| {
-        let text = env::var("REELMESH_TEST_OFFLINE_AFTER_MS").ok()?;
-        text.parse().ok().map(Span::from_millis)
-    });
-    *VALUE
-}
 
 /// Whether the node shares a small machine with other tests. Its workers then keep its CPU priority,
 /// fewer of them wait as spares, and Raft tolerates longer delays.

@@ -42,27 +42,22 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 use transport::Pool;
 
+/// Interval between samples.
+const PERIOD: Duration = Duration::from_secs(2);
+
 /// Interval between a pool worker's reports until one is delivered. It gets no job before that, and
 /// is forgotten after a few seconds of silence.
 const RETRY: Duration = Duration::from_millis(100);
 /// How long a node that renders only on an idle machine measures the load before its first job.
 const FIRST_MEASUREMENT: Duration = Duration::from_millis(500);
+/// A node whose latest report is older than this is offline.
+const OFFLINE_AFTER: Span = Span::from_secs(15);
 /// Maximum length of the reported publishing problem in characters.
 const PROBLEM_CHARS_MAX: usize = 400;
 
-/// A node whose latest report is older than this is offline.
-fn offline_after() -> Span {
-    crate::test_overrides::offline_after().unwrap_or(Span::from_secs(15))
-}
-
-/// Interval between samples: two seconds, so that a node is offline after seven lost reports.
-fn period() -> Duration {
-    Duration::from(offline_after()) * 2 / 15
-}
-
 /// Whether the node that sent `report` counts as online. `now` is this machine's time.
 pub fn is_online(report: &StatusReport, now: Timestamp) -> bool {
-    now.since(report.at) < offline_after()
+    now.since(report.at) < OFFLINE_AFTER
 }
 
 /// The time zone of the working hours is unknown on this machine.
@@ -189,7 +184,7 @@ impl Handle {
             let offline = ids.filter(|id| !table.get(id).is_some_and(|it| is_online(it, now)));
             (gone, offline.collect::<BTreeSet<NodeId>>())
         });
-        if now.since(began) >= offline_after() {
+        if now.since(began) >= OFFLINE_AFTER {
             catalog.set_offline(offline);
         }
         if !gone.is_empty() {
@@ -239,7 +234,7 @@ impl Handle {
                 let margin = if is_online(&report, now) {
                     Span::default()
                 } else {
-                    offline_after()
+                    OFFLINE_AFTER
                 };
                 // Also replace a stored report with a timestamp in the future: it was stored before
                 // this machine's clock was set back.
@@ -319,7 +314,7 @@ impl Service {
             let mut next = if is_measuring {
                 measured_at
             } else {
-                began + period()
+                began + PERIOD
             };
             match sample {
                 Ok((mut vitals, mut others)) => {
@@ -440,7 +435,7 @@ mod tests {
         assert!(handle.answer(&catalog, worker, now).reports.is_empty());
         handle.review(&catalog, now, now);
         assert!(handle.of(worker).is_some());
-        handle.review(&catalog, now, now + offline_after());
+        handle.review(&catalog, now, now + OFFLINE_AFTER);
         assert!(handle.of(worker).is_none() && handle.of(NodeId(1)).is_some());
     }
 
