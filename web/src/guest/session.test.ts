@@ -113,3 +113,16 @@ test("a comment waits for a disconnected node, and counts as sent if it already 
   expect([texts(session), session.state.pending]).toEqual([["Too dark"], []]);
   expect(session.onRefused).not.toHaveBeenCalled();
 });
+
+test("a change between the page and its event stream is not missed", async () => {
+  const events = new EventTarget() as EventSource;
+  vi.stubGlobal("EventSource", new Proxy(EventTarget, { construct: () => events }));
+  vi.stubGlobal("addEventListener", vi.fn());
+  vi.stubGlobal("document", new EventTarget());
+  answers([200, { ...REVIEW, title: "Cut 4" }]);
+  const session = new Session("/r/gap", { review: REVIEW, passphrase: false });
+  session.start();
+  events.onopen?.(new Event("open"));
+  await vi.advanceTimersByTimeAsync(100);
+  expect(session.state.review?.title).toBe("Cut 4");
+});

@@ -184,14 +184,12 @@ export class Session {
   private follow() {
     this.events?.close();
     this.events = new EventSource(`${this.link}/events`);
-    let wasLost = false;
     this.events.onopen = () => {
-      if (wasLost) void this.refresh();
-      wasLost = false;
+      // The stream reports only later changes, and the review may have changed since the page was served.
+      void this.refresh();
       this.send();
     };
     this.events.onerror = () => {
-      wasLost = true;
       // The browser gives up if the answer was a refusal.
       if (this.events?.readyState === EventSource.CLOSED) this.renewAfter(RENEW_MIN_MS);
       if (this.events?.readyState === EventSource.CLOSED) this.events = null;

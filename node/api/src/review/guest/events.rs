@@ -27,9 +27,10 @@ use crate::state::Api;
 pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
     api.transient.visits.opened(&guest, api.catalog.now());
     let mut changes = api.catalog.changes();
+    // Taken before the response, after which the client fetches the review.
+    let mut seen = ReviewSnapshot::of(&api, &guest);
     let stream = async_stream::stream! {
         let mut guest = guest;
-        let mut seen = ReviewSnapshot::of(&api, &guest);
         yield Ok(Frame::default().comment("reelmesh").retry(Duration::from_secs(2)));
         // A guest who joins late starts at the presenter's position.
         if let Some(leading) = seen.leading.as_ref() {
