@@ -60,7 +60,8 @@ export const test = base.extend({
    */
   errors: async ({ node }, use) => {
     const [uncaught, logged] = [[], []];
-    const allowed = [];
+    // A video can be deleted, joined or rendered again between its listing and the request for its poster.
+    const allowed = [/404.*\/videos\/[^/]+\/thumbnail\?/];
     await use({
       allow: (pattern) => allowed.push(pattern),
       watch(context) {
