@@ -6,17 +6,16 @@
 // `renamed`: the page was opened under a host name that no node knows, so it waits until its own node is
 // back. `tokens`: every request needs a token, and the browser is signed in to one node only. `copies` is
 // `ingest.copies`: with two, no acknowledged data is sent again. In the end the original must equal its
-// source.
+// source. A page sends 32 MiB per request, so `mib` must be larger.
 //
 // @setup test
 // @seconds 30
-// @args --by page --copies 2 --mib 32
+// @args --by page --copies 2 --mib 36
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { openBrowser } from "../../web/e2e/support/browser.mjs";
-import { limitUpload } from "../../web/e2e/support/page.mjs";
 import { readArguments } from "../support/arguments.mjs";
 import { randomFile, sha256 } from "../support/files.mjs";
 import { TestCluster } from "../support/node.mjs";
@@ -28,8 +27,6 @@ const defaults = { mib: 64, copies: "1,2", by: "command,page", tokens: "no" };
 const [given, program] = readArguments(usage, defaults);
 const pageSize = given.mib << 20;
 const NAMES = ["north-1", "north-2", "north-3"];
-/** Most data in flight to the node when it is killed: a chunk of 4 MiB on each stream. */
-const UNDER_WAY = 12 * (4 << 20);
 
 /** API token of this run, if it needs one. */
 let token = null;
@@ -108,21 +105,19 @@ const inPage = async (cluster, browser, home, comeBack) => {
   }
   await page.goto(`${home}/upload`);
   await page.getByTestId("file-picker").waitFor({ state: "attached" });
-  // Slow enough to kill the node during the upload.
-  const limit = await limitUpload(page);
-  await limit(size / 8);
+  // The node dies once it has acknowledged the first request, and the page is about to send the next one.
+  const dead = NAMES[0];
+  let interrupt;
+  const interrupted = new Promise((resolve) => (interrupt = resolve));
+  const hold = (route) => (Number(route.request().headers()["upload-offset"]) > 0 ? interrupt(route) : route.fallback());
+  await page.route("**/uploads/*", hold);
   await page.getByTestId("file-picker").setInputFiles(file.path);
   const row = page.locator(".upload-row").first();
-  const percent = async () =>
-    Number(
-      await row.locator("[role=progressbar]").getAttribute("aria-valuenow"),
-    );
-  while ((await percent()) < 33) await pause(50);
-  const safe = Math.floor((size * (await percent())) / 100);
-  const dead = NAMES[0];
+  const held = await interrupted;
+  const [before, safe] = [sent.length, sent.at(-1).offset];
   await cluster.nodes[0].kill();
-  const before = sent.length;
-  await limit(-1);
+  interrupt = (route) => route.fallback();
+  await held.fallback();
   if (comeBack) {
     await pause(AWAY_MS);
     await comeBack();
@@ -155,11 +150,7 @@ for (const copies of given.copies.split(",").map(Number)) {
         `elsewhere-test: by ${by}, copies = ${copies}: ${dead} died with about ${mib(safe)} of ${mib(size)}; ` +
           `${by === "renamed" ? "back again, it" : "another node"} went on from ${mib(resumed)}`,
       );
-      if (copies > 1)
-        assert.ok(
-          resumed + UNDER_WAY >= safe,
-          "what has two copies is not sent again",
-        );
+      if (copies > 1) assert.ok(resumed >= safe, "what has two copies is not sent again");
       if (by !== "renamed") await cluster.node(dead).start();
     }
   } catch (error) {
