@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Checks formatting, lints, types and licences, fastest first, or only one group. With --fix, formats the scripts.
+# Checks formatting, lints, types and licences, fastest first, or only some groups. With --fix, formats the scripts.
 #
-#     scripts/lint.sh [scripts|web|rust|--fix]
+#     scripts/lint.sh [scripts|web|rust]... | --fix
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source scripts/steps.sh
@@ -44,14 +44,23 @@ check_features() {
   fi
 }
 
+# CI compiles everything through Clippy. A build then repeats the warnings of what the tests have compiled.
+clippy() {
+  if [ "${RUSTC_WORKSPACE_WRAPPER:-}" = clippy-driver ]; then
+    cargo build --locked --color never "$@" 2>&1 | awk '{ print } /^warning/ { found = 1 } END { exit found }'
+  else
+    cargo clippy --locked "$@" -- -D warnings
+  fi
+}
+
 lint_scripts() { step "Script lints" check_scripts; }
 lint_web() { step "Web lints, types and bundle size" check_web; }
 lint_rust() {
   step "Rust formatting" cargo fmt --all --check
   step "Licences" cargo deny --locked check licenses bans sources
   step "Dependency features" check_features
-  step "Clippy" cargo clippy --locked --workspace --all-targets "${server[@]}" -- -D warnings
-  step "Client-only build" cargo check --locked --package reelmesh --no-default-features
+  step "Client-only build" clippy --package reelmesh --package workspace-features --bins --examples --no-default-features
+  step "Clippy" clippy --workspace --bins --tests --examples "${server[@]}"
 }
 
 case ${1:-} in
@@ -61,7 +70,8 @@ case ${1:-} in
     ;;
   "" | scripts | web | rust)
     step "Set-up for the lints" scripts/setup.sh run web python linters
-    for group in ${1:-scripts web rust}; do "lint_$group"; done
+    [ $# -gt 0 ] || set -- scripts web rust
+    for group in "$@"; do "lint_$group"; done
     ;;
   *) echo "There is no lint group \"$1\". Valid names: scripts web rust" >&2 && exit 2 ;;
 esac

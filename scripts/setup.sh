@@ -5,6 +5,8 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 tools=$PWD/target/tools
 PATH=$tools/bin:$PATH
+# CI lints while it compiles, but tools are not ours to lint.
+unset RUSTC_WORKSPACE_WRAPPER
 
 packages_run=(
   pkg-config gcc libc6-dev
@@ -201,6 +203,9 @@ build_previous_release() {
       sed -i '/^\[profile\./,$d' $source/Cargo.toml
       sed -n '/^\[profile\./,$p' Cargo.toml >>$source/Cargo.toml
       options=(--workspace --no-default-features --features reelmesh/server --bin reelmesh --test recut)
+      # The upgrade doesn't use the web UI, so an empty one saves building it.
+      mkdir $source/web/dist
+      touch $source/web/dist/routes.json.br
       # The upgrade renders only a few small H.264 videos.
       for crate in audio-sync colour frames prores worker; do
         options+=(--config "profile.dev.package.$crate.opt-level=0")
