@@ -605,8 +605,8 @@ impl Cluster {
             return;
         }
         self.state().seen.insert(index, catalog);
-        // The check rebuilds every index, and a broken invariant lasts for more than one entry.
-        if !index.is_multiple_of(4) {
+        // The check rebuilds every index, so only the optimised long test affords it for each entry.
+        if cfg!(debug_assertions) && !index.is_multiple_of(4) {
             return;
         }
         let broken = handle.read(invariant::check);

@@ -869,7 +869,7 @@ fn whatever_breaks_workers_know_their_own_work_and_finish_it() {
 
 #[test]
 fn uploads_at_a_disconnected_site_arrive_exactly_once() {
-    let outcomes = run_all(seeds(8), Scenario::Sites);
+    let outcomes = run_all(seeds(4), Scenario::Sites);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())
@@ -925,7 +925,7 @@ fn a_leader_that_lost_power_does_not_lead_on_in_its_old_term() {
 /// and no token was valid.
 #[test]
 fn no_single_clock_leads_the_cluster_away() {
-    for seed in 0..6 {
+    for seed in seeds(2) {
         assert_eq!(
             run(seed, Scenario::WrongClock).violations,
             Vec::<String>::new()

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Sends PROPTEST_CASES random inputs to every decoder that a client can reach.
+# Sends PROPTEST_CASES random inputs to every decoder that a client can reach, and applies random commands to the catalogue.
 #
 # @setup nextest
 # @build none
@@ -12,3 +12,6 @@ tests/support/rust-test.sh --release --package protocol --lib fuzz
 tests/support/rust-test.sh --release --package node-api --lib fuzz
 tests/support/rust-test.sh --release --package prores --lib fuzz
 tests/support/rust-test.sh --release --package frames --lib fuzz
+# Each of these cases is a history of hundreds of commands.
+histories=$((PROPTEST_CASES / 1000 + 40))
+MODEL_SEEDS=$histories PROPTEST_CASES=$histories tests/support/rust-test.sh --package catalog --test catalog

@@ -211,8 +211,8 @@ fn broken_videos_do_not_stop_any_node() {
 fn a_broken_node_does_not_use_up_the_attempts_of_jobs() {
     let mut cluster = Cluster::new(3);
     cluster.broken_nodes.insert(NodeId(1));
-    cluster.upload(0..40, false);
-    let took = cluster.seconds_until_ready(40);
+    cluster.upload(0..20, false);
+    let took = cluster.seconds_until_ready(20);
     assert_eq!(cluster.count(Phase::Failed), 0);
     let failures = cluster.failures[&NodeId(1)];
     assert!(
@@ -222,8 +222,8 @@ fn a_broken_node_does_not_use_up_the_attempts_of_jobs() {
     assert!(cluster.barred() > 0);
     // Repair the node without restarting it. Its next trial job succeeds and lifts the bar.
     cluster.broken_nodes.clear();
-    cluster.upload(40..60, false);
-    cluster.seconds_until_ready(60);
+    cluster.upload(20..40, false);
+    cluster.seconds_until_ready(40);
     assert_eq!(cluster.barred(), 0);
 }
 

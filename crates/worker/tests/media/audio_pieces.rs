@@ -14,9 +14,9 @@ use worker::audio::pipeline::first_frame;
 use super::audio_files::made;
 use super::render::{amplitude, audio, left_channel, probe, rendered};
 
-const VIDEO: &str = "-f lavfi -i color=s=64x36:r=25:d=14";
+const VIDEO: &str = "-f lavfi -i color=s=64x36:r=25:d=9";
 /// Where pieces start, in seconds.
-const SEAMS: [u64; 3] = [1, 7, 11];
+const SEAMS: [u64; 3] = [1, 4, 7];
 /// Its period is long, so a shift by any number of samples is a large error.
 const TONES: &str = "0.3*sin(2*PI*441.3*t)+0.2*sin(2*PI*3001.7*t)";
 const NOISE: &str = "0.4*(random(0)-0.5)";
@@ -105,7 +105,7 @@ fn the_error_at_a_seam_is_no_larger_than_in_a_single_pass() {
         (BURSTS, "aac"),
         ("0", "aac"),
     ] {
-        let signal = signal(expression, 48_000, 14);
+        let signal = signal(expression, 48_000, 9);
         let input = make("in.mov", &format!("{VIDEO} {signal} -c:a {codec}"));
         let source = make("in.raw", &format!("-i {} -f f32le", input.display()));
         let source = fs::read(source).expect("decoded");
@@ -128,7 +128,7 @@ fn the_error_at_a_seam_is_no_larger_than_in_a_single_pass() {
 #[test]
 fn pieces_place_every_sample_where_a_single_pass_does() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let tones = |rate| signal(TONES, rate, 14);
+    let tones = |rate| signal(TONES, rate, 9);
     let (usual, cd, short) = (tones(48_000), tones(44_100), signal(TONES, 48_000, 3));
     let jitter = "-bsf:a setts=ts=TS+gt(N\\,1)*(mod(N\\,3)-1)*20+gt(N\\,100)*N";
     let gap = "-bsf:a setts=ts=TS+gt(N\\,100)*4410";
@@ -140,7 +140,7 @@ fn pieces_place_every_sample_where_a_single_pass_does() {
             format!("{VIDEO} {} -c:a pcm_f32le", tones(96_000)),
         ),
         ("resampled.wav", cd.clone()),
-        ("late.mp4", format!("{VIDEO} -itsoffset 8.5 {short}")),
+        ("late.mp4", format!("{VIDEO} -itsoffset 5.5 {short}")),
         ("jitter.mp4", format!("{VIDEO} {usual} {jitter}")),
         ("gap.mp4", format!("{VIDEO} {usual} {gap}")),
         (
@@ -171,10 +171,10 @@ fn check_placement(input: &Path, name: &str) {
 #[test]
 fn pieces_of_mxf_files_and_transport_streams_match_a_single_pass() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let video = "-f lavfi -i color=s=64x48:r=30000/1001:d=14";
-    let usual = signal(TONES, 48_000, 14);
+    let video = "-f lavfi -i color=s=64x48:r=30000/1001:d=9";
+    let usual = signal(TONES, 48_000, 9);
     // tsdemux cuts off audio before the video, which can shift a single pass by a sample.
-    let delayed = |rate| format!("-itsoffset 0.1 {}", signal(TONES, rate, 14));
+    let delayed = |rate| format!("-itsoffset 0.1 {}", signal(TONES, rate, 9));
     let (cd, delayed) = (delayed(44_100), delayed(48_000));
     let late = format!("-itsoffset 4.5 {}", signal(TONES, 48_000, 2));
     for (name, audio, codec, is_seeked) in [
@@ -204,7 +204,7 @@ fn pieces_of_mxf_files_and_transport_streams_match_a_single_pass() {
 #[test]
 fn pieces_of_a_transport_stream_are_in_sync_to_the_sample() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let (folder, tones) = (folder.path(), signal(TONES, 48_000, 14));
+    let (folder, tones) = (folder.path(), signal(TONES, 48_000, 9));
     let input = made(folder, "in.m2ts", &format!("{VIDEO} {tones} -c:a ac3"));
     let source = fs::read(made(folder, "in.raw", &format!("{tones} -f f32le"))).expect("made");
     let source = source.as_chunks().0.iter().copied();
@@ -243,11 +243,11 @@ fn a_piece_does_not_read_the_audio_long_before_it() {
     let input = made(
         folder,
         "in.mp4",
-        &format!("{VIDEO} {}", signal(NOISE, 48_000, 14)),
+        &format!("{VIDEO} {}", signal(NOISE, 48_000, 9)),
     );
     let whole = whole_task(&input);
     let task = Task::Audio(AudioTask {
-        frames: first_frame(11_000_000_000)..whole.frames_in_all,
+        frames: first_frame(7_000_000_000)..whole.frames_in_all,
         is_independent: true,
         ..whole
     });
@@ -264,7 +264,7 @@ fn a_piece_does_not_read_the_audio_long_before_it() {
 fn the_joined_waveform_is_that_of_a_single_pass() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let (folder, whole) = (folder.path(), folder.path().join("whole"));
-    let input = made(folder, "in.wav", &signal(BURSTS, 48_000, 14));
+    let input = made(folder, "in.wav", &signal(BURSTS, 48_000, 9));
     let mut pieces = render_pieces(&input, folder, &SEAMS);
     let single = rendered(&input, &whole, &Task::Audio(whole_task(&input))).expect("rendered");
     let (joined, single) = (&waveform::list(&pieces)[0], &single.peaks[0]);

@@ -12,3 +12,6 @@ tests/support/rust-test.sh --release --package coordinator --test simulation wha
 
 export SIMULATION_SEEDS=$first..$((first + ${COUNT:-1000}))
 tests/support/rust-test.sh --release --package coordinator --test simulation disconnected_site
+
+export SIMULATION_SEEDS=$first..$((first + ${COUNT:-100}))
+tests/support/rust-test.sh --release --package coordinator --test simulation no_single_clock

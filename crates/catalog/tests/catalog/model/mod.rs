@@ -348,7 +348,7 @@ fn can_lose_data(sample: &Command) -> bool {
 
 /// Returns the first example of each broken rule, and the kinds of command that were accepted.
 fn run(level: FormatLevel, proposer: Proposer) -> (Examples, BTreeSet<&'static str>) {
-    let seeds = std::env::var("MODEL_SEEDS").map_or(40, |text| text.parse().expect("a number"));
+    let seeds = std::env::var("MODEL_SEEDS").map_or(16, |text| text.parse().expect("a number"));
     run_seeds(level, proposer, 0..seeds)
 }
 

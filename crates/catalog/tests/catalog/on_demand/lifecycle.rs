@@ -143,7 +143,7 @@ fn the_oldest_render_is_evicted_from_a_full_cache() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(48))]
+    #![proptest_config(ProptestConfig::with_cases(16))]
 
     #[test]
     fn requests_among_other_commands_keep_the_invariants(

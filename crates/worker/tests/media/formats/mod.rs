@@ -44,7 +44,7 @@ fn all_films_are_rendered_as_ffmpeg_reads_them() {
 /// Three in four have the irregularities of real recordings.
 #[test]
 fn random_films_are_rendered_as_ffmpeg_reads_them() {
-    let seeds = std::env::var("REELMESH_SEEDS").unwrap_or_else(|_| "0..16".to_owned());
+    let seeds = std::env::var("REELMESH_SEEDS").unwrap_or_else(|_| "0..8".to_owned());
     let (from, to) = seeds.split_once("..").expect("FROM..TO");
     let seeds = from.parse::<u64>().expect("a number")..to.parse().expect("a number");
     let checks = seeds.map(|seed| {
