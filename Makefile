@@ -38,10 +38,10 @@ system-test: ## Test the binary with real clusters, proxies and clients (tests/s
 	@$(RUNNER) tests/system --jobs 2 --minutes 15
 
 long-test: ## Run the tests that are too slow for CI; all of them take hours (tests/system/long)
-	@$(RUNNER) tests/system/long --recursive --minutes 180
+	@REELMESH_TEST_SHARED_MACHINE=0 $(RUNNER) tests/system/long --recursive --minutes 180
 
 bench: ## Measure the figures in docs/internals/performance.md (bench/scripts)
-	@$(RUNNER) bench/scripts --minutes 120
+	@REELMESH_TEST_SHARED_MACHINE=0 $(RUNNER) bench/scripts --minutes 120
 
 screenshots: ## Regenerate the images in docs/images (CLIP=file uses your copy of the footage)
 	@scripts/setup.sh run web test $(if $(CLIP),,footage)

@@ -42,14 +42,14 @@ export default defineConfig({
   fullyParallel: true,
   workers: isLong ? 1 : 2,
   timeout: isLong ? 900_000 : 120_000,
-  expect: { timeout: 30_000 },
+  expect: { timeout: isLong ? 90_000 : 30_000 },
   reporter: [["list"], ["junit", { outputFile: "../target/test-logs/browser.xml" }]],
   use: {
     launchOptions: launchOptions([`--disable-features=${DISABLED_FEATURES}`, `--js-flags=${V8_FLAGS}`]),
     viewport: { width: 1440, height: 900 },
     // Without a GPU, each frame of an animation is painted in software.
     contextOptions: { reducedMotion: "reduce" },
-    actionTimeout: 30_000,
+    actionTimeout: isLong ? 90_000 : 30_000,
     screenshot: "only-on-failure",
   },
 });

@@ -52,9 +52,6 @@ const pages = {
   library: `${node.url}/`,
   video: `${node.url}/videos/${items[0].id}`,
 };
-await run(program, ["cluster", "raise", "--url", node.url]).catch(
-  () => undefined,
-);
 const link = await fetchJson(`${node.url}/api/v1/shares`, {
   method: "POST",
   headers: { "content-type": "application/json" },

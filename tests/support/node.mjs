@@ -23,8 +23,7 @@ import { pause, until } from "./wait.mjs";
 for (const name of ["CONFIG", "DATA_DIR", "NODE", "JOIN_TOKEN"]) delete process.env[`REELMESH_${name}`];
 
 // Renders at the product's idle priority would starve behind other tests.
-const runsAlone = /\/(bench\/(scripts|support)|tests\/system\/long)\//.test(process.argv[1]);
-process.env.REELMESH_TEST_SHARED_MACHINE ??= runsAlone ? "0" : "1";
+process.env.REELMESH_TEST_SHARED_MACHINE ??= process.argv[1]?.includes("/bench/") ? "0" : "1";
 /** Benchmarks and long tests have the machine to themselves and measure times, so their nodes get no shortcuts. */
 export const measuresTimes = process.env.REELMESH_TEST_SHARED_MACHINE === "0";
 

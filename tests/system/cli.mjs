@@ -74,7 +74,7 @@ const interview = one("show", "interview.mp4");
 section("help, version and completions", () => {
   assert.match(text("help"), /upload[\s\S]*comments/);
   assert.match(text("help", "bins"), /rename/);
-  assert.match(text("version"), /\d+\.\d+\.\d+/);
+  assert.match(text("version"), /\d+\.\d+\.\d+.*format level \d+/);
   assert.match(text("completions", "bash"), /complete .*reelmesh/);
   const { stdout, stderr } = local.spawn([]);
   assert.match(stdout + stderr, /Usage:[\s\S]*upload/);

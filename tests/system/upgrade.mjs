@@ -20,7 +20,7 @@ import { Round } from "../support/upgrade/round.mjs";
 const usage = "upgrade.mjs PROGRAM OLDER CLIP [--short] [--rounds N] [--seed N]";
 const [{ short, rounds, seed }, ...paths] = readArguments(usage, { short: false, rounds: 1, seed: 1 });
 const [program, older, clip] = paths.map((path) => resolve(path));
-if (!existsSync(older)) skip(`${older} is missing: it is built from the Git history, or set OLDER`);
+if (!existsSync(older) && !process.env.OLDER) skip(`${older} is missing: it is built from the Git history, or set OLDER`);
 
 const began = Date.now();
 const say = (text) => console.log(`upgrade: ${Math.round((Date.now() - began) / 1000)} s: ${text}`);

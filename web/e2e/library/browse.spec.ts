@@ -77,6 +77,7 @@ test("saves a search, deletes it and undoes the deletion", { tag: "@long" }, asy
 });
 
 test("a poster scrubs through the video under the pointer", { tag: "@long" }, async ({ page }) => {
+  await page.emulateMedia({ reducedMotion: "no-preference" });
   await openLibrary(page);
   const poster = page.locator(".card-picture:has(.poster)").first();
   const { width } = await poster.boundingBox();

@@ -246,6 +246,7 @@ test(
   "posters and scrubbing previews share one WebGL context",
   { tag: "@long" },
   async ({ page, api, videos }) => {
+    await page.emulateMedia({ reducedMotion: "no-preference" });
     const logC3 = await transformOf(api, "logc3");
     await page.addInitScript(() => {
       globalThis.contexts = new Set();

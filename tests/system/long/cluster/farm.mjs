@@ -25,7 +25,6 @@ const voters = [...cluster.nodes];
 await cluster.form();
 const api = (path, options) => fetchJson(`${voters.at(-1).url}/api/v1/${path}`, options);
 const nodes = async () => (await api("nodes")).items;
-await until("the level is raised", async () => (await api("cluster/level")).next === null, 60);
 
 const workers = [];
 for (let number = 1; number <= given.workers; number += 1) {

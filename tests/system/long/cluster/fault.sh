@@ -5,4 +5,4 @@
 # @build release
 set -euo pipefail
 
-REELMESH_TEST_SHARED_MACHINE=0 exec node tests/system/fault.mjs "$REELMESH" --clip target/footage/bunny.mp4 "$@"
+exec node tests/system/fault.mjs "$REELMESH" --clip target/footage/bunny.mp4 "$@"

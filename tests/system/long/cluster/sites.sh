@@ -5,4 +5,4 @@
 # @setup test moto
 set -euo pipefail
 
-REELMESH_TEST_SHARED_MACHINE=0 exec node tests/system/sites.mjs "$REELMESH" "$@"
+exec node tests/system/sites.mjs "$REELMESH" "$@"

@@ -5,5 +5,4 @@
 # @build release
 set -euo pipefail
 
-export REELMESH_TEST_SHARED_MACHINE=0
 exec node tests/system/upgrade.mjs "$REELMESH" "${OLDER:-target/older/release}" "${CLIP:-target/clip.mp4}" "$@"
