@@ -34,7 +34,7 @@ for _ in $(seq 150); do
 done
 
 if [ "$("$program" --json ls --limit 1 | wc -l)" -eq 0 ]; then
-  echo "The library is empty. Generating a sample video, which takes about 15 seconds..."
+  echo "The library is empty. Generating a sample video..."
   reel=$(mktemp -d)
   "$program" __reel "$reel/reelmesh-reel.mp4" --seconds 5
   "$program" upload --wait "$reel/reelmesh-reel.mp4"

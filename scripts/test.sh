@@ -35,7 +35,7 @@ case ${1:-all} in
   rust) test_rust --workspace "${server[@]}" ;;
   reelmesh) test_rust --package reelmesh --package workspace-features "${server[@]}" ;;
   *)
-    crates=$(cargo tree --workspace --depth 0 --format '{p}' | cut -d' ' -f1 | xargs)
+    crates=$(cargo tree --workspace --edges normal --depth 0 --format '{p}' | cut -d' ' -f1 | xargs)
     if [[ " $crates " != *" $1 "* ]]; then
       echo "There is no test group or crate \"$1\". Valid names: web runner rust $crates" >&2
       exit 2
