@@ -83,7 +83,7 @@ test("a poster scrubs through the video under the pointer", { tag: "@long" }, as
   const { width } = await poster.boundingBox();
   await poster.hover({ position: { x: 10, y: 60 } });
   await poster.hover({ position: { x: width * 0.2, y: 60 } });
-  const sprite = poster.locator(".scrub svg");
+  const sprite = poster.locator(".scrub svg svg");
   const early = await sprite.getAttribute("viewBox");
   await poster.hover({ position: { x: width * 0.9, y: 60 } });
   await poll(() => sprite.getAttribute("viewBox")).not.toBe(early);
