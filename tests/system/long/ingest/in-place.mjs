@@ -76,6 +76,8 @@ await until(
 );
 assert.equal(await total(), files, "a move adds nothing");
 const [same] = await page("q=C0.mp4&limit=1");
-assert.deepEqual([same.id, same.in_place.path, same.in_place.state], [known.id, "archive/day-0/A0/C0.mp4", "there"]);
+assert.deepEqual([same.id, same.in_place.path], [known.id, "archive/day-0/A0/C0.mp4"]);
+// A readable file is "listed" until its analysis is queued.
+assert.match(same.in_place.state, /^(there|listed)$/);
 say(`${days * 10 * PER_FOLDER} moved files kept their videos after ${seconds(begun)} s`);
 await node.stop();

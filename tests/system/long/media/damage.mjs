@@ -98,9 +98,10 @@ const brokenFilms = async () => {
 
 /** Status and content of a response; no content if it was interrupted. */
 const download = async (id, headers = {}) => {
-  const answer = await fetch(`${node.url}/api/v1/videos/${id}/original`, { headers });
-  const bytes = await answer.arrayBuffer().catch(() => null);
-  return { status: answer.status, bytes: bytes && Buffer.from(bytes) };
+  // The node aborts the response at a damaged chunk, which can be before it has sent the headers.
+  const answer = await fetch(`${node.url}/api/v1/videos/${id}/original`, { headers }).catch(() => null);
+  const bytes = (await answer?.arrayBuffer().catch(() => null)) ?? null;
+  return { status: answer?.status, bytes: bytes && Buffer.from(bytes) };
 };
 
 const damagedOriginal = async () => {
