@@ -44,7 +44,7 @@ check_features() {
   fi
 }
 
-# CI compiles everything through Clippy. A build then repeats the warnings of what the tests have compiled.
+# CI compiles everything through Clippy. There, a build replays the cached warnings instead of linting again.
 clippy() {
   if [ "${RUSTC_WORKSPACE_WRAPPER:-}" = clippy-driver ]; then
     cargo build --locked --color never "$@" 2>&1 | awk '{ print } /^warning/ { found = 1 } END { exit found }'

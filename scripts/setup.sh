@@ -5,7 +5,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 tools=$PWD/target/tools
 PATH=$tools/bin:$PATH
-# CI lints while it compiles, but tools are not ours to lint.
+# CI compiles through Clippy, which must not lint third-party tools.
 unset RUSTC_WORKSPACE_WRAPPER
 
 packages_run=(
