@@ -36,6 +36,7 @@ pub mod library;
 mod lookup;
 pub mod render;
 pub mod sequence;
+mod shared;
 mod tables;
 
 use std::collections::BTreeMap;
@@ -70,7 +71,7 @@ use editing::proxy_rule::Rule;
 use editing::stringout::Stringout;
 use editing::subclip::Clip;
 use idempotency::StoredReplies;
-use index::SharedIndex;
+use index::Index;
 use library::bins::Bin;
 use library::in_place::InPlaceTables;
 use library::saved_search::SavedSearch;
@@ -85,6 +86,7 @@ use request_dedup::{Session, SessionId};
 use review::ReviewTables;
 use review::comment::{Comment, Marker};
 use sequence::settings::DefaultsTable;
+use shared::Shared;
 use upload::Upload;
 use upload::card::Card;
 use upload::offline::OfflineTables;
@@ -108,7 +110,7 @@ pub struct Catalog {
     nodes: BTreeMap<NodeId, Arc<Node>>,
     pools: PoolTables,
     /// Edit proxies, presets and LUTs.
-    proxy_tables: ProxyTables,
+    proxy_tables: Shared<ProxyTables>,
     /// Join tokens. There are few, so they have no index.
     tokens: BTreeMap<BlobHash, Token>,
     /// Bins. There are at most a thousand, so they have no index.
@@ -118,8 +120,8 @@ pub struct Catalog {
     rules: BTreeMap<RuleId, Rule>,
     cards: OrdMap<CardId, Arc<Card>>,
     /// Folders on external storage.
-    in_place: InPlaceTables,
-    synced_sound: AudioSyncTables,
+    in_place: Shared<InPlaceTables>,
+    synced_sound: Shared<AudioSyncTables>,
     looks: ColourTransformTable,
     sequence_defaults: DefaultsTable,
     markers: OrdMap<MarkerId, Arc<Marker>>,
@@ -129,29 +131,29 @@ pub struct Catalog {
     /// Pieces that viewers are waiting for, oldest first.
     piece_requests: Vec<PieceRequest>,
     /// Requests already applied, by session.
-    sessions: BTreeMap<SessionId, Session>,
+    sessions: Shared<BTreeMap<SessionId, Session>>,
     /// Client requests with an idempotency key.
-    asked: BTreeMap<BlobHash, StoredReplies>,
+    asked: Shared<BTreeMap<BlobHash, StoredReplies>>,
     strikes: BTreeMap<(NodeId, Work), Strikes>,
     api_tokens: BTreeMap<BlobHash, ApiToken>,
     /// The token and size charged for each video.
     charges: OrdMap<VideoId, Charge>,
-    people: UserTables,
+    people: Shared<UserTables>,
     /// Review links, versions, approvals and drawings.
-    reviews: ReviewTables,
+    reviews: Shared<ReviewTables>,
     /// Webhooks and their messages.
-    notify: NotifyTables,
+    notify: Shared<NotifyTables>,
     trash: OrdMap<VideoId, Arc<Bundle>>,
     trashed_threads: OrdMap<(VideoId, MarkerId), Arc<TrashedThread>>,
     /// The deletion lock and bins that a moved video had in its previous projects. Videos that had
     /// neither have no entry, except image sequences.
     moved: OrdMap<VideoId, Moved>,
     /// The audit log, keyed by entry number.
-    history: BTreeMap<u64, Arc<Entry>>,
+    history: Shared<BTreeMap<u64, Arc<Entry>>>,
     /// Receipts for the items that disconnected nodes have synced.
     offline: OfflineTables,
     /// Secondary indexes, derived from the records. Only the `tables` module changes them.
-    index: SharedIndex,
+    index: Shared<Index>,
 }
 
 impl Catalog {
@@ -160,7 +162,7 @@ impl Catalog {
     #[must_use]
     pub fn without_indexes(&self) -> Self {
         Self {
-            index: SharedIndex::default(),
+            index: Shared::default(),
             ..self.clone()
         }
     }
@@ -181,6 +183,18 @@ impl Catalog {
             Ok(reply) => Outcome::done(reply, context.into_effects()),
             Err(rejection) => Outcome::refused(rejection),
         }
+    }
+
+    /// Runs `change`, and undoes all of it if it fails.
+    ///
+    /// Success costs a copy of the tables that change. Undoing rebuilds the indexes, in time
+    /// proportional to the library, so reject what can be foreseen before calling this.
+    fn atomically<T>(
+        &mut self,
+        change: impl FnOnce(&mut Self) -> Result<T, Rejection>,
+    ) -> Result<T, Rejection> {
+        let before = self.without_indexes();
+        change(self).inspect_err(|_| *self = Self::from_records(before.records()))
     }
 
     /// Authorises a command, applies it, and writes its entries in the audit log.

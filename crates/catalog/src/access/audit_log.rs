@@ -193,7 +193,7 @@ impl Catalog {
                 let kept = self
                     .history
                     .split_off(&(last.saturating_add(1)).min(newest));
-                if std::mem::replace(&mut self.history, kept).is_empty() {
+                if std::mem::replace(&mut *self.history, kept).is_empty() {
                     return Ok(Reply::Already);
                 }
             }

@@ -36,7 +36,7 @@ pub fn logo_type(logo: &[u8]) -> Option<&'static str> {
 }
 
 impl Catalog {
-    pub const fn branding(&self) -> &Branding {
+    pub fn branding(&self) -> &Branding {
         &self.people.branding
     }
 

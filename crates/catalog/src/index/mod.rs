@@ -17,8 +17,6 @@ mod texts;
 mod videos;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::{Deref, DerefMut};
-use std::sync::Arc;
 
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
@@ -58,25 +56,6 @@ pub(super) struct Index {
     pub(super) asked: BTreeSet<(Timestamp, BlobHash)>,
     /// Videos in the trash by their original.
     pub(super) trash_by_hash: BTreeMap<BlobHash, BTreeSet<VideoId>>,
-}
-
-/// A copy-on-write handle to the indexes. Clones of a catalogue share them until one clone changes,
-/// and a copy that only needs the records can omit them.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct SharedIndex(Arc<Index>);
-
-impl Deref for SharedIndex {
-    type Target = Index;
-
-    fn deref(&self) -> &Index {
-        &self.0
-    }
-}
-
-impl DerefMut for SharedIndex {
-    fn deref_mut(&mut self) -> &mut Index {
-        Arc::make_mut(&mut self.0)
-    }
 }
 
 impl Index {

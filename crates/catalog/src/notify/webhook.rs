@@ -432,7 +432,7 @@ impl Catalog {
 
     /// Removes the webhooks of a removed project.
     pub(crate) fn forget_webhooks_of(&mut self, project: ProjectId) {
-        let tables = &mut self.notify;
+        let tables = &mut *self.notify;
         let is_its = |webhook: &Webhook| webhook.project == Some(project);
         tables.webhooks.retain(|_, webhook| !is_its(webhook));
         let webhooks = &tables.webhooks;
