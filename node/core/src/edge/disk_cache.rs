@@ -28,6 +28,10 @@ pub(super) const OVERHEAD_BYTES: u64 = 4096;
 /// Size of one index shard; each shard has its own lock. A shard must hold many large objects.
 const SHARD_BYTES: u64 = 1 << 30;
 
+/// The cache leaves this multiple of the reserve free. It therefore gives way before the alert about
+/// low disk space, at twice the reserve, and before uploads are refused.
+const RESERVES: u64 = 3;
+
 /// Bytes of the hash at the start of a file.
 const HEAD: usize = blake3::OUT_LEN;
 
@@ -41,7 +45,8 @@ pub(super) struct DiskCache {
 
 struct Inner {
     folder: PathBuf,
-    reserve_bytes: u64,
+    /// Free space that the cache leaves on the disk.
+    headroom_bytes: u64,
     index: Cache<Name, u64, Sizes, RandomState, Evicted>,
     writes: Arc<Semaphore>,
     /// Counter for the names of temporary files.
@@ -98,7 +103,7 @@ impl DiskCache {
             .expect("both capacities are given");
         let inner = Arc::new(Inner {
             folder: disk.folder,
-            reserve_bytes: disk.reserve_bytes,
+            headroom_bytes: disk.reserve_bytes.saturating_mul(RESERVES),
             index: Cache::with_options(options, Sizes, RandomState::new(), Evicted),
             writes: Arc::new(Semaphore::new(WRITES_MAX)),
             next: AtomicU64::new(0),
@@ -115,6 +120,21 @@ impl DiskCache {
 
     pub(super) fn used_bytes(&self) -> u64 {
         self.inner.index.weight()
+    }
+
+    /// Deletes cached files until the disk has its headroom again. Blocks on the disk.
+    pub(super) fn trim(&self) -> io::Result<()> {
+        let inner = &self.inner;
+        let mut missing_bytes = inner.headroom_bytes.saturating_sub(inner.free_bytes()?);
+        for (name, size_bytes) in inner.index.iter() {
+            if missing_bytes == 0 {
+                break;
+            }
+            inner.index.remove(&name);
+            drop(fs::remove_file(inner.path(&name)));
+            missing_bytes = missing_bytes.saturating_sub(size_bytes);
+        }
+        Ok(())
     }
 
     #[cfg(test)]
@@ -172,13 +192,14 @@ impl Inner {
         self.folder.join(format!("{name:032x}"))
     }
 
-    fn write(&self, name: Name, bytes: &[u8]) -> io::Result<()> {
+    fn free_bytes(&self) -> io::Result<u64> {
         let stat = rustix::fs::statvfs(&self.folder)?;
-        let free = stat.f_bavail.saturating_mul(stat.f_frsize);
-        if free < self.reserve_bytes.saturating_add(bytes.len() as u64) {
-            return Err(io::Error::other(
-                "free disk space is down to limits.disk_reserve",
-            ));
+        Ok(stat.f_bavail.saturating_mul(stat.f_frsize))
+    }
+
+    fn write(&self, name: Name, bytes: &[u8]) -> io::Result<()> {
+        if self.free_bytes()? < self.headroom_bytes.saturating_add(bytes.len() as u64) {
+            return Err(io::Error::other("the disk is low on space"));
         }
         let number = self.next.fetch_add(1, Ordering::Relaxed);
         let beside = self.folder.join(format!("{number}.part"));

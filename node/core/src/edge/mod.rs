@@ -24,9 +24,11 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, Shared};
 use futures::stream::BoxStream;
+use node_base::runtime::blocking;
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{OptionsBuilder, Weighter};
 use tokio::sync::Semaphore;
+use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
 use crate::link;
@@ -44,6 +46,9 @@ const READS_MAX: usize = 64;
 
 /// After this time the viewer gets an error and retries, rather than waiting longer for the origin.
 const READ_DEADLINE: Duration = Duration::from_secs(20);
+
+/// Interval between checks of the free disk space.
+const TRIM_EVERY: Duration = Duration::from_secs(5);
 
 /// Maximum concurrent prefetches across all viewers.
 const PREFETCHES_MAX: usize = 4;
@@ -68,7 +73,7 @@ pub struct Options {
 pub struct Disk {
     pub folder: PathBuf,
     pub budget_bytes: u64,
-    /// Free space that the cache must leave on the disk.
+    /// `limits.disk_reserve`. The cache leaves a multiple of it free.
     pub reserve_bytes: u64,
 }
 
@@ -295,6 +300,18 @@ impl Edge {
             .as_ref()
             .map_or(0, DiskCache::used_bytes);
         (self.inner.memory.weight(), disk)
+    }
+
+    /// Shrinks the disk cache whenever the disk is low on space, until `shutdown`.
+    pub async fn trim_disk(self, shutdown: CancellationToken) {
+        let pause = || shutdown.run_until_cancelled(tokio::time::sleep(TRIM_EVERY));
+        while pause().await.is_some() {
+            if let Some(disk_tier) = self.inner.disk_tier.clone()
+                && let Err(error) = blocking(move || disk_tier.trim()).await
+            {
+                debug!(%error, "cannot trim the disk cache");
+            }
+        }
     }
 
     /// Joins the read of `key` in progress, or starts one. It continues if this viewer disconnects.

@@ -165,6 +165,25 @@ async fn a_file_found_while_it_is_written_is_kept() {
 }
 
 #[tokio::test]
+async fn the_disk_cache_is_dropped_only_if_the_disk_is_low_on_space() {
+    let data = tempfile::tempdir().unwrap();
+    let edge = Edge::open(Origin::in_memory(), options(Some(data.path()), 1 << 20)).unwrap();
+    edge.keep(KEY, &Bytes::from_static(b"cached"));
+    until(|| edge.used_bytes().1 > 0).await;
+    for (reserve_bytes, files) in [(0, 1), (u64::MAX, 0)] {
+        let disk = Disk {
+            folder: data.path().to_owned(),
+            budget_bytes: 1 << 20,
+            reserve_bytes,
+        };
+        let cache = DiskCache::open(disk).unwrap();
+        until(|| cache.used_bytes() > 0).await;
+        cache.trim().unwrap();
+        assert_eq!(std::fs::read_dir(data.path()).unwrap().count(), files);
+    }
+}
+
+#[tokio::test]
 async fn the_disk_stays_within_its_budget_and_incomplete_files_are_removed() {
     let data = tempfile::tempdir().unwrap();
     std::fs::write(data.path().join("7.part"), "half").unwrap();

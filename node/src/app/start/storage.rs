@@ -1,4 +1,4 @@
-//! Starts the services that verify, replicate and delete originals.
+//! Starts the services that verify, replicate and delete originals, and that free disk space.
 
 use std::time::SystemTime;
 
@@ -68,8 +68,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
     services.add_on_replica("audit originals", |stop| {
         blob::replicate::audit::run(catalog.clone(), blobs.clone(), stop)
     });
-    services.add_on_replica("trash", |stop| {
-        empty_trash::run(catalog.clone(), statuses.watch(), stop)
-    });
+    services.add_on_replica("trash", |stop| empty_trash::run(catalog.clone(), stop));
+    services.add("trim cache", |stop| core.edge.clone().trim_disk(stop));
     Ok(())
 }
