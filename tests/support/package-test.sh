@@ -71,6 +71,14 @@ inside() {
   until_ready
   [ "$(videos)" = 2 ] || fail "videos are missing after a purge"
   say "Remove and purge stop the node and keep the videos."
+
+  echo "tmpfs /srv/disk tmpfs noauto,mode=1777 0 0" >>/etc/fstab
+  echo "REELMESH_DATA_DIR=/srv/disk/data" >/etc/reelmesh/environment
+  systemctl daemon-reload
+  systemctl restart reelmesh
+  until_ready
+  mountpoint --quiet /srv/disk || fail "the node started in a bare mount point"
+  say "The unit mounts another data folder before the node starts."
 }
 if [ "${1:-}" = --inside ]; then
   inside
