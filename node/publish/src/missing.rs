@@ -76,6 +76,23 @@ async fn check_complete(
 /// # Errors
 /// The store fails.
 pub async fn is_whole(origin: &Origin, generation: &Generation) -> Result<bool, origin::Error> {
+    has_files(origin, generation, !generation.is_on_demand()).await
+}
+
+/// Whether the origin has the files that the manifests list. Unlike [`is_whole`], it doesn't expect
+/// playlists that an older version may not have written.
+pub(super) async fn has_media(
+    origin: &Origin,
+    generation: &Generation,
+) -> Result<bool, origin::Error> {
+    has_files(origin, generation, false).await
+}
+
+async fn has_files(
+    origin: &Origin,
+    generation: &Generation,
+    with_playlists: bool,
+) -> Result<bool, origin::Error> {
     let base = names::folder(generation.video, generation.id);
     let there = origin.list(&base).await?;
     let has = |name: &str| there.contains_key(&format!("{base}/{name}"));
@@ -97,7 +114,7 @@ pub async fn is_whole(origin: &Origin, generation: &Generation) -> Result<bool, 
         }
         manifests.insert(unit, manifest);
     }
-    if generation.is_on_demand() {
+    if !with_playlists {
         return Ok(true);
     }
     if !waveform::list(&manifests).iter().all(|it| has(&it.name)) {

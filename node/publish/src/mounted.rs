@@ -1,7 +1,8 @@
 //! Checks that the origin belongs to this cluster.
 //!
 //! If the storage is not mounted, the mount point is an empty folder, and videos published into it
-//! would be hidden by the next mount.
+//! would be hidden by the next mount. If the origin is another cluster's, a sweep would delete all
+//! its files. The result is recorded on the [`Origin`], which refuses changes accordingly.
 
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft::Handle;
@@ -27,6 +28,10 @@ struct Evidence {
     found: usize,
     /// Whether this node is the leader, or the leader has left its marker here.
     is_leaders: bool,
+    /// Whether any node of this cluster has left its marker here.
+    has_node_marker: bool,
+    /// Another cluster that has a marker here.
+    other: Option<ClusterId>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -38,6 +43,8 @@ enum OriginStatus {
     /// Nothing was published yet, and the leader has not started to publish here.
     TooEarly,
     Another,
+    /// The origin belongs to this other cluster.
+    Taken(ClusterId),
 }
 
 fn classify(evidence: Evidence) -> OriginStatus {
@@ -47,22 +54,35 @@ fn classify(evidence: Evidence) -> OriginStatus {
         asked,
         found,
         is_leaders,
+        has_node_marker,
+        other,
     } = evidence;
     if mark.is_some_and(|mark| remembered.is_none_or(|seen| mark >= seen)) {
         return OriginStatus::Ours;
     }
+    // Require at least half of the sample to exist, because a few videos may have been published by
+    // mistake into the folder beneath the mount point.
+    let has_videos = asked > 0 && found * 2 >= asked;
+    if let (None, Some(other)) = (mark, other) {
+        // A restored cluster, or one from a version without marks, already has files here. A node
+        // that remembers a mark has lost the origin to `origin accept`.
+        let is_in_use = has_videos || (asked == 0 && has_node_marker);
+        return if is_in_use && remembered.is_none() {
+            OriginStatus::Unmarked
+        } else {
+            OriginStatus::Taken(other)
+        };
+    }
     match (asked, remembered) {
-        // Require at least half of the sample to exist, because a few videos may have been
-        // published by mistake into the folder beneath the mount point.
-        (1.., _) if found * 2 >= asked => OriginStatus::Unmarked,
+        _ if has_videos => OriginStatus::Unmarked,
         (1.., _) | (0, Some(_)) => OriginStatus::Another,
         (0, None) if is_leaders => OriginStatus::Unmarked,
         (0, None) => OriginStatus::TooEarly,
     }
 }
 
-/// Whether this node can safely publish to `origin` and delete from it. If the origin is the wrong
-/// one, the reason is recorded on `origin`.
+/// Whether this node can safely publish to `origin`. If the origin is the wrong one, the reason is
+/// recorded on `origin`.
 ///
 /// # Errors
 /// The store fails.
@@ -76,22 +96,41 @@ pub async fn is_mounted(catalog: &Handle, origin: &Origin) -> Result<bool, origi
         remembered: origin.remembered(cluster),
         ..Evidence::default()
     };
-    let mut verdict = classify(evidence);
-    if verdict != OriginStatus::Ours {
+    let is_known = evidence.mark.is_some() && evidence.mark == evidence.remembered;
+    if is_known && origin.doubt().is_none() && origin.is_recently_verified() {
+        return Ok(true);
+    }
+    let mut others = origin.clusters().await?;
+    evidence.has_node_marker = others.remove(&cluster);
+    evidence.other = others.first().copied();
+    let mut status = classify(evidence);
+    if status != OriginStatus::Ours {
         (evidence.asked, evidence.found) = sample_published(catalog, origin).await?;
         evidence.is_leaders = is_leaders(catalog, cluster, origin).await?;
-        verdict = classify(evidence);
+        status = classify(evidence);
     }
-    match (verdict, evidence.mark) {
-        (OriginStatus::Ours, Some(mark)) => origin.remember(cluster, mark),
-        (OriginStatus::TooEarly, _) => return Ok(false),
-        (OriginStatus::Another, _) => {
-            origin.set_doubt(Some(doubt(origin.url())));
-            return Ok(false);
+    let reason = match status {
+        OriginStatus::Ours | OriginStatus::Unmarked => {
+            // The order matters: both of the following calls end an earlier doubt.
+            origin.set_verified(others);
+            match evidence.mark.filter(|_| status == OriginStatus::Ours) {
+                Some(mark) => origin.remember(cluster, mark),
+                None => origin.write_mark(cluster).await?,
+            }
+            return Ok(true);
         }
-        _ => origin.write_mark(cluster).await?,
-    }
-    Ok(true)
+        OriginStatus::TooEarly => return Ok(false),
+        OriginStatus::Another => doubt(origin.url()),
+        OriginStatus::Taken(other) => taken_warning(origin.url(), other),
+    };
+    origin.set_doubt(Some(reason));
+    Ok(false)
+}
+
+fn taken_warning(url: &str, other: ClusterId) -> String {
+    format!(
+        "the origin at {url} belongs to another cluster, {other}. Publishing is paused. Check that this node has the right data folder and [origin]. If that cluster no longer exists, run `reelmesh origin accept --config cluster.toml --node NAME` on this machine; its files will then be deleted"
+    )
 }
 
 fn doubt(url: &str) -> String {
@@ -183,6 +222,7 @@ mod tests {
                 asked,
                 found,
                 is_leaders,
+                ..Evidence::default()
             };
             assert_eq!(classify(evidence), expect, "{evidence:?}");
         };
@@ -202,5 +242,30 @@ mod tests {
         // later.
         check(Some(old), Some(new), (0, 9), true, OriginStatus::Another);
         check(Some(new), Some(old), (0, 9), true, OriginStatus::Ours);
+    }
+
+    #[test]
+    fn another_clusters_origin_is_used_only_if_this_cluster_has_files_in_it() {
+        let (seen, other) = (Some(Uuid::from_u128(1)), ClusterId::LEAST);
+        let status = |mark, remembered, (found, asked), has_node_marker| {
+            classify(Evidence {
+                mark,
+                remembered,
+                asked,
+                found,
+                is_leaders: true,
+                has_node_marker,
+                other: Some(other),
+            })
+        };
+        let taken = OriginStatus::Taken(other);
+        assert_eq!(status(None, None, (0, 0), false), taken);
+        assert_eq!(status(None, None, (0, 9), false), taken);
+        assert_eq!(status(seen, seen, (0, 0), true), OriginStatus::Ours);
+        // Restored from a backup, and upgraded from a version without marks.
+        assert_eq!(status(None, None, (9, 9), false), OriginStatus::Unmarked);
+        assert_eq!(status(None, None, (0, 0), true), OriginStatus::Unmarked);
+        // The other cluster has taken it over.
+        assert_eq!(status(None, seen, (9, 9), true), taken);
     }
 }

@@ -1,4 +1,4 @@
-//! Tests of an origin whose storage is not mounted: first an empty folder, then the right one.
+//! Tests of an origin whose storage is not mounted, or that belongs to another cluster.
 
 use std::path::Path;
 use std::time::Duration;
@@ -7,9 +7,17 @@ use catalog::library::video::Status;
 use coordinator::raft::Handle;
 use media::hls::names;
 use node_core::origin::Origin;
-use protocol::id::{GenerationId, VideoId};
+use protocol::id::{ClusterId, GenerationId, VideoId};
 
 use super::{Service, fixture, missing, sweep};
+
+const SWEEP_ALL: sweep::Options = sweep::Options {
+    grace: Duration::ZERO,
+    dry_run: false,
+    retired: false,
+    list_max: 1,
+    every: None,
+};
 
 /// A node with a catalogue, an outbox and the folder `shared`, into which storage is mounted.
 struct Node {
@@ -32,6 +40,7 @@ impl Node {
     fn start(&self) -> (Service, Origin) {
         let url = format!("file://{}", self.path("shared").display());
         let origin = Origin::open(&url, self.folder.path()).unwrap();
+        let origin = origin.unverified();
         let options = fixture::options(&self.path("outbox"));
         let service = Service::new(options, self.catalog.clone(), origin.clone());
         (service, origin)
@@ -55,6 +64,27 @@ impl Node {
         let made = fixture::probed(&self.catalog, number, &name, &bytes).await;
         fixture::render(&self.catalog, made.0, &self.path("outbox")).await;
         made
+    }
+
+    /// Puts the files of another cluster into the origin: its marker and a playlist.
+    fn add_other_cluster(&self) -> [std::path::PathBuf; 2] {
+        let id = ClusterId::LEAST;
+        let keys = [
+            format!("nodes/{id}/origin.txt"),
+            format!("hls/{id}/{id}/{}", names::MASTER),
+        ];
+        keys.map(|key| {
+            let path = self.path("shared").join(key);
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+            std::fs::write(&path, "").unwrap();
+            path
+        })
+    }
+
+    /// Sweeps the origin. Returns why that was refused, if it was.
+    async fn sweep(&self, origin: &Origin) -> Option<String> {
+        let swept = sweep::run(origin, &self.catalog, SWEEP_ALL).await;
+        swept.err().map(|error| error.to_string())
     }
 
     fn status(&self, video: VideoId) -> Status {
@@ -93,14 +123,7 @@ async fn a_video_finished_while_storage_is_unmounted_is_published_later() {
     assert!(is_empty(&node.path("shared")), "nothing is written there");
     let doubt = origin.doubt().expect("it is said");
     assert!(doubt.contains("is it mounted?"), "{doubt}");
-    let options = sweep::Options {
-        grace: Duration::ZERO,
-        dry_run: false,
-        retired: false,
-        list_max: 1,
-        every: None,
-    };
-    let swept = sweep::run(&origin, &node.catalog, options).await;
+    let swept = sweep::run(&origin, &node.catalog, SWEEP_ALL).await;
     assert!(swept.unwrap_err().to_string().contains("is it mounted?"));
 
     // The node continues without intervention.
@@ -216,4 +239,50 @@ async fn nothing_is_written_to_the_mount_point_before_the_next_periodic_check() 
     node.mount("storage", "bare");
     rounds(&mut service).await;
     assert_eq!(node.status(meanwhile.0), Status::Ready);
+}
+
+#[tokio::test]
+async fn nothing_is_rendered_again_while_storage_is_unmounted() {
+    let node = Node::new().await;
+    let (video, _) = node.video(1).await;
+    let (mut service, _) = node.start();
+    rounds(&mut service).await;
+    node.mount("none", "storage");
+    assert!(service.scrub().await.is_err());
+    assert_eq!(node.status(video), Status::Ready);
+}
+
+#[tokio::test]
+async fn a_new_cluster_leaves_another_clusters_origin_alone_until_it_is_accepted() {
+    let node = Node::new().await;
+    let files = node.add_other_cluster();
+    let (video, _) = node.video(1).await;
+    let (mut service, origin) = node.start();
+    rounds(&mut service).await;
+    let refused = node.sweep(&origin).await.unwrap();
+    assert!(refused.contains("belongs to another cluster"), "{refused}");
+    assert_eq!(origin.list("").await.unwrap().len(), files.len());
+    assert_eq!(node.status(video), Status::Rendering);
+
+    let cluster = node.catalog.cluster().unwrap();
+    let replaced = origin.accept(cluster).await.unwrap();
+    assert_eq!(replaced.first(), Some(&ClusterId::LEAST));
+    rounds(&mut service).await;
+    assert_eq!(node.status(video), Status::Ready);
+    assert_eq!(node.sweep(&origin).await, None);
+    assert!(!files.iter().any(|file| file.exists()));
+}
+
+#[tokio::test]
+async fn a_cluster_publishes_to_a_shared_origin_but_does_not_sweep_it() {
+    let node = Node::new().await;
+    let (mut service, origin) = node.start();
+    rounds(&mut service).await;
+    let files = node.add_other_cluster();
+    let refused = node.sweep(&origin).await.unwrap();
+    assert!(refused.contains("origin accept"), "{refused}");
+    assert!(files.iter().all(|file| file.exists()));
+    let (video, _) = node.video(1).await;
+    rounds(&mut service).await;
+    assert_eq!(node.status(video), Status::Ready);
 }

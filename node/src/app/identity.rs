@@ -6,7 +6,7 @@ use std::fs::File;
 use std::path::Path;
 use std::str::FromStr;
 use std::sync::Arc;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use anyhow::Context;
 use coordinator::raft;
@@ -14,12 +14,17 @@ use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::now;
 use node_core::cluster;
+use node_core::origin::Origin;
 use protocol::cluster::join::Token;
 use protocol::id::{ClusterId, NodeId};
+use tracing::warn;
 use transport::Threads;
 
-use super::contacts;
 use super::data_folder::DataFolder;
+use super::{contacts, environment};
+
+/// How long a first start waits for the origin.
+const ORIGIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A join token as given by the user. It is parsed only if the machine has to join: a node that has
 /// joined starts with any token, even an invalid one.
@@ -41,7 +46,8 @@ impl fmt::Debug for JoinToken {
 }
 
 /// Loads this node's identity from the data folder. If there is none, joins the cluster with the
-/// token. Without a token, creates a new identity if the configuration has only one node.
+/// token. Without a token, creates a new identity if the configuration has only one node, and
+/// no cluster uses its origin.
 pub(super) async fn identify(
     config: &Config,
     node: &config::Node,
@@ -63,7 +69,27 @@ pub(super) async fn identify(
             data_dir.display()
         );
     }
+    Box::pin(check_origin_is_unused(config, data_dir)).await?;
     Identity::open(&tls).context("cannot create this node's keys")
+}
+
+/// Refuses an origin with a cluster's marker, because the data folder is then probably a bare mount
+/// point. An unreachable origin passes: the node checks it again before it changes anything there.
+async fn check_origin_is_unused(config: &Config, data_dir: &Path) -> anyhow::Result<()> {
+    let origin = Origin::from_section(&config.origin, data_dir, &environment);
+    let origin = origin.context("cannot open the origin")?;
+    let Ok(Ok(clusters)) = tokio::time::timeout(ORIGIN_TIMEOUT, origin.clusters()).await else {
+        warn!("the origin is unavailable; creating a new cluster without checking it");
+        return Ok(());
+    };
+    if let Some(cluster) = clusters.first() {
+        anyhow::bail!(
+            "the data folder {} does not belong to a cluster, but the origin at {} is used by cluster {cluster}, so no new cluster was created. If the data folder's disk is not mounted, mount it. If its data is lost, restore a backup with `reelmesh restore`. To start with an empty library, choose another origin, or run `reelmesh cluster init` and then `reelmesh origin accept`, after which that cluster's files are deleted",
+            data_dir.display(),
+            origin.url()
+        );
+    }
+    Ok(())
 }
 
 /// Creates the cluster's certificate authority in the data folder of its first node.
@@ -183,4 +209,28 @@ pub(super) fn began_at(data_dir: &Path) -> anyhow::Result<SystemTime> {
     std::fs::metadata(&mark)
         .and_then(|found| found.modified())
         .with_context(|| format!("cannot read {}", mark.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn an_empty_data_folder_creates_no_cluster_if_its_origin_has_a_marker() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut config = Config::load(None).unwrap();
+        config.origin.url = format!("file://{}", dir.path().join("origin").display());
+        let start = async |name: &str| {
+            let folder = DataFolder::open(&dir.path().join(name)).unwrap();
+            Box::pin(identify(&config, &config.nodes[0], &folder, None)).await
+        };
+        let cluster = start("disk").await.expect("a first start").cluster();
+        let origin = Origin::open(&config.origin.url, dir.path()).unwrap();
+        origin.write_mark(cluster).await.unwrap();
+
+        let refused = start("mount-point").await.unwrap_err().to_string();
+        assert!(refused.contains("no new cluster was created"), "{refused}");
+        assert!(!dir.path().join("mount-point/tls").exists());
+        assert_eq!(start("disk").await.unwrap().cluster(), cluster);
+    }
 }

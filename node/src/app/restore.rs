@@ -53,6 +53,8 @@ pub(crate) struct Restored {
     /// Published renders that are missing from the origin and will be rendered again, or the error
     /// that prevented the check.
     pub gone: Result<usize, String>,
+    /// Whether the origin has the marker of another cluster, normally the old one.
+    pub is_origin_shared: bool,
 }
 
 /// Counts of the user-added items in a catalogue.
@@ -102,6 +104,8 @@ pub(crate) async fn restore(
     if !replace {
         check_empty(&data_dir).await?;
     }
+    let replaced = Identity::load(&data_dir.join("tls")).ok().flatten();
+    let replaced = replaced.map(|identity| identity.cluster());
     let beside = data_dir.join(STAGING);
     remove(&beside)?;
     folder
@@ -131,7 +135,30 @@ pub(crate) async fn restore(
     let whole = fs::File::create(beside.join(WHOLE)).and_then(|file| file.sync_all());
     whole.with_context(|| format!("cannot write to {}", beside.display()))?;
     finish(&data_dir)?;
-    Ok(restored?)
+    let mut restored = restored?;
+    if restored.gone.is_ok() {
+        let marked = Box::pin(mark_origin(config, &data_dir, restored.cluster, replaced));
+        // After a failure, the running node reports what to do.
+        restored.is_origin_shared = marked.await.unwrap_or(true);
+    }
+    Ok(restored)
+}
+
+/// Lets the new cluster publish to the origin of the cluster that it `replaced` in this data folder.
+/// Otherwise it would recognise that origin only by published videos. Returns whether the origin
+/// had any marker.
+async fn mark_origin(
+    config: &Config,
+    data_dir: &Path,
+    cluster: ClusterId,
+    replaced: Option<ClusterId>,
+) -> Result<bool, origin::Error> {
+    let origin = Origin::from_section(&config.origin, data_dir, &super::environment)?;
+    let clusters = origin.clusters().await?;
+    if replaced.is_some_and(|replaced| clusters.contains(&replaced)) {
+        origin.write_mark(cluster).await?;
+    }
+    Ok(!clusters.is_empty())
 }
 
 /// Completes a restore that was interrupted after the new node was complete; otherwise does
@@ -270,6 +297,7 @@ fn count(catalog: &raft::Handle, data_dir: &Path, cluster: ClusterId) -> anyhow:
             missing: originals.iter().filter(is_missing).count(),
             origin: String::new(),
             gone: Ok(0),
+            is_origin_shared: false,
         }
     }))
 }
@@ -412,8 +440,13 @@ mod tests {
         fs::write(&from, original).unwrap();
         let hash = BlobHash::of(original);
         blobs.adopt(&from, &hash).unwrap();
+        let origin = Origin::open(&config.origin.url, &node.data_dir).unwrap();
+        origin.write_mark(first.cluster).await.unwrap();
         let second = restore(true).await.expect("told to");
         assert_eq!((second.holds.videos, second.missing), (1, 0));
+        assert!(!first.is_origin_shared && second.is_origin_shared);
+        let marked = BTreeSet::from([first.cluster, second.cluster]);
+        assert_eq!(origin.clusters().await.unwrap(), marked);
         assert_ne!(second.cluster, first.cluster);
         let kept = fs::read_dir(node.data_dir.join("replaced")).unwrap();
         let kept: Vec<_> = kept.map(|entry| entry.unwrap().path()).collect();

@@ -27,7 +27,8 @@ pub(crate) enum Origin {
     Sweep(SweepArgs),
     /// Use the configured origin even if it is empty or belonged to another cluster.
     ///
-    /// Missing files are re-rendered. Run this command on a node.
+    /// Missing files are re-rendered. Any other cluster stops publishing to the origin, and the next
+    /// sweep deletes its files. Run this command on a node.
     #[command(after_help = examples!("origin accept --config cluster.toml --node node-1"))]
     Accept(machine::Args),
 }
@@ -169,14 +170,20 @@ async fn accept(shared: &Shared, args: &machine::Args) -> Result<(), Error> {
     let store = Store::from_section(&config.origin, &node.data_dir, &node_cli::environment);
     let store = store.map_err(|error| failed(&error))?;
     let accepted = store.accept(identity.cluster()).await;
-    accepted.map_err(|error| failed(&error))?;
+    let replaced = accepted.map_err(|error| failed(&error))?;
     if shared.json {
-        println!("{}", serde_json::json!({ "accepted": store.url() }));
+        let json = serde_json::json!({ "accepted": store.url(), "replaced_clusters": replaced });
+        println!("{json}");
     } else {
         println!(
             "The cluster now publishes to {}. Files that are missing there will be rendered again.",
             store.url()
         );
+        for cluster in replaced {
+            println!(
+                "Removed the marker of cluster {cluster}. The next sweep deletes the files that only that cluster used."
+            );
+        }
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use protocol::id::BlobHash;
 use protocol::media::manifest::Object;
 use tracing::debug;
 
-use super::{Error, Headers, Origin};
+use super::{Change, Error, Headers, Origin};
 
 impl Origin {
     /// Copies `object` from the folder `from` to the folder `to`; durable once this returns. Returns
@@ -51,7 +51,7 @@ impl Origin {
             let file = mount.path().join(from);
             return Ok(self.adopt(to, &file).await?.is_some());
         }
-        let _permit = self.writes().acquire().await;
+        let _permit = self.write_permit(Change::Write).await?;
         // Not recorded as an outage: the fallback finds out whether the store is available.
         let copied = self.inner.store.copy(&source, &target).await;
         let copied = copied.inspect_err(|error| debug!(from, %error, "server-side copy failed"));

@@ -10,6 +10,9 @@ use super::explain::Class;
 pub enum Error {
     #[error("{text}")]
     Described { text: String },
+    /// The change was not attempted, because it could affect another cluster's files.
+    #[error("{text}")]
+    NotOurs { text: String },
     #[error("cannot create the origin folder {path}: {source}")]
     Folder {
         path: PathBuf,
@@ -68,7 +71,7 @@ impl Error {
     pub fn is_outage(&self) -> bool {
         match self {
             Self::Store { class, .. } => *class != Class::Other,
-            Self::Folder { .. } => true,
+            Self::Folder { .. } | Self::NotOurs { .. } => true,
             _ => false,
         }
     }

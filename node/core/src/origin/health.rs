@@ -7,7 +7,7 @@ use std::time::Duration;
 use object_store::{ObjectStoreExt as _, PutPayload};
 use protocol::id::NodeId;
 
-use super::{Class, Error, Origin};
+use super::{Change, Class, Error, Origin};
 
 /// Timeout of a write probe in a folder. A bucket's client has its own timeouts.
 const FOLDER_PROBE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -77,6 +77,7 @@ impl Origin {
     /// # Errors
     /// The object cannot be written.
     pub async fn probe_write(&self, node: NodeId) -> Result<(), Error> {
+        self.admit(Change::Write)?;
         let key = format!("nodes/probe-{node}");
         let path = self.path(&key)?;
         let rejected_bytes = &self.inner.health.rejected_bytes;

@@ -4,18 +4,20 @@
 //! new one. Each mark is a UUID that is greater than the one before. A mark older than the last one
 //! this node saw means that the folder hidden under the mount point was written to by mistake.
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
 use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
 use protocol::id::ClusterId;
+use protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use tracing::{info, warn};
 use uuid::Uuid;
 
-use super::{Error, Headers, Origin};
+use super::{Error, Headers, Origin, Scope};
 
 /// Maximum size of a mark object.
 const BYTES_MAX: u64 = 4096;
@@ -55,6 +57,13 @@ impl MarkCache {
             seen: Mutex::new(seen),
             doubt: watch::Sender::default(),
         }
+    }
+
+    /// When the last mark was written. A version 7 UUID begins with 48 bits of milliseconds.
+    pub(super) fn marked_at(&self) -> Option<Timestamp> {
+        let seen = self.seen.lock().unwrap_or_else(PoisonError::into_inner);
+        let millis = i64::try_from(seen.as_ref()?.mark.as_u128() >> 80).ok()?;
+        Some(Timestamp::from_millis(millis))
     }
 
     fn keep(&self, seen: Seen) {
@@ -122,19 +131,24 @@ impl Origin {
     /// The store fails.
     pub async fn write_mark(&self, cluster: ClusterId) -> Result<(), Error> {
         let mark = self.newer_mark(cluster);
-        self.put_mark(cluster, mark, "").await?;
+        let markers = self.with_scope(Scope::Markers);
+        markers.put_mark(cluster, mark, "").await?;
         self.remember(cluster, mark);
         Ok(())
     }
 
     /// Makes this the origin of `cluster` although published objects may be missing. The other
-    /// nodes find the mark, and the leader schedules missing renditions again.
+    /// nodes find the mark, and the leader schedules missing renditions again. Returns the clusters
+    /// from which the origin was taken over.
     ///
     /// # Errors
     /// The store fails.
-    pub async fn accept(&self, cluster: ClusterId) -> Result<(), Error> {
+    pub async fn accept(&self, cluster: ClusterId) -> Result<BTreeSet<ClusterId>, Error> {
         let mark = self.newer_mark(cluster);
-        self.put_mark(cluster, mark, INCOMPLETE).await
+        let markers = self.with_scope(Scope::Markers);
+        // The order matters. Another cluster would mark an origin without any marker again.
+        markers.put_mark(cluster, mark, INCOMPLETE).await?;
+        Box::pin(self.remove_other_markers(cluster)).await
     }
 
     /// Whether the origin was accepted and has not been checked for missing objects yet.

@@ -16,14 +16,15 @@ mod health;
 mod listing;
 mod mark;
 mod open;
+mod ownership;
 mod pacing;
 mod read;
 mod unfinished;
 mod write;
 
 use std::path::Path as FilePath;
-use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 pub use error::Error;
@@ -38,8 +39,9 @@ use object_store::path::Path;
 use object_store::signer::Signer;
 pub use open::Environment;
 use open::Opened;
+use ownership::{Change, Ownership, Scope};
 pub use read::{Found, ObjectInfo, ObjectStream};
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{Semaphore, SemaphorePermit, watch};
 pub use unfinished::{Unfinished, UnfinishedList};
 pub use write::{Headers, PutReceipt};
 
@@ -62,6 +64,7 @@ pub struct Origin {
     is_urgent: bool,
     /// See [`Self::as_class`].
     class: Option<link::Class>,
+    scope: Scope,
 }
 
 struct Inner {
@@ -92,6 +95,7 @@ struct Inner {
     /// Why the store is currently unavailable.
     trouble: watch::Sender<Option<String>>,
     memory: mark::MarkCache,
+    ownership: Mutex<Ownership>,
     health: health::Health,
 }
 
@@ -173,6 +177,7 @@ impl Origin {
         Self {
             is_urgent: false,
             class: None,
+            scope: Scope::Any,
             inner: Arc::new(Inner {
                 store: opened.store,
                 prefix: opened.prefix,
@@ -194,6 +199,7 @@ impl Origin {
                 link: opened.link,
                 trouble: watch::Sender::new(None),
                 memory,
+                ownership: Mutex::default(),
                 health: health::Health::default(),
             }),
         }
@@ -204,9 +210,9 @@ impl Origin {
     #[must_use]
     pub fn urgent(&self) -> Self {
         Self {
-            inner: Arc::clone(&self.inner),
             is_urgent: true,
             class: Some(link::Class::Viewer),
+            ..self.clone()
         }
     }
 
@@ -235,12 +241,15 @@ impl Origin {
         self.class.unwrap_or(link::Class::Proxy)
     }
 
-    fn writes(&self) -> &Semaphore {
-        if self.is_urgent {
+    /// Waits for a slot for a change, and then checks that the change is allowed.
+    async fn write_permit(&self, change: Change) -> Result<SemaphorePermit<'_>, Error> {
+        let writes = if self.is_urgent {
             &self.inner.urgent_writes
         } else {
             &self.inner.writes
-        }
+        };
+        let permit = writes.acquire().await.expect("never closed");
+        self.admit(change).map(|()| permit)
     }
 
     /// The configured URL of the store.
@@ -271,6 +280,7 @@ impl Origin {
     /// Sends a request that changes the store. Limits how many are sent at once.
     async fn write_request<T, F>(
         &self,
+        change: Change,
         action: &'static str,
         key: &str,
         call: impl FnOnce() -> F,
@@ -278,7 +288,7 @@ impl Origin {
     where
         F: Future<Output = Result<T, object_store::Error>>,
     {
-        let _permit = self.writes().acquire().await;
+        let _permit = self.write_permit(change).await?;
         let began = Instant::now();
         let done = call().await.map_err(Error::of(action, key));
         self.record("write", began, done)

@@ -14,7 +14,7 @@ use object_store::UpdateVersion;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
 use super::folder::{TIMEOUT, generic};
-use super::{Error, Origin, PutReceipt, adopt};
+use super::{Change, Error, Origin, PutReceipt, adopt};
 use crate::link::{Class, Direction, Link};
 use crate::mount::Mount;
 
@@ -133,7 +133,7 @@ impl Origin {
         source: impl AsyncRead + Unpin,
         size_bytes: u64,
     ) -> Result<PutReceipt, Error> {
-        let _permit = self.writes().acquire().await;
+        let _permit = self.write_permit(Change::Write).await?;
         let began = Instant::now();
         let written = self.write_paced(mount, key, source).await;
         let written = written.map_err(|error| Error::of("write", key)(generic(error)));

@@ -9,7 +9,7 @@ use object_store::signer::{Method, SignedUrlOptions};
 use serde::Deserialize;
 
 use super::listing::exact_path;
-use super::{Class, Error, Origin, SIGNED_FOR, folder};
+use super::{Change, Class, Error, Origin, SIGNED_FOR, folder};
 
 /// Page size, the largest that S3 allows.
 const LIST_MAX: usize = 1000;
@@ -97,6 +97,7 @@ impl Origin {
     /// # Errors
     /// The store fails.
     pub async fn abort(&self, upload: &Unfinished) -> Result<(), Error> {
+        self.admit(Change::Delete)?;
         let inner = &self.inner;
         if let Some(mount) = &inner.folder {
             let path = mount.path().join(&upload.id);

@@ -21,7 +21,7 @@ use object_store::{
 use tokio::io::AsyncReadExt as _;
 use tracing::info;
 
-use super::{Error, ObjectInfo, Origin, adopt, folder};
+use super::{Change, Error, ObjectInfo, Origin, adopt, folder};
 
 /// Number of parts of one object that are uploaded concurrently.
 const PARTS_AT_ONCE: usize = 4;
@@ -113,7 +113,7 @@ impl Origin {
         let path = self.path(key)?;
         let options = self.put_options(Some(headers), mode);
         let size_bytes = bytes.len();
-        let written = self.write_request("write", key, || async {
+        let written = self.write_request(Change::Write, "write", key, || async {
             self.acquire_write(size_bytes).await;
             let payload = PutPayload::from_bytes(bytes);
             match self.inner.store.put_opts(&path, payload, options).await {
@@ -143,7 +143,7 @@ impl Origin {
         }
         let options = self.put_options(headers, PutMode::Overwrite);
         let size_bytes = bytes.len();
-        let put = self.write_request("write", key, || async {
+        let put = self.write_request(Change::Write, "write", key, || async {
             self.acquire_write(size_bytes).await;
             let payload = PutPayload::from_bytes(bytes);
             self.inner.store.put_opts(&path, payload, options).await
@@ -207,14 +207,14 @@ impl Origin {
             attributes: self.attributes(Some(headers)),
             ..PutMultipartOptions::default()
         };
-        let begun = self.write_request("start the multipart upload of", key, || {
+        let begun = self.write_request(Change::Write, "start the multipart upload of", key, || {
             self.inner.store.put_multipart_opts(&path, options)
         });
         let part_bytes = usize::try_from(part_bytes).unwrap_or(usize::MAX);
         let mut writer = WriteMultipart::new_with_chunk_size(begun.await?, part_bytes);
         // One permit for the whole object: the number of its concurrent parts is limited
         // separately.
-        let _permit = self.writes().acquire().await;
+        let _permit = self.write_permit(Change::Write).await?;
         let began = Instant::now();
         let mut buffer = vec![0; 1 << 20];
         let written = loop {
@@ -252,14 +252,14 @@ impl Origin {
     /// has to be uploaded instead.
     ///
     /// # Errors
-    /// The key is invalid.
+    /// The key is invalid, or the origin is not this cluster's.
     pub async fn adopt(&self, key: &str, source: &FilePath) -> Result<Option<PutReceipt>, Error> {
         let path = self.path(key)?;
         let Some(mount) = &self.inner.folder else {
             return Ok(None);
         };
         let (root, source) = (mount.path().to_owned(), source.to_owned());
-        let _permit = self.writes().acquire().await;
+        let _permit = self.write_permit(Change::Write).await?;
         let began = Instant::now();
         let linked = mount.run(folder::TIMEOUT, move || {
             let parts: Vec<String> = path.parts().map(|part| part.as_ref().to_owned()).collect();
@@ -289,7 +289,7 @@ impl Origin {
     pub async fn delete(&self, key: &str) -> Result<(), Error> {
         let path = self.path(key)?;
         let store = self.deleter();
-        let removed = self.write_request("remove", key, || store.delete(&path));
+        let removed = self.write_request(Change::Delete, "remove", key, || store.delete(&path));
         match removed.await {
             Err(error) if !error.is_not_found() => Err(error),
             _ => Ok(()),
@@ -340,7 +340,7 @@ impl Origin {
         let Some(first) = paths.first().map(|path| self.key(path)) else {
             return Ok(());
         };
-        let removed = self.write_request("remove", &first, || async {
+        let removed = self.write_request(Change::Delete, "remove", &first, || async {
             let paths = stream::iter(paths.into_iter().map(Ok)).boxed();
             let mut removals = store.delete_stream(paths);
             while let Some(removal) = removals.next().await {

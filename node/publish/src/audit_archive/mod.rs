@@ -268,6 +268,10 @@ async fn delete_old(catalog: &Handle, origin: &Origin, kept_for: Span) -> anyhow
     if let Some(last) = last {
         forget(catalog, last).await?;
     }
+    // The names of the files don't say which cluster wrote them.
+    if !mounted::is_mounted(catalog, origin).await? || origin.shared_warning().is_some() {
+        return Ok(());
+    }
     for file in files(origin).await? {
         if is_over(file.until) {
             origin.delete(&file.key).await?;

@@ -94,8 +94,11 @@ impl Cleanup {
     }
 
     /// Removes a retired generation from the origin: playlists now, the rest after the grace
-    /// period.
+    /// period. It stays while another cluster may use its files.
     async fn retire(&mut self, context: &Context, generation: &Generation) -> Result<(), Error> {
+        let Some(origin) = context.origin.for_generation(generation.created_at) else {
+            return Ok(());
+        };
         let id = generation.id;
         let mut grace = context.options.retired_grace;
         let mut periods = &mut self.waiting;
@@ -105,14 +108,14 @@ impl Cleanup {
             grace = grace.min(REPLACED_GRACE);
             periods = &mut self.replaced;
         } else if periods.is_new(id) {
-            retention::close(&context.origin, &names::folder(generation.video, id)).await?;
+            retention::close(&origin, &names::folder(generation.video, id)).await?;
         }
         periods.begin(id, Instant::now());
         if !periods.is_over(id, grace, Instant::now()) {
             return Ok(());
         }
         let base = names::folder(generation.video, id);
-        let objects = retention::sweep(&context.origin, &base).await?;
+        let objects = retention::sweep(&origin, &base).await?;
         let forget = Command::ForgetGeneration { generation: id };
         match context.catalog.propose(Caller::Node, forget).await {
             Ok(_) | Err(raft::Error::Rejected(_)) => {}

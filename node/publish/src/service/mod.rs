@@ -1,13 +1,14 @@
-//! The publishing service: five loops that run concurrently, so that none waits for another.
+//! The publishing service: six loops that run concurrently, so that none waits for another.
 //!
 //! Every node monitors its origin and publishes its own units. One node, normally the leader, also
-//! copies inherited units, writes playlists and removes retired generations.
+//! copies inherited units, writes playlists, removes retired generations and finds lost files.
 
 mod cleanup;
 mod inherit;
 mod monitor;
 mod playlists;
 mod queue;
+mod scrub;
 mod units;
 
 #[cfg(test)]
@@ -34,6 +35,7 @@ use tokio_util::sync::CancellationToken;
 use self::cleanup::Cleanup;
 use self::monitor::Monitor;
 use self::playlists::Writer;
+use self::scrub::Scrub;
 use super::mounted;
 use super::uploader::{self, OnWritten};
 
@@ -159,8 +161,10 @@ impl Service {
             Box::pin(units::run(&context, is_ours.clone())),
             Box::pin(inherit::run(&context, is_ours.clone())),
             Box::pin(writer.run(&context, is_ours.clone())),
-            Box::pin(cleanup.run(&context, is_ours)),
+            Box::pin(cleanup.run(&context, is_ours.clone())),
         );
+        let scrub = Box::pin(Scrub::default().run(&context, is_ours));
+        let loops = futures::future::join(loops, scrub);
         shutdown.run_until_cancelled(loops).await;
     }
 }
@@ -237,6 +241,10 @@ impl Service {
         }
         round.fine &= self.cleanup.retire_all(context).await && is_restored;
         round
+    }
+
+    pub(super) async fn scrub(&self) -> Result<(), Error> {
+        Box::pin(Scrub::default().step(&self.context)).await
     }
 
     pub(super) async fn clean_outbox(&self) -> Result<(), Error> {

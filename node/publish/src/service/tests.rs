@@ -309,3 +309,32 @@ async fn a_limited_link_gets_few_units_at_a_time_and_the_small_ones_first() {
     let started = std::iter::from_fn(|| queue.start(now)).map(|it| it.unit);
     assert_eq!(started.collect::<Vec<_>>(), [Unit::Audio(0), Unit::Stills]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn videos_whose_files_are_gone_are_rendered_again() {
+    let setup = Setup::new().await;
+    let mut videos = Vec::new();
+    for number in 1..=4 {
+        videos.push(setup.video(number).await);
+    }
+    setup.start();
+    seconds(5).await;
+    let files = async |index: usize| -> Vec<String> {
+        let folder = names::folder(videos[index].0, videos[index].1);
+        let keys = setup.origin.list(&folder).await.unwrap().into_keys();
+        keys.collect()
+    };
+    // The first pass checks every file of the first video.
+    let segment = files(0).await.into_iter().find(|key| key.contains(".m4s"));
+    setup.origin.delete_all(segment).await.unwrap();
+    setup.origin.delete_all(files(1).await).await.unwrap();
+    // This playlist is missing only briefly.
+    let master = names::key(videos[2].0, videos[2].1, names::MASTER);
+    setup.origin.delete(&master).await.unwrap();
+    seconds(10).await;
+    setup.origin.put(&master, Bytes::new()).await.unwrap();
+    seconds(30).await;
+    let statuses: Vec<Status> = videos.iter().map(|it| setup.status(it.0)).collect();
+    assert_eq!(statuses[..2], [Status::Rendering; 2]);
+    assert_eq!(statuses[2..], [Status::Ready; 2]);
+}

@@ -101,11 +101,15 @@ pub struct Report {
 /// Sweeps the whole origin once.
 ///
 /// # Errors
-/// The origin or the catalogue cannot be read.
+/// The origin or the catalogue cannot be read, or the origin is not this cluster's alone.
 pub async fn run(origin: &Origin, catalog: &Handle, options: Options) -> Result<Report, Error> {
+    origin.expire_verification();
     if !mounted::is_mounted(catalog, origin).await? {
         let early = || "the cluster has not published to it yet".to_owned();
         return Err(Error::Unmounted(origin.doubt().unwrap_or_else(early)));
+    }
+    if let Some(warning) = origin.shared_warning() {
+        return Err(Error::Unmounted(warning));
     }
     let mut sweep = Sweep {
         origin,

@@ -441,7 +441,9 @@ async function elsewhere(open, reel) {
     ["public", ""],
     ["private", 'private = true\nsignature = "nginx-md5"'],
   ]) {
-    const node = await startNode(`${mode}-${store.name.toLowerCase()}`, delivery, reel, store);
+    // Each cluster needs its own origin.
+    const section = store.section.replace("/a/prefix", `/a/${mode}`);
+    const node = await startNode(`${mode}-${store.name.toLowerCase()}`, delivery, reel, { section });
     const isPrivate = mode === "private";
     let master = node.video.hls_url;
     if (isPrivate) master = path((await firstGrant(node)).hls_url);

@@ -64,6 +64,18 @@ impl Check {
 
     /// Checks that this is the origin that the node has published to before.
     pub(super) async fn mark(&self) -> CheckResult {
+        if let Some(own) = self.cluster {
+            let clusters = self.origin.clusters().await?;
+            if let Some(other) = clusters.iter().find(|cluster| **cluster != own) {
+                let text = format!("the origin has the marker of another cluster, {other}");
+                let fix = "give each cluster its own origin; if that cluster no longer exists, run `reelmesh origin accept --config cluster.toml --node NAME` on this machine";
+                return Ok(if clusters.contains(&own) {
+                    Finding::warning(text, fix)
+                } else {
+                    Finding::failed(text, fix)
+                });
+            }
+        }
         let mut found = self.origin.has_its_mark().await?;
         if found.is_none()
             && let Some(cluster) = self.cluster

@@ -67,7 +67,12 @@ async fn a_node_of_an_existing_cluster_is_warned_about_a_missing_marker() {
     assert_eq!(checked(url, "auto", data.path()).await.warnings(), 1);
 
     let origin = crate::origin::Origin::open(url, data.path()).unwrap();
+    let other = protocol::id::ClusterId::LEAST;
+    origin.write_mark(other).await.unwrap();
+    assert_eq!(checked(url, "auto", data.path()).await.failures(), 1);
+
     origin.accept(identity.cluster()).await.unwrap();
+    std::fs::remove_file(data.path().join("origin.json")).unwrap();
     assert_eq!(checked(url, "auto", data.path()).await.warnings(), 0);
 }
 
