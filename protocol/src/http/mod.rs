@@ -16,6 +16,9 @@ pub mod webhook;
 
 use serde::{Deserialize, Serialize};
 
+/// Response header with the BLAKE3 hash of the body, in hexadecimal.
+pub const CHECKSUM_HEADER: &str = "reelmesh-blake3";
+
 /// One page of a list.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

@@ -104,6 +104,7 @@ impl Endpoint {
             ));
         };
         let mut builder = reqwest::Client::builder()
+            .user_agent(concat!("reelmesh/", env!("CARGO_PKG_VERSION")))
             .connect_timeout(connect_timeout)
             .timeout(Duration::from_secs(30))
             // Follow no redirects and use no proxy, so that the token never goes to another

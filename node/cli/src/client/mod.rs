@@ -5,6 +5,7 @@ mod lookup;
 pub(crate) mod matching;
 mod named;
 mod resume;
+pub(crate) mod unknown;
 
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -12,6 +13,7 @@ use std::time::Duration;
 
 use percent_encoding::percent_decode_str;
 use protocol::api_token::Secret;
+use protocol::http::CHECKSUM_HEADER;
 use reqwest::{Method, Response, StatusCode, header};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -156,7 +158,7 @@ impl Client {
     /// The body of `/readyz`, whatever its status; `None` if no node answers.
     pub async fn readiness<T: DeserializeOwned>(&self) -> Option<T> {
         let body = self.node().readiness().await?;
-        serde_json::from_slice(&body).ok()
+        unknown::parse(&body).ok()
     }
 
     pub async fn fetch<T: DeserializeOwned>(
@@ -334,6 +336,24 @@ impl Client {
         Ok(())
     }
 
+    /// Like [`Self::download`], and compares the file with the node's checksum. Returns whether the
+    /// node sent one.
+    pub async fn download_verified(&self, path: &str, part: &mut Part) -> Result<bool, Error> {
+        let mut hasher = Box::new(blake3::Hasher::new());
+        let mut see = |bytes: &[u8]| {
+            hasher.update(bytes);
+        };
+        let headers = self.download_observed(path, part, &mut see).await?;
+        let Some(expected) = headers.get(CHECKSUM_HEADER) else {
+            return Ok(false);
+        };
+        if expected.as_bytes() != hasher.finalize().to_string().as_bytes() {
+            let message = format!("the download from {} has a wrong checksum", self.shown());
+            return Err(Error::new(Kind::Failed, message).hint("run the command again"));
+        }
+        Ok(true)
+    }
+
     /// Like [`Self::download`], but posts a form and downloads the response. Passes every chunk to
     /// `see`.
     pub(crate) async fn download_form(
@@ -458,6 +478,7 @@ impl Client {
         request: &Request<'_>,
         attempt: impl AsyncFn(&Endpoint) -> Result<T, Failure>,
     ) -> Result<T, Error> {
+        unknown::check_request(request.body.as_deref().unwrap_or_default())?;
         let first = self.current.load(Ordering::Relaxed);
         let is_change = request.method != Method::GET;
         let is_repeatable = !is_change || request.key.is_some();
@@ -528,7 +549,7 @@ impl Client {
     }
 
     fn parse<T: DeserializeOwned>(&self, body: &[u8]) -> Result<T, Error> {
-        serde_json::from_slice(body).map_err(|error| {
+        unknown::parse(body).map_err(|error| {
             let message = format!("unexpected response from {}: {error}", self.shown());
             Error::new(Kind::Failed, message)
                 .hint("check that the CLI and the node are the same version")

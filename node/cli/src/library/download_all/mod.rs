@@ -24,7 +24,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
 use super::sequence::{frames, shot_name};
-use crate::client::Client;
+use crate::client::{Client, unknown};
 use crate::output::mirror::{Expected, Mirror};
 use crate::progress::{Bars, Progress};
 use crate::{Error, Kind, Shared};
@@ -412,7 +412,7 @@ fn project_name(projects: &BTreeMap<ProjectId, String>, id: ProjectId) -> String
 }
 
 fn parse(fields: &Fields) -> Result<Video, Error> {
-    serde_json::from_value(Value::Object(fields.clone())).map_err(|error| {
+    unknown::parse(Value::Object(fields.clone()).to_string().as_bytes()).map_err(|error| {
         Error::new(
             Kind::Failed,
             format!("unexpected response from the node: {error}"),
