@@ -11,10 +11,12 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { dirname, join } from "node:path";
+import { blake3 } from "../../web/node_modules/@noble/hashes/blake3.js";
 import { fetchJson } from "../support/api.mjs";
 import { readArguments } from "../support/arguments.mjs";
 import { TestNode } from "../support/node.mjs";
 import { choosePassword } from "../support/people.mjs";
+import { failsWith, run } from "../support/process.mjs";
 import { until } from "../support/wait.mjs";
 
 const [, program = "target/debug/reelmesh"] = readArguments("output.mjs [PROGRAM]", {});
@@ -147,6 +149,40 @@ await test("Ctrl-C removes the partial file and its folder", async () => {
   stalled.close();
   assert.equal(status, 130);
   assert(!exists("stalled"));
+});
+
+/** Runs the CLI against a server that always responds with `body`, as a later version might. */
+const againstNewer = async (line, body, headers = {}) => {
+  let agent;
+  const server = createServer((request, response) => {
+    agent = request.headers["user-agent"];
+    response.writeHead(200, headers).end(body);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const words = [...line.split(" "), "--to", `http://127.0.0.1:${server.address().port}`];
+  const output = await run(node.program, words, { cwd, env }).finally(() => server.close());
+  assert.match(agent, /^reelmesh\/\d+\.\d+\.\d+/);
+  return output;
+};
+
+await test("a backup of a newer version is kept only if its checksum matches", async () => {
+  const body = Buffer.from("REELSNAP of a later format");
+  const checksum = { "reelmesh-blake3": Buffer.from(blake3(body)).toString("hex") };
+  await againstNewer("backup newer/backup", body, checksum);
+  await failsWith(1, againstNewer("backup newer/backup", `${body}, damaged`, checksum));
+  await failsWith(1, againstNewer("backup newer/backup", `${body}, without a checksum`));
+  assert.deepEqual([list("newer"), read("newer/backup")], [["backup"], body]);
+});
+
+await test("values of a newer version are printed as they came, and never overwritten", async () => {
+  const [known] = (await api("presets")).items;
+  const items = [{ ...known, name: "newer", codec: "av2", overlays: { watermark: true } }, known];
+  const body = JSON.stringify({ items, next_cursor: null, total: 2 });
+  const { stdout, stderr } = await againstNewer("--json proxies presets", body);
+  assert.deepEqual(stdout.match(/"codec":"\w+"/g), ['"codec":"av2"', `"codec":"${known.codec}"`]);
+  assert.match(stderr, /warning: .*"av2"/);
+  const refused = await failsWith(1, againstNewer("proxies presets set newer --lines 720", body));
+  assert.match(refused.stderr, /could overwrite the value "av2"/);
 });
 
 await test("argument errors are JSON with --json", () => {

@@ -5,7 +5,8 @@
 //     node tests/system/upgrade.mjs PROGRAM OLDER CLIP [--short] [--rounds 1] [--seed 1]
 //
 // Each round has new folders. The seed determines which nodes are killed, and when. With --short, there is less
-// traffic, only one node goes back and forth again, and no backup is restored.
+// traffic, only one node goes back and forth again, and no restored node is started.
+// OLDER can be the binary of any release.
 //
 // @setup clip older-debug
 // @seconds 70

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io;
+use std::io::{self, Seek as _};
 use std::path::Path;
 
 use futures::future::BoxFuture;
@@ -18,6 +18,7 @@ use tokio::task::spawn_blocking;
 use catalog::Catalog;
 
 use super::error::OpenError;
+use super::storage::envelope;
 use super::storage::snapshots::{self, Snapshots};
 use super::types::{LeaderId, LogId, Membership, SnapshotMeta, StoredMembership};
 use super::{Handle, Options, open_storage};
@@ -116,12 +117,29 @@ impl Backup {
         snapshots::write(file, &self.meta(Membership::default()), &self.catalog).map(drop)
     }
 
+    /// Copies `written`, the result of [`Self::write`], to `file` in a form that the `backup` command
+    /// of older versions accepts and their `restore` refuses. Blocks.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn wrap(&self, mut written: &File, file: &File) -> io::Result<()> {
+        written.rewind()?;
+        envelope::write(file, &self.catalog, written)
+    }
+
     /// Reads a backup and verifies it. Blocks.
     ///
     /// # Errors
-    /// The file is missing, truncated, damaged, or not a backup.
+    /// The file is missing, truncated, damaged, or not a backup. The kind is
+    /// [`io::ErrorKind::Unsupported`] if a newer version wrote it.
     pub fn read(path: &Path) -> io::Result<Self> {
-        let loaded = snapshots::load(path)?;
+        let loaded = envelope::load(path).map_err(|error| {
+            if snapshots::is_newer(&error) {
+                io::Error::new(io::ErrorKind::Unsupported, error)
+            } else {
+                error
+            }
+        })?;
         Ok(Self {
             catalog: loaded.catalog,
             index: loaded.meta.last_log_id.map_or(0, |last| last.index),

@@ -1,6 +1,6 @@
 //! `reelmesh backup` and `restore`: save the catalogue to a file and load it again.
 
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use coordinator::raft::Backup;
@@ -55,27 +55,36 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
     } else {
         "/cluster/backup"
     };
-    client.download(path, &mut part).await?;
     // Check the new backup before it replaces an older one.
-    let backup = read(&temporary)?;
+    let has_checksum = client.download_verified(path, &mut part).await?;
+    let backup = match Backup::read(&temporary) {
+        Ok(backup) => Some(backup),
+        Err(error) if has_checksum && error.kind() == ErrorKind::Unsupported => None,
+        Err(error) => return Err(unreadable(&temporary, &error)),
+    };
     let size_bytes = part.size_bytes();
     part.commit()?;
-    let holds = ItemCounts::of(&backup.catalog);
+    let holds = backup.as_ref().map(|it| ItemCounts::of(&it.catalog));
     if shared.json {
         let file = &args.file;
+        let (videos, clips) = holds.map(|it| (it.videos, it.clips)).unzip();
+        let kept = holds.map(|it| it.kept);
         println!(
             "{}",
-            serde_json::json!({ "file": file, "size_bytes": size_bytes, "videos": holds.videos, "clips": holds.clips, "kept": holds.kept })
+            serde_json::json!({ "file": file, "size_bytes": size_bytes, "videos": videos, "clips": clips, "kept": kept })
         );
         return Ok(());
     }
+    let newer = || "checksum verified, but only a newer version can restore it".to_owned();
     println!(
         "Backed up the catalogue to {}: {} ({}).",
         args.file.display(),
-        in_words(holds),
+        holds.map_or_else(newer, in_words),
         table::bytes(size_bytes)
     );
-    if args.without_leader {
+    if args.without_leader
+        && let Some(backup) = &backup
+    {
         println!(
             "The backup contains the changes that had reached this node by {}. Later changes may exist on other nodes only.",
             table::time(backup.catalog.at())
@@ -89,7 +98,7 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
 
 pub(crate) async fn restore(shared: &Shared, args: RestoreArgs) -> Result<(), Error> {
     let (config, node) = args.machine.load()?;
-    let backup = read(&args.file)?;
+    let backup = Backup::read(&args.file).map_err(|error| unreadable(&args.file, &error))?;
     let restored = match app::restore(&config, &node, backup, args.replace).await {
         Ok(restored) => restored,
         Err(error @ app::restore::Error::InUse { .. }) => {
@@ -160,8 +169,8 @@ pub(crate) fn count(count: usize, one: &str, many: &str) -> String {
     }
 }
 
-fn read(file: &Path) -> Result<Backup, Error> {
-    Backup::read(file).map_err(|error| match error.kind() {
+fn unreadable(file: &Path, error: &io::Error) -> Error {
+    match error.kind() {
         ErrorKind::NotFound => {
             Error::new(Kind::NotFound, format!("{} does not exist", file.display()))
         }
@@ -176,5 +185,5 @@ fn read(file: &Path) -> Result<Backup, Error> {
             Kind::Failed,
             format!("cannot read {}: {error}", file.display()),
         ),
-    })
+    }
 }

@@ -134,7 +134,7 @@ async function checkDataFolder(node, work, json, say) {
   };
   await node.start();
   const { ana } = await check("at its own format level");
-  // The data of the latest release is at the newest format level until another one is added.
+  // Directly after a release, its data is already at the newest format level.
   if ((await new Reader(node.url, ana).json("/api/v1/cluster/level")).next !== null) {
     const { stdout } = await run(node.program, ["cluster", "raise", "--json", "--to", node.url]);
     assert.equal(JSON.parse(stdout).next, null);

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { seeded } from "../chance.mjs";
 import { freeBox, sha256 } from "../files.mjs";
 import { TestCluster } from "../node.mjs";
-import { run } from "../process.mjs";
+import { failsWith, run, temporaryFolder } from "../process.mjs";
 import { pause, until } from "../wait.mjs";
 import { agree } from "./catalogues.mjs";
 import { levelAt, mustNotStart, mustWaitFor, raiseAndKill } from "./level.mjs";
@@ -67,6 +67,11 @@ export class Round {
       await this.#restore(this.program, this.older);
       await this.#restore(this.older, this.program);
       this.say("each program restores the older one's backup, and sends the other a snapshot");
+      if (levels?.[0] > 1) {
+        await this.#backUp();
+        await this.#restore(this.program, this.program);
+        this.say(`the older CLI's backup at format level ${levels[1]} is complete`);
+      }
     }
 
     for (const part of traffic) if (part !== this.events) await part.end();
@@ -202,14 +207,7 @@ export class Round {
       ]) {
         await command(...words);
       }
-      // The CLI verifies a backup by reading it, which it can't do once the format level has been raised.
-      this.olderLevel ??= level;
-      const backup = command("backup", join(folder, "older.backup"));
-      if (level === this.olderLevel) await backup;
-      else {
-        const message = await backup.then(() => "it succeeded", String);
-        if (!/the record (has version|is of level|uses format level) \d/.test(message)) throw new Error(`the older backup: ${message}`);
-      }
+      await this.#olderBackup(command, level);
       // Commands that the first release does not have.
       const later = [
         ["trash"],
@@ -227,6 +225,25 @@ export class Round {
       if (help.includes("  trash ")) for (const words of later) await command(...words);
     }
     this.say(`the older CLI works at format level ${level}`);
+  }
+
+  /** The older CLI decodes its backup, so at a newer format level it gets one that only the newer program restores. */
+  async #olderBackup(command, level) {
+    this.olderLevel ??= level;
+    const file = join(this.cluster.folder, "older.backup");
+    const backup = command("backup", "--json", file);
+    if (level === this.olderLevel) return backup;
+    // The first release is a documented exception.
+    if (this.olderLevel === 1) return assert.match((await failsWith(1, backup)).stdout, /the record has version \d/);
+    const saved = JSON.parse((await backup).stdout);
+    const cwd = temporaryFolder("restored");
+    const restore = (program) => run(program, ["restore", "--json", file, "--data-dir", "data"], { cwd });
+    assert.match((await failsWith(1, restore(this.older))).stdout, /cannot write the catalogue/);
+    assert.deepEqual((await readdir(join(cwd, "data"))).sort(), ["lock", "restoring"], "nothing is restored");
+    const restored = JSON.parse((await restore(this.program)).stdout);
+    assert.equal(restored.clips, saved.clips);
+    // A restore drops unfinished uploads.
+    assert.ok(restored.originals >= 2 && saved.videos >= restored.videos, JSON.stringify({ saved, restored }));
   }
 
   /** Notes what is acknowledged, and backs it up with the older program. */

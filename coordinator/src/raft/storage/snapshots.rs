@@ -305,9 +305,12 @@ pub(crate) fn write(file: &File, meta: &SnapshotMeta, catalog: &Catalog) -> io::
 
 /// Reads a whole snapshot and verifies it.
 pub(crate) fn load(path: &Path) -> io::Result<Loaded> {
-    let mut reader = Reader::open(path)?;
+    load_from(Reader::open(path)?, path.metadata()?.len())
+}
+
+pub(super) fn load_from(mut reader: Reader, size_bytes: u64) -> io::Result<Loaded> {
     let meta = reader.meta()?;
-    let catalog = if path.metadata()?.len() < PARALLEL_FROM_BYTES {
+    let catalog = if size_bytes < PARALLEL_FROM_BYTES {
         Catalog::from_records(reader.batch(usize::MAX)?)
     } else {
         load_in_parallel(reader)?
@@ -359,14 +362,14 @@ struct NewerFormat {
 }
 
 /// Whether `error` means that the snapshot is intact, but was written by a newer version.
-fn is_newer(error: &io::Error) -> bool {
+pub(crate) fn is_newer(error: &io::Error) -> bool {
     let Some(cause) = error.get_ref() else {
         return false;
     };
     cause.is::<NewerFormat>() || matches!(cause.downcast_ref(), Some(codec::Error::Newer { .. }))
 }
 
-fn damaged(why: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {
+pub(super) fn damaged(why: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, why)
 }
 
@@ -390,14 +393,14 @@ impl Trailer {
     }
 }
 
-struct Writer<'a> {
+pub(super) struct Writer<'a> {
     file: BufWriter<&'a File>,
     block: Vec<u8>,
     totals: Trailer,
 }
 
 impl<'a> Writer<'a> {
-    fn begin(file: &'a File) -> io::Result<Self> {
+    pub(super) fn begin(file: &'a File) -> io::Result<Self> {
         let mut file = BufWriter::new(file);
         file.write_all(MAGIC)?;
         file.write_all(&FORMAT.to_le_bytes())?;
@@ -408,7 +411,7 @@ impl<'a> Writer<'a> {
         })
     }
 
-    fn frame<T: Encode>(&mut self, level: FormatLevel, value: &T) -> io::Result<()> {
+    pub(super) fn frame<T: Encode>(&mut self, level: FormatLevel, value: &T) -> io::Result<()> {
         let bytes = codec::encode_at(level, value).map_err(io::Error::other)?;
         let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
         self.totals.frames += 1;
@@ -440,7 +443,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Writes the trailer and syncs the file; returns the number of records.
-    fn finish(mut self) -> io::Result<u64> {
+    pub(super) fn finish(mut self) -> io::Result<u64> {
         if !self.block.is_empty() {
             self.end_block()?;
         }
@@ -455,8 +458,8 @@ impl<'a> Writer<'a> {
     }
 }
 
-struct Reader {
-    file: BufReader<File>,
+pub(super) struct Reader {
+    file: Box<dyn Read + Send>,
     block: Vec<u8>,
     /// Read position within `block`.
     at: usize,
@@ -465,8 +468,11 @@ struct Reader {
 }
 
 impl Reader {
-    fn open(path: &Path) -> io::Result<Self> {
-        let mut file = BufReader::new(File::open(path)?);
+    pub(super) fn open(path: &Path) -> io::Result<Self> {
+        Self::new(Box::new(BufReader::new(File::open(path)?)))
+    }
+
+    pub(super) fn new(mut file: Box<dyn Read + Send>) -> io::Result<Self> {
         let mut magic = [0; 8];
         file.read_exact(&mut magic)?;
         let format = read_u32(&mut file)?;
@@ -485,7 +491,7 @@ impl Reader {
         })
     }
 
-    fn meta(&mut self) -> io::Result<SnapshotMeta> {
+    pub(super) fn meta(&mut self) -> io::Result<SnapshotMeta> {
         let meta: Meta = self.frame()?.ok_or_else(|| damaged("empty"))?;
         meta.try_into().map_err(damaged)
     }
@@ -503,7 +509,7 @@ impl Reader {
     }
 
     /// Returns the next frame; `None` at the end, where the trailer is checked.
-    fn frame<T: Decode<()>>(&mut self) -> io::Result<Option<T>> {
+    pub(super) fn frame<T: Decode<()>>(&mut self) -> io::Result<Option<T>> {
         if self.at == self.block.len() && !self.ended {
             self.next_block()?;
         }

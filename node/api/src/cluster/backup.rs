@@ -5,10 +5,11 @@
 
 use std::fs::File;
 use std::io::{self, Seek};
+use std::path::Path;
 
 use axum::body::Body;
 use axum::extract::{Query, State};
-use axum::http::header;
+use axum::http::{HeaderMap, HeaderName, header};
 use axum::response::{IntoResponse, Response};
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::Caller;
@@ -16,6 +17,8 @@ use coordinator::raft::Backup;
 use futures::TryStreamExt;
 use node_base::runtime::now;
 use node_core::telemetry::metrics;
+use protocol::cluster::format_level::FormatLevel;
+use protocol::http::CHECKSUM_HEADER;
 use protocol::http::problem::Problem;
 use tokio_util::io::ReaderStream;
 
@@ -36,6 +39,8 @@ pub(crate) struct BackupQuery {
 }
 
 /// Download a backup of the catalogue
+///
+/// The header `Reelmesh-Blake3` has the BLAKE3 hash of the file.
 #[utoipa::path(get, path = "/api/v1/cluster/backup", tag = "nodes", params(BackupQuery),
     responses(
         (status = 200, content_type = "application/octet-stream"),
@@ -45,6 +50,7 @@ pub(crate) async fn backup(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
+    request_headers: HeaderMap,
     Query(asked): Query<BackupQuery>,
 ) -> Result<Response, Error> {
     // The backup includes every change that was acknowledged before the request.
@@ -53,16 +59,13 @@ pub(crate) async fn backup(
         audit_log::record(&api, caller, AuditCommand::Backup).await?;
     }
     let failed = |error: &dyn std::fmt::Display| Error::internal("write the backup", error);
+    // The CLIs up to `aa2fe677` send no `User-Agent`.
+    let is_older_cli = !request_headers.contains_key(header::USER_AGENT);
     let written = tokio::task::spawn_blocking(move || {
-        // An unnamed file disappears even if the process is killed.
-        let mut file = tempfile::tempfile_in(&api.data_dir)?;
-        Backup::of(&api.catalog).write(&file)?;
-        file.rewind()?;
-        let size_bytes = file.metadata()?.len();
-        Ok::<(File, u64), io::Error>((file, size_bytes))
+        write(&Backup::of(&api.catalog), &api.data_dir, is_older_cli)
     });
     let written = written.await.map_err(|error| failed(&error))?;
-    let (file, size_bytes) = written.map_err(|error| failed(&error))?;
+    let (file, size_bytes, checksum) = written.map_err(|error| failed(&error))?;
     let stream = ReaderStream::with_capacity(tokio::fs::File::from_std(file), READ_BYTES);
     let mut left_bytes = size_bytes;
     let stream = stream.inspect_ok(move |part| {
@@ -76,6 +79,25 @@ pub(crate) async fn backup(
         (header::CONTENT_TYPE, "application/octet-stream".to_owned()),
         (header::CONTENT_LENGTH, size_bytes.to_string()),
         (header::CACHE_CONTROL, "no-store".to_owned()),
+        (HeaderName::from_static(CHECKSUM_HEADER), checksum),
     ];
     Ok((headers, Body::from_stream(stream)).into_response())
+}
+
+/// Writes `backup` to a temporary file in `folder`. Returns the file, its size and its checksum.
+fn write(backup: &Backup, folder: &Path, is_older_cli: bool) -> io::Result<(File, u64, String)> {
+    // An unnamed file disappears even if the process is killed.
+    let mut file = tempfile::tempfile_in(folder)?;
+    backup.write(&file)?;
+    // Up to format level 3, `aa2fe677` must be able to restore the file.
+    if is_older_cli && backup.catalog.level() > FormatLevel::THIRD {
+        let wrapped = tempfile::tempfile_in(folder)?;
+        backup.wrap(&file, &wrapped)?;
+        file = wrapped;
+    }
+    file.rewind()?;
+    let checksum = blake3::Hasher::new().update_reader(&file)?.finalize();
+    file.rewind()?;
+    let size_bytes = file.metadata()?.len();
+    Ok((file, size_bytes, checksum.to_string()))
 }

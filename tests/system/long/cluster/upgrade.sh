@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Upgrades all nodes under heavy traffic, back and forth, and restores the older release's backup.
+# Upgrades all nodes under heavy traffic, back and forth, and restores the older release's backups.
+# Set OLDER to the binary of any release; the default is the latest.
 #
 # @setup clip older
 # @build release
