@@ -8,7 +8,7 @@ use std::process::Command;
 use node_base::config::{self, Config};
 use node_base::runtime::now;
 use node_cli::client::Client;
-use node_cli::cluster::findings::{self, Severity};
+use node_cli::cluster::findings::{self, Finding, Severity};
 use node_cli::cluster::nodes::describe_level;
 use node_cli::{Error, Kind, Shared};
 use node_core::origin::check::{Outcome, Step};
@@ -227,11 +227,7 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
             }
             match findings::all(client, &page.items).await {
                 Ok(found) => steps.extend(found.into_iter().map(|finding| {
-                    let outcome = match finding.severity {
-                        Severity::Advice => Outcome::Ok,
-                        Severity::Warning => Outcome::Warning,
-                        Severity::Failure => Outcome::Failed,
-                    };
+                    let outcome = outcome_of(&finding);
                     step(finding.check, outcome, finding.text, Some(finding.hint))
                 })),
                 Err(error) => {
@@ -242,6 +238,15 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
         }
     }
     steps
+}
+
+fn outcome_of(finding: &Finding) -> Outcome {
+    match finding.severity {
+        Severity::Advice => Outcome::Ok,
+        // A lost original, such as a deleted in-place file, doesn't keep a node from running.
+        Severity::Failure if finding.check != "originals" => Outcome::Failed,
+        Severity::Warning | Severity::Failure => Outcome::Warning,
+    }
 }
 
 /// Returns the outcome and hint for a failed request for the list of nodes.
@@ -306,6 +311,18 @@ mod tests {
             ("EMPTY", ""),
         ];
         assert_eq!(variables_of(text).collect::<Vec<_>>(), expected);
+    }
+
+    #[test]
+    fn a_lost_original_is_only_a_warning() {
+        let failure = |check| Finding {
+            check,
+            severity: Severity::Failure,
+            text: String::new(),
+            hint: String::new(),
+        };
+        assert_eq!(outcome_of(&failure("originals")), Outcome::Warning);
+        assert_eq!(outcome_of(&failure("sites")), Outcome::Failed);
     }
 
     #[test]
