@@ -147,7 +147,15 @@ export class TestNode {
 
   /** Waits until a new cluster has the newest format level. An earlier upload would keep it at the first one. */
   async formatLevel() {
-    await until("the format level is raised", async () => !(await fetchJson(`${this.url}/api/v1/cluster/level`)).next);
+    const finalise = () => run(this.program, ["cluster", "raise", "--json", "--to", this.url]);
+    await until("the format level is raised", async () => {
+      const answer = await fetch(`${this.url}/api/v1/cluster/level`);
+      // The first release has no format levels.
+      if (answer.status === 404) return true;
+      // The CLI needs no token, because it uses the node's Unix socket.
+      if (answer.status === 401) return finalise().then(({ stdout }) => JSON.parse(stdout).next === null, () => false);
+      return answer.ok && (await answer.json()).next === null;
+    });
   }
 
   /** Waits until the node has tested its encoders, which it does once, at its first start. */
