@@ -28,7 +28,7 @@ cluster: ## Build and start three nodes in two sites on this machine
 test: ## Run the Rust and web UI tests (ONLY=web, rust or a crate)
 	@scripts/test.sh $(ONLY)
 
-lint: ## Check formatting, lints, types and licences (ONLY=scripts, web or rust)
+lint: ## Check formatting, lints, types and licences (ONLY=scripts, web, rust or advisories)
 	@scripts/lint.sh $(ONLY)
 
 browser-test: ## Test the web UI in a browser against real nodes (web/e2e)
@@ -49,7 +49,7 @@ screenshots: ## Regenerate the images in docs/images (CLIP=file uses your copy o
 		node web/e2e/screens.mjs docs/images $(ONLY) --clip '$(or $(CLIP),target/footage/bunny.mp4)'
 
 package: ## Build the .deb and .rpm packages in target/package
-	@scripts/setup.sh run package
+	@scripts/setup.sh run web package
 	cargo build --release --locked -p reelmesh
 	@rm -rf target/package
 	@scripts/package.sh $(TARGET_DIR)/release/reelmesh "$$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)"

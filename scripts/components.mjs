@@ -1,9 +1,11 @@
 // Lists what a release consists of and needs, with versions and licences: crates, parts of the page, and
-// GStreamer's packages.
+// GStreamer's packages. With --notices, prints the licence texts of everything in the binary instead.
 //
-//     node scripts/components.mjs
+//     node scripts/components.mjs [--notices]
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { notices } from "./notices.mjs";
 
 const program = "reelmesh";
 process.chdir(new URL("..", import.meta.url).pathname);
@@ -36,12 +38,22 @@ if (!root) throw new Error(`the workspace has no package ${program}`);
 add(root.id);
 const foreign = [...linked].map((id) => crates.get(id)).filter((crate) => crate.source !== null);
 
-console.log(`Reelmesh ${root.version}: ${root.license}`);
-print("Crates in the program", foreign.map((crate) => [crate.name, crate.version, crate.license]));
-
 const lock = JSON.parse(readFileSync("web/package-lock.json", "utf8"));
 const page = Object.entries(lock.packages).filter(([path, { dev, peer }]) => path && !dev && !peer);
-print("Packages in the page", page.map(([path, { version, license }]) => [path.split("node_modules/").pop(), version, license]));
+const npmName = (path) => path.split("node_modules/").pop();
+
+if (process.argv.includes("--notices")) {
+  const text = notices([
+    ...foreign.map((crate) => ({ ...crate, folder: dirname(crate.manifest_path) })),
+    ...page.map(([path, found]) => ({ ...found, name: npmName(path), folder: `web/${path}` })),
+  ]);
+  await new Promise((resolve) => process.stdout.write(text, resolve));
+  process.exit(0);
+}
+
+console.log(`Reelmesh ${root.version}: ${root.license}`);
+print("Crates in the program", foreign.map((crate) => [crate.name, crate.version, crate.license]));
+print("Packages in the page", page.map(([path, { version, license }]) => [npmName(path), version, license]));
 
 print("Algorithms and constants (see LICENSE-THIRD-PARTY)", [
   ["ACES output transform", "1.3", "AMPAS"],

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Checks formatting, lints, types and licences, fastest first, or only some groups. With --fix, formats the scripts.
 #
-#     scripts/lint.sh [scripts|web|rust]... | --fix
+# The group `advisories` needs the internet, so it runs only if it is named.
+#
+#     scripts/lint.sh [scripts|web|rust|advisories]... | --fix
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source scripts/steps.sh
@@ -62,16 +64,20 @@ lint_rust() {
   step "Client-only build" clippy --package reelmesh --package workspace-features --bins --examples --no-default-features
   step "Clippy" clippy --workspace --bins --tests --examples "${server[@]}"
 }
+lint_advisories() {
+  step "Security advisories for crates" cargo deny --locked check advisories
+  step "Security advisories for the web UI" npm --prefix web audit --omit dev
+}
 
 case ${1:-} in
   --fix)
     biome check --config-path .config/biome.json --write "${javascript[@]}"
     ruff format --config .config/ruff.toml "${python[@]}"
     ;;
-  "" | scripts | web | rust)
+  "" | scripts | web | rust | advisories)
     step "Set-up for the lints" scripts/setup.sh run web python linters
     [ $# -gt 0 ] || set -- scripts web rust
     for group in "$@"; do "lint_$group"; done
     ;;
-  *) echo "There is no lint group \"$1\". Valid names: scripts web rust" >&2 && exit 2 ;;
+  *) echo "There is no lint group \"$1\". Valid names: scripts web rust advisories" >&2 && exit 2 ;;
 esac

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Makes the Debian and the RPM package of a built program. The same program, version and commit give
-# the same bytes. Needs `scripts/setup.sh package`.
+# the same bytes. Needs `scripts/setup.sh web package`.
 #
 #     scripts/package.sh PROGRAM VERSION [OUT]       OUT is target/package by default
 set -euo pipefail
@@ -25,6 +25,7 @@ mkdir -p "$work/made" "$out"
 }
 strip -o "$work/made/reelmesh" "$program"
 gzip -9n "$work"/made/*.1
+node scripts/components.mjs --notices >"$work/made/notices"
 cat >"$work/made/changelog" <<TEXT
 reelmesh ($version) stable; urgency=medium
 
@@ -52,6 +53,8 @@ fill() {
     put 0644 "$page" "usr/share/doc/reelmesh/$page"
   done
   put 0644 packaging/copyright usr/share/doc/reelmesh/copyright
+  # Container images leave out /usr/share/doc.
+  put 0644 "$made/notices" usr/share/licenses/reelmesh/THIRD-PARTY-NOTICES
   if [ "$kind" = deb ]; then
     put 0644 "$made/_reelmesh" usr/share/zsh/vendor-completions/_reelmesh
     put 0644 "$made/changelog.gz" usr/share/doc/reelmesh/changelog.gz

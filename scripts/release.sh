@@ -21,6 +21,10 @@ awk '/^##/{inside = /^### Upgrading/; next} inside && NF{found = 1} END{exit !fo
   stop "the entry of $version in CHANGELOG.md has no steps below \"### Upgrading\""
 
 scripts/setup.sh run web package
+if ! scripts/lint.sh advisories; then
+  [ -n "$dry_run" ] || stop "the check of security advisories failed; update the dependency, or explain it in deny.toml"
+  echo "release.sh: the check of security advisories failed, which would stop a real release" >&2
+fi
 # The commits of the release get this date too, so a build of the tag gives the same bytes.
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH LC_ALL=C TZ=UTC
