@@ -28,7 +28,7 @@ use super::clock::{ClockSkew, Clocks};
 use super::contact::Contact;
 use super::format_level::Promise;
 use super::idempotency;
-use super::membership::{self, Change, Member};
+use super::membership::{self, Change, Member, Refusal};
 use super::network::wire::Failed;
 use super::network::{CallError, Network, Peer, ask};
 use super::read_index;
@@ -552,7 +552,8 @@ impl Handle {
         }
     }
 
-    /// Makes one membership change, through the current leader.
+    /// Makes one membership change, through the current leader. Waits for another change that is
+    /// in progress.
     ///
     /// # Errors
     ///
@@ -575,8 +576,10 @@ impl Handle {
                     self.ask_leader(consensus, Kind::Change, &change).await
                 };
                 match done {
-                    // Retry, because the leader has changed or is about to.
-                    Err(Error::NotLeader { .. }) if start.elapsed() < COMMIT_WITHIN => {
+                    // The leader is changing, or its reconciler is making a change, often this one.
+                    Err(Error::NotLeader { .. } | Error::Membership(Refusal::InProgress))
+                        if start.elapsed() < COMMIT_WITHIN =>
+                    {
                         sleep(CHANGE_RETRY).await;
                     }
                     done => return done,

@@ -284,14 +284,15 @@ async fn write(raft: &Raft, change: ChangeMembers<u64, BasicNode>) -> Result<(),
         Ok(Err(RaftError::APIError(error))) => Err(match error {
             ClientWriteError::ForwardToLeader(forward) => forward.into(),
             ClientWriteError::LogEntryDiscarded(_) => Error::Timeout,
-            ClientWriteError::ChangeMembershipError(
+            // A precondition fails if another change comes between the two steps of this one.
+            ClientWriteError::PreconditionFailed(_)
+            | ClientWriteError::ChangeMembershipError(
                 ChangeMembershipError::InProgress(_)
                 | ChangeMembershipError::UncommittedLeaderLog(_),
             ) => Refusal::InProgress.into(),
             ClientWriteError::ChangeMembershipError(error) => {
                 Refusal::Other(error.to_string()).into()
             }
-            ClientWriteError::PreconditionFailed(error) => Refusal::Other(error.to_string()).into(),
         }),
     }
 }
