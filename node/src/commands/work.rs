@@ -31,6 +31,10 @@ pub(crate) struct Args {
     /// File that contains the pool token. Takes precedence over --join.
     #[arg(long, value_name = "FILE", env = "REELMESH_JOIN_TOKEN_FILE")]
     join_file: Option<PathBuf>,
+    /// Host and QUIC port of a voter, to try in addition to those in the token. Use it if the voters
+    /// were replaced after the token was created. Separate several addresses with commas.
+    #[arg(long, value_name = "HOST:PORT", env = "REELMESH_JOIN_ADDRESS", value_delimiter = ',', value_parser = address)]
+    address: Vec<String>,
     /// Exit after this long without a job, such as 30s or 2m. Also limits how long the worker tries
     /// to join.
     #[arg(long, value_name = "DURATION", value_parser = duration)]
@@ -82,6 +86,18 @@ impl FromStr for PoolToken {
     }
 }
 
+/// An empty text is accepted, because job templates often set variables that they don't need.
+fn address(text: &str) -> Result<String, String> {
+    let text = text.trim();
+    let is_valid = text.rsplit_once(':').is_some_and(|(host, port)| {
+        !host.is_empty() && !host.contains('/') && port.parse::<u16>().is_ok()
+    });
+    if is_valid || text.is_empty() {
+        return Ok(text.to_owned());
+    }
+    Err("expected a voter's host and QUIC port, such as node-1:7443".to_owned())
+}
+
 fn slots(text: &str) -> Result<NonZeroU16, String> {
     text.parse()
         .map_err(|_| format!("expected a number from 1 to {}", u16::MAX))
@@ -111,8 +127,11 @@ pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
         config.render.hardware = config::Hardware::Never;
     }
     (config.check()).map_err(|error| Error::new(Kind::Usage, error.to_string()))?;
+    let mut token = token(&args)?.0;
+    let given = args.address.into_iter();
+    token.addresses.extend(given.filter(|it| !it.is_empty()));
     let options = pool_worker::Options {
-        token: token(&args)?.0,
+        token,
         name: args.name,
         exit_when_idle: args.exit_when_idle,
         scratch: args.scratch,
@@ -167,6 +186,8 @@ mod tests {
     #[test]
     fn invalid_values_say_what_is_expected() {
         assert_eq!(slots("0").unwrap_err(), "expected a number from 1 to 65535");
+        assert_eq!(address("[::1]:7443").as_deref(), Ok("[::1]:7443"));
+        assert!(address("node-1").is_err() && address("http://node-1:8080").is_err());
         let error = "garbage".parse::<PoolToken>().unwrap_err();
         assert!(error.contains("tokens create --pool"), "{error}");
     }

@@ -151,6 +151,17 @@ fn each_token_works_only_with_its_own_command() {
 }
 
 #[test]
+fn a_worker_joins_at_a_given_address_if_those_in_its_token_are_outdated() {
+    let (cluster, token) = cluster_with_pool();
+    let mut token: protocol::cluster::join::Token = token.parse().expect("a token");
+    let silent = std::net::UdpSocket::bind("127.0.0.1:0").expect("a free port");
+    let outdated = silent.local_addr().expect("bound").to_string();
+    let current = std::mem::replace(&mut token.addresses, vec![outdated]).join(",");
+    let _worker = Worker::start(&cluster, &token.to_string(), &["--address", &current]);
+    ready_worker(&cluster);
+}
+
+#[test]
 fn a_token_with_another_ca_is_rejected() {
     let (cluster, token) = cluster_with_pool();
     let mut token: protocol::cluster::join::Token = token.parse().expect("a token");

@@ -8,8 +8,12 @@ use node_base::authority::{self, Identity, MemoryKey};
 use node_base::runtime::now;
 use protocol::cluster::format_level::{FormatLevels, Only, Since};
 use protocol::cluster::join::{Answer, Request, Token};
+use transport::DialError;
 
 use super::join::{Failures, OTHER_CLUSTER, connect, exchange};
+
+/// What to do if no node responds. Unlike a join token, a pool token can outlive every voter in it.
+const NO_RESPONSE_ADVICE: &str = "a token lists the voters from when it was created, so if they were replaced, pass a current voter's address with --address or create a new token; otherwise check that they are running and reachable over UDP";
 
 /// Why a worker could not join its pool.
 #[derive(Debug, thiserror::Error)]
@@ -29,7 +33,7 @@ pub enum Error {
 #[derive(Debug)]
 pub struct Joined {
     pub identity: Identity,
-    /// The node's address as listed in the token.
+    /// The node's address as it was dialled.
     pub address: String,
     pub resolved: SocketAddr,
 }
@@ -45,14 +49,20 @@ pub async fn join(token: &Token, host: &str, key: &MemoryKey) -> Result<Joined, 
         dials.push(async move { (address, connect(address, token.authority).await) });
     }
     let mut failures = Failures::default();
+    let mut has_connected = false;
     while let Some((address, dialled)) = dials.next().await {
         let connection = match dialled {
             Ok(connection) => connection,
+            Err(DialError::Silent { .. }) => {
+                failures.reasons.push(format!("no response from {address}"));
+                continue;
+            }
             Err(error) => {
                 failures.add_dial(&error);
                 continue;
             }
         };
+        has_connected = true;
         let request = Request {
             secret: token.secret,
             name: host.to_owned(),
@@ -81,6 +91,9 @@ pub async fn join(token: &Token, host: &str, key: &MemoryKey) -> Result<Joined, 
         return Err(Error::Refused(format!(
             "{OTHER_CLUSTER}; create a new one with `reelmesh tokens create --pool NAME`"
         )));
+    }
+    if !has_connected {
+        failures.reasons.push(NO_RESPONSE_ADVICE.to_owned());
     }
     Err(Error::Unreachable(failures.reasons.join("; ")))
 }

@@ -59,6 +59,8 @@ struct Worker<'a> {
     /// Cancelled by a signal.
     stop: CancellationToken,
     idle_since: Instant,
+    /// The last known addresses of the voters, which may have replaced those in the token.
+    voters: watch::Sender<Vec<String>>,
 }
 
 /// Runs until a signal arrives or the worker has been idle for long enough.
@@ -98,6 +100,7 @@ pub(crate) fn run(runtime: Runtime, options: &Options) -> anyhow::Result<()> {
         scratch: scratch.path(),
         stop,
         idle_since: Instant::now(),
+        voters: watch::channel(Vec::new()).0,
     };
     let result = runtime.block_on(Box::pin(async {
         if worker.check_disk().is_err() {
@@ -184,8 +187,12 @@ impl Worker<'_> {
         let key = MemoryKey::generate()?;
         let (mut backoff, longest) = BACKOFF;
         let mut logged = String::new();
+        let mut token = self.options.token.clone();
+        token.addresses.extend_from_slice(&self.voters.borrow());
+        token.addresses.sort_unstable();
+        token.addresses.dedup();
         loop {
-            let error = match pool_join::join(&self.options.token, &self.node.name, &key).await {
+            let error = match pool_join::join(&token, &self.node.name, &key).await {
                 Ok(joined) => return Ok(Some(joined)),
                 Err(error @ (pool_join::Error::Full(_) | pool_join::Error::Unreachable(_))) => {
                     error

@@ -72,6 +72,7 @@ impl Session {
             Ok(transport::Pool::new(endpoint.clone(), tls)?)
         };
         let (client, refusal) = cluster::Client::new(pool(alpn::RAFT)?, cluster);
+        let voters = worker.voters.clone();
         let remote = raft::RemoteOptions {
             node: identity.node(),
             cluster: Some(cluster),
@@ -81,7 +82,9 @@ impl Session {
                 node: cluster::ANY,
                 address: joined.address.clone(),
             }],
-            remember: Arc::new(|_| {}),
+            remember: Arc::new(move |peers: &[raft::Peer]| {
+                voters.send_replace(peers.iter().map(|peer| peer.address.clone()).collect());
+            }),
         };
         let (catalog, feed) = raft::open_remote(remote, client);
 
