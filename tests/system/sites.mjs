@@ -377,5 +377,6 @@ await untilPasses(() => {
   }
 }, 60);
 for (const node of cluster.nodes) await untilPasses(() => assertListed(cluster.client(node), [...synced, revoked]));
-assert.deepEqual(await ana.api("originals"), { at_risk: 0, unreachable: 0, lost: 0 });
+const allSafe = { at_risk: 0, unreachable: 0, lost: 0, shortfall: null, has_shrunk: false };
+assert.deepEqual(await ana.api("originals"), allSafe);
 process.exit(0);

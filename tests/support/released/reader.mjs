@@ -7,8 +7,9 @@ import { untilPasses } from "../wait.mjs";
 /** Texts for users, and values that depend on the time or the machine. */
 const MAY_DIFFER = new Set(["made_by", "how", "at_work", "load", "sole_originals", "free_bytes", "last_at"]);
 
-/** Reworded texts: errors, the reason for encoding, and the relink report's notes and some of its values. */
-const REWORDED = /\.(error\.message|encoded_because|rules\[\d+\]\.note|rules\[(8|10)\]\.(original|proxy))$/;
+/** Reworded texts: errors, copies, the reason for encoding, and the relink report's notes and some of its values. */
+const REWORDED =
+  /\.(error\.message|original\.detail|safety_detail|encoded_because|rules\[\d+\]\.note|rules\[(8|10)\]\.(original|proxy))$/;
 
 /** Reworded values of fields that otherwise hold data. */
 const NEW_WORDING = new Map([

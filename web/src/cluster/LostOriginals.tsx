@@ -23,7 +23,7 @@ export function LostOriginals({ node, total, isConfirmed, onConfirm }: LostOrigi
   const unlisted = total - data.items.length;
   return (
     <>
-      <ul className="lost-originals" aria-label={A.affected} tabIndex={0}>
+      <ul className="lost-originals" aria-label={A.affected} tabIndex={0} hidden={total === 0}>
         {data.items.map(({ id, filename, project_name }) => (
           <li key={id}>
             {filename} <span className="hint">{project_name}</span>

@@ -13,6 +13,9 @@ import { quorumWithout } from "./removal";
 import { Snippet } from "../ui/Snippet";
 import { LostOriginals } from "./LostOriginals";
 
+/** The consequences of a removal change while the node is draining. */
+const REMOVAL_POLL_MS = 2000;
+
 export function NodeActions({ node, nodes }: { node: Node; nodes: readonly Node[] }) {
   const client = useQueryClient();
   const [removing, setRemoving] = useState(false);
@@ -68,8 +71,12 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
     queryKey: ["node", node.name],
     queryFn: ({ signal }) => fetchNode(node.name, signal),
     staleTime: 0,
+    refetchInterval: busy ? false : REMOVAL_POLL_MS,
   });
   const sole = detail.data?.sole_originals ?? null;
+  const removal = detail.data?.removal;
+  const warnings = removal?.warnings ?? [];
+  const mustBeLost = Boolean(sole || removal?.has_only_ca_key);
   const isOffline = node.state !== "up";
   const [isConfirmed, setConfirmed] = useState(false);
   const isLost = isOffline && isConfirmed;
@@ -77,8 +84,11 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
   const remove = async () => {
     setBusy(true);
     try {
+      const before = (await fetchNode(node.name)).removal;
       await removeNode(node.name, isLost);
-      notify(A.removed(node.name));
+      if (before?.is_safe) notify(`${A.removed(node.name)} ${A.deleteFolder}`);
+      else
+        notify([A.removed(node.name), ...(before?.warnings ?? []), A.keepFolder].join(" "), { tone: "warn" });
       onDone();
       onClose();
     } catch (error) {
@@ -93,14 +103,22 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
           <Icon name="info" />
           {A.permanent}
         </li>
-        <li>
-          <Icon name={sole ? "alert" : "check"} />
-          {sole === null
-            ? A.checking
-            : sole > 0
-              ? (isOffline ? A.soleOffline : A.soleOriginals)(sole)
-              : A.noSoleOriginals}
-        </li>
+        {(sole !== 0 || removal?.is_safe) && (
+          <li>
+            <Icon name={sole ? "alert" : "check"} />
+            {sole === null
+              ? A.checking
+              : sole > 0
+                ? (isOffline ? A.soleOffline : A.soleOriginals)(sole)
+                : A.nothingDepends}
+          </li>
+        )}
+        {warnings.map((warning) => (
+          <li key={warning} className="warn">
+            <Icon name="alert" />
+            {warning}
+          </li>
+        ))}
         {node.role === "voter" && (
           <li>
             <Icon name={votersUp < needed ? "alert" : "check"} />
@@ -114,7 +132,7 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
           </li>
         )}
       </ul>
-      {isOffline && sole !== null && sole > 0 && (
+      {isOffline && sole !== null && mustBeLost && (
         <LostOriginals node={node.name} total={sole} isConfirmed={isConfirmed} onConfirm={setConfirmed} />
       )}
       {problem && (
@@ -129,7 +147,7 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
         <button
           className="button button-danger"
           type="button"
-          disabled={busy || sole === null || (sole > 0 && !isLost)}
+          disabled={busy || sole === null || (mustBeLost && !isLost)}
           onClick={() => void remove()}
         >
           {A.removeConfirm}

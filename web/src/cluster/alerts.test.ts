@@ -21,6 +21,7 @@ const node = (name: string, part: Partial<Node> = {}): Node => ({
   address: "10.0.0.1:7443",
   draining: false,
   sole_originals: null,
+  removal: null,
   leader: name === "a",
   version: "0.1.0",
   installed_version: null,

@@ -172,7 +172,9 @@ export const NODE_ACTIONS = texts("NODE_ACTIONS", {
   checking: "Checking for originals that are stored only on this node…",
   soleOriginals: (number: number) =>
     `${count(number, "original is", "originals are")} stored only on this node. Drain the node and wait for copying to finish.`,
-  noSoleOriginals: "All its originals are also stored on other nodes.",
+  nothingDepends: "Its originals have their required copies on other nodes.",
+  deleteFolder: "You can delete its data folder.",
+  keepFolder: "Keep its data folder until that is resolved.",
   voters: (voters: number, spare: number) =>
     `${count(voters, "voter")} will remain, so the cluster ${spare === 0 ? "won’t tolerate a voter failure" : `will tolerate ${count(spare, "voter failure")}`}.`,
   noMajority: (up: number, needed: number) =>

@@ -19,7 +19,7 @@ export function Toasts() {
     >
       {toasts.map(({ id, text, tone, action, link }) => (
         <div key={id} className={`toast toast-${tone}`}>
-          {tone === "bad" && <Icon name="alert" />}
+          {tone !== "plain" && <Icon name="alert" />}
           <p>{text}</p>
           {action && (
             <button className="button button-small" type="button" onClick={() => runAction(id)}>

@@ -5,7 +5,7 @@ import { useSyncExternalStore } from "react";
 export interface Toast {
   id: number;
   text: string;
-  tone: "plain" | "bad";
+  tone: "plain" | "warn" | "bad";
   action: { name: string; run: () => void } | null;
   /** Where one can read more. */
   link: { name: string; to: string } | null;

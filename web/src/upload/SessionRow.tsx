@@ -120,7 +120,7 @@ function Uploaded({ id }: { id: string }) {
     <>
       <p
         className={
-          video.original?.state === "safe" && !video.waiting_to_sync
+          video.original?.state === "safe" && !video.original.shortfall && !video.waiting_to_sync
             ? "hint upload-stored"
             : "warn upload-stored"
         }

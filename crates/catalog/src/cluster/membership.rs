@@ -401,22 +401,7 @@ impl Catalog {
         if node.removed_at.is_some() {
             return Ok(Reply::Already);
         }
-        let sole = self.sole_copies(id);
-        if sole > 0 && !is_lost {
-            return Err(Rejection::WrongState {
-                what: format!("node {}", node.name),
-                state: format!(
-                    "the only one that holds the originals of {sole} videos (drain it and wait until they are copied)"
-                ),
-            });
-        }
-        if node.role == Role::Voter && self.members().filter(|n| n.role == Role::Voter).count() == 1
-        {
-            return Err(Rejection::WrongState {
-                what: format!("node {}", node.name),
-                state: "the last voter; make another node a voter first".to_owned(),
-            });
-        }
+        self.check_removal(id, is_lost)?;
         let mut node = (**node).clone();
         node.removed_at = Some(context.at);
         self.clear_all_strikes(node.id);

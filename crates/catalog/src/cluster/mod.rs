@@ -4,6 +4,7 @@ pub mod format_level;
 pub mod membership;
 pub mod node;
 pub mod pool;
+mod removal;
 pub(crate) mod restore;
 pub mod settings;
 pub mod site;

@@ -6,10 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use protocol::http::library::original::{OriginalSafety, SafetyState, SafetySummary};
+use protocol::http::library::original::{
+    CopyShortfall, OriginalSafety, SafetyState, SafetySummary,
+};
 use protocol::id::{NodeId, ProjectId, VideoId};
 
+use super::Policy;
 use crate::Catalog;
+use crate::cluster::node::Role;
 use crate::library::video::Video;
 use crate::limits::count;
 
@@ -44,15 +48,15 @@ pub struct SafetyFilter {
 }
 
 /// The figures behind an [`OriginalSafety`].
-struct Assessment<'a> {
+pub(crate) struct Assessment<'a> {
     state: SafetyState,
-    /// The configured number of copies, which may exceed the number of nodes.
-    configured: usize,
-    required: usize,
+    pub(crate) required: usize,
     available: usize,
     /// The available copies on nodes that will keep them.
-    lasting: usize,
-    missing_sites: Vec<&'a str>,
+    pub(crate) lasting: usize,
+    pub(crate) missing_sites: Vec<&'a str>,
+    /// Set if it has the required copies, but those are fewer than configured.
+    pub(crate) shortfall: Option<CopyShortfall>,
 }
 
 impl Holding {
@@ -110,14 +114,14 @@ impl Catalog {
     ) -> Option<OriginalSafety> {
         let holding = self.weakest_holding(video, &mut |it| self.safety_state(it, is_online))?;
         let found = self.assess(&holding, is_online);
-        let number = |count| u32::try_from(count).unwrap_or(u32::MAX);
         Some(OriginalSafety {
             state: found.state,
-            required_copies: number(found.required),
-            available_copies: number(found.available),
+            required_copies: to_u32(found.required),
+            available_copies: to_u32(found.available),
             missing_sites: (found.missing_sites.iter())
                 .map(|site| (*site).to_owned())
                 .collect(),
+            shortfall: found.shortfall.filter(|_| found.state == SafetyState::Safe),
             detail: self.safety_detail(&holding, &found),
         })
     }
@@ -192,8 +196,13 @@ impl Catalog {
     ) -> SafetySummary {
         let mut state_of = self.cached_states(&is_online);
         let mut counts = BTreeMap::<SafetyState, u64>::new();
+        let mut nodes = self.nodes.values();
+        let has_shrunk = nodes.any(|node| node.removed_at.is_some() && node.role != Role::Worker);
+        let mut shortfall = self.shortfall_of_uploads().filter(|_| has_shrunk);
         for (holding, videos) in self.holdings().filter(|(it, _)| is_visible(it.project)) {
-            *counts.entry(state_of(holding)).or_default() += count(videos.len());
+            let found = self.assess(holding, &is_online);
+            *counts.entry(found.state).or_default() += count(videos.len());
+            shortfall = CopyShortfall::worst(shortfall, found.shortfall);
         }
         let trashed = self.trash().map(|it| &it.video);
         let sequences = (self.sequences()).chain(trashed.filter(|it| it.sequence.is_some()));
@@ -213,7 +222,21 @@ impl Catalog {
             at_risk: number(SafetyState::AtRisk),
             unreachable: number(SafetyState::Unreachable),
             lost: number(SafetyState::Lost),
+            shortfall,
+            has_shrunk: has_shrunk && shortfall.is_some(),
         }
+    }
+
+    /// The shortfall that an upload to the default project would have at best.
+    fn shortfall_of_uploads(&self) -> Option<CopyShortfall> {
+        let everywhere = Holding {
+            project: ProjectId::LIBRARY,
+            source: Source::Uploaded,
+            intact: self.voters_and_learners().map(|node| node.id).collect(),
+            damaged: Vec::new(),
+            is_listed: true,
+        };
+        self.assess(&everywhere, &|_| true).shortfall
     }
 
     /// The first `limit` originals after `after`, in id order, whose holding passes `filter`, and
@@ -236,7 +259,17 @@ impl Catalog {
     }
 
     fn assess(&self, holding: &Holding, is_online: &impl Fn(NodeId) -> bool) -> Assessment<'_> {
-        let policy = self.policy(holding);
+        self.assess_under(&self.policy(holding), holding, is_online)
+    }
+
+    /// Compares the copies of `holding` with `policy`. Every statement about the safety of an
+    /// original, a card or the removal of a node is derived from the result.
+    pub(crate) fn assess_under(
+        &self,
+        policy: &Policy,
+        holding: &Holding,
+        is_online: &impl Fn(NodeId) -> bool,
+    ) -> Assessment<'_> {
         let mut available = holding.intact.clone();
         available.retain(|node| is_online(*node));
         // If every node is draining, the copies have nowhere better to go.
@@ -264,13 +297,17 @@ impl Catalog {
         } else {
             SafetyState::Unreachable
         };
+        let is_short = (required..policy.copies).contains(&lasting);
         Assessment {
             state,
-            configured: policy.copies,
             required,
             available: available.len(),
             lasting,
             missing_sites,
+            shortfall: is_short.then(|| CopyShortfall {
+                copies: to_u32(lasting),
+                configured_copies: to_u32(policy.copies),
+            }),
         }
     }
 
@@ -281,24 +318,23 @@ impl Catalog {
             names.join(", ")
         };
         let has = format!("The original has {}", verified_copies(found.available));
+        let leaving = if found.lasting < found.available {
+            " Copies on workers, on draining nodes and at excluded sites don't count."
+        } else {
+            ""
+        };
         match found.state {
             SafetyState::External => {
                 "The original is on external storage, and the cluster needs no copy of it.".to_owned()
             }
-            SafetyState::Safe if found.available < found.configured => format!(
-                "{has}. The setting of {} copies needs more nodes that can store it.",
-                found.configured
-            ),
-            SafetyState::Safe => format!("{has}."),
+            SafetyState::Safe => match found.shortfall {
+                Some(shortfall) => format!("The original has {}.{leaving}", shortfall.with_reason()),
+                None => format!("{has}."),
+            },
             SafetyState::AtRisk => {
                 let sites = match found.missing_sites.join(", ") {
                     sites if sites.is_empty() => sites,
                     sites => format!(" Required sites without a copy online: {sites}."),
-                };
-                let leaving = if found.lasting < found.available {
-                    " Copies on workers, on draining nodes and at excluded sites don't count."
-                } else {
-                    ""
                 };
                 format!("{has} online and needs {}.{sites}{leaving}", found.required)
             }
@@ -319,6 +355,10 @@ impl Catalog {
             }
         }
     }
+}
+
+fn to_u32(count: usize) -> u32 {
+    u32::try_from(count).unwrap_or(u32::MAX)
 }
 
 fn verified_copies(count: usize) -> String {

@@ -418,6 +418,11 @@ pub(super) const WRONG_STATE: &[(&str, &str, &str)] = &[
         "node {name} holds the only copy of some originals (videos affected: {count}); drain it and wait until they have been copied, or if it is permanently lost, run `reelmesh nodes rm {name} --lost`",
     ),
     (
+        "node {name}",
+        "the only one that has the CA key",
+        "node {name} is the only one that has the CA key, without which no node or pool worker can join; run `reelmesh nodes drain {name}`, which waits until another voter has it, or if the node is permanently lost, run `reelmesh nodes rm {name} --lost`",
+    ),
+    (
         "node {id}",
         "removed from the cluster; move its data folder away and let the machine join as a new node",
         "node {id} was removed from the cluster; move its data folder aside and join the machine as a new node",

@@ -1,10 +1,12 @@
-//! Tests site rules, the safety of originals, the removal of copies, and repair.
+//! Tests site rules, the safety of originals, the removal of copies and nodes, and repair.
 
 use std::collections::BTreeSet;
 
 use catalog::access::users::{ChangeProject, CreateProject, UserCommand};
+use catalog::cluster::ca::HoldsCaKey;
 use catalog::cluster::membership::{AddCopy, ClusterCommand, DrainNode};
 use catalog::cluster::node::Node;
+use catalog::cluster::pool::{ChangePool, PoolCommand};
 use catalog::command::CompleteUpload;
 use catalog::library::query::VideoQuery;
 use catalog::library::video::Status;
@@ -13,25 +15,38 @@ use catalog::render::job::Phase;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Catalog, Command, Rejection, Reply};
 use protocol::cluster::format_level::{FormatLevel, Only, Since};
-use protocol::http::library::original::{OriginalSafety, SafetyState};
+use protocol::http::cluster::node::NodeRemoval;
+use protocol::http::library::original::{CopyShortfall, OriginalSafety, SafetyState};
 use protocol::id::{NodeId, ProjectId};
 use protocol::upload::card::Place;
 use testkit::world::{World, add, at_ms, blob, card_id, complete, node, upload_id, video_id};
 
 use crate::users::{create, project};
 
+const ONLY_ONE: Option<CopyShortfall> = Some(CopyShortfall {
+    copies: 1,
+    configured_copies: 2,
+});
+
 /// Nodes 1 and 2 in berlin and node 3 in lyon. Video 1 is on node 1.
 struct Studio(World);
 
 impl Studio {
     fn new() -> Self {
+        Self::at(FormatLevel::THIRD)
+    }
+
+    fn at(level: FormatLevel) -> Self {
         let mut studio = Self(World {
-            catalog: Catalog::at_level(FormatLevel::THIRD),
+            catalog: Catalog::at_level(level),
             log: Vec::new(),
         });
         for (id, site) in [(1, "berlin"), (2, "berlin"), (3, "lyon")] {
-            let site = site.to_owned();
-            let node = Box::new(Node { site, ..node(id) });
+            let node = Box::new(Node {
+                site: site.to_owned(),
+                address: format!("node-{id}:7443"),
+                ..node(id)
+            });
             studio
                 .apply(Command::AnnounceNode { node })
                 .expect("a valid node");
@@ -91,6 +106,22 @@ impl Studio {
             keepers: keepers.iter().copied().map(NodeId).collect(),
         }));
         self.cluster(retire).is_ok()
+    }
+
+    fn remove(&mut self, node: u64) -> Result<Reply, Rejection> {
+        let node = NodeId(node);
+        self.cluster(ClusterCommand::RemoveNode { node })
+    }
+
+    fn removal(&self, node: u64, online: &[u64]) -> NodeRemoval {
+        let is_online = |node: NodeId| online.contains(&node.0);
+        self.0.catalog.removal(NodeId(node), &is_online)
+    }
+
+    fn report_ca_key(&mut self, node: u64) {
+        let (node, holds) = (NodeId(node), true);
+        let report = ClusterCommand::HoldsCaKey(Only(HoldsCaKey { node, holds }));
+        self.cluster(report).expect("a member");
     }
 
     fn lose_first_node(&mut self) {
@@ -163,8 +194,10 @@ fn only_reachable_intact_copies_count() {
 }
 
 #[test]
-fn a_small_cluster_is_safe_with_the_copies_that_it_can_have() {
+fn a_cluster_that_has_shrunk_below_its_copies_says_so() {
     let mut studio = Studio::new();
+    let summary = |studio: &Studio| studio.0.catalog.safety_summary(|_| true, |_| true);
+    assert_eq!(summary(&studio).shortfall, None);
     for node in [NodeId(2), NodeId(3)] {
         studio.cluster(ClusterCommand::RemoveNode { node }).unwrap();
     }
@@ -173,7 +206,91 @@ fn a_small_cluster_is_safe_with_the_copies_that_it_can_have() {
         (safety.state, safety.required_copies),
         (SafetyState::Safe, 1)
     );
-    assert!(safety.detail.contains("1 verified copy"));
+    assert_eq!(safety.shortfall, ONLY_ONE);
+    assert!(safety.detail.contains("only 1 copy"));
+    let summary = summary(&studio);
+    assert_eq!((summary.shortfall, summary.has_shrunk), (ONLY_ONE, true));
+}
+
+#[test]
+fn a_drain_waits_for_the_required_copies_that_other_nodes_can_have() {
+    let mut studio = Studio::new();
+    studio.copy(2);
+    let waiting = studio.removal(2, &[1, 2, 3]);
+    assert!(waiting.is_pending && !waiting.is_safe);
+    assert_eq!(waiting.originals_to_copy, 1);
+    studio.copy(3);
+    assert!(studio.removal(2, &[1, 2, 3]).is_safe);
+    assert!(studio.removal(2, &[2, 3]).is_pending, "a copy is offline");
+
+    studio.remove(2).unwrap();
+    let short = studio.removal(1, &[1, 3]);
+    assert!(!short.is_pending && !short.is_safe);
+    assert_eq!(short.shortfall, ONLY_ONE);
+}
+
+#[test]
+fn the_last_node_of_a_required_site_finishes_draining_with_a_warning() {
+    let mut studio = Studio::new();
+    studio.copy(2);
+    studio.copy(3);
+    studio.rules(&["lyon"], &[]).unwrap();
+    let removal = studio.removal(3, &[1, 2, 3]);
+    assert!(!removal.is_pending && !removal.is_safe);
+    assert!(removal.warnings[0].contains("site lyon"));
+}
+
+#[test]
+fn the_last_holder_of_the_ca_key_can_only_be_removed_as_lost() {
+    let [older, mut studio] = [FormatLevel::THIRD, FormatLevel::FOURTH].map(|level| {
+        let mut studio = Studio::at(level);
+        studio.copy(2);
+        studio.copy(3);
+        studio
+    });
+    let unknown = older.removal(1, &[1, 2, 3]);
+    assert!(!unknown.has_only_ca_key && !unknown.is_pending && !unknown.is_safe);
+    let last = studio.removal(1, &[1, 2, 3]);
+    assert!(last.has_only_ca_key && last.is_pending && !last.is_safe);
+    assert!(studio.remove(1).unwrap_err().to_string().contains("CA key"));
+    assert_eq!(studio.0.catalog.check_removal(NodeId(1), true), Ok(()));
+    studio.report_ca_key(3);
+    assert!(studio.removal(1, &[1, 2, 3]).is_safe);
+    assert_eq!(studio.remove(1), Ok(Reply::Done));
+}
+
+#[test]
+fn a_pool_token_is_outdated_once_the_voters_in_it_are_gone() {
+    // Below format level 4, a token is only known to list the oldest node.
+    for (level, last_listed) in [(FormatLevel::THIRD, 1), (FormatLevel::FOURTH, 3)] {
+        let mut studio = Studio::at(level);
+        let create = PoolCommand::CreateToken {
+            pool: ChangePool {
+                name: "night".to_owned(),
+                site: None,
+                projects: None,
+                workers_max: None,
+            },
+            token: blob(9),
+            expires_at: None,
+        };
+        studio.apply(Command::Pool(Only(create))).unwrap();
+        let new = Box::new(node(4));
+        studio.apply(Command::AnnounceNode { node: new }).unwrap();
+        studio.copy(4);
+        if level == FormatLevel::FOURTH {
+            studio.report_ca_key(4);
+        }
+        for id in 1..=last_listed {
+            let affected = studio.removal(id, &[1, 2, 3, 4]).affected_pools;
+            assert_eq!(affected == ["night"], id == last_listed);
+            studio.remove(id).unwrap();
+            let catalog = &studio.0.catalog;
+            let problem =
+                catalog.pool_token_problem(&catalog.pool("night").unwrap().tokens[&blob(9)]);
+            assert_eq!(problem.is_some(), id == last_listed);
+        }
+    }
 }
 
 #[test]

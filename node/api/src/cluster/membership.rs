@@ -9,7 +9,8 @@ use catalog::cluster::membership::{
     self, ClusterCommand, Difference, DrainNode, NodeSpec, PlaceNode, differences,
 };
 use catalog::cluster::node::Role;
-use catalog::{Catalog, Command, Rejection};
+use catalog::cluster::pool::TOKEN_ADDRESSES;
+use catalog::{Catalog, Command};
 use coordinator::raft::{self, Change, Handle};
 use node_base::authority;
 use node_core::cluster::settings;
@@ -22,6 +23,7 @@ use protocol::http::problem::Problem;
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::{Span, Timestamp};
 use serde::Deserialize;
+use tracing::debug;
 
 use super::format_level::require_third;
 use crate::access::permissions::Access;
@@ -167,7 +169,7 @@ fn addresses(api: &Api) -> Vec<String> {
         voters.sort_by_key(|node| (node.id != me, node.id));
         voters
             .iter()
-            .take(5)
+            .take(TOKEN_ADDRESSES)
             .map(|node| node.address.clone())
             .collect()
     });
@@ -321,14 +323,16 @@ pub(crate) async fn restart(
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct RemoveQuery {
-    /// Remove a node that is offline even if it has the only copy of some originals. Their videos
-    /// stay, with a `lost` original. `GET /originals/files?only_on=NAME` lists them.
+    /// Remove a node that is offline even if it has the only copy of the CA key or of some
+    /// originals. Their videos stay, with a `lost` original. `GET /originals/files?only_on=NAME`
+    /// lists them.
     lost: Option<bool>,
 }
 
 /// Remove a node permanently
 ///
-/// A pool worker that is still running joins again as a new worker.
+/// Check `removal` in `GET /nodes/{name}` first: the node's data folder can be deleted only if
+/// `is_safe` was true. A pool worker that is still running joins again as a new worker.
 #[utoipa::path(delete, path = "/api/v1/nodes/{name}", tag = "nodes",
     params(("name" = String, Path), RemoveQuery),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
@@ -344,16 +348,9 @@ pub(crate) async fn remove(
     if is_lost {
         check_lost(&api, node, &name)?;
     }
-    let sole = api.catalog.read(|catalog| catalog.sole_copies(node));
-    if sole > 0 && !is_lost {
-        return Err(Rejection::WrongState {
-            what: format!("node {name}"),
-            state: format!(
-                "the only one that holds the originals of {sole} videos (drain it and wait until they are copied)"
-            ),
-        }
-        .into());
-    }
+    // Check before the demotion, which a rejected removal would otherwise leave in place.
+    api.catalog
+        .read(|catalog| catalog.check_removal(node, is_lost))?;
     // The node stops voting first, so that the remaining voters keep a majority at every moment.
     let members = api.catalog.members();
     if members.iter().any(|member| member.node == node) {
@@ -373,8 +370,11 @@ pub(crate) async fn remove(
     api.catalog
         .propose(caller, Command::Cluster(remove))
         .await?;
-    if !node.is_pool_worker() {
-        api.catalog.change(Change::Remove { node }).await?;
+    // The removal is committed, and the leader completes it if this fails.
+    if !node.is_pool_worker()
+        && let Err(error) = api.catalog.change(Change::Remove { node }).await
+    {
+        debug!(%node, %error, "a removed node is still a Raft member");
     }
     Ok(StatusCode::NO_CONTENT)
 }

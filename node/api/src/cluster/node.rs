@@ -87,8 +87,11 @@ impl FileNames {
 pub(crate) fn shown(api: &Api, access: &Access, name: &str) -> Result<Node, Error> {
     let found = matching(api, |_, node| node.name == name).pop();
     let mut node = found.ok_or_else(|| Error::node_not_found(name))?;
-    let sole = api.catalog.read(|catalog| catalog.sole_copies(node.id));
-    node.sole_originals = Some(sole as u64);
+    let online = api.live.reachable();
+    api.catalog.read(|catalog| {
+        node.sole_originals = Some(catalog.sole_copies(node.id) as u64);
+        node.removal = Some(catalog.removal(node.id, &|id| online.contains(&id)));
+    });
     Ok(FileNames::of(api).shown(node, &access.0))
 }
 

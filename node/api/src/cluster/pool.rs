@@ -134,13 +134,18 @@ pub(crate) async fn create_token(
     })?;
     // Use the wall clock, because a worker compares the expiry with its own clock.
     let expires_at = valid_for.map(|span| api.catalog.time_of_day() + span);
-    let token = membership::new_token(&api, expires_at.unwrap_or(NEVER))?;
+    let mut token = membership::new_token(&api, expires_at.unwrap_or(NEVER))?;
     let create = PoolCommand::CreateToken {
         pool,
         token: token.hash(),
         expires_at: valid_for.map(|span| api.catalog.now() + span),
     };
     propose(&api, caller, create).await?;
+    // The warnings about a token rely on it listing exactly the recorded addresses.
+    let recorded = find(&api, &name)?.tokens.remove(&token.hash());
+    if let Some(recorded) = recorded.filter(|recorded| !recorded.addresses.is_empty()) {
+        token.addresses = recorded.addresses.0;
+    }
     let made = NewPoolToken {
         token: token.to_string(),
         id: token.hash().short(),

@@ -11,7 +11,7 @@ use catalog::upload::card::Card;
 use node_ingest::upload::card_identity::successor;
 use protocol::cluster::format_level::FormatLevel;
 use protocol::http as body;
-use protocol::http::library::original::SafetyState;
+use protocol::http::library::original::{CopyShortfall, SafetyState};
 use protocol::id::NodeId;
 use protocol::upload::card::{File, Rules};
 
@@ -23,7 +23,8 @@ pub(crate) fn card(
     card: &Card,
     is_online: &impl Fn(NodeId) -> bool,
 ) -> body::upload::card::Card {
-    let (safe_to_erase, safety_detail) = Tally::of(catalog, card, is_online).assess();
+    let tally = Tally::of(catalog, card, is_online);
+    let (safe_to_erase, safety_detail) = tally.assess();
     let mut shown = body::upload::card::Card {
         id: card.id,
         name: card.name.clone(),
@@ -32,6 +33,7 @@ pub(crate) fn card(
         other_files: card.empty.len() as u64,
         size_bytes: 0,
         safe_to_erase,
+        shortfall: tally.shortfall.filter(|_| safe_to_erase),
         safety_detail,
     };
     let files = catalog.files_of_card(card.id);
@@ -122,6 +124,7 @@ struct Tally {
     waiting_to_sync: u32,
     /// The fewest available copies that any file has.
     copies: Option<u32>,
+    shortfall: Option<CopyShortfall>,
 }
 
 impl Tally {
@@ -146,6 +149,7 @@ impl Tally {
                 continue;
             };
             let (state, copies) = (safety.state, safety.available_copies);
+            tally.shortfall = CopyShortfall::worst(tally.shortfall, safety.shortfall);
             tally.complete += 1;
             tally.at_risk += u32::from(state != SafetyState::Safe);
             tally.lost += u32::from(state == SafetyState::Lost);
@@ -156,8 +160,11 @@ impl Tally {
         let next = first.map(|(_, file)| successor(card.id).in_project(*file.project));
         for other in catalog.overflow_cards(card.id).chain(next) {
             for (_, file) in catalog.files_of_card(other) {
-                let state = catalog.safety(file, is_online).map(|safety| safety.state);
-                tally.displaced += u32::from(state != Some(SafetyState::Safe));
+                let safety = catalog.safety(file, is_online);
+                let safety = safety.filter(|safety| safety.state == SafetyState::Safe);
+                tally.displaced += u32::from(safety.is_none());
+                let shortfall = safety.and_then(|safety| safety.shortfall);
+                tally.shortfall = CopyShortfall::worst(tally.shortfall, shortfall);
             }
         }
         tally
@@ -201,16 +208,17 @@ impl Tally {
             "The uploader didn't report how many files the card has. Upload it again with a current client to check it.".to_owned()
         } else if self.copies.is_none() {
             return (true, "It has only empty files.".to_owned());
-        } else if self.waiting_to_sync > 0 {
-            let detail = format!(
-                "Every file is stored, with at least {copies}. The upload is waiting to sync."
-            );
-            return (true, detail);
         } else {
-            return (
-                true,
-                format!("Every file is stored, with at least {copies}."),
-            );
+            let mut detail = match self.shortfall.map(CopyShortfall::with_reason) {
+                Some(copies) => format!(
+                    "Every file is stored, but with {copies}. Keep the card or another backup."
+                ),
+                None => format!("Every file is stored, with at least {copies}."),
+            };
+            if self.waiting_to_sync > 0 {
+                detail.push_str(" The upload is waiting to sync.");
+            }
+            return (true, detail);
         };
         (false, problem)
     }
@@ -237,6 +245,17 @@ mod tests {
         assert_eq!(assess(|_| ()), (true, detail("2 verified copies")));
         let single = assess(|tally| tally.copies = Some(1));
         assert_eq!(single, (true, detail("1 verified copy")));
+    }
+
+    #[test]
+    fn a_card_with_fewer_copies_than_configured_says_so() {
+        let shortfall = Some(CopyShortfall {
+            copies: 1,
+            configured_copies: 2,
+        });
+        let detail = "Every file is stored, but with only 1 copy, because the cluster has too few nodes for the configured 2. Keep the card or another backup.";
+        let found = assess(|tally| tally.shortfall = shortfall);
+        assert_eq!(found, (true, detail.to_owned()));
     }
 
     #[test]

@@ -78,6 +78,7 @@ pub(crate) fn node(
         page_url: observer.pages.of(&node.name).map(str::to_owned),
         draining: node.draining,
         sole_originals: None,
+        removal: None,
         leader: observer.leader == Some(node.id),
         version: version.program,
         installed_version,

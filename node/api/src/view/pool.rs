@@ -59,6 +59,7 @@ fn pool(
             created_at: token.created_at,
             expires_at: token.expires_at,
             workers: count(workers().filter(|worker| worker.token == *hash)),
+            problem: catalog.pool_token_problem(token),
         })
         .collect();
     tokens.sort_by_key(|token| token.created_at);

@@ -18,7 +18,7 @@ use super::projects::find_project;
 use super::token_lookup::{Target, TokenName, join_tokens, only_token};
 use super::users::print;
 use crate::client::Client;
-use crate::cluster::pools;
+use crate::cluster::{findings, pools};
 use crate::progress::confirm;
 use crate::{Error, Kind, Shared, examples, table};
 
@@ -433,6 +433,9 @@ fn list_others(shared: &Shared, pools: &[Pool], join_tokens: &[UnusedJoinToken])
     if !rows.is_empty() {
         println!("\nPool tokens:");
         table::print(["POOL", "WORKERS", "ACCESS", "EXPIRES", "ID"], &rows);
+    }
+    for finding in findings::pool_tokens(pools) {
+        println!("{}", table::printable(&finding.sentences()));
     }
     let rows: Vec<[String; 3]> = (join_tokens.iter())
         .map(|token| {

@@ -1,15 +1,17 @@
-//! Checks of sites and originals that `reelmesh status` and `reelmesh doctor` share.
+//! Checks of sites, originals and pool tokens that `reelmesh status` and `reelmesh doctor` share.
 
 use std::collections::BTreeMap;
 
 use protocol::http::Page;
 use protocol::http::cluster::node::Node;
+use protocol::http::cluster::pool::Pool;
 use protocol::http::cluster::site::Connection;
 use protocol::http::library::original::SafetySummary;
 use protocol::http::library::trash::TrashedVideo;
 use protocol::time::Timestamp;
 use serde::de::DeserializeOwned;
 
+use super::pools;
 use crate::client::Client;
 use crate::{Error, Kind, table};
 
@@ -45,7 +47,7 @@ impl Finding {
     }
 
     /// The text and the hint as two sentences.
-    pub(super) fn sentences(&self) -> String {
+    pub(crate) fn sentences(&self) -> String {
         let sentence = |clause: &String| -> String {
             let mut chars = clause.chars();
             let first = chars.next().into_iter().flat_map(char::to_uppercase);
@@ -60,6 +62,8 @@ pub async fn all(client: &Client, nodes: &[Node]) -> Result<Vec<Finding>, Error>
     let mut findings = unreachable_sites(nodes);
     let summary: Option<SafetySummary> = optional(client, "/originals").await?;
     findings.extend(originals(summary.unwrap_or_default()));
+    findings.extend(summary.and_then(too_few_nodes));
+    findings.extend(pool_tokens(&pools::all(client).await?));
     let connection: Option<Connection> = optional(client, "/connection").await?;
     let waiting = connection.map_or(0, |connection| connection.waiting_to_sync);
     let trash: Option<Page<TrashedVideo>> = optional(client, "/trash").await?;
@@ -156,6 +160,38 @@ fn originals(summary: SafetySummary) -> Vec<Finding> {
     findings.collect()
 }
 
+/// A cluster that has always been this small may be meant to be, so that is only advice.
+fn too_few_nodes(summary: SafetySummary) -> Option<Finding> {
+    let shortfall = summary.shortfall?;
+    let severity = if summary.has_shrunk {
+        Severity::Warning
+    } else {
+        Severity::Advice
+    };
+    let text = format!("originals have {}", shortfall.with_reason());
+    let hint = format!(
+        "add a voter or learner, or accept this with `copies = {}` in the [cluster] section of cluster.toml and in any project that sets more",
+        shortfall.copies
+    );
+    Some(Finding::new("originals", severity, text, &hint))
+}
+
+/// The pool tokens with which new workers can't reach the cluster.
+pub(crate) fn pool_tokens(pools: &[Pool]) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for Pool { name, tokens, .. } in pools {
+        findings.extend(tokens.iter().filter_map(|token| {
+            let (id, problem) = (&token.id, token.problem.as_ref()?);
+            let text = format!("token {id} of pool {name} is outdated: {problem}");
+            let hint = format!(
+                "replace it with `reelmesh tokens create --pool {name}` and `reelmesh tokens rm {id}`, or start its workers with `--address`"
+            );
+            Some(Finding::new("pools", Severity::Warning, text, &hint))
+        }));
+    }
+    findings
+}
+
 fn uploads(waiting: u64, held: u64) -> Vec<Finding> {
     let states = [
         (
@@ -201,6 +237,7 @@ fn voter_layout(nodes: &[Node]) -> Vec<Finding> {
 
 #[cfg(test)]
 mod tests {
+    use protocol::http::library::original::CopyShortfall;
     use protocol::id::NodeId;
     use serde_json::json;
 
@@ -268,12 +305,32 @@ mod tests {
     }
 
     #[test]
+    fn a_shrunken_cluster_and_an_outdated_pool_token_are_warnings() {
+        let mut summary = SafetySummary::default();
+        assert_eq!(too_few_nodes(summary), None);
+        summary.shortfall = Some(CopyShortfall {
+            copies: 1,
+            configured_copies: 2,
+        });
+        assert_eq!(too_few_nodes(summary).unwrap().severity, Severity::Advice);
+        summary.has_shrunk = true;
+        let found = too_few_nodes(summary).unwrap();
+        assert_eq!(found.severity, Severity::Warning);
+        assert!(found.text.contains("only 1 copy"));
+
+        let mut pool = pools::sample("night", &["1a", "2b"]);
+        pool.tokens[1].problem = Some("why".to_owned());
+        let texts: Vec<_> = pool_tokens(&[pool]).into_iter().map(|it| it.text).collect();
+        assert_eq!(texts, ["token 2b of pool night is outdated: why"]);
+    }
+
+    #[test]
     fn unsafe_originals_and_pending_uploads_come_with_the_command_that_lists_them() {
         assert!(originals(SafetySummary::default()).is_empty() && uploads(0, 0).is_empty());
         let summary = SafetySummary {
             at_risk: 2,
-            unreachable: 0,
             lost: 1,
+            ..SafetySummary::default()
         };
         let found = [originals(summary), uploads(0, 3)].concat();
         assert_eq!(

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::Subcommand;
 use node_base::runtime::now;
 use protocol::http::Page;
-use protocol::http::cluster::node::{Gpu, Node};
+use protocol::http::cluster::node::{Gpu, Node, NodeRemoval};
 use protocol::http::cluster::pool::Pool;
 use protocol::http::cluster::{ClusterLevel, Drain};
 use protocol::http::library::original::OriginalFile;
@@ -38,8 +38,12 @@ enum Action {
         /// Node name.
         name: String,
     },
-    /// Stop assigning jobs to a node, then wait for its jobs to finish and its originals to be
-    /// copied to other nodes.
+    /// Stop assigning jobs to a node, then wait for its jobs to finish and its originals to have
+    /// their required copies on other nodes.
+    ///
+    /// The node is called drained only if the configured copies, the CA key and all pool tokens
+    /// survive without it. Otherwise the command says what is missing; scripts read
+    /// `removal.is_safe` with `--json`.
     #[command(after_help = examples!("nodes drain node-2", "nodes drain node-2 --undo"))]
     Drain {
         /// Node name.
@@ -61,13 +65,17 @@ enum Action {
         name: String,
     },
     /// Remove nodes from the cluster permanently.
+    ///
+    /// The command says whether you can delete a node's data folder; scripts read `removal.is_safe`
+    /// with `--json`.
     #[command(after_help = examples!("nodes rm node-2", "nodes rm render-1 render-2", "nodes rm node-2 --lost"))]
     Rm {
         /// Node names.
         #[arg(required = true, value_name = "NAME")]
         names: Vec<String>,
-        /// Remove an offline node even if it has the only copy of some originals. Their videos keep
-        /// their comments, subclips and renditions, and are repaired if you upload the files again.
+        /// Remove an offline node even if it has the only copy of the CA key or of some originals.
+        /// Their videos keep their comments, subclips and renditions, and are repaired if you upload
+        /// the files again.
         #[arg(long)]
         lost: bool,
         /// With `--lost`, do not ask for confirmation. Scripts are never asked.
@@ -117,28 +125,12 @@ async fn drain(
     }
     let mut said = String::new();
     loop {
-        let sole = node.sole_originals.unwrap_or(0);
-        let text = match (node.slots_busy, sole) {
-            (0, 0) => {
-                format!(
-                    "Node {name} is drained: it has no jobs, and all its originals have copies on other nodes."
-                )
-            }
-            (_, 1..) if node.state != "up" => format!(
-                "Node {name} is offline and has {} with no other copy, so it can't finish draining. Start it, or if it is permanently lost, run `reelmesh nodes rm {name} --lost`.",
-                table::count(sole, "original")
-            ),
-            (busy, sole) => format!(
-                "Node {name} is draining: {} still running, {} with no other copy.",
-                table::count(busy.into(), "job"),
-                table::count(sole, "original")
-            ),
-        };
+        let (is_done, text) = drain_progress(&node);
         if text != said {
             say(&node, &text);
             said = text;
         }
-        if no_wait || (node.slots_busy == 0 && sole == 0) {
+        if no_wait || is_done {
             return Ok(());
         }
         tokio::time::sleep(POLL_EVERY).await;
@@ -151,6 +143,69 @@ async fn drain(
             fetched => fetched?,
         };
     }
+}
+
+/// Whether a drain has finished, and its state in full sentences.
+fn drain_progress(node: &Node) -> (bool, String) {
+    let (name, removal) = (&node.name, removal_of(node));
+    let sole = node.sole_originals.unwrap_or(0);
+    let is_done = node.slots_busy == 0 && !removal.is_pending;
+    let warnings = table::printable(&removal.warnings.join(" "));
+    let text = if is_done && removal.is_safe {
+        format!(
+            "Node {name} is drained: it has no jobs, and all its originals have their required copies on other nodes."
+        )
+    } else if is_done {
+        format!("Node {name} has no jobs, but the cluster still depends on it. {warnings}")
+    } else if sole > 0 && node.state != "up" {
+        format!(
+            "Node {name} is offline and has {} with no other copy, so it can't finish draining. Start it, or if it is permanently lost, run `reelmesh nodes rm {name} --lost`.",
+            table::count(sole, "original")
+        )
+    } else {
+        format!(
+            "Node {name} is draining: {} still running, {} with no other copy. {warnings}",
+            table::count(node.slots_busy.into(), "job"),
+            table::count(sole, "original")
+        )
+    };
+    (is_done, text.trim_end().to_owned())
+}
+
+/// What the cluster would lose with `node`. Older nodes count only the originals with no other copy.
+fn removal_of(node: &Node) -> NodeRemoval {
+    if let Some(removal) = &node.removal {
+        return removal.clone();
+    }
+    let unchecked = "The node that responded runs an older version, which doesn't check the required copies, the CA key or pool tokens.";
+    NodeRemoval {
+        is_safe: node.pool.is_some(),
+        is_pending: node.sole_originals.is_some_and(|sole| sole > 0),
+        warnings: match node.pool {
+            Some(_) => Vec::new(),
+            None => vec![unchecked.to_owned()],
+        },
+        ..NodeRemoval::default()
+    }
+}
+
+/// Describes a removal. `node` is from just before it.
+fn describe_removal(node: &Node) -> String {
+    let (name, removal) = (&node.name, removal_of(node));
+    if let Some(pool) = &node.pool {
+        return format!(
+            "Removed worker {name} from pool {pool}. If it is still running, it joins again as a new worker. To prevent that, stop it or revoke its token."
+        );
+    }
+    let advice = if removal.is_safe {
+        "You can now stop it and delete its data folder.".to_owned()
+    } else {
+        let warnings = table::printable(&removal.warnings.join(" "));
+        format!("{warnings} Stop the node, but keep its data folder until that is resolved.")
+    };
+    format!(
+        "Removed node {name}. {advice} Remove it from cluster.toml, or join a new machine under the same name with a token from `reelmesh tokens create`."
+    )
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -181,10 +236,12 @@ async fn remove(
             nodes.push(client.fetch(&format!("/nodes/{name}"), &[]).await?);
         }
     }
-    for Node { name, pool, .. } in &nodes {
-        let mut result = serde_json::json!({ "removed": name });
+    for Node { name, .. } in &nodes {
+        // Fetch the node again, because removing another one may have left more that depends on it.
+        let node: Node = client.fetch(&format!("/nodes/{name}"), &[]).await?;
+        let mut result = serde_json::json!({ "removed": name, "removal": node.removal });
         if is_lost {
-            let lost = confirm_loss(shared, client, name, is_confirmed).await?;
+            let lost = confirm_loss(shared, client, &node, is_confirmed).await?;
             client.delete(&format!("/nodes/{name}?lost=true")).await?;
             result["lost"] = serde_json::json!(lost);
         } else {
@@ -192,14 +249,8 @@ async fn remove(
         }
         if shared.json {
             println!("{result}");
-        } else if let Some(pool) = pool {
-            println!(
-                "Removed worker {name} from pool {pool}. If it is still running, it joins again as a new worker. To prevent that, stop it or revoke its token."
-            );
         } else {
-            println!(
-                "Removed node {name}. You can now stop it and delete its data folder. Remove it from cluster.toml, or join a new machine under the same name with a token from `reelmesh tokens create`."
-            );
+            println!("{}", describe_removal(&node));
         }
     }
     if !shared.json && nodes.iter().any(|node| node.pool.is_none()) {
@@ -220,11 +271,10 @@ async fn remove(
 async fn confirm_loss(
     shared: &Shared,
     client: &Client,
-    name: &str,
+    node: &Node,
     is_confirmed: bool,
 ) -> Result<Vec<OriginalFile>, Error> {
-    // Fetch the node again, because removing another one may have left it with more sole copies.
-    let node: Node = client.fetch(&format!("/nodes/{name}"), &[]).await?;
+    let name = node.name.as_str();
     if node.state == "up" {
         let message = format!("node {name} is still responding, so it is not lost");
         return Err(Error::new(Kind::Refused, message).hint(format!(
@@ -569,6 +619,25 @@ mod tests {
             pending_restart(&node).unwrap(),
             "The restart into version 0.2.0 is delayed because b is offline."
         );
+    }
+
+    #[test]
+    fn only_a_safe_removal_is_called_drained_or_lets_the_data_folder_go() {
+        let check = |removal: Option<NodeRemoval>| {
+            let node = worker(&json!({ "removal": removal }));
+            let (is_done, text) = drain_progress(&node);
+            let can_delete = describe_removal(&node).contains("delete its data folder");
+            [is_done, text.contains("drained"), can_delete]
+        };
+        let removal = |is_safe, is_pending| NodeRemoval {
+            is_safe,
+            is_pending,
+            ..NodeRemoval::default()
+        };
+        assert_eq!(check(Some(removal(true, false))), [true; 3]);
+        assert_eq!(check(Some(removal(false, true))), [false; 3]);
+        assert_eq!(check(Some(removal(false, false))), [true, false, false]);
+        assert_eq!(check(None), [true, false, false], "an older node");
     }
 
     #[test]

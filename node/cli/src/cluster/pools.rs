@@ -175,7 +175,8 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
 fn describe_token(token: &PoolToken) -> String {
     let workers = table::count(token.workers.into(), "worker");
     let expires = (token.expires_at).map_or_else(|| "never".to_owned(), table::time);
-    format!("{}: {workers}; expires: {expires}", token.id)
+    let problem = (token.problem.as_ref()).map_or_else(String::new, |why| format!("; {why}"));
+    format!("{}: {workers}; expires: {expires}{problem}", token.id)
 }
 
 const HEAD: [&str; 8] = [
@@ -227,6 +228,7 @@ pub(crate) fn sample(name: &str, token_ids: &[&str]) -> Pool {
         created_at,
         expires_at: None,
         workers: 0,
+        problem: None,
     };
     Pool {
         name: name.to_owned(),

@@ -268,7 +268,11 @@ fn safety(video: &Video) -> Vec<(&'static str, String)> {
         facts.push(("sync", text.to_owned()));
     }
     if let Some(original) = &video.original {
-        let text = format!("{}. {}", originals::state(original.state), original.detail);
+        let state = match original.shortfall {
+            Some(_) => "stored",
+            None => originals::state(original.state),
+        };
+        let text = format!("{state}. {}", original.detail);
         facts.push(("original", table::printable(&text)));
     }
     for copy in &video.copies {

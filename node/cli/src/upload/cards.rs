@@ -224,7 +224,8 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let with_safety = |card: &Card| {
         let [id, videos, others, size, name] = row(card);
         let safe = if card.safe_to_erase { "yes" } else { "no" };
-        [id, videos, others, size, safe.to_owned(), name]
+        let safe = (card.shortfall).map_or_else(|| safe.to_owned(), |it| it.to_string());
+        [id, videos, others, size, safe, name]
     };
     let rows: Vec<_> = cards.iter().map(with_safety).collect();
     let head = [
@@ -278,11 +279,12 @@ fn show(shared: &Shared, card: &CardContents) {
 
 /// Says whether a card is safe to erase, and why.
 pub(super) fn erase_advice(card: &Card) -> String {
-    let not = if card.safe_to_erase { "" } else { "not " };
-    format!(
-        "{} is {not}safe to erase. {}",
-        card.name, card.safety_detail
-    )
+    let state = match card.shortfall {
+        Some(_) => "has too few copies",
+        None if card.safe_to_erase => "is safe to erase",
+        None => "is not safe to erase",
+    };
+    format!("{} {state}. {}", card.name, card.safety_detail)
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]

@@ -186,6 +186,7 @@ async fn report_folder(client: &Client, bars: &Bars, folder: &Folder, has_waited
         let fields = json!({
             "card": null, "name": folder.name, "videos": folder.shots.len(), "other_files": 0,
             "skipped": folder.skipped.len(), "safe_to_erase": false, "safety_detail": null,
+            "shortfall": null,
         });
         bars.event("card", fields);
         return;
@@ -277,6 +278,7 @@ fn report_card(bars: &Bars, folder: &Folder, card: Option<&Card>) {
             "card": folder.card, "name": folder.name, "videos": videos, "other_files": others,
             "skipped": skipped, "safe_to_erase": card.is_some_and(|card| card.safe_to_erase),
             "safety_detail": card.map(|card| &card.safety_detail),
+            "shortfall": card.and_then(|card| card.shortfall),
         }),
     );
     bars.say(&format!(

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use protocol::http::library::original::{OriginalSafety, SafetyState};
+use protocol::http::library::original::{CopyShortfall, OriginalSafety, SafetyState};
 use protocol::id::VideoId;
 use serde::Deserialize;
 use serde_json::json;
@@ -59,7 +59,7 @@ pub(super) async fn wait(
     bars: &Bars,
     files: &[(&Path, VideoId)],
 ) -> Result<(), Error> {
-    let mut reported = None;
+    let (mut reported, mut shortfall) = (None, None);
     for (done, &(path, video)) in files.iter().enumerate() {
         let began = Instant::now();
         let mut known_at = began;
@@ -68,6 +68,8 @@ pub(super) async fn wait(
             let reason = match poll(clients, video).await {
                 Ok(polled) => {
                     (known_at, backoff) = (Instant::now(), RetryTimer::new());
+                    let own = polled.original.as_ref().and_then(|it| it.shortfall);
+                    shortfall = CopyShortfall::worst(shortfall, own);
                     match polled.waiting_for(path)? {
                         Some(reason) => reason,
                         None => break,
@@ -99,8 +101,12 @@ pub(super) async fn wait(
             tokio::time::sleep((began.elapsed() / 4).clamp(POLL_EVERY.0, POLL_EVERY.1)).await;
         }
     }
-    bars.event("safe", json!({ "files": files.len() }));
-    bars.say("Every uploaded file has its required copies.");
+    let fields = json!({ "files": files.len(), "shortfall": shortfall });
+    bars.event("safe", fields);
+    bars.say(&match shortfall.map(CopyShortfall::with_reason) {
+        Some(copies) => format!("Every uploaded file is stored, but with {copies}."),
+        None => "Every uploaded file has its required copies.".to_owned(),
+    });
     Ok(())
 }
 

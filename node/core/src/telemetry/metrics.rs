@@ -466,6 +466,7 @@ pub fn counted(counts: &Counts) {
         at_risk,
         unreachable,
         lost,
+        ..
     } = counts.originals;
     gauge!(ORIGINALS_UNDER_REPLICATED).set(float(at_risk + unreachable + lost));
     gauge!(ORIGINALS_UNREACHABLE).set(float(unreachable));

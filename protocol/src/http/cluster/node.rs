@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::cluster::format_level::FormatLevels;
 use crate::gpu::{GpuState, GpuStatus};
+use crate::http::library::original::CopyShortfall;
 use crate::id::NodeId;
 use crate::time::Timestamp;
 
@@ -31,6 +32,9 @@ pub struct Node {
     pub draining: bool,
     /// Number of videos whose original is only on this node; `null` in lists.
     pub sole_originals: Option<u64>,
+    /// What the cluster would lose if the node were removed now; `null` in lists.
+    #[serde(default)]
+    pub removal: Option<NodeRemoval>,
     pub version: String,
     /// The installed version that will run after a restart; `null` if it is already running.
     #[serde(default)]
@@ -114,6 +118,27 @@ impl Node {
         let on_gpus = self.gpus.iter().map(|gpu| gpu.slots);
         on_gpus.fold(self.slots, u16::saturating_add)
     }
+}
+
+/// What the cluster would lose with a node. Only the other nodes that respond count.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct NodeRemoval {
+    /// Whether the configured copies, the CA key and all working pool tokens survive without the
+    /// node, so that its data folder can be deleted.
+    pub is_safe: bool,
+    /// Whether other nodes have yet to receive originals or the CA key. A drain waits for that.
+    pub is_pending: bool,
+    /// Number of its originals that lack required copies on other nodes.
+    pub originals_to_copy: u64,
+    /// Set if too few nodes would remain for the configured copies.
+    pub shortfall: Option<CopyShortfall>,
+    /// Whether no other node has the CA key, so that it can be removed only as a lost node.
+    pub has_only_ca_key: bool,
+    /// The pools that have a token which lists no other voter.
+    pub affected_pools: Vec<String>,
+    /// Why the removal is not safe and what to do, in full sentences; empty if it is safe.
+    pub warnings: Vec<String>,
 }
 
 /// A GPU of a node, and the stages of rendering that it runs.

@@ -51,6 +51,10 @@ pub struct PoolToken {
     pub expires_at: Option<Timestamp>,
     /// Number of running workers that joined with it.
     pub workers: u32,
+    /// Why new workers can't reach the cluster with this token alone, as a clause; `null` if they
+    /// can.
+    #[serde(default)]
+    pub problem: Option<String>,
 }
 
 /// Changes to a pool. Fields that are left out keep their value.

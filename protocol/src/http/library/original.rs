@@ -1,5 +1,7 @@
 //! Pure: HTTP bodies that say whether originals are safe.
 
+use std::fmt;
+
 use serde::{Deserialize, Serialize};
 
 use crate::id::{ProjectId, VideoId};
@@ -16,8 +18,43 @@ pub struct OriginalSafety {
     pub available_copies: u32,
     /// The sites that must hold a copy and have no available one.
     pub missing_sites: Vec<String>,
+    /// Set if it is `safe` only because the cluster has too few nodes for the configured copies.
+    #[serde(default)]
+    pub shortfall: Option<CopyShortfall>,
     /// The state in one or two full sentences.
     pub detail: String,
+}
+
+/// The cluster has too few nodes for the configured number of copies. Draining nodes don't count.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct CopyShortfall {
+    /// Number of copies that the cluster can keep.
+    pub copies: u32,
+    /// Number of copies in the settings of the cluster or the project.
+    pub configured_copies: u32,
+}
+
+impl CopyShortfall {
+    /// The one with the fewest copies.
+    pub fn worst(first: Option<Self>, second: Option<Self>) -> Option<Self> {
+        first.into_iter().chain(second).min()
+    }
+
+    /// The number of copies with the reason, to complete a sentence such as "It has …".
+    pub fn with_reason(self) -> String {
+        let configured = self.configured_copies;
+        format!("{self}, because the cluster has too few nodes for the configured {configured}")
+    }
+}
+
+impl fmt::Display for CopyShortfall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.copies {
+            1 => f.write_str("only 1 copy"),
+            copies => write!(f, "only {copies} copies"),
+        }
+    }
 }
 
 /// `safe`: it has all required copies. `at_risk`: it has a copy, but not all required ones.
@@ -41,6 +78,12 @@ pub struct SafetySummary {
     pub at_risk: u64,
     pub unreachable: u64,
     pub lost: u64,
+    /// Set if the cluster has too few nodes for the configured copies of some originals.
+    #[serde(default)]
+    pub shortfall: Option<CopyShortfall>,
+    /// Whether there is a `shortfall`, and a voter or learner has been removed from the cluster.
+    #[serde(default)]
+    pub has_shrunk: bool,
 }
 
 /// A video or a card file, with the safety of its original.

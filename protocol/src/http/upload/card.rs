@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::http::library::original::CopyShortfall;
 use crate::http::library::video::VideoStatus;
 use crate::id::{CardId, VideoId};
 use crate::time::Timestamp;
@@ -20,9 +21,14 @@ pub struct Card {
     pub other_files: u64,
     /// Total size of all files.
     pub size_bytes: u64,
-    /// Whether all files of the card were uploaded and have all their required copies.
+    /// Whether all files of the card were uploaded and have all their required copies. Check
+    /// `shortfall` too before you erase the card.
     #[serde(default)]
     pub safe_to_erase: bool,
+    /// Set if `safe_to_erase` is true only because the cluster has too few nodes for the configured
+    /// copies.
+    #[serde(default)]
+    pub shortfall: Option<CopyShortfall>,
     /// Why it is or isn't safe to erase, in one or two full sentences.
     #[serde(default)]
     pub safety_detail: String,

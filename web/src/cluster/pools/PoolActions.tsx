@@ -64,7 +64,7 @@ export function PoolTokens({ pool: { name, tokens } }: { pool: Pool }) {
     <>
       {tokens.length > 0 && (
         <ul className="pool-rows">
-          {tokens.map(({ id, created_at, expires_at, workers }) => (
+          {tokens.map(({ id, created_at, expires_at, workers, problem }) => (
             <li key={id}>
               <div>
                 <code>{id}</code>
@@ -73,6 +73,7 @@ export function PoolTokens({ pool: { name, tokens } }: { pool: Pool }) {
                     " · ",
                   )}
                 </p>
+                {problem && <p className="warn">{P.outdatedToken}</p>}
               </div>
               <button
                 className="button button-small"

@@ -26,6 +26,8 @@ export const POOLS = texts("POOLS", {
   created: (time: string) => `created ${time}`,
   expires: (time: string) => `expires ${time}`,
   expired: (time: string) => `expired ${time}`,
+  outdatedToken:
+    "New workers may not reach the cluster with this token, because the voters that it lists are gone. Replace it, or start the workers with --address.",
   neverExpires: "never expires",
   revoke: "Revoke",
   revokeLabel: (id: string) => `Revoke token ${id}`,

@@ -173,6 +173,8 @@ export default {
     created: (time) => `erstellt: ${time}`,
     expires: (time) => `gültig bis ${time}`,
     expired: (time) => `abgelaufen: ${time}`,
+    outdatedToken:
+      "Neue Worker erreichen den Cluster mit diesem Token möglicherweise nicht, weil die darin genannten Voter entfernt wurden. Ersetzen Sie es, oder starten Sie die Worker mit --address.",
     neverExpires: "unbefristet",
     revoke: "Widerrufen",
     revokeLabel: (id) => `Token ${id} widerrufen`,
@@ -225,7 +227,9 @@ export default {
     checking: "Es wird geprüft, ob Originale nur auf diesem Knoten gespeichert sind…",
     soleOriginals: (number) =>
       `${n(number, "Original ist", "Originale sind")} nur auf diesem Knoten gespeichert. Leeren Sie den Knoten und warten Sie, bis das Kopieren abgeschlossen ist.`,
-    noSoleOriginals: "Alle Originale dieses Knotens sind auch auf anderen Knoten gespeichert.",
+    nothingDepends: "Seine Originale haben alle erforderlichen Kopien auf anderen Knoten.",
+    deleteFolder: "Sie können seinen Datenordner löschen.",
+    keepFolder: "Behalten Sie seinen Datenordner, bis das behoben ist.",
     voters: (left, spare) =>
       `Es ${plural(left, "verbleibt", "verbleiben")} ${voters(left)}. Der Cluster verkraftet dann ${spare === 0 ? "keinen Voter-Ausfall" : n(spare, "Voter-Ausfall", "Voter-Ausfälle")}.`,
     noMajority: (up, needed) =>

@@ -172,6 +172,8 @@ export default {
     created: (time) => `créé le ${time}`,
     expires: (time) => `expire le ${time}`,
     expired: (time) => `expiré le ${time}`,
+    outdatedToken:
+      "Les nouveaux workers risquent de ne pas atteindre le cluster avec ce jeton, car les votants qu’il indique ont été retirés. Remplacez-le, ou démarrez les workers avec --address.",
     neverExpires: "n’expire pas",
     revoke: "Révoquer",
     revokeLabel: (id) => `Révoquer le jeton ${id}`,
@@ -222,7 +224,9 @@ export default {
     checking: "Recherche des originaux stockés uniquement sur ce nœud…",
     soleOriginals: (number) =>
       `${n(number, "original n’est stocké", "originaux ne sont stockés")} que sur ce nœud. Drainez le nœud et attendez la fin de la copie.`,
-    noSoleOriginals: "Tous ses originaux sont aussi stockés sur d’autres nœuds.",
+    nothingDepends: "Ses originaux ont toutes les copies requises sur d’autres nœuds.",
+    deleteFolder: "Vous pouvez supprimer son dossier de données.",
+    keepFolder: "Conservez son dossier de données jusqu’à ce que le problème soit résolu.",
     voters: (left, spare) =>
       `Il restera ${voters(left)} : le cluster ${spare === 0 ? "ne tolérera aucune panne de votant" : `tolérera la panne de ${voters(spare)}`}.`,
     noMajority: (up, needed) =>

@@ -19,14 +19,17 @@ export function CardSafety({ id }: { id: string }) {
   // A cached response may be from before more files were added to the card.
   if (!isFetchedAfterMount) return <span className="card-safety" role="status" />;
   if (error || !data) return <CardStatus isSafe={false} detail={error?.message ?? ""} />;
-  return <CardStatus isSafe={data.safe_to_erase} detail={data.safety_detail} />;
+  const { safe_to_erase, safety_detail, shortfall } = data;
+  if (shortfall)
+    return <CardStatus isSafe={false} label={COPIES.onlyCopies(shortfall.copies)} detail={safety_detail} />;
+  return <CardStatus isSafe={safe_to_erase} detail={safety_detail} />;
 }
 
-export function CardStatus({ isSafe, detail }: { isSafe: boolean; detail: string }) {
+export function CardStatus({ isSafe, label, detail }: { isSafe: boolean; label?: string; detail: string }) {
   return (
     <span className="card-safety" role="status">
       <Chip tone={isSafe ? "good" : "warn"} icon={isSafe ? "check" : "alert"}>
-        {isSafe ? COPIES.safeToErase : COPIES.keepCard}
+        {label ?? (isSafe ? COPIES.safeToErase : COPIES.keepCard)}
       </Chip>
       <span className="hint">{detail}</span>
     </span>

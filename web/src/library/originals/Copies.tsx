@@ -25,9 +25,15 @@ export function Copies({ video: { id, original, copies } }: { video: Video }) {
     <>
       {original && original.state !== "external" && (
         <>
-          <Chip tone={TONES[original.state]} icon={original.state === "safe" ? "check" : "alert"}>
-            {O.states[original.state]}
-          </Chip>
+          {original.shortfall ? (
+            <Chip tone="warn" icon="alert">
+              {COPIES.onlyCopies(original.shortfall.copies)}
+            </Chip>
+          ) : (
+            <Chip tone={TONES[original.state]} icon={original.state === "safe" ? "check" : "alert"}>
+              {O.states[original.state]}
+            </Chip>
+          )}
           <p className="hint">{original.detail}</p>
         </>
       )}

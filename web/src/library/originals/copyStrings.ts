@@ -13,6 +13,10 @@ export const COPIES = texts("COPIES", {
   offline: "offline",
   safeToErase: "Safe to erase",
   keepCard: "Don’t erase yet",
+  onlyCopies: (copies: number) => `Only ${count(copies, "copy", "copies")}`,
+  tooFewNodes: (copies: number, configured: number) =>
+    `Only ${count(copies, "copy", "copies")}: the cluster has too few nodes for the configured ${configured}.`,
+  tooFewNodesHint: "Add a voter or learner, or lower the number of copies.",
   counts: {
     lost: (number: number) =>
       `${count(number, "original is", "originals are")} missing and must be uploaded again.`,

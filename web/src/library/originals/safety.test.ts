@@ -30,6 +30,12 @@ test("the guarantee promises only the copies on reachable nodes", () => {
   expect(guarantee(video("unreachable", ["a!"]))).toMatch(/^No reachable node has a copy\./);
   expect(guarantee(video("lost", []))).toBe("Original missing: upload the file again.");
   expect(guarantee({ original: null } as Video)).toBe("");
+  const single = video("safe", ["a"]);
+  const shortfall = { copies: 1, configured_copies: 2 };
+  const original = { ...single.original, required_copies: 1, shortfall };
+  expect(guarantee({ ...single, original } as Video)).toBe(
+    "Stored only on a. Only 1 copy: the cluster has too few nodes for the configured 2.",
+  );
 });
 
 test("lists show the most urgent mark", () => {

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use protocol::cluster::format_level::Since;
 use protocol::id::{BlobHash, NodeId, ProjectId};
 use protocol::time::Timestamp;
 
@@ -50,6 +51,7 @@ impl Catalog {
             PoolToken {
                 created_at,
                 expires_at,
+                addresses: Since(self.addresses_for_pool_token()),
             },
         );
         limits::at_most(

@@ -4,16 +4,18 @@
 //! removing it loses nothing but the progress of its running jobs.
 
 mod access;
+mod addresses;
 mod manage;
 mod worker;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevels;
+use protocol::cluster::format_level::{FormatLevels, Since};
 use protocol::id::{BlobHash, JobId, NodeId, ProjectId};
 use protocol::time::Timestamp;
 
+pub use addresses::TOKEN_ADDRESSES;
 pub use manage::{POOL_NAME_MAX_CHARS, POOL_TOKENS_MAX, POOLS_MAX};
 pub use worker::POOL_WORKERS_MAX;
 
@@ -36,11 +38,13 @@ pub struct Pool {
     pub tokens: BTreeMap<BlobHash, PoolToken>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
 pub struct PoolToken {
     pub created_at: Timestamp,
     /// When it stops admitting workers. Workers that have joined stay.
     pub expires_at: Option<Timestamp>,
+    /// The addresses that its text lists; empty if it was created below format level 4.
+    pub addresses: Since<4, Vec<String>>,
 }
 
 impl PoolToken {

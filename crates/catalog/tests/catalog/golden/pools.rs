@@ -138,10 +138,15 @@ pub(super) fn extended_commands() -> [(&'static str, Command); 3] {
     ]
 }
 
-pub(super) fn records() -> [(&'static str, Record); 5] {
+pub(super) fn records() -> [(&'static str, Record); 6] {
     let token = PoolToken {
         created_at: at_ms(0),
         expires_at: Some(at_ms(1)),
+        addresses: Since::default(),
+    };
+    let with_addresses = PoolToken {
+        addresses: Since(vec!["10.0.0.1:7443".to_owned()]),
+        ..token.clone()
     };
     let pool = Pool {
         name: "night".to_owned(),
@@ -151,6 +156,10 @@ pub(super) fn records() -> [(&'static str, Record); 5] {
         created_at: at_ms(0),
         tokens: [(blob(1), token)].into(),
     };
+    let with_addresses = PoolRecord::Pool(Pool {
+        tokens: [(blob(1), with_addresses)].into(),
+        ..pool.clone()
+    });
     let worker = PoolWorker {
         node: WORKER,
         pool: pool.name.clone(),
@@ -177,6 +186,7 @@ pub(super) fn records() -> [(&'static str, Record); 5] {
     }));
     [
         ("pool", Record::Pool(Only(PoolRecord::Pool(pool)))),
+        ("pool_token_addresses", Record::Pool(Only(with_addresses))),
         (
             "pool_worker",
             Record::Pool(Only(PoolRecord::Worker(worker))),
