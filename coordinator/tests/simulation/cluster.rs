@@ -79,6 +79,8 @@ struct Worker {
 #[derive(Default)]
 struct State {
     machines: BTreeMap<NodeId, Machine>,
+    /// The machines that are permanently gone.
+    erased: BTreeSet<NodeId>,
     /// The workers without a replica.
     workers: BTreeMap<NodeId, Worker>,
     /// The catalogue after each checked entry, by log index, for comparison between nodes.
@@ -157,7 +159,9 @@ impl Cluster {
     }
 
     pub fn ids(&self) -> Vec<NodeId> {
-        self.state().machines.keys().copied().collect()
+        let state = self.state();
+        let ids = state.machines.keys().copied();
+        ids.filter(|id| !state.erased.contains(id)).collect()
     }
 
     pub fn running(&self) -> Vec<NodeId> {
@@ -231,7 +235,7 @@ impl Cluster {
     }
 
     /// Adds a machine without starting it.
-    fn add(&self, id: NodeId) {
+    pub fn add(&self, id: NodeId) {
         let machine = Machine {
             address: format!("node-{id}"),
             platter: SimDisk::new(&self.shared, self.lies),
@@ -245,6 +249,15 @@ impl Cluster {
             starting: false,
         };
         self.state().machines.insert(id, machine);
+    }
+
+    /// Stops a machine permanently.
+    pub async fn erase(&self, id: NodeId) {
+        self.state().erased.insert(id);
+        while self.state().machines[&id].starting {
+            sleep(Duration::from_millis(10)).await;
+        }
+        self.kill(id);
     }
 
     /// Picks the version that a machine starts with, and returns its newest format level.
@@ -262,8 +275,9 @@ impl Cluster {
         let (options, disk, outbox) = {
             let mut state = self.state();
             let has_old_versions = state.has_old_versions;
+            let is_erased = state.erased.contains(&id);
             let machine = state.machines.get_mut(&id).expect("a machine");
-            if machine.process.is_some() || machine.starting {
+            if machine.process.is_some() || machine.starting || is_erased {
                 return;
             }
             machine.starting = true;

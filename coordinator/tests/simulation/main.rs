@@ -18,6 +18,7 @@ mod on_demand;
 mod permissions;
 mod pool;
 mod random;
+mod replacement;
 mod sites;
 mod system;
 mod work;
@@ -85,10 +86,12 @@ enum Scenario {
     OwnWork,
     /// A site accepts uploads while its link is down or flapping, and its nodes fail.
     Sites,
+    /// All kinds of faults, while nodes are added, promoted, drained and removed.
+    Replacement,
 }
 
 impl Scenario {
-    const ALL: [Self; 11] = [
+    const ALL: [Self; 12] = [
         Self::Anything,
         Self::DisksThatLie,
         Self::LeaderLosesPower,
@@ -100,6 +103,7 @@ impl Scenario {
         Self::LostPermissions,
         Self::OwnWork,
         Self::Sites,
+        Self::Replacement,
     ];
 }
 
@@ -227,10 +231,10 @@ async fn play(shared: &Shared, scenario: Scenario, history: &History) -> u64 {
     let lies = scenario == Scenario::DisksThatLie;
     let cluster = Cluster::new(shared, lies);
     let nodes = shared.chance(|c| if c.happens(250) { 5 } else { 3 });
-    let nodes = if scenario == Scenario::Sites {
-        5
-    } else {
-        nodes
+    let nodes = match scenario {
+        Scenario::Sites => 5,
+        Scenario::Replacement => replacement::NODES,
+        _ => nodes,
     };
     cluster.form(nodes).await;
     prepare(&cluster).await;
@@ -244,6 +248,7 @@ async fn play(shared: &Shared, scenario: Scenario, history: &History) -> u64 {
         Scenario::RaiseUnasked => upgrade(&cluster, history, false).await,
         Scenario::LostPermissions => counted = lost_permissions(&cluster).await,
         Scenario::OwnWork => counted = own_work(&cluster, history).await,
+        Scenario::Replacement => Box::pin(replacement::run(&cluster)).await,
         Scenario::Sites => match sites::run(&cluster).await {
             (adopted, true) => counted = adopted,
             // A video whose only copy was on the lost node can't be rendered.
