@@ -12,20 +12,18 @@ use std::fs::File;
 use std::future::Future;
 use std::io;
 use std::os::unix::fs::FileExt;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bincode::{Decode, Encode};
 use futures::future::BoxFuture;
-use openraft::async_runtime::watch::WatchReceiver;
 use openraft::error::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
-use openraft::type_config::alias::WatchReceiverOf;
-use openraft::{BasicNode, OptionalSend, RaftMetrics};
+use openraft::{BasicNode, OptionalSend};
 use protocol::cluster::raft::{Answer, Kind, Request};
 use protocol::codec;
 use protocol::id::{BlobHash, NodeId};
@@ -84,8 +82,9 @@ impl Network for NoPeers {
 
 /// Bytes of a snapshot in one request.
 const CHUNK_BYTES: usize = 512 << 10;
-/// Time limit for a busy follower to store entries.
-const ENTRIES_WITHIN: Duration = Duration::from_secs(3);
+/// Time limit for a busy peer to store entries or a vote. openraft suggests less than the election
+/// timeout for votes, with which slow voters would never elect a leader.
+const STORED_WITHIN: Duration = Duration::from_secs(3);
 /// Time limit for one chunk over a slow link, and for installing a snapshot of a million videos.
 const CHUNK_WITHIN: Duration = Duration::from_secs(30);
 const INSTALL_WITHIN: Duration = Duration::from_mins(2);
@@ -110,12 +109,7 @@ pub(super) async fn ask<Q: Encode, A: Decode<()>>(
 pub(super) struct Links {
     network: Arc<dyn Network>,
     acked: Arc<Acked>,
-    members: Members,
 }
-
-/// Current addresses of the members. Needed because openraft keeps a connection for as long as the
-/// peer is a member, even if its address changes. Empty until openraft has started.
-pub(super) type Members = Arc<OnceLock<WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>>>;
 
 /// Last entry that each peer acknowledged while this node was leader.
 #[derive(Debug, Default)]
@@ -136,7 +130,9 @@ struct AckedEntry {
 
 impl Acked {
     fn record_ack(&self, peer: u64, request: &wire::Append) {
-        let Some(last) = request.last() else { return };
+        let Some(last) = request.last().map(|last| last.index) else {
+            return;
+        };
         let committed = request.committed().map_or(0, |index| index.min(last));
         let new = AckedEntry {
             vote: request.vote,
@@ -151,23 +147,21 @@ impl Acked {
         }
     }
 
-    /// Checks a report from `peer` that it lacks entry `missing`. If the peer had already
-    /// acknowledged that entry, it has lost data, and this returns the acknowledged index.
-    fn lost_entry(&self, peer: u64, missing: u64, vote: record::Vote) -> Option<u64> {
+    /// If `peer` must have entry `index`, returns the index up to which it has acknowledged the log.
+    fn covering(&self, peer: u64, index: u64, vote: record::Vote) -> Option<u64> {
         let acked = self.0.lock().expect("never poisoned");
         let known = acked.get(&peer)?;
         let last = if known.vote == vote { known.last } else { 0 };
         let promised = last.max(known.committed);
-        (missing <= promised).then_some(promised)
+        (index <= promised).then_some(promised)
     }
 }
 
 impl Links {
-    pub(super) fn new(network: Arc<dyn Network>, members: Members) -> Self {
+    pub(super) fn new(network: Arc<dyn Network>) -> Self {
         Self {
             network,
             acked: Arc::default(),
-            members,
         }
     }
 }
@@ -183,41 +177,25 @@ impl RaftNetworkFactory<TypeConfig> for Links {
             },
             network: Arc::clone(&self.network),
             acked: Arc::clone(&self.acked),
-            members: Arc::clone(&self.members),
         }
     }
 }
 
-/// The connection to one peer.
+/// The connection to one peer. openraft replaces it when the peer's address changes.
 pub(super) struct Link {
-    /// The peer as it was when the connection was created.
     peer: Peer,
     network: Arc<dyn Network>,
     acked: Arc<Acked>,
-    members: Members,
 }
 
 impl Link {
-    fn peer(&self) -> Peer {
-        let moved = self.members.get().and_then(|metrics| {
-            let metrics = metrics.borrow_watched();
-            let members = metrics.membership_config.membership();
-            let member = members.get_node(&self.peer.node.0)?;
-            Some(member.addr.clone())
-        });
-        Peer {
-            node: self.peer.node,
-            address: moved.unwrap_or_else(|| self.peer.address.clone()),
-        }
-    }
-
     async fn ask<Q: Encode, A: Decode<()>>(
         &self,
         kind: Kind,
         question: &Q,
         deadline: Duration,
     ) -> Result<A, CallError> {
-        let answer = ask(&*self.network, &self.peer(), kind, question, deadline).await;
+        let answer = ask(&*self.network, &self.peer, kind, question, deadline).await;
         if let Err(error) = &answer {
             debug!(peer = %self.peer.node, ?kind, %error, "no answer");
         }
@@ -233,33 +211,19 @@ impl Link {
         }
     }
 
-    /// Handles a peer that lacks the entry preceding those in `request`. If the peer had
-    /// acknowledged that entry, its disk was reset to an older state. It is then quarantined,
-    /// because it must never again vote or count towards a majority.
-    async fn check_for_lost_entry(
-        &self,
-        request: &wire::Append,
-    ) -> Result<(), RPCError<TypeConfig>> {
-        let Some(missing) = request.prev else {
-            return Ok(());
-        };
-        let lost_entry = self
-            .acked
-            .lost_entry(self.peer.node.0, missing.index, request.vote);
-        let Some(acked) = lost_entry else {
-            return Ok(());
-        };
+    /// Handles a peer that lacks entry `missing` although it had acknowledged entry `acked`, so its
+    /// disk was reset to an older state. It must never again vote or count towards a majority.
+    async fn quarantine(&self, acked: u64, missing: u64) -> RPCError<TypeConfig> {
         let node = self.peer.node;
         let why = format!(
-            "node {node} acknowledged entry {acked} but no longer has entry {}: its data folder is an older copy",
-            missing.index
+            "node {node} acknowledged entry {acked} but no longer has entry {missing}: its data folder is an older copy"
         );
         error!(%node, "{why}; the node is quarantined");
         let told: Result<(), CallError> = self
             .ask(Kind::Quarantine, &why, Duration::from_secs(1))
             .await;
         drop(told);
-        Err(Unreachable::from_string(why).into())
+        Unreachable::from_string(why).into()
     }
 
     async fn send_snapshot(
@@ -327,37 +291,45 @@ impl RaftNetworkV2<TypeConfig> for Link {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<TypeConfig>, RPCError<TypeConfig>> {
-        // Use a longer deadline for entries, because the follower writes them to disk first. A
-        // heartbeat is answered immediately or not at all.
+    ) -> Result<AppendResult<TypeConfig>, RPCError<TypeConfig>> {
+        // A heartbeat writes nothing, and the next one waits for it. After two intervals, its
+        // response is too late to keep the leader's lease valid.
         let deadline = if request.entries.is_empty() {
-            option.soft_ttl()
+            2 * option.hard_ttl()
         } else {
-            ENTRIES_WITHIN
+            STORED_WITHIN
         };
         let request = wire::Append::from(&request);
+        // Check before sending: while the response is under way, the peer can acknowledge the entry
+        // on a newer connection.
+        let acked = request.prev.and_then(|prev| {
+            let acked = self
+                .acked
+                .covering(self.peer.node.0, prev.index, request.vote)?;
+            Some((acked, prev.index))
+        });
         let answer: wire::Appended = self
             .ask(Kind::Append, &request, deadline)
             .await
             .map_err(|error| self.failed(&error))?;
-        match &answer {
-            wire::Appended::Success => {
-                self.acked.record_ack(self.peer.node.0, &request);
-            }
-            wire::Appended::Conflict => self.check_for_lost_entry(&request).await?,
-            wire::Appended::Partial(_) | wire::Appended::HigherVote(_) => {}
+        if answer == wire::Appended::Success {
+            self.acked.record_ack(self.peer.node.0, &request);
         }
-        Ok(answer.into())
+        if let (wire::Appended::Conflict, Some((acked, missing))) = (&answer, acked) {
+            return Err(self.quarantine(acked, missing).await);
+        }
+        let invalid = || self.failed(&CallError::Lost("invalid response".to_owned()));
+        answer.into_result(&request).ok_or_else(invalid)
     }
 
     async fn vote(
         &mut self,
         request: VoteRequest<TypeConfig>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let ballot = wire::Ballot::from(request);
         let voted: wire::Voted = self
-            .ask(Kind::Vote, &ballot, option.soft_ttl())
+            .ask(Kind::Vote, &ballot, STORED_WITHIN)
             .await
             .map_err(|error| self.failed(&error))?;
         Ok(voted.into())
@@ -366,11 +338,11 @@ impl RaftNetworkV2<TypeConfig> for Link {
     async fn pre_vote(
         &mut self,
         request: VoteRequest<TypeConfig>,
-        option: RPCOption,
+        _option: RPCOption,
     ) -> Result<VoteResponse<TypeConfig>, RPCError<TypeConfig>> {
         let ballot = wire::Ballot::from(request);
         let voted: wire::Voted = self
-            .ask(Kind::PreVote, &ballot, option.soft_ttl())
+            .ask(Kind::PreVote, &ballot, STORED_WITHIN)
             .await
             .map_err(|error| self.failed(&error))?;
         Ok(voted.into())
@@ -423,4 +395,68 @@ fn chunk_of(file: &File, offset: u64, size_bytes: u64) -> io::Result<Vec<u8>> {
     let mut bytes = vec![0; usize::try_from(length).expect("at most a chunk")];
     file.read_exact_at(&mut bytes, offset)?;
     Ok(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use openraft::raft::AppendError;
+    use tokio::time::{sleep, timeout};
+
+    use super::*;
+
+    /// A peer that always sends the same response, after a delay.
+    struct Slow(Duration, Vec<u8>);
+
+    impl Network for Slow {
+        fn call(
+            &self,
+            _peer: Peer,
+            _request: Request,
+            deadline: Duration,
+        ) -> BoxFuture<'static, Result<Answer, CallError>> {
+            let (responded, body) = (timeout(deadline, sleep(self.0)), self.1.clone());
+            Box::pin(async move {
+                let responded = responded.await;
+                responded.map_err(|error| CallError::Lost(error.to_string()))?;
+                Ok(Answer::Body(body))
+            })
+        }
+    }
+
+    async fn link(delay_ms: u64, response: &impl Encode) -> Link {
+        let body = codec::encode(response).expect("small");
+        let mut links = Links::new(Arc::new(Slow(Duration::from_millis(delay_ms), body)));
+        links.new_client(2, &BasicNode::new("peer")).await
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_vote_that_takes_longer_than_the_election_timeout_counts() {
+        let vote: Vote = openraft::Vote::new(4, 1);
+        let granted = VoteResponse::<TypeConfig>::new(vote, None, true);
+        let mut link = link(800, &wire::Voted::from(granted.clone())).await;
+        let option = RPCOption::new(Duration::from_millis(450));
+        let voted = link.vote(VoteRequest::new(vote, None), option).await;
+        assert_eq!(voted.expect("in time"), granted);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_conflict_that_an_acknowledgement_overtakes_is_no_data_loss() {
+        let (term, node, index) = (3, 1, 300);
+        let log_id = record::LogId { term, node, index }.into();
+        let request = AppendEntriesRequest::<TypeConfig> {
+            vote: openraft::Vote::new_committed(term, node),
+            prev_log_id: Some(log_id),
+            entries: Vec::new(),
+            leader_commit: None,
+        };
+        let mut link = link(200, &wire::Appended::Conflict).await;
+        let (acked, later) = (Arc::clone(&link.acked), wire::Append::from(&request));
+        let option = RPCOption::new(Duration::from_millis(150));
+        let (result, ()) = tokio::join!(link.append_entries(request, option), async {
+            sleep(Duration::from_millis(100)).await;
+            acked.record_ack(2, &later);
+        });
+        let conflict = AppendError::Conflict { log_id, hint: None };
+        assert_eq!(result.expect("no quarantine"), Err(conflict));
+    }
 }

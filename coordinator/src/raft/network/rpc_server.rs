@@ -68,12 +68,12 @@ async fn respond(
         }
         Kind::Vote => {
             let ballot: wire::Ballot = read(&body)?;
-            let request = VoteRequest::<TypeConfig>::from(ballot);
+            let request = ballot.to_request(consensus.log.vote());
             write(&wire::Voted::from(raft.vote(request).await.map_err(text)?))
         }
         Kind::PreVote => {
             let ballot: wire::Ballot = read(&body)?;
-            let request = VoteRequest::<TypeConfig>::from(ballot);
+            let request = ballot.to_request(consensus.log.vote());
             if let Some(refused) = refuse_wrong_clock(consensus, from, &request).await? {
                 return write(&wire::Voted::from(refused));
             }

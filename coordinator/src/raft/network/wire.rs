@@ -10,7 +10,7 @@
 
 use bincode::{Decode, Encode};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, TransferLeaderError, TransferLeaderRequest,
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderError, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use protocol::id::{BlobHash, NodeId};
@@ -20,7 +20,7 @@ use catalog::{Rejection, Reply};
 use crate::raft::error::Error;
 use crate::raft::membership::Refusal;
 use crate::raft::storage::record::{self, Entry, LogId, StoredMembership, Vote};
-use crate::raft::types::TypeConfig;
+use crate::raft::types::{self, TypeConfig};
 
 /// Entries for a follower; without entries it is a heartbeat.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -32,10 +32,9 @@ pub(crate) struct Append {
 }
 
 impl Append {
-    /// Index of the follower's newest entry once it has accepted this message.
-    pub(crate) fn last(&self) -> Option<u64> {
-        let last = self.entries.last().map(Entry::id).or(self.prev)?;
-        Some(last.index)
+    /// The follower's newest entry once it has accepted this message.
+    pub(crate) fn last(&self) -> Option<LogId> {
+        self.entries.last().map(Entry::id).or(self.prev)
     }
 
     /// Index of the newest committed entry known to the leader.
@@ -204,25 +203,31 @@ impl TryFrom<Append> for AppendEntriesRequest<TypeConfig> {
     }
 }
 
-impl From<AppendEntriesResponse<TypeConfig>> for Appended {
-    fn from(response: AppendEntriesResponse<TypeConfig>) -> Self {
-        match response {
-            AppendEntriesResponse::Success => Self::Success,
-            AppendEntriesResponse::PartialSuccess(last) => Self::Partial(last.map(LogId::from)),
-            AppendEntriesResponse::Conflict => Self::Conflict,
-            AppendEntriesResponse::HigherVote(vote) => Self::HigherVote(vote.into()),
+impl From<AppendResult<TypeConfig>> for Appended {
+    fn from(result: AppendResult<TypeConfig>) -> Self {
+        match result {
+            // A follower accepts all of a message's entries or none.
+            Ok(_) => Self::Success,
+            Err(AppendError::Conflict { .. }) => Self::Conflict,
+            Err(AppendError::HigherVote(vote)) => Self::HigherVote(vote.into()),
         }
     }
 }
 
-impl From<Appended> for AppendEntriesResponse<TypeConfig> {
-    fn from(appended: Appended) -> Self {
-        match appended {
-            Appended::Success => Self::Success,
-            Appended::Partial(last) => Self::PartialSuccess(last.map(Into::into)),
-            Appended::Conflict => Self::Conflict,
-            Appended::HigherVote(vote) => Self::HigherVote(vote.into()),
-        }
+impl Appended {
+    /// Completes the response with the log ids of its `request`. Returns `None` for a conflict
+    /// with a request that starts at the beginning of the log, which is invalid.
+    pub(crate) fn into_result(self, request: &Append) -> Option<AppendResult<TypeConfig>> {
+        Some(match self {
+            Self::Success => Ok(request.last().map(Into::into)),
+            Self::Partial(last) => Ok(last.map(Into::into)),
+            // Without a hint, the leader finds the last common entry by binary search.
+            Self::Conflict => Err(AppendError::Conflict {
+                log_id: request.prev?.into(),
+                hint: None,
+            }),
+            Self::HigherVote(vote) => Err(AppendError::HigherVote(vote.into())),
+        })
     }
 }
 
@@ -231,17 +236,24 @@ impl From<VoteRequest<TypeConfig>> for Ballot {
         Self {
             vote: request.vote.into(),
             last: request.last_log_id.map(LogId::from),
-            leadership_transfer: request.leadership_transfer,
+            leadership_transfer: request.leadership_transfer_from.is_some(),
         }
     }
 }
 
-impl From<Ballot> for VoteRequest<TypeConfig> {
-    fn from(ballot: Ballot) -> Self {
-        Self {
-            vote: ballot.vote.into(),
-            last_log_id: ballot.last.map(Into::into),
-            leadership_transfer: ballot.leadership_transfer,
+impl Ballot {
+    /// Converts the message for a voter whose current vote is `own`.
+    ///
+    /// A transfer overrides only the lease of the leader that asked for it. The message doesn't
+    /// name that leader, but its successor always campaigns in the next term.
+    pub(crate) fn to_request(&self, own: Option<types::Vote>) -> VoteRequest<TypeConfig> {
+        let vote: types::Vote = self.vote.into();
+        let previous_term = vote.leader_id.term.checked_sub(1);
+        let leader = own.filter(|own| own.committed && Some(own.leader_id.term) == previous_term);
+        VoteRequest {
+            vote,
+            last_log_id: self.last.map(Into::into),
+            leadership_transfer_from: leader.filter(|_| self.leadership_transfer),
         }
     }
 }
@@ -327,7 +339,6 @@ mod tests {
     use protocol::codec;
 
     use super::*;
-    use crate::raft::types;
 
     const LAST: LogId = LogId {
         term: 3,
@@ -336,7 +347,7 @@ mod tests {
     };
 
     #[test]
-    fn entries_and_votes_are_decoded_unchanged() {
+    fn entries_are_decoded_unchanged() {
         let vote: types::Vote = openraft::Vote::new_committed(3, 1);
         let request = AppendEntriesRequest::<TypeConfig> {
             vote,
@@ -345,17 +356,27 @@ mod tests {
             leader_commit: Some(LogId { index: 400, ..LAST }.into()),
         };
         let append = Append::from(&request);
-        assert_eq!(append.last(), Some(300));
+        assert_eq!(append.last(), Some(LAST));
         let bytes = codec::encode(&append).expect("small");
         let back: Append = codec::decode(&bytes).expect("whole");
         assert_eq!(back, append);
         let back = AppendEntriesRequest::<TypeConfig>::try_from(back).expect("valid");
         assert_eq!(back.prev_log_id, request.prev_log_id);
+    }
 
-        let mut ballot = VoteRequest::<TypeConfig>::new(vote, Some(LAST.into()));
-        ballot.leadership_transfer = true;
-        let back = VoteRequest::<TypeConfig>::from(Ballot::from(ballot.clone()));
-        assert_eq!(back, ballot);
+    #[test]
+    fn a_leadership_transfer_counts_only_for_the_leader_of_the_previous_term() {
+        let leader: types::Vote = openraft::Vote::new_committed(3, 1);
+        let request = VoteRequest::<TypeConfig> {
+            vote: openraft::Vote::new(4, 2),
+            last_log_id: None,
+            leadership_transfer_from: Some(leader),
+        };
+        let ballot = Ballot::from(request.clone());
+        assert_eq!(codec::encode(&ballot).expect("small"), [1, 4, 2, 0, 0, 1]);
+        assert_eq!(ballot.to_request(Some(leader)), request);
+        let late = ballot.to_request(Some(openraft::Vote::new_committed(4, 1)));
+        assert_eq!(late.leadership_transfer_from, None);
     }
 
     #[test]
