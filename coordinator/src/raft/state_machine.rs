@@ -15,6 +15,7 @@ use tokio::sync::{broadcast, watch};
 use catalog::{Catalog, Effect, Rejection, Reply, Request, Stamp};
 
 use super::blocking::blocking;
+use super::storage::log_store::LogStore;
 use super::storage::snapshots::{Loaded, SnapshotFile, Snapshots};
 use super::types::{Batch, LogId, Replies, Snapshot, SnapshotMeta, StoredMembership, TypeConfig};
 
@@ -148,6 +149,7 @@ impl Drop for Reading {
 #[derive(Debug)]
 pub struct Machine {
     replica: Arc<Replica>,
+    log: LogStore,
     snapshots: Arc<Snapshots>,
     applied: Option<LogId>,
     membership: StoredMembership,
@@ -157,6 +159,7 @@ pub struct Machine {
 
 impl Machine {
     pub(super) fn new(
+        log: LogStore,
         snapshots: Arc<Snapshots>,
         loaded: Option<Loaded>,
         newest: FormatLevel,
@@ -166,6 +169,7 @@ impl Machine {
         let index = meta.last_log_id.map_or(0, |id| id.index);
         Self {
             replica: Arc::new(Replica::new(catalog, index)),
+            log,
             snapshots,
             applied: meta.last_log_id,
             membership: meta.last_membership,
@@ -215,6 +219,11 @@ impl RaftStateMachine<TypeConfig> for Machine {
             match entry.payload {
                 EntryPayload::Normal(Batch { at, commands }) => {
                     let requests = decode(id.index, &commands, self.newest)?;
+                    if requests.iter().any(|it| it.command.can_revoke_access()) {
+                        // A crash must not undo a revocation, even briefly. If the disk fails, the
+                        // writer logs it, and applying the entry is still the safer choice.
+                        drop(self.log.flush_committed().await);
+                    }
                     replies.0 = self.replica.apply(id.index, at, requests);
                 }
                 EntryPayload::Membership(membership) => {

@@ -8,6 +8,7 @@ use std::io;
 use std::ops::RangeBounds;
 use std::path::Path;
 use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::time::Duration;
 
 use openraft::storage::{IOFlushed, RaftLogStorage};
 use openraft::{LogState, OptionalSend, RaftLogReader};
@@ -27,6 +28,9 @@ use crate::raft::types::{Entry, LogId, TypeConfig, Vote};
 /// Maximum bytes of entries in one message to a follower. A message always has at least one entry.
 /// Even with the largest entry added, it stays below the frame size limit between nodes.
 const MESSAGE_MAX_BYTES: usize = 512 << 10;
+/// Time from a commit until its position is written, unless the next entries carry it sooner.
+/// Writing it at once would add a sync to every commit.
+const COMMITTED_FLUSH_DELAY: Duration = Duration::from_millis(100);
 
 /// Handle to the log. Cheap to clone.
 #[derive(Clone)]
@@ -51,7 +55,11 @@ struct Window {
     /// entries after the previous snapshot stay on disk.
     purged_on_disk: Option<LogId>,
     committed: Option<LogId>,
-    committed_on_disk: Option<LogId>,
+    /// The value of `committed` that was last queued with entries.
+    committed_appended: Option<LogId>,
+    /// The newest value of `committed` that is known to be on disk.
+    committed_flushed: Option<LogId>,
+    is_flush_scheduled: bool,
 }
 
 impl Debug for LogStore {
@@ -125,23 +133,30 @@ impl LogStore {
     }
 
     /// Durably records which entries are committed, so that the next start applies them even
-    /// without a leader. This otherwise happens only with the next entries.
+    /// without a leader. This otherwise happens after [`COMMITTED_FLUSH_DELAY`].
     pub(crate) async fn flush_committed(&self) -> io::Result<()> {
-        let committed = {
+        let (id, flushed) = {
             let window = self.window();
             // A snapshot covers an entry that is no longer in the log.
-            (window.committed).filter(|id| window.entries.contains_key(&id.index))
+            let is_new = |id: &LogId| {
+                Some(*id) > window.committed_flushed && window.entries.contains_key(&id.index)
+            };
+            let Some(id) = window.committed.filter(is_new) else {
+                return Ok(());
+            };
+            let record = record::seal(&record::LogId::from(id)).map_err(io::Error::other)?;
+            // Queue it under the lock, so that it can't overwrite a newer position.
+            let flushed = self.done(move |done| Op::Append {
+                records: Vec::new(),
+                committed: Some(record),
+                done,
+            });
+            (id, flushed)
         };
-        let Some(id) = committed else {
-            return Ok(());
-        };
-        let record = record::seal(&record::LogId::from(id)).map_err(io::Error::other)?;
-        self.done(|done| Op::Append {
-            records: Vec::new(),
-            committed: Some(record),
-            done,
-        })
-        .await
+        flushed.await?;
+        let mut window = self.window_mut();
+        window.committed_flushed = window.committed_flushed.max(Some(id));
+        Ok(())
     }
 
     /// Writes queued operations and releases the folder. Blocks.
@@ -157,16 +172,18 @@ impl LogStore {
         self.inner.window.write().expect("no writer panics")
     }
 
-    /// Sends an operation to the writer and waits until it is on disk.
-    async fn done(&self, op: impl FnOnce(Done) -> Op) -> io::Result<()> {
+    /// Sends an operation to the writer at once. The future completes when it is on disk.
+    fn done(&self, op: impl FnOnce(Done) -> Op) -> impl Future<Output = io::Result<()>> {
         let (told, hears) = oneshot::channel();
         self.inner.writer.send(op(Box::new(move |result| {
             // The receiver is gone if the future was dropped.
             drop(told.send(result));
         })));
-        hears
-            .await
-            .map_err(|_| io::Error::other("the log is closed"))?
+        async move {
+            hears
+                .await
+                .map_err(|_| io::Error::other("the log is closed"))?
+        }
     }
 }
 
@@ -268,7 +285,9 @@ fn load(disk: &dyn Disk, dir: &Path) -> Result<Window, OpenError> {
         purged,
         purged_on_disk: purged,
         committed,
-        committed_on_disk: committed,
+        committed_appended: committed,
+        committed_flushed: committed,
+        is_flush_scheduled: false,
     })
 }
 
@@ -337,8 +356,17 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> io::Result<()> {
-        // Only update memory here. The value is written to disk with the next entries.
-        self.window_mut().committed = committed;
+        let mut window = self.window_mut();
+        window.committed = committed;
+        if !std::mem::replace(&mut window.is_flush_scheduled, true) {
+            let log = self.clone();
+            tokio::spawn(async move {
+                tokio::time::sleep(COMMITTED_FLUSH_DELAY).await;
+                log.window_mut().is_flush_scheduled = false;
+                // The writer logs a failure, and fails the next append.
+                drop(log.flush_committed().await);
+            });
+        }
         Ok(())
     }
 
@@ -366,8 +394,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             window.entries.insert(index, entry);
         }
         let committed = window.committed;
-        let news = committed.filter(|_| committed != window.committed_on_disk);
-        window.committed_on_disk = committed;
+        let news = committed.filter(|_| committed != window.committed_appended);
+        window.committed_appended = committed;
         drop(window);
         let committed = news
             .map(|id| record::seal(&record::LogId::from(id)))

@@ -7,5 +7,6 @@ pub(crate) mod authorize;
 pub mod branding;
 pub mod caller;
 pub(crate) mod proposal;
+mod revocation;
 pub mod users;
 pub(crate) mod worker_commands;
