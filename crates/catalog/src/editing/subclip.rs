@@ -1,4 +1,4 @@
-//! Pure: subclips: create, rename, change, render to a file, delete.
+//! Pure: subclips: create, rename, change, render to a file.
 //!
 //! A subclip plays from its video's segments as soon as it is created. Its file, if requested, is a
 //! separate generation with a single unit.
@@ -124,11 +124,7 @@ impl Catalog {
                 state: "a still image, which can't have subclips".to_owned(),
             });
         }
-        limits::at_most(
-            "the video's number of subclips",
-            count(self.clips_of_video(video).count() + 1),
-            count(limits::CLIPS_PER_VIDEO_MAX),
-        )?;
+        self.check_number_of_clips(video)?;
         let clip = Clip {
             id,
             video,
@@ -184,17 +180,12 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    pub(crate) fn delete_clip(
-        &mut self,
-        context: &mut Context,
-        id: ClipId,
-    ) -> Result<Reply, Rejection> {
-        let clip = self.clip_or_refuse(id)?;
-        for generation in [clip.rendering, clip.rendered].into_iter().flatten() {
-            self.retire_generation(context, generation);
-        }
-        self.remove_clip(context, id);
-        Ok(Reply::Done)
+    pub(crate) fn check_number_of_clips(&self, video: VideoId) -> Result<(), Rejection> {
+        limits::at_most(
+            "the video's number of subclips",
+            count(self.clips_of_video(video).count() + 1),
+            count(limits::CLIPS_PER_VIDEO_MAX),
+        )
     }
 
     pub(crate) fn render_clip(
@@ -252,7 +243,7 @@ impl Catalog {
         self.clips_of_video(video).map(|clip| clip.id).collect()
     }
 
-    fn clip_or_refuse(&self, id: ClipId) -> Result<Clip, Rejection> {
+    pub(crate) fn clip_or_refuse(&self, id: ClipId) -> Result<Clip, Rejection> {
         self.clips
             .get(&id)
             .map(|clip| (**clip).clone())

@@ -341,7 +341,7 @@ impl Catalog {
     fn is_in_use(&self, video: &Video) -> bool {
         let id = video.id;
         self.markers_of_video(id).next().is_some()
-            || self.trashed_threads_of(id).next().is_some()
+            || self.has_trashed_items(id)
             || self.clips_of_video(id).next().is_some()
             || !self.verdicts(id).is_empty()
             || !self.awaited(id).is_empty()

@@ -262,7 +262,7 @@ impl Catalog {
                 continue;
             }
             if !self.is_touched(&note, carried_at) {
-                self.remove_marker(context, note.id);
+                self.delete_carried_marker(context, note);
             } else if let Some(older) = origin.and_then(|origin| *origin.carried) {
                 note.carried = Since(Some(older));
                 self.put_marker(context, note);

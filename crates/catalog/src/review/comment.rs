@@ -3,7 +3,7 @@
 //! A top-level comment is stored as a `Marker`, and a reply as a `Comment`.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::cluster::format_level::Since;
 use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -289,22 +289,6 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    pub(crate) fn delete_marker(
-        &mut self,
-        context: &mut Context,
-        id: MarkerId,
-    ) -> Result<Reply, Rejection> {
-        let marker = self.marker_or_refuse(id)?;
-        if self.level() < FormatLevel::THIRD {
-            self.remove_marker(context, id);
-        } else if self.must_keep_thread(context.by, id) {
-            self.withdraw(context, marker)?;
-        } else {
-            self.trash_thread(context, marker)?;
-        }
-        Ok(Reply::Done)
-    }
-
     /// Whether a thread has replies or drawings that `by` has no permission to delete.
     pub(crate) fn must_keep_thread(&self, by: Option<Actor>, id: MarkerId) -> bool {
         let video = self.marker(id).and_then(|marker| self.video(marker.video));
@@ -328,6 +312,14 @@ impl Catalog {
             "the video's number of markers",
             count(self.markers_of_video(video).count() + 1),
             room(context, count(MARKERS_PER_VIDEO_MAX)),
+        )
+    }
+
+    pub(crate) fn check_number_of_replies(&self, marker: MarkerId) -> Result<(), Rejection> {
+        limits::at_most(
+            "the marker's number of comments",
+            count(self.comments_of_marker(marker).count() + 1),
+            count(COMMENTS_PER_MARKER_MAX),
         )
     }
 
@@ -355,11 +347,7 @@ impl Catalog {
         }
         check_comment(&text)?;
         check_author(&author)?;
-        limits::at_most(
-            "the marker's number of comments",
-            count(self.comments_of_marker(marker).count() + 1),
-            count(COMMENTS_PER_MARKER_MAX),
-        )?;
+        self.check_number_of_replies(marker)?;
         self.check_room(context, video, &text)?;
         let comment = Comment {
             id,
@@ -426,16 +414,6 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    pub(crate) fn delete_comment(
-        &mut self,
-        context: &mut Context,
-        id: CommentId,
-    ) -> Result<Reply, Rejection> {
-        self.comment_or_refuse(id)?;
-        self.remove_comment(context, id);
-        Ok(Reply::Done)
-    }
-
     pub(crate) fn marker_ids_of_video(&self, video: VideoId) -> Vec<MarkerId> {
         self.markers_of_video(video)
             .map(|marker| marker.id)
@@ -463,7 +441,7 @@ impl Catalog {
         })
     }
 
-    fn comment_or_refuse(&self, id: CommentId) -> Result<Comment, Rejection> {
+    pub(crate) fn comment_or_refuse(&self, id: CommentId) -> Result<Comment, Rejection> {
         self.comment(id)
             .cloned()
             .ok_or_else(|| Rejection::NotFound {
@@ -471,49 +449,16 @@ impl Catalog {
             })
     }
 
-    // These functions insert and remove records and keep the indexes up to date.
+    // These functions insert records and keep the indexes up to date.
 
     pub(crate) fn put_marker(&mut self, context: &mut Context, marker: Marker) {
         context.wake(Effect::MarkerChanged(marker.id));
         self.load_marker(marker);
     }
 
-    /// Removes a comment with its replies and drawings.
-    pub(crate) fn remove_marker(&mut self, context: &mut Context, id: MarkerId) {
-        let comments: Vec<_> = self
-            .comments_of_marker(id)
-            .map(|comment| comment.id)
-            .collect();
-        for comment in comments {
-            if let Some(old) = self.comments.remove(&comment) {
-                self.index
-                    .texts
-                    .remove(old.video, TextSource::Comment(old.id));
-                self.index.markers.commented(Some(&old), None);
-            }
-        }
-        drop(self.take_strokes(id));
-        if let Some(old) = self.markers.remove(&id) {
-            self.index.texts.remove(old.video, TextSource::Marker(id));
-            self.index.markers.updated(Some(&old), None);
-            context.wake(Effect::MarkerDeleted {
-                marker: id,
-                video: old.video,
-            });
-        }
-    }
-
     pub(crate) fn put_comment(&mut self, context: &mut Context, comment: Comment) {
         context.wake(Effect::MarkerChanged(comment.marker));
         self.load_comment(comment);
-    }
-
-    fn remove_comment(&mut self, context: &mut Context, id: CommentId) {
-        if let Some(old) = self.comments.remove(&id) {
-            self.index.texts.remove(old.video, TextSource::Comment(id));
-            self.index.markers.commented(Some(&old), None);
-            context.wake(Effect::MarkerChanged(old.marker));
-        }
     }
 
     pub(crate) fn load_marker(&mut self, marker: Marker) {

@@ -120,7 +120,8 @@ impl Catalog {
             return;
         };
         if self.packs_of(id).next().is_none() && !self.has_user_work(id) {
-            self.erase_video(context, id);
+            // It has no stored media, so this can't fail.
+            drop(self.delete_video(context, id));
         } else if let Ok((video, mut sequence)) = self.sequence_or_refuse(id) {
             sequence.changed_at = context.at;
             self.put_sequence(context, video, sequence);

@@ -192,14 +192,6 @@ impl Catalog {
         video.blob.is_some() || self.packs_of(video.id).any(|pack| pack.blob.is_some())
     }
 
-    /// Deletes the packs of a sequence that is being deleted permanently.
-    pub(crate) fn remove_packs(&mut self, context: &mut Context, sequence: VideoId) {
-        let packs: Vec<VideoId> = self.packs_of(sequence).map(|pack| pack.id).collect();
-        for pack in packs {
-            self.erase_video(context, pack);
-        }
-    }
-
     pub(super) fn refuse_pack(
         &mut self,
         context: &mut Context,
@@ -271,7 +263,7 @@ impl Catalog {
         if self.video_or_refuse(pack)?.merge_sources().is_empty() {
             return Ok(Reply::Already);
         }
-        self.erase_video(context, pack);
+        self.remove_duplicate_pack(context, pack);
         Ok(Reply::Done)
     }
 
@@ -280,7 +272,7 @@ impl Catalog {
         let sources = file.merge_sources().to_vec();
         let token = sources.first().and_then(|source| self.owner(*source));
         for source in sources {
-            self.erase_video(context, source);
+            self.remove_duplicate_pack(context, source);
         }
         if let Some(token) = token {
             self.load_charge(Charge {

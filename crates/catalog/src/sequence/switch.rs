@@ -104,13 +104,7 @@ impl Catalog {
             comment.frames = change.shift(comment.frames);
             self.put_marker(context, comment);
         }
-        let trashed = self.trashed_threads_of(video).map(|it| it.marker.id);
-        for id in trashed.collect::<Vec<_>>() {
-            if let Some(thread) = self.trashed_threads.get_mut(&(video, id)) {
-                let comment = &mut Arc::make_mut(thread).marker;
-                comment.frames = change.shift(comment.frames);
-            }
-        }
+        self.shift_trashed_items(video, |frames| change.shift(frames));
     }
 
     fn refresh_clips(&mut self, context: &mut Context, video: VideoId, change: &Change<'_>) {

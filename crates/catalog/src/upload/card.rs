@@ -449,28 +449,8 @@ impl Catalog {
         };
         let mut video = (**video).clone();
         video.slots.remove(slot);
-        let is_orphan = video.is_kept && video.slots.is_empty() && !video.is_part();
-        if is_orphan
-            && self.level() >= FormatLevel::THIRD
-            && let Some(card) = self.card(slot.card)
-        {
-            let card = Card {
-                id: card.id,
-                name: card.name.clone(),
-                created_at: card.created_at,
-                empty: BTreeSet::new(),
-                files: card.files,
-                expected: Since::default(),
-            };
-            self.trash_card_file(context, id, &card);
-        } else if is_orphan {
-            // Delete the file immediately, as earlier releases did, so that old logs replay with
-            // the same result. Current nodes move such a file to the trash before they propose this
-            // command.
-            if let Some(upload) = video.upload {
-                self.remove_upload(context, upload);
-            }
-            self.remove_video(context, id);
+        if video.is_kept && video.slots.is_empty() && !video.is_part() {
+            self.trash_card_file(context, id, slot.card);
         } else {
             self.put_video(context, video);
         }

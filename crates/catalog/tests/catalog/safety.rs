@@ -1,5 +1,7 @@
 //! Regression tests for data loss and excess access, at each format level that has the fix.
 
+mod trash;
+
 use catalog::access::api_token::{AccessCommand, CreateApiToken, ReplaceSecret, Scope};
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Principal};

@@ -141,7 +141,8 @@ impl Catalog {
         };
         Authorization {
             needs: Requirement::In(Permission::Manage, projects),
-            action: Some(Action::VideoMove),
+            // From format level 4, the move writes an entry for each video.
+            action: (self.level < FormatLevel::FOURTH).then_some(Action::VideoMove),
             subject,
             project: moved.to,
             also,

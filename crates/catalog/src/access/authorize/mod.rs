@@ -283,7 +283,9 @@ impl Catalog {
             Command::OpenUpload(open) => self.on_upload(by, open),
             Command::Access(AccessCommand::OpenUpload(open)) => self.on_upload(by, &open.open),
             Command::Ingest(IngestCommand::Open(open)) => self.on_upload(by, &open.open),
-            Command::Ingest(IngestCommand::Adopt(adopt)) => new_video(by, &adopt.filename),
+            Command::Ingest(IngestCommand::Adopt(adopt)) => {
+                self.on_new_video(by, adopt.video, &adopt.filename)
+            }
             Command::RenameVideo(rename) => Authorization {
                 subject: format!("{} → {}", self.name_of(rename.video), rename.filename),
                 ..self.on_video(rename.video, Permission::Edit, Action::VideoRename)
@@ -382,6 +384,13 @@ impl Catalog {
         })
     }
 
+    fn on_new_video(&self, by: &Actor, id: VideoId, filename: &str) -> Authorization {
+        Authorization {
+            video: (self.level >= FormatLevel::FOURTH).then_some(id),
+            ..Authorization::in_project(by.project, Permission::Edit, Action::VideoUpload, filename)
+        }
+    }
+
     fn on_fields(&self, change: &ChangeFields) -> Authorization {
         let names: Vec<&str> = change.changes.keys().map(String::as_str).collect();
         Authorization {
@@ -466,6 +475,10 @@ impl Catalog {
             })
         };
         match command {
+            // From format level 4, the trash writes this entry.
+            TrashCommand::Put { video } if self.level >= FormatLevel::FOURTH => self
+                .on_video(video, Permission::Edit, Action::VideoDelete)
+                .silent(),
             TrashCommand::Put { video } => {
                 self.on_video(video, Permission::Edit, Action::VideoDelete)
             }
@@ -476,7 +489,14 @@ impl Catalog {
             TrashCommand::Delete { video } => {
                 of_trashed(video, Permission::Manage, Action::VideoPurge).silent()
             }
-            TrashCommand::DeleteThread(_) => Authorization::nothing(),
+            TrashCommand::DeleteThread(_) | TrashCommand::DeleteClip(_) => Authorization::nothing(),
+            TrashCommand::RestoreClip(Only((video, clip))) => {
+                let name = (self.trashed_clip(video, clip)).map_or("", |one| &one.clip.name);
+                Authorization {
+                    subject: format!("{name} ({})", self.name_of(video)),
+                    ..self.on_video(video, Permission::Edit, Action::ClipRestore)
+                }
+            }
             TrashCommand::RestoreThread(Only((video, marker))) => {
                 let author = self
                     .trashed_thread(video, marker)
@@ -832,16 +852,6 @@ impl Catalog {
             AuditCommand::Keys => Authorization::admin(Action::KeysShow, ""),
             AuditCommand::Archived { .. } => Authorization::needing(Requirement::Node),
         }
-    }
-}
-
-fn new_video(by: &Actor, filename: &str) -> Authorization {
-    Authorization {
-        needs: Requirement::In(Permission::Edit, [by.project].into()),
-        action: Some(Action::VideoUpload),
-        subject: filename.to_owned(),
-        project: by.project,
-        ..Authorization::nothing()
     }
 }
 

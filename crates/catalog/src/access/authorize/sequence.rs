@@ -1,43 +1,59 @@
 //! Pure: the permissions and audit log entries of image sequences.
 
+use protocol::cluster::format_level::FormatLevel;
 use protocol::time::Span;
 
-use super::{Authorization, Requirement, new_video};
+use super::{Authorization, Requirement};
 use crate::Catalog;
 use crate::access::audit_action::Action;
 use crate::access::caller::Actor;
 use crate::access::users::Permission;
+use crate::library::video::Video;
 use crate::sequence::SequenceCommand;
 use crate::upload::OpenUpload;
 
-/// Frames that arrive within this time of earlier ones get no audit log entry of their own.
+/// One caller's uploads to a sequence share an audit log entry for this long.
 const BURST: Span = Span::from_secs(600);
 
 impl Catalog {
     pub(super) fn on_upload(&self, by: &Actor, open: &OpenUpload) -> Authorization {
         let Some(id) = *open.sequence else {
-            return new_video(by, &open.filename);
+            return self.on_new_video(by, open.video, &open.filename);
         };
         // Check the permission for a sequence in the trash too, because the refusal names it.
         let Some(video) = self.original(id) else {
             return Authorization::nothing();
         };
         let authorization = Authorization::on(video, Permission::Edit, Action::SequenceFrames);
-        let packs = self.packs_of(id);
-        let newest = packs.rev().take(1).chain(self.packs_of(id).take(1));
-        let mut times = newest.map(|pack| pack.created_at).chain([video.created_at]);
-        if times.any(|at| self.at.since(at) < BURST) {
+        if self.continues_upload(by, video) {
             authorization.silent()
         } else {
             authorization
         }
     }
 
+    /// Whether the audit log already names the caller for new frames of `video`. Format level 3
+    /// assumes so after any recent upload, even that of another user.
+    fn continues_upload(&self, by: &Actor, video: &Video) -> bool {
+        if self.level < FormatLevel::FOURTH {
+            let packs = || self.packs_of(video.id);
+            let ends = packs().next_back().into_iter().chain(packs().next());
+            let mut times = ends.map(|pack| pack.created_at).chain([video.created_at]);
+            return times.any(|at| self.at.since(at) < BURST);
+        }
+        let uploads = [Action::VideoUpload, Action::SequenceFrames].map(Action::name);
+        let entries = self.audit_entries_before(None);
+        let mut recent = entries.take_while(|entry| self.at.since(entry.at) < BURST);
+        recent
+            .find(|entry| entry.video == Some(video.id) && uploads.contains(&entry.action.as_str()))
+            .is_some_and(|entry| entry.who == by.who)
+    }
+
     pub(super) fn on_sequence(&self, by: &Actor, command: &SequenceCommand) -> Authorization {
         const ACTION: Action = Action::SequenceSettings;
         match command {
             SequenceCommand::Open(open) => match self.opened_by(open, by.project) {
-                None => new_video(by, &open.pattern.to_string()),
+                None => self.on_new_video(by, open.video, &open.pattern.to_string()),
                 Some(video) if video.sequence().is_some_and(|it| open.changes(it)) => {
                     Authorization::on(video, Permission::Edit, ACTION)
                 }

@@ -22,9 +22,15 @@ impl Catalog {
             StringoutCommand::Restore(id) => (id, Edit, Action::StringoutRestore),
             StringoutCommand::Purge(id) => (id, Manage, Action::StringoutPurge),
         };
-        self.any_stringout(*id)
-            .map_or_else(Authorization::nothing, |stringout| {
-                Authorization::in_project(stringout.project, act, action, &stringout.name)
-            })
+        let Some(stringout) = self.any_stringout(*id) else {
+            return Authorization::nothing();
+        };
+        let entry = Authorization::in_project(stringout.project, act, action, &stringout.name);
+        // `purge` writes the entry of a permanent deletion.
+        if action == Action::StringoutPurge {
+            entry.silent()
+        } else {
+            entry
+        }
     }
 }

@@ -7,8 +7,11 @@ use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::id::{BinId, ProjectId, ShareId, VideoId};
 use protocol::time::Timestamp;
 
+use super::Permission;
 use super::command::MoveVideos;
 use crate::Catalog;
+use crate::access::audit_action::Action;
+use crate::access::authorize::Authorization;
 use crate::context::Context;
 use crate::library::bins::VIDEOS_PER_BIN_MAX;
 use crate::library::tags::BINS_PER_VIDEO_MAX;
@@ -113,6 +116,7 @@ impl Catalog {
             } else {
                 Vec::new()
             };
+            self.log_move(context, &video, to);
             video.project = Since(to);
             video.labels.bins = bins.into_iter().collect();
             video.labels.tags = self.spelled(to, &video.labels.tags);
@@ -126,6 +130,17 @@ impl Catalog {
         context.wake(Effect::BinsChanged);
         context.wake(Effect::SharesChanged);
         Ok(Reply::Done)
+    }
+
+    /// From format level 4, each moved file has its own audit log entries, in both projects.
+    fn log_move(&mut self, context: &mut Context, video: &Video, to: ProjectId) {
+        let is_logged = self.level() >= FormatLevel::FOURTH && video.pack.is_none();
+        if let Some(by) = context.by.filter(|_| is_logged) {
+            let mut entry = Authorization::on(video, Permission::Manage, Action::VideoMove);
+            entry.project = to;
+            entry.also.push((*video.project, Action::VideoMoveOut));
+            self.write_audit_log(context, by.who, entry);
+        }
     }
 
     /// Returns the videos in `named` that are not yet in project `to`, with their other versions.

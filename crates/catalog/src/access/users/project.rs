@@ -242,6 +242,7 @@ impl Catalog {
                 "not empty; move or delete its videos first, in the trash too",
             ));
         }
+        self.release_stringouts_of(id)?;
         let bins: Vec<_> = (self.bins.values())
             .filter(|bin| *bin.project == id)
             .map(|bin| bin.id)
@@ -252,7 +253,6 @@ impl Catalog {
         self.searches.retain(|_, search| search.project != id);
         self.sequence_defaults.remove(&id);
         self.forget_shares_of(id);
-        self.forget_stringouts_of(id);
         self.forget_webhooks_of(id);
         self.delete_upload_links_of(context, id);
         self.remove_project_from_pools(context, id);

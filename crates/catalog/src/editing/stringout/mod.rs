@@ -17,12 +17,7 @@ use protocol::time::Timestamp;
 use self::edit::Edit;
 use self::timeline::TimelineId;
 use crate::Catalog;
-use crate::access::audit_action::Action;
-use crate::access::authorize::Authorization;
-use crate::access::caller::Principal;
-use crate::access::users::Permission;
 use crate::context::Context;
-use crate::library::trash::KEPT_FOR;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 
@@ -137,7 +132,7 @@ impl Catalog {
                 stringout.is_requested = false;
                 stringout.trashed = Some(Trashed {
                     deleted_at: context.at,
-                    kept_until: context.at + self.settings.trash_kept_for.unwrap_or(KEPT_FOR),
+                    kept_until: self.kept_until(context.at),
                 });
                 Ok(self.put_stringout(context, stringout))
             }
@@ -193,31 +188,6 @@ impl Catalog {
         Ok(self.put_stringout(context, new))
     }
 
-    fn purge_stringout(
-        &mut self,
-        context: &mut Context,
-        id: StringoutId,
-    ) -> Result<Reply, Rejection> {
-        let stringout = self.trashed_stringout_or_refuse(id)?;
-        self.check_project_lock(stringout.project, context.at)?;
-        if context.by.is_none() && self.has_people() {
-            let (act, action) = (Permission::Manage, Action::StringoutPurge);
-            let entry = Authorization::in_project(stringout.project, act, action, &stringout.name);
-            self.write_audit_log(context, Principal::CLUSTER, entry);
-        }
-        self.stringouts.remove(&id);
-        context.wake(Effect::StringoutsChanged);
-        Ok(Reply::Done)
-    }
-
-    /// Removes the string-outs of a removed project, which has no videos left.
-    pub(crate) fn forget_stringouts_of(&mut self, project: ProjectId) {
-        let own = self.stringouts().filter(|it| it.project == project);
-        for id in own.map(|it| it.id).collect::<Vec<_>>() {
-            self.stringouts.remove(&id);
-        }
-    }
-
     pub(crate) fn is_in_stringout(&self, video: VideoId) -> bool {
         self.stringouts().any(|it| it.refers_to(video))
     }
@@ -244,7 +214,10 @@ impl Catalog {
         })
     }
 
-    fn trashed_stringout_or_refuse(&self, id: StringoutId) -> Result<&Stringout, Rejection> {
+    pub(crate) fn trashed_stringout_or_refuse(
+        &self,
+        id: StringoutId,
+    ) -> Result<&Stringout, Rejection> {
         let trashed = self.any_stringout(id).filter(|it| it.trashed.is_some());
         trashed.ok_or_else(|| Rejection::NotFound {
             what: format!("string-out {id} in the trash"),

@@ -4,21 +4,29 @@
 //! between, the rest of the catalogue treats it as nonexistent. Only its original and its
 //! generations stay referenced, so that garbage collection does not delete their files.
 
+mod item;
+mod older_levels;
 mod parts;
+mod protected;
 mod purge;
+mod subclip;
 mod thread;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
 use protocol::cluster::format_level::{FormatLevel, Only, Since};
-use protocol::id::{GenerationId, MarkerId, NodeId, VideoId};
+use protocol::id::{CardId, ClipId, GenerationId, MarkerId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
 use super::video::Video;
 use crate::Catalog;
 use crate::access::api_token::Charge;
+use crate::access::audit_action::Action;
+use crate::access::authorize::Authorization;
 use crate::access::caller::Principal;
+use crate::access::users::Permission;
 use crate::command::Command;
 use crate::context::Context;
 use crate::editing::proxy::Proxy;
@@ -30,9 +38,14 @@ use crate::review::comment::{Comment, Marker};
 use crate::review::drawing::Stroke;
 use crate::upload::card::Card;
 use crate::upload::offline::{HELD_UNTIL, Held};
-use purge::Item;
+use item::{Item, ItemId};
+use purge::Target;
 
-pub use thread::{ThreadRecord, TrashedThread};
+pub use item::ItemRecord;
+pub(crate) use item::ItemTable;
+pub(crate) use protected::Protected;
+pub use subclip::TrashedClip;
+pub use thread::TrashedThread;
 
 /// How long deleted videos are kept, unless the settings say otherwise.
 pub const KEPT_FOR: Span = Span::from_secs(30 * 24 * 3600);
@@ -47,10 +60,14 @@ pub enum TrashCommand {
     Restore { video: VideoId } = 1,
     /// Permanently deletes a video that is in the trash.
     Delete { video: VideoId } = 2,
-    /// Restores a comment with its replies and drawings.
+    /// Restores a comment with its replies and drawings, or a single reply.
     RestoreThread(Only<3, (VideoId, MarkerId)>) = 3,
     /// Deletes a comment thread in the trash permanently.
     DeleteThread(Only<3, (VideoId, MarkerId)>) = 4,
+    /// Restores a subclip.
+    RestoreClip(Only<4, (VideoId, ClipId)>) = 5,
+    /// Deletes a subclip in the trash permanently.
+    DeleteClip(Only<4, (VideoId, ClipId)>) = 6,
 }
 
 /// A video in the trash.
@@ -137,7 +154,7 @@ impl Catalog {
         command: TrashCommand,
     ) -> Result<Reply, Rejection> {
         match command {
-            TrashCommand::Put { video } => self.put_into_trash(context, video),
+            TrashCommand::Put { video } => self.trash_video(context, video),
             TrashCommand::Restore { video } => {
                 let trashed = self.trashed_or_refuse(video)?;
                 let held = trashed.held.0.clone();
@@ -156,27 +173,71 @@ impl Catalog {
             }
             TrashCommand::Delete { video } => {
                 self.trashed_or_refuse(video)?;
-                self.purge(context, context.by, Item::Video(video))
+                self.purge(context, context.by, Target::Video(video))
             }
             TrashCommand::RestoreThread(Only((video, marker))) => {
                 self.restore_thread(context, video, marker)
             }
             TrashCommand::DeleteThread(Only((video, marker))) => {
                 self.thread_or_refuse(video, marker)?;
-                self.purge(context, context.by, Item::Thread(video, marker))
+                let target = Target::Item(video, ItemId::Thread(marker));
+                self.purge(context, context.by, target)
+            }
+            TrashCommand::RestoreClip(Only((video, clip))) => {
+                self.restore_clip(context, video, clip)
+            }
+            TrashCommand::DeleteClip(Only((video, clip))) => {
+                self.trashed_clip_or_refuse(video, clip)?;
+                self.purge(context, context.by, Target::Item(video, ItemId::Clip(clip)))
             }
         }
     }
 
-    /// Moves a file that is stored only for `card` to the trash. Restoring it brings the card back too.
-    pub(crate) fn trash_card_file(&mut self, context: &mut Context, id: VideoId, card: &Card) {
+    /// When something that is deleted at `at` expires.
+    pub(crate) fn kept_until(&self, at: Timestamp) -> Timestamp {
+        at + self.settings.trash_kept_for.unwrap_or(KEPT_FOR)
+    }
+
+    /// Moves a file that is stored only for `card` to the trash. Restoring it brings the card back
+    /// too. The command that changes the card has the audit log entry.
+    pub(crate) fn trash_card_file(&mut self, context: &mut Context, id: VideoId, card: CardId) {
+        let Some(card) = self.card(card).filter(|_| self.level >= FormatLevel::THIRD) else {
+            // Delete the file immediately, as earlier releases did, so that old logs replay with
+            // the same result. Current nodes move such a file to the trash before they propose the
+            // command.
+            if let Some(upload) = self.video(id).and_then(|video| video.upload) {
+                self.remove_upload(context, upload);
+            }
+            self.remove_video(context, id);
+            return;
+        };
+        let card = Card {
+            id: card.id,
+            name: card.name.clone(),
+            created_at: card.created_at,
+            empty: BTreeSet::new(),
+            files: card.files,
+            expected: Since::default(),
+        };
         // This can only fail if the video doesn't exist.
         drop(self.put_into_trash(context, id));
         if let Some(bundle) = self.trash.get_mut(&id)
             && bundle.trashed.cards.is_empty()
         {
-            Arc::make_mut(bundle).trashed.cards.push(card.clone());
+            Arc::make_mut(bundle).trashed.cards.push(card);
         }
+    }
+
+    /// Moves a video to the trash. From format level 4, this writes the audit log entry, so that
+    /// automatic deletions have one too.
+    fn trash_video(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
+        let video = self.video(id).filter(|_| self.level >= FormatLevel::FOURTH);
+        let entry = video.map(|it| Authorization::on(it, Permission::Edit, Action::VideoDelete));
+        self.put_into_trash(context, id)?;
+        if let Some(entry) = entry {
+            self.log_deletion(context, context.by, entry);
+        }
+        Ok(Reply::Done)
     }
 
     fn put_into_trash(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
@@ -185,11 +246,16 @@ impl Catalog {
         if !self.has_stored_media(&video) {
             return self.delete_video(context, id);
         }
-        let kept_for = self.settings.trash_kept_for.unwrap_or(KEPT_FOR);
+        let mut kept_until = self.kept_until(context.at);
+        if self.level >= FormatLevel::FOURTH {
+            // Its items are purged with it, and the retention period may have been longer for them.
+            let items = self.items_of(id).map(Item::kept_until);
+            kept_until = items.fold(kept_until, Timestamp::max);
+        }
         let trashed = Trashed {
             deleted_at: context.at,
             deleted_by: context.by.map(|by| by.who),
-            kept_until: context.at + kept_for,
+            kept_until,
             charge: self.charge(id).copied(),
             cards: Vec::new(),
             held: Since(None),

@@ -2,7 +2,7 @@
 //!
 //! The parts stay card files while their video is in the trash.
 
-use super::purge::Item;
+use super::purge::Target;
 use crate::Catalog;
 use crate::access::caller::Actor;
 use crate::context::Context;
@@ -36,7 +36,7 @@ impl Catalog {
             // again, must keep the other files too.
             let has_video = |card| video.slots.iter().any(|slot| slot.card == card);
             let is_needed = !file.slots.iter().all(|slot| has_video(slot.card));
-            if is_needed || self.purge(context, by, Item::Video(*part)).is_err() {
+            if is_needed || self.purge(context, by, Target::Video(*part)).is_err() {
                 self.free_part(context, file);
             }
         }
@@ -46,7 +46,7 @@ impl Catalog {
     pub(crate) fn free_part(&mut self, context: &mut Context, file: Video) {
         if file.slots.is_empty() {
             // This can only fail if the file doesn't exist or is still a part.
-            drop(self.put_into_trash(context, file.id));
+            drop(self.trash_video(context, file.id));
         } else {
             self.update_is_kept(context, file);
         }

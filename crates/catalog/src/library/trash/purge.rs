@@ -1,12 +1,15 @@
 //! Pure: permanent deletion.
 //!
-//! [`Catalog::purge`] is the only function that deletes a stored original, a card file or a comment
-//! thread. It checks the lock and the permission, and writes the audit log entry.
+//! [`Catalog::purge`] is the only function that destroys a stored original, a card file, frames, a
+//! comment, a subclip or a string-out. It checks the permission, the lock and the expiry date, and
+//! writes the audit log entry. The other functions here remove only records without data of their
+//! own, or reproduce what earlier format levels did.
 
 use protocol::cluster::format_level::FormatLevel;
-use protocol::id::{MarkerId, ProjectId, VideoId};
+use protocol::id::{ProjectId, StringoutId, VideoId};
 use protocol::time::Timestamp;
 
+use super::item::{Item, ItemId};
 use crate::Catalog;
 use crate::access::audit_action::Action;
 use crate::access::authorize::Authorization;
@@ -16,44 +19,29 @@ use crate::context::Context;
 use crate::library::video::Video;
 use crate::outcome::{Effect, Rejection, Reply};
 
-/// An item to delete permanently.
+/// What to delete permanently.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Item {
+pub(super) enum Target {
     /// A video or a card file, with everything that belongs to it.
     Video(VideoId),
-    /// A comment thread in the trash.
-    Thread(VideoId, MarkerId),
+    /// A comment or subclip in the trash.
+    Item(VideoId, ItemId),
+    /// A string-out in the trash.
+    Stringout(StringoutId),
 }
 
 impl Catalog {
-    /// Deletes `item` permanently on behalf of `by`. `by` is `None` if the cluster deletes the item
-    /// because it has expired or a disk is full.
+    /// Deletes `target` permanently on behalf of `by`. `by` is `None` if the target has expired, and
+    /// for every client of a cluster without users.
     pub(super) fn purge(
         &mut self,
         context: &mut Context,
         by: Option<Actor>,
-        item: Item,
+        target: Target,
     ) -> Result<Reply, Rejection> {
-        let (Item::Video(id) | Item::Thread(id, _)) = item;
-        let video = self.original(id).ok_or_else(|| Rejection::NotFound {
-            what: format!("video {id}"),
-        })?;
-        self.require(&self.rights_of(by), Permission::Manage, [*video.project])?;
-        self.check_lock(video, context.at)?;
-        self.check_not_a_part(video)?;
-        let is_early = self
-            .trashed(id)
-            .is_some_and(|one| context.at < one.kept_until);
-        let action = match (item, by) {
-            (Item::Video(_), Some(_)) => Action::VideoPurge,
-            (Item::Video(_), None) if is_early => Action::VideoFreeSpace,
-            (Item::Video(_), None) => Action::VideoExpire,
-            (Item::Thread(..), Some(_)) => Action::CommentPurge,
-            (Item::Thread(..), None) => Action::CommentExpire,
-        };
-        let authorization = Authorization::on(video, Permission::Manage, action);
-        match item {
-            Item::Video(_) => {
+        let entry = self.authorize_purge(context.at, by, target)?;
+        match target {
+            Target::Video(id) => {
                 // Restore it first, so that it is erased like any other video and its generations
                 // are retired.
                 self.restore_from_trash(context, id);
@@ -63,19 +51,131 @@ impl Catalog {
                     self.purge_parts(context, by, &video);
                 }
             }
-            Item::Thread(_, marker) => {
-                self.trashed_threads.remove(&(id, marker));
-                context.wake(Effect::TrashChanged);
+            Target::Item(video, id) => self.remove_item(context, video, id),
+            Target::Stringout(id) => {
+                self.stringouts.remove(&id);
+                context.wake(Effect::StringoutsChanged);
             }
         }
-        if by.is_some() || self.has_people() {
-            self.write_audit_log(
-                context,
-                by.map_or(Principal::CLUSTER, |by| by.who),
-                authorization,
-            );
-        }
+        self.log_deletion(context, by, entry);
         Ok(Reply::Done)
+    }
+
+    /// Checks that `by` can purge `target` now, and returns the audit log entry.
+    fn authorize_purge(
+        &self,
+        at: Timestamp,
+        by: Option<Actor>,
+        target: Target,
+    ) -> Result<Authorization, Rejection> {
+        let is_early = self.expiry_of(target).is_some_and(|until| at < until);
+        if is_early && by.is_none() && self.has_people() && self.level() >= FormatLevel::FOURTH {
+            return Err(Rejection::WrongState {
+                what: "the item in the trash".to_owned(),
+                state: "kept until it expires".to_owned(),
+            });
+        }
+        let (rights, act) = (self.rights_of(by), Permission::Manage);
+        let (id, item) = match target {
+            Target::Video(id) => (id, None),
+            Target::Item(id, item) => (id, Some(item)),
+            Target::Stringout(id) => {
+                let it = self.trashed_stringout_or_refuse(id)?;
+                self.require(&rights, act, [it.project])?;
+                self.check_project_lock(it.project, at)?;
+                let action = Action::StringoutPurge;
+                return Ok(Authorization::in_project(it.project, act, action, &it.name));
+            }
+        };
+        let video = self.original(id).ok_or_else(|| Rejection::NotFound {
+            what: format!("video {id}"),
+        })?;
+        self.require(&rights, act, [*video.project])?;
+        self.check_lock(video, at)?;
+        self.check_not_a_part(video)?;
+        let action = match (item, by) {
+            (None, Some(_)) => Action::VideoPurge,
+            (None, None) if is_early => Action::VideoFreeSpace,
+            (None, None) => Action::VideoExpire,
+            (Some(ItemId::Thread(_)), Some(_)) => Action::CommentPurge,
+            (Some(ItemId::Thread(_)), None) => Action::CommentExpire,
+            (Some(ItemId::Clip(_)), Some(_)) => Action::ClipPurge,
+            (Some(ItemId::Clip(_)), None) => Action::ClipExpire,
+        };
+        let mut entry = Authorization::on(video, act, action);
+        if let Some(ItemId::Clip(clip)) = item {
+            let name = &self.trashed_clip_or_refuse(id, clip)?.clip.name;
+            entry.subject = format!("{name} ({})", video.filename);
+        }
+        Ok(entry)
+    }
+
+    /// When `target` expires; `None` if it isn't in the trash.
+    fn expiry_of(&self, target: Target) -> Option<Timestamp> {
+        Some(match target {
+            Target::Video(id) => self.trashed(id)?.kept_until,
+            Target::Item(video, id) => self.trashed_items.get(&(video, id))?.kept_until(),
+            Target::Stringout(id) => self.any_stringout(id)?.trashed?.kept_until,
+        })
+    }
+
+    /// Writes the audit log entry of a deletion, also if the cluster did it automatically.
+    pub(super) fn log_deletion(
+        &mut self,
+        context: &mut Context,
+        by: Option<Actor>,
+        entry: Authorization,
+    ) {
+        if by.is_some() || self.has_people() {
+            self.write_audit_log(context, by.map_or(Principal::CLUSTER, |by| by.who), entry);
+        }
+    }
+
+    pub(crate) fn purge_stringout(
+        &mut self,
+        context: &mut Context,
+        id: StringoutId,
+    ) -> Result<Reply, Rejection> {
+        self.purge(context, context.by, Target::Stringout(id))
+    }
+
+    /// Lets go of the string-outs of a project that is being removed. From format level 4, it must
+    /// have none.
+    pub(crate) fn release_stringouts_of(&mut self, project: ProjectId) -> Result<(), Rejection> {
+        if self.level() >= FormatLevel::FOURTH {
+            return self.check_no_stringouts(project);
+        }
+        let own = self.stringouts().filter(|it| it.project == project);
+        for id in own.map(|it| it.id).collect::<Vec<_>>() {
+            self.stringouts.remove(&id);
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_no_stringouts(&self, project: ProjectId) -> Result<(), Rejection> {
+        if self.stringouts().all(|it| it.project != project) {
+            return Ok(());
+        }
+        Err(Rejection::WrongState {
+            what: "the project".to_owned(),
+            state: "not empty; delete its string-outs and empty its trash first".to_owned(),
+        })
+    }
+
+    /// Removes the video of an aborted upload. Does nothing if the upload was completed.
+    pub(crate) fn remove_unfinished(&mut self, context: &mut Context, id: VideoId) {
+        if self.video(id).is_some_and(|video| video.blob.is_none()) {
+            self.remove_video(context, id);
+        }
+    }
+
+    /// Removes a merged pack or one of its sources, which have the same frames. Does nothing for
+    /// any other file.
+    pub(crate) fn remove_duplicate_pack(&mut self, context: &mut Context, id: VideoId) {
+        let has_frames = |merged: &Video| merged.id == id || merged.merge_sources().contains(&id);
+        if self.merged_packs().any(has_frames) {
+            self.erase_video(context, id);
+        }
     }
 
     /// Deletes a video immediately, bypassing the trash.
@@ -92,7 +192,7 @@ impl Catalog {
             self.erase_video(context, id);
             return Ok(Reply::Done);
         }
-        self.purge(context, context.by, Item::Video(id))
+        self.purge(context, context.by, Target::Video(id))
     }
 
     /// Refuses while the project has a deletion lock.
@@ -126,17 +226,19 @@ impl Catalog {
         }
     }
 
-    pub(crate) fn erase_video(&mut self, context: &mut Context, id: VideoId) {
-        self.remove_packs(context, id);
+    fn erase_video(&mut self, context: &mut Context, id: VideoId) {
+        let packs: Vec<VideoId> = self.packs_of(id).map(|pack| pack.id).collect();
+        for pack in packs {
+            self.erase_video(context, pack);
+        }
         if let Some(upload) = self.video(id).and_then(|video| video.upload) {
             self.remove_upload(context, upload);
         }
         for marker in self.marker_ids_of_video(id) {
             self.remove_marker(context, marker);
         }
-        let threads = self.trashed_threads_of(id).map(|thread| thread.marker.id);
-        for marker in threads.collect::<Vec<_>>() {
-            self.trashed_threads.remove(&(id, marker));
+        for key in self.items_of(id).map(Item::key).collect::<Vec<_>>() {
+            self.trashed_items.remove(&key);
         }
         for clip in self.clip_ids_of_video(id) {
             self.remove_clip(context, clip);

@@ -1,27 +1,22 @@
-//! Pure: deleted comment threads, which stay in the trash as long as videos do.
+//! Pure: deleted comments and replies, which stay in the trash as long as videos do.
 
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::id::{MarkerId, VideoId};
+use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::time::Timestamp;
 
-use super::KEPT_FOR;
-use super::purge::Item;
+use super::item::{Item, ItemId};
 use crate::Catalog;
-use crate::access::caller::Principal;
+use crate::access::audit_action::Action;
+use crate::access::authorize::Authorization;
+use crate::access::caller::{Actor, Principal};
+use crate::access::users::Permission;
 use crate::context::Context;
-use crate::limits::count;
 use crate::outcome::{Effect, Rejection, Reply};
-use crate::review::comment::{Comment, Marker, TEXTS_PER_VIDEO_MAX_BYTES, WITHDRAWN_TEXT};
+use crate::review::comment::{Comment, Marker, WITHDRAWN_TEXT};
 use crate::review::drawing::Stroke;
-
-/// Maximum total size of one video's threads in the trash. Above it, the oldest are purged. Threads
-/// that guests deleted are counted separately, so that a guest can't cause the users' threads to be
-/// purged.
-const PER_VIDEO_MAX_BYTES: u64 = 2 * TEXTS_PER_VIDEO_MAX_BYTES;
-/// Overhead counted for each comment, reply or drawing, in addition to its text or points.
-const RECORD_BYTES: usize = 256;
 
 /// A comment in the trash, with its replies and drawings.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -33,79 +28,127 @@ pub struct TrashedThread {
     pub deleted_by: Option<Principal>,
     /// When it is deleted permanently, unless its video is locked.
     pub kept_until: Timestamp,
-}
-
-/// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-#[repr(u8)]
-pub enum ThreadRecord {
-    /// A thread without its replies. They have separate records, because together they may exceed
-    /// the size limit of one.
-    Thread(Box<TrashedThread>) = 0,
-    /// A reply. In a snapshot, it comes after the record of its thread.
-    Reply(Comment) = 1,
+    /// Set for a reply that was deleted on its own. `marker` then has the reply's ID, text and
+    /// author, and the frames of this parent comment.
+    pub reply_to: Since<4, Option<MarkerId>>,
 }
 
 impl TrashedThread {
-    fn size_bytes(&self) -> u64 {
-        let replies = self.replies.iter().map(|reply| reply.text.len());
-        let drawings = self.drawings.iter().map(|one| one.points.len() * 4);
-        let parts = replies.chain(drawings).chain([self.marker.text.len()]);
-        count(parts.map(|bytes| bytes + RECORD_BYTES).sum())
-    }
-
-    const fn is_deleted_by_guest(&self) -> bool {
-        matches!(self.deleted_by, Some(Principal::Guest { .. }))
+    pub(super) fn is_empty(&self) -> bool {
+        self.marker.text.is_empty() && self.replies.is_empty() && self.drawings.is_empty()
     }
 }
 
 impl Catalog {
-    /// The comment threads in the trash.
+    /// The comment threads and single replies in the trash.
     pub fn trashed_threads(&self) -> impl Iterator<Item = &TrashedThread> {
-        self.trashed_threads.values().map(AsRef::as_ref)
+        self.trashed_items.values().filter_map(|item| match item {
+            Item::Thread(thread) => Some(&**thread),
+            Item::Clip(_) => None,
+        })
     }
 
     pub fn trashed_thread(&self, video: VideoId, marker: MarkerId) -> Option<&TrashedThread> {
-        self.trashed_threads
-            .get(&(video, marker))
-            .map(AsRef::as_ref)
+        match self.trashed_items.get(&(video, ItemId::Thread(marker)))? {
+            Item::Thread(thread) => Some(&**thread),
+            Item::Clip(_) => None,
+        }
     }
 
-    pub(crate) fn trashed_threads_of(
+    pub(crate) fn delete_marker(
+        &mut self,
+        context: &mut Context,
+        id: MarkerId,
+    ) -> Result<Reply, Rejection> {
+        let marker = self.marker_or_refuse(id)?;
+        if self.level() < FormatLevel::THIRD {
+            self.remove_marker(context, id);
+        } else if self.must_keep_thread(context.by, id) {
+            self.withdraw(context, marker)?;
+        } else {
+            self.trash_thread(context, marker)?;
+        }
+        Ok(Reply::Done)
+    }
+
+    /// Deletes a comment that was copied from another version. It may be the only one left, so it
+    /// goes to the trash, and stays on its video if the trash is full.
+    pub(crate) fn delete_carried_marker(&mut self, context: &mut Context, marker: Marker) {
+        let (act, action) = (Permission::Comment, Action::CommentDelete);
+        let entry = (self.video(marker.video)).map(|it| Authorization::on(it, act, action));
+        if self.level() < FormatLevel::FOURTH {
+            self.remove_marker(context, marker.id);
+        } else if self.trash_thread(context, marker).is_ok()
+            && let Some(entry) = entry
+        {
+            self.log_deletion(context, context.by, entry);
+        }
+    }
+
+    pub(crate) fn delete_comment(
+        &mut self,
+        context: &mut Context,
+        id: CommentId,
+    ) -> Result<Reply, Rejection> {
+        let reply = self.comment_or_refuse(id)?;
+        let parent = reply.marker;
+        if self.level() >= FormatLevel::FOURTH {
+            let marker = Marker {
+                id: MarkerId::from_uuid(*id.as_uuid()),
+                text: reply.text,
+                author: reply.author,
+                created_at: reply.created_at,
+                edited_at: reply.edited_at,
+                resolved: None,
+                by: reply.by,
+                is_shared: reply.is_shared,
+                carried: Since(None),
+                ..self.marker_or_refuse(parent)?
+            };
+            let mut thread = self.whole_thread(context.at, context.by, marker);
+            *thread.reply_to = Some(parent);
+            self.put_thread(context, thread)?;
+        }
+        self.remove_reply(id);
+        context.wake(Effect::MarkerChanged(parent));
+        Ok(Reply::Done)
+    }
+
+    /// The record that the trash would have for `marker` with all of its replies and drawings.
+    pub(super) fn whole_thread(
         &self,
-        video: VideoId,
-    ) -> impl Iterator<Item = &TrashedThread> {
-        let threads = self.trashed_threads.range((video, MarkerId::LEAST)..);
-        let threads = threads.take_while(move |((of, _), _)| *of == video);
-        threads.map(|(_, thread)| thread.as_ref())
+        at: Timestamp,
+        by: Option<Actor>,
+        marker: Marker,
+    ) -> TrashedThread {
+        TrashedThread {
+            replies: self.comments_of_marker(marker.id).cloned().collect(),
+            drawings: self.strokes(marker.id).cloned().collect(),
+            marker,
+            deleted_at: at,
+            deleted_by: by.map(|by| by.who),
+            kept_until: self.kept_until(at),
+            reply_to: Since(None),
+        }
     }
 
     /// Moves a comment with its replies and drawings to the trash. An empty one is just removed.
-    pub(crate) fn trash_thread(
-        &mut self,
-        context: &mut Context,
-        marker: Marker,
-    ) -> Result<(), Rejection> {
+    fn trash_thread(&mut self, context: &mut Context, marker: Marker) -> Result<(), Rejection> {
         let id = marker.id;
-        let replies = self.comments_of_marker(id).cloned().collect();
-        let drawings = self.strokes(id).cloned().collect();
-        self.put_thread(context, marker, replies, drawings)?;
+        let thread = self.whole_thread(context.at, context.by, marker);
+        self.put_thread(context, thread)?;
         self.remove_marker(context, id);
         Ok(())
     }
 
     /// Moves a comment's text and its author's drawings to the trash. The thread stays, with a
     /// placeholder text and the other users' replies and drawings.
-    pub(crate) fn withdraw(
-        &mut self,
-        context: &mut Context,
-        mut marker: Marker,
-    ) -> Result<(), Rejection> {
-        let (own, others): (Vec<_>, Vec<_>) = self
-            .strokes(marker.id)
-            .cloned()
-            .partition(|one| one.by == *marker.by);
-        self.put_thread(context, marker.clone(), Vec::new(), own)?;
+    fn withdraw(&mut self, context: &mut Context, mut marker: Marker) -> Result<(), Rejection> {
+        let mut thread = self.whole_thread(context.at, context.by, marker.clone());
+        let drawings = std::mem::take(&mut thread.drawings).into_iter();
+        let (own, others): (Vec<_>, Vec<_>) = drawings.partition(|one| one.by == *marker.by);
+        (thread.replies, thread.drawings) = (Vec::new(), own);
+        self.put_thread(context, thread)?;
         self.take_strokes(marker.id);
         for drawing in others {
             self.put_stroke(drawing);
@@ -122,50 +165,35 @@ impl Catalog {
     fn put_thread(
         &mut self,
         context: &mut Context,
-        mut marker: Marker,
-        replies: Vec<Comment>,
-        mut drawings: Vec<Stroke>,
+        mut thread: TrashedThread,
     ) -> Result<(), Rejection> {
-        let (video, id) = (marker.video, marker.id);
-        if let Some(withdrawn) = self
-            .trashed_thread(video, id)
-            .filter(|_| marker.text == WITHDRAWN_TEXT)
-        {
-            marker = withdrawn.marker.clone();
-            drawings.extend(withdrawn.drawings.iter().cloned());
+        let earlier = self.trashed_thread(thread.marker.video, thread.marker.id);
+        let mut earlier = earlier.cloned();
+        if let Some(withdrawn) = earlier.take_if(|_| thread.marker.text == WITHDRAWN_TEXT) {
+            thread.marker = withdrawn.marker;
+            thread.drawings.extend(withdrawn.drawings);
+            if self.level() >= FormatLevel::FOURTH {
+                thread.kept_until = thread.kept_until.max(withdrawn.kept_until);
+            }
         }
-        if marker.text.is_empty() && replies.is_empty() && drawings.is_empty() {
+        if thread.is_empty() {
             return Ok(());
         }
-        let thread = TrashedThread {
-            marker,
-            replies,
-            drawings,
-            deleted_at: context.at,
-            deleted_by: context.by.map(|by| by.who),
-            kept_until: context.at + self.settings.trash_kept_for.unwrap_or(KEPT_FOR),
-        };
-        // These threads all have the same deletion lock, so only the first purge can be refused. A
-        // refusal therefore leaves everything unchanged.
-        for oldest in self.pushed_out_by(&thread) {
-            self.purge(context, None, Item::Thread(video, oldest))?;
+        self.put_item(context, Item::Thread(Arc::new(thread)))?;
+        // The author withdrew the comment and then gave it a new text. Keep both texts.
+        if let Some(mut earlier) = earlier.filter(|_| self.level() >= FormatLevel::FOURTH) {
+            let (index, sequence) = context.next_position();
+            let id = MarkerId::derived(context.at, index, sequence);
+            earlier.marker.id = id;
+            for drawing in &mut earlier.drawings {
+                drawing.marker = id;
+            }
+            for reply in &mut earlier.replies {
+                reply.marker = id;
+            }
+            self.load_item(Item::Thread(Arc::new(earlier)));
         }
-        self.trashed_threads.insert((video, id), Arc::new(thread));
-        context.wake(Effect::TrashChanged);
         Ok(())
-    }
-
-    /// The oldest threads that must be purged to make room for `new`.
-    fn pushed_out_by(&self, new: &TrashedThread) -> Vec<MarkerId> {
-        let mut others: Vec<&TrashedThread> = self.trashed_threads_of(new.marker.video).collect();
-        others.retain(|other| other.is_deleted_by_guest() == new.is_deleted_by_guest());
-        others.sort_by_key(|other| std::cmp::Reverse(other.deleted_at));
-        let mut size_bytes = new.size_bytes();
-        others.retain(|other| {
-            size_bytes += other.size_bytes();
-            size_bytes > PER_VIDEO_MAX_BYTES
-        });
-        others.iter().map(|other| other.marker.id).collect()
     }
 
     pub(super) fn restore_thread(
@@ -174,12 +202,25 @@ impl Catalog {
         video: VideoId,
         id: MarkerId,
     ) -> Result<Reply, Rejection> {
-        let thread = self.thread_or_refuse(video, id)?.clone();
+        let mut thread = self.thread_or_refuse(video, id)?.clone();
         if self.video(video).is_none() {
             return Err(Rejection::WrongState {
                 what: "the comment's video".to_owned(),
                 state: "in the trash".to_owned(),
             });
+        }
+        if let Some(parent) = *thread.reply_to {
+            if self.marker(parent).is_some() {
+                return self.restore_reply(context, thread.marker, parent);
+            }
+            if self.trashed_thread(video, parent).is_some() {
+                return Err(Rejection::WrongState {
+                    what: "the comment that it replies to".to_owned(),
+                    state: "in the trash; restore that comment first".to_owned(),
+                });
+            }
+            // The parent is gone, so the reply becomes a comment. Guests may never have seen it.
+            *thread.marker.is_shared = false;
         }
         let mut replies = thread.replies.iter();
         let live = self.marker(id);
@@ -197,7 +238,7 @@ impl Catalog {
         self.check_room(context, video, &texts)?;
         let points = thread.drawings.iter().map(|one| one.points.len()).sum();
         self.check_points_of_video(context.by, video, points)?;
-        self.trashed_threads.remove(&(video, id));
+        self.remove_item(context, video, ItemId::Thread(id));
         self.put_marker(context, thread.marker);
         for reply in thread.replies {
             self.put_comment(context, reply);
@@ -205,7 +246,35 @@ impl Catalog {
         for drawing in thread.drawings {
             self.put_stroke(drawing);
         }
-        context.wake(Effect::TrashChanged);
+        Ok(Reply::Done)
+    }
+
+    fn restore_reply(
+        &mut self,
+        context: &mut Context,
+        trashed: Marker,
+        parent: MarkerId,
+    ) -> Result<Reply, Rejection> {
+        let (video, id) = (trashed.video, CommentId::from_uuid(*trashed.id.as_uuid()));
+        if self.comment(id).is_some() {
+            let what = format!("comment {id}");
+            return Err(Rejection::Exists { what });
+        }
+        self.check_number_of_replies(parent)?;
+        self.check_room(context, video, &trashed.text)?;
+        self.remove_item(context, video, ItemId::Thread(trashed.id));
+        let reply = Comment {
+            id,
+            video,
+            marker: parent,
+            text: trashed.text,
+            author: trashed.author,
+            created_at: trashed.created_at,
+            edited_at: trashed.edited_at,
+            by: trashed.by,
+            is_shared: trashed.is_shared,
+        };
+        self.put_comment(context, reply);
         Ok(Reply::Done)
     }
 
@@ -218,27 +287,5 @@ impl Catalog {
             .ok_or_else(|| Rejection::NotFound {
                 what: format!("comment {id} in the trash"),
             })
-    }
-
-    pub(crate) fn thread_records(&self) -> impl Iterator<Item = ThreadRecord> {
-        self.trashed_threads().flat_map(|thread| {
-            let mut thread = Box::new(thread.clone());
-            let replies = std::mem::take(&mut thread.replies).into_iter();
-            std::iter::once(ThreadRecord::Thread(thread)).chain(replies.map(ThreadRecord::Reply))
-        })
-    }
-
-    pub(crate) fn load_thread(&mut self, record: ThreadRecord) {
-        match record {
-            ThreadRecord::Thread(thread) => {
-                let key = (thread.marker.video, thread.marker.id);
-                self.trashed_threads.insert(key, Arc::from(thread));
-            }
-            ThreadRecord::Reply(reply) => {
-                if let Some(thread) = self.trashed_threads.get_mut(&(reply.video, reply.marker)) {
-                    Arc::make_mut(thread).replies.push(reply);
-                }
-            }
-        }
     }
 }

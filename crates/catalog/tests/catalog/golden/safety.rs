@@ -1,4 +1,4 @@
-//! Samples for format level 3: comments in the trash, moves, and additions.
+//! Samples for comments and subclips in the trash, moves, and additions.
 
 use catalog::Command;
 use catalog::access::audit_log::Entry;
@@ -6,7 +6,7 @@ use catalog::access::caller::{AuthorId, Principal};
 use catalog::access::users::{Moved, UserRecord};
 use catalog::command::CreateClip;
 use catalog::editing::bulk_add::Addition;
-use catalog::library::trash::{ThreadRecord, TrashCommand, TrashedThread};
+use catalog::library::trash::{ItemRecord, TrashCommand, TrashedClip, TrashedThread};
 use catalog::review::comment::{Comment, Marker};
 use catalog::snapshot::Record;
 use protocol::cluster::format_level::{Only, Since};
@@ -20,8 +20,9 @@ use crate::model::generate::new_marker;
 
 const FRAMES: FrameRange = FrameRange { start: 1, end: 300 };
 
-pub(super) fn commands() -> [Command; 3] {
+pub(super) fn commands() -> [Command; 5] {
     let thread = Only((video_id(3), marker_id(2)));
+    let subclip = Only((video_id(3), clip_id(1)));
     let clip = CreateClip {
         clip: clip_id(1),
         video: video_id(3),
@@ -33,11 +34,13 @@ pub(super) fn commands() -> [Command; 3] {
     [
         Command::Trash(Only(TrashCommand::RestoreThread(thread))),
         Command::Trash(Only(TrashCommand::DeleteThread(thread))),
+        Command::Trash(Only(TrashCommand::RestoreClip(subclip))),
+        Command::Trash(Only(TrashCommand::DeleteClip(subclip))),
         Command::Add(Only(vec![Addition::Clip(clip), marker])),
     ]
 }
 
-pub(super) fn records() -> [(&'static str, Record); 5] {
+pub(super) fn records() -> [(&'static str, Record); 7] {
     let by = Since(Some(AuthorId::Token(Only(blob(1)))));
     let marker = Marker {
         id: marker_id(2),
@@ -71,6 +74,17 @@ pub(super) fn records() -> [(&'static str, Record); 5] {
         deleted_at: at_ms(2),
         deleted_by: Some(Principal::Account(blob(1))),
         kept_until: at_ms(3),
+        reply_to: Since(None),
+    };
+    let single_reply = TrashedThread {
+        reply_to: Since(Some(marker_id(1))),
+        ..thread.clone()
+    };
+    let subclip = TrashedClip {
+        clip: super::clip(),
+        deleted_at: thread.deleted_at,
+        deleted_by: thread.deleted_by,
+        kept_until: thread.kept_until,
     };
     let moved = Moved {
         video: video_id(3),
@@ -91,11 +105,19 @@ pub(super) fn records() -> [(&'static str, Record); 5] {
     [
         (
             "trashed_thread",
-            Record::TrashedThread(Only(ThreadRecord::Thread(Box::new(thread)))),
+            Record::TrashedItem(Only(ItemRecord::Thread(Box::new(thread)))),
         ),
         (
             "trashed_reply",
-            Record::TrashedThread(Only(ThreadRecord::Reply(reply))),
+            Record::TrashedItem(Only(ItemRecord::Reply(reply))),
+        ),
+        (
+            "trashed_single_reply",
+            Record::TrashedItem(Only(ItemRecord::Thread(Box::new(single_reply)))),
+        ),
+        (
+            "trashed_clip",
+            Record::TrashedItem(Only(ItemRecord::Clip(Only(Box::new(subclip))))),
         ),
         ("moved", Record::Moved(Only(moved))),
         (

@@ -1,0 +1,55 @@
+//! Pure: protects data below format level 4, where `apply` deletes some of it without the trash.
+
+use std::sync::Arc;
+
+use protocol::cluster::format_level::{FormatLevel, Only};
+
+use super::item::Item;
+use crate::Catalog;
+use crate::access::caller::Actor;
+use crate::access::users::UserCommand;
+use crate::command::Command;
+use crate::outcome::Rejection;
+use crate::review::ReviewCommand;
+
+impl Catalog {
+    /// Refuses, on the proposing node, a command that would break a lock, or destroy more than the
+    /// caller named. Other deletions keep working as they were released.
+    pub(crate) fn check_deletion(
+        &self,
+        by: Option<Actor>,
+        command: &Command,
+    ) -> Result<(), Rejection> {
+        if self.level() >= FormatLevel::FOURTH {
+            return Ok(());
+        }
+        let video = match command {
+            Command::People(Only(UserCommand::RemoveProject { project })) => {
+                return self.check_no_stringouts(*project);
+            }
+            Command::DeleteClip { clip } => self.clip(*clip).map(|it| it.video),
+            Command::Review(ReviewCommand::DeleteComment { comment }) => {
+                self.comment(*comment).map(|it| it.video)
+            }
+            Command::Review(ReviewCommand::DeleteMarker { marker }) => {
+                let thread = self.marker(*marker);
+                let thread = thread.map(|it| self.whole_thread(self.at, by, it.clone()));
+                match thread.filter(|it| !it.is_empty()) {
+                    Some(thread) if self.level() == FormatLevel::THIRD => {
+                        return self.check_room_in_trash(&Item::Thread(Arc::new(thread)));
+                    }
+                    thread => thread.map(|it| it.marker.video),
+                }
+            }
+            _ => None,
+        };
+        let video = video.and_then(|id| self.video(id));
+        if video.is_some_and(|video| self.check_lock(video, self.at).is_err()) {
+            return Err(Rejection::WrongState {
+                what: "the video".to_owned(),
+                state: "locked, and the deletion would be permanent below format level 4; upgrade all nodes, then run `reelmesh cluster finalise`".to_owned(),
+            });
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,106 @@
+//! Pure: the tables whose records can leave only through the trash.
+//!
+//! The functions that remove a record are visible only in `library::trash`, so a new feature can't
+//! delete a video, comment, subclip or string-out by itself.
+
+use std::ops::Deref;
+
+use imbl::OrdMap;
+use protocol::id::{ClipId, CommentId, MarkerId, VideoId};
+
+use crate::Catalog;
+use crate::context::Context;
+use crate::index::TextSource;
+use crate::outcome::Effect;
+
+/// A table that all code can read and write, but from which only the trash can remove records.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Protected<K: Ord, V>(OrdMap<K, V>);
+
+impl<K: Ord, V> Default for Protected<K, V> {
+    fn default() -> Self {
+        Self(OrdMap::new())
+    }
+}
+
+impl<K: Ord, V> Deref for Protected<K, V> {
+    type Target = OrdMap<K, V>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.0
+    }
+}
+
+impl<K: Ord + Clone, V: Clone> Protected<K, V> {
+    pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
+        self.0.insert(key, value)
+    }
+
+    pub(crate) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
+        self.0.get_mut(key)
+    }
+
+    pub(super) fn remove(&mut self, key: &K) -> Option<V> {
+        self.0.remove(key)
+    }
+}
+
+impl Catalog {
+    pub(super) fn remove_video(&mut self, context: &mut Context, id: VideoId) {
+        if let Some(old) = self.videos.remove(&id) {
+            self.index.videos.updated(Some(&old), None);
+            self.index_span(id, Some(&old), None);
+            self.index.sequences.updated(Some(&old), None);
+            self.index.places.updated(Some(&old), None);
+            self.index.texts.remove(id, TextSource::Path);
+            self.index.texts.remove(id, TextSource::Description);
+            self.ignore_file(&old);
+            if self.has_versions(id) {
+                self.index_versions(id);
+            }
+            self.release_charge(id);
+            self.forget_empty_cards(&old);
+            self.wake_videos_of_recording(context, id);
+            context.wake(Effect::VideoDeleted {
+                video: id,
+                project: *old.project,
+            });
+        }
+    }
+
+    pub(super) fn remove_clip(&mut self, context: &mut Context, id: ClipId) {
+        if let Some(old) = self.clips.remove(&id) {
+            self.index.texts.remove(old.video, TextSource::Clip(id));
+            self.index.clips.updated(Some(&old), None);
+            context.wake(Effect::ClipDeleted {
+                clip: id,
+                video: old.video,
+            });
+        }
+    }
+
+    /// Removes a comment with its replies and drawings.
+    pub(super) fn remove_marker(&mut self, context: &mut Context, id: MarkerId) {
+        let replies: Vec<_> = self.comments_of_marker(id).map(|it| it.id).collect();
+        for reply in replies {
+            self.remove_reply(reply);
+        }
+        drop(self.take_strokes(id));
+        if let Some(old) = self.markers.remove(&id) {
+            self.index.texts.remove(old.video, TextSource::Marker(id));
+            self.index.markers.updated(Some(&old), None);
+            context.wake(Effect::MarkerDeleted {
+                marker: id,
+                video: old.video,
+            });
+        }
+    }
+
+    /// The caller emits the effect for the reply's thread.
+    pub(super) fn remove_reply(&mut self, id: CommentId) {
+        if let Some(old) = self.comments.remove(&id) {
+            self.index.texts.remove(old.video, TextSource::Comment(id));
+            self.index.markers.commented(Some(&old), None);
+        }
+    }
+}
