@@ -281,6 +281,11 @@ impl Error {
         Self::new(StatusCode::NOT_FOUND, "frame_not_found", detail)
     }
 
+    pub(super) fn no_replaced_frames() -> Self {
+        let detail = "No uploaded frames of this image sequence have been replaced.";
+        Self::new(StatusCode::NOT_FOUND, "frame_not_found", detail)
+    }
+
     pub(super) fn thumbnail_not_found(id: VideoId) -> Self {
         let detail = format!("Video {id} has no thumbnail of this size yet.");
         Self::new(StatusCode::NOT_FOUND, "thumbnail_not_found", detail)

@@ -217,6 +217,17 @@ pub fn index(
     Ok(index)
 }
 
+/// The file name and the size of the first member; `None` unless `bytes` has all of its headers.
+pub fn first_member(bytes: &[u8]) -> Option<(String, u64)> {
+    let mut archive = Archive {
+        pack: bytes,
+        offset: 0,
+        buffer: vec![0; READ_BYTES],
+    };
+    let entry = archive.next_entry().ok().flatten()?;
+    Some((file_name(&entry.path).to_owned(), entry.size_bytes))
+}
+
 fn file_name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }

@@ -2,13 +2,14 @@
 
 import { useRef, useState, type ReactNode } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { useHasLevel } from "../../access/projectRole";
+import { usePermissions } from "../../access/permissions";
 import { changeVideo } from "../../api/events";
 import type { Body, Sequence, SequenceSettings, Video } from "../../api/types";
+import { useChange } from "../../api/useChange";
 import { useLutName } from "../../editing/luts/api";
 import { frameRate } from "../../lib/format";
 import { rangeText } from "../../playback/sequence/numbers";
-import { saveSettings, useFrameStatus } from "./api";
+import { downloadReplacedFrames, saveSettings, useFrameStatus } from "./api";
 import { SettingsForm } from "./SettingsForm";
 import { COLOUR_SPACES, SEQUENCE as S, viewName } from "./strings";
 
@@ -17,7 +18,8 @@ const LISTED_MAX = 30;
 
 export function SequenceInfo({ video, sequence }: { video: Video; sequence: Sequence }) {
   const client = useQueryClient();
-  const canEdit = useHasLevel(video.project, "editor");
+  const can = usePermissions([video.project]);
+  const { busy, run } = useChange();
   const [isEditing, setEditing] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
   const facts = useFacts(video, sequence);
@@ -48,7 +50,7 @@ export function SequenceInfo({ video, sequence }: { video: Video; sequence: Sequ
           </div>
         ))}
       </dl>
-      {canEdit && (
+      {can.edit && (
         <button
           ref={button}
           className="button button-small"
@@ -57,6 +59,16 @@ export function SequenceInfo({ video, sequence }: { video: Video; sequence: Sequ
           onClick={() => setEditing(!isEditing)}
         >
           {S.change}
+        </button>
+      )}
+      {can.originals && !video.in_place && (
+        <button
+          className="button button-small"
+          type="button"
+          disabled={busy}
+          onClick={() => void run(() => downloadReplacedFrames(video.id))}
+        >
+          {S.downloadReplaced}
         </button>
       )}
       {isEditing && (

@@ -30,6 +30,7 @@ export const SEQUENCE = texts("SEQUENCE", {
   updating: "Updating…",
   updateFailed: "The last update failed, so the previous frames are shown.",
   change: "Change settings",
+  downloadReplaced: "Download replaced frames",
   hint: "Automatic uses the file header, then the project default. A change renders the sequence again.",
   defaults: "Image sequence defaults",
   defaultsHint:

@@ -347,6 +347,29 @@ async fn comments_subclips_and_exports_use_frame_numbers() {
 }
 
 #[tokio::test]
+async fn every_replaced_version_of_a_frame_can_be_downloaded() {
+    let node = Node::new().await;
+    let video = node.shot().await;
+    let path = format!("/api/v1/videos/{video}/replaced-frames");
+    node.get(&path).await.check_problem(404, "frame_not_found");
+    node.add_frames(video, [1001, 1011, 1090].into_iter(), 2)
+        .await;
+    node.add_frames(video, 1001..=1001, 3).await;
+    let answer = node.get(&path).await;
+    let mut rest = &answer.body[..];
+    for (folder, number, take) in [(1, 1001, 1), (1, 1090, 1), (2, 1001, 2)] {
+        let (name, file) = (
+            format!("{folder}/sh010.{number}.exr"),
+            content(number, take),
+        );
+        assert!(rest.starts_with(name.as_bytes()), "{name}");
+        assert!(rest[512..].starts_with(&file), "{name}");
+        rest = &rest[1024..];
+    }
+    assert_eq!(rest, pack::END);
+}
+
+#[tokio::test]
 async fn guests_download_frames_only_if_the_link_allows_originals() {
     let node = Node::new().await;
     let video = node.shot().await;

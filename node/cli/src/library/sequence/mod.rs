@@ -1,8 +1,10 @@
-//! `reelmesh sequences`: shows and changes the settings of image sequences.
+//! `reelmesh sequences`: the settings and the replaced frames of image sequences.
 
 pub(super) mod download;
 pub(crate) mod frames;
 pub(crate) mod settings;
+
+use std::path::{Path, PathBuf};
 
 use protocol::http::editing::proxy::Lut;
 use protocol::http::library::sequence::{FrameStatus, Sequence};
@@ -17,6 +19,7 @@ use serde_json::json;
 use crate::access::projects::find_project;
 use crate::access::users::print;
 use crate::client::Client;
+use crate::output::{self, Part};
 use crate::table::printable;
 use crate::{Error, Kind, Shared, examples, table};
 use frames::format_ranges;
@@ -46,6 +49,20 @@ enum Action {
         #[command(flatten)]
         change: Change,
     },
+    /// Download the frames that later uploads have replaced, as a tar file.
+    ///
+    /// Its folder `1` has the oldest version of each frame, `2` the next one, and so on.
+    #[command(after_help = examples!("sequences download-replaced sh010 -o replaced.tar"))]
+    DownloadReplaced {
+        /// Name or ID of the video.
+        video: String,
+        /// Output file.
+        #[arg(short, long, value_name = "FILE")]
+        output: PathBuf,
+        /// Replace an existing file without asking.
+        #[arg(long)]
+        force: bool,
+    },
     /// Show or change a project's default settings for sequences.
     #[command(after_help = examples!("sequences defaults", "sequences defaults --project Feature --colour-space acescg --view aces2"))]
     Defaults {
@@ -62,6 +79,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     match args.action {
         Action::Show { video } => Box::pin(show(shared, &client, &video)).await,
         Action::Set { video, change } => Box::pin(set(shared, &client, &video, &change)).await,
+        Action::DownloadReplaced {
+            video,
+            output,
+            force,
+        } => Box::pin(download_replaced(shared, &client, &video, &output, force)).await,
         Action::Defaults { project, change } => {
             Box::pin(defaults(shared, &client, project.as_deref(), &change)).await
         }
@@ -120,6 +142,25 @@ async fn set(shared: &Shared, client: &Client, name: &str, change: &Change) -> R
     print(shared, &video, || {
         format!("Updated the settings of {}.", printable(&video.filename))
     });
+    Ok(())
+}
+
+async fn download_replaced(
+    shared: &Shared,
+    client: &Client,
+    name: &str,
+    file: &Path,
+    force: bool,
+) -> Result<(), Error> {
+    let source = format!("/videos/{}/replaced-frames", client.video(name).await?.id);
+    let mut part = Part::replacing(file)?.asking(force);
+    client.download(&source, &mut part).await?;
+    part.commit()?;
+    if shared.json {
+        output::report(Some(file), json!({ "file": file }));
+    } else {
+        output::report(Some(file), format!("Downloaded to {}.", file.display()));
+    }
     Ok(())
 }
 
