@@ -170,6 +170,16 @@ section("string-outs", () => {
   assert.deepEqual([list("stringouts"), list("trash", "stringouts")], [[], []]);
 });
 
+section("subclips in the trash", () => {
+  const { id } = one("subclips", "create", "interview", "--in", "1", "--out", "9", "--name", "Outtake");
+  text("subclips", "rm", id);
+  assert.equal(list("trash", "subclips")[0].name, "Outtake");
+  assert.deepEqual(range(one("trash", "subclips", "--restore", id)), [1, 9]);
+  text("subclips", "rm", id);
+  text("trash", "subclips", "--rm", id);
+  fails(NOT_FOUND, "trash", "subclips", "--restore", id);
+});
+
 section("a project before the first user", () => {
   const error = fails(NOT_FOUND, "tokens", "create", "--api", "--name", "ingest", "--project", "Library");
   assert.match(error, /no projects until the first user is created\nhint: .*users create/);

@@ -30,7 +30,7 @@ use crate::library::{
     bins_and_tags, checksum_file, fields, folder, hidden_projects, original, probe, safety,
     saved_search, sequence, thumbnail, trash, trash_comments, video, zip_download,
 };
-use crate::library::{rating, subclip_list};
+use crate::library::{rating, subclip_list, trash_clips};
 use crate::notify::{unsubscribe, webhook};
 use crate::playback::{grants, hls, mp4, steering};
 use crate::render::{job, rerender};
@@ -159,6 +159,7 @@ fn sequences() -> Vec<Route> {
         route!(sequence::defaults, CheckedByHandler, Safe),
         route!(sequence::set_defaults, CheckedByHandler, Keyed),
         route!(sequence::status::status, On(Video, Permission::Watch), Safe),
+        route!(sequence::replaced::download, On(Video, Permission::DownloadOriginal), Safe),
         route!(sequence::frames::list, On(Video, Permission::Watch), Safe),
         route!(sequence::frames::download, On(Video, Permission::DownloadOriginal), Safe),
     ]
@@ -294,6 +295,9 @@ fn projects() -> Vec<Route> {
         route!(trash::trash_thumbnail, CheckedByHandler, Safe),
         route!(trash::remove, CheckedByHandler, Keyed),
         route!(trash::restore, CheckedByHandler, Keyed),
+        route!(trash_clips::list_subclips, CheckedByHandler, Safe),
+        route!(trash_clips::restore_subclip, CheckedByHandler, Keyed),
+        route!(trash_clips::purge_subclip, CheckedByHandler, Keyed),
         route!(trash_comments::list_comments, CheckedByHandler, Safe),
         route!(trash_comments::restore_comment, CheckedByHandler, Keyed),
         route!(trash_comments::remove_comment, CheckedByHandler, Keyed),

@@ -85,8 +85,10 @@ test("collects subclips and search results in a string-out, and empties the tras
 
   await api.delete(path);
   await api.delete(`/videos/${videos.log.id}`);
+  for (const { id } of (await api.get(`/videos/${videos.main.id}`)).clips) await api.delete(`/clips/${id}`);
   await navigate(page, "/trash");
-  await expect(page.locator(".trash-row")).toHaveCount(2);
+  await button(page.getByRole("region", { name: "Subclips" }), "Restore: Gulls").click();
+  await expect(page.locator(".trash-row")).toHaveCount(3);
   await poll(() => page.$eval(".trash-row img[src*=trash]", (image) => image.naturalWidth)).toBeGreaterThan(
     0,
   );

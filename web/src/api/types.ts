@@ -159,6 +159,7 @@ export type SignInEntry = Body<"SignInEntry">;
 export type Project = Body<"Project">;
 export type ProjectChange = Partial<Request<"ProjectChange">>;
 export type TrashedVideo = Body<"TrashedVideo">;
+export type TrashedClip = Body<"TrashedClip">;
 export type TrashedComment = Body<"TrashedComment">;
 export type MovePreview = Body<"MovePreview">;
 export type HistoryEntry = Body<"HistoryEntry">;

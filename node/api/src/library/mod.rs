@@ -15,6 +15,7 @@ pub(crate) mod sequence;
 pub(crate) mod subclip_list;
 pub(crate) mod thumbnail;
 pub(crate) mod trash;
+pub(crate) mod trash_clips;
 pub(crate) mod trash_comments;
 pub(crate) mod video;
 pub(crate) mod zip_download;

@@ -10,7 +10,7 @@ use protocol::http::Page;
 use protocol::http::library::trash::TrashedComment;
 use protocol::http::problem::Problem;
 use protocol::http::review::Marker;
-use protocol::id::{MarkerId, VideoId};
+use protocol::id::{CommentId, MarkerId, VideoId};
 
 use crate::access::audit_log;
 use crate::access::permissions::Access;
@@ -43,6 +43,9 @@ pub(crate) async fn list_comments(
 }
 
 /// Restore a deleted comment with its replies and drawings
+///
+/// For a reply, the response is its thread. If that was deleted permanently, the reply becomes an
+/// internal comment on the same frames.
 #[utoipa::path(post, path = "/api/v1/trash/comments/{id}/restore", tag = "trash",
     params(("id" = MarkerId, Path)),
     responses((status = 200, body = Marker), (status = 404, body = Problem), (status = 422, body = Problem)))]
@@ -56,7 +59,9 @@ pub(crate) async fn restore_comment(
     api.catalog
         .propose(caller, Command::Trash(Only(restore)))
         .await?;
-    comment::shown(&api, id).map(axum::Json)
+    let reply = CommentId::from_uuid(*id.as_uuid());
+    let parent = (api.catalog).read(|catalog| catalog.comment(reply).map(|it| it.marker));
+    comment::shown(&api, parent.unwrap_or(id)).map(axum::Json)
 }
 
 /// Permanently delete a comment in the trash
@@ -108,5 +113,6 @@ fn shown(catalog: &Catalog, access: &Access, thread: &TrashedThread) -> Option<T
         kept_until: thread
             .kept_until
             .max(catalog.locked_until(video).unwrap_or_default()),
+        reply_to: *thread.reply_to,
     })
 }

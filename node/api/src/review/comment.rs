@@ -251,6 +251,8 @@ fn check_previous<T>(
 }
 
 /// Delete a reply
+///
+/// It is moved to the trash.
 #[utoipa::path(delete, path = "/api/v1/comments/{id}", tag = "review",
     params(("id" = CommentId, Path)),
     responses((status = 204), (status = 404, body = Problem)))]

@@ -51,7 +51,9 @@ enum Action {
         #[command(flatten)]
         target: Target,
     },
-    /// Delete a subclip.
+    /// Move a subclip to the trash.
+    ///
+    /// You can restore it with `reelmesh trash subclips`.
     #[command(after_help = examples!("subclips rm 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Rm {
         /// Subclip ID.

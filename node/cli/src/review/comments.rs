@@ -110,8 +110,8 @@ enum Action {
     Reopen(Ids),
     /// Delete comments or replies.
     ///
-    /// A comment moves to the trash with its replies. Deleting an individual reply is permanent. If
-    /// others have replied to your comment and you aren't a manager, their replies are kept.
+    /// A comment moves to the trash with its replies, and so does a single reply. If others have
+    /// replied to your comment and you aren't a manager, their replies are kept.
     #[command(
         aliases = ["delete", "remove"],
         after_help = "Examples:\n  reelmesh comments rm 019b5a3e-7c10-7d42-9f6b-2e8a41c07d55"

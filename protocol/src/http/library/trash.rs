@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::{MarkerId, ProjectId, VideoId};
+use crate::id::{ClipId, MarkerId, ProjectId, VideoId};
 use crate::time::Timestamp;
 
 /// A deleted video that can be restored.
@@ -15,8 +15,7 @@ pub struct TrashedVideo {
     pub deleted_at: Timestamp,
     /// Name of the user or API token; `null` if it is not known.
     pub deleted_by: Option<String>,
-    /// When the video will be permanently deleted. A node that runs low on disk space deletes the
-    /// oldest videos earlier.
+    /// When the video will be permanently deleted, unless it is locked.
     pub kept_until: Timestamp,
     pub project: ProjectId,
     /// Set for an upload from a disconnected site that the catalogue couldn't accept: the reason,
@@ -29,7 +28,7 @@ pub struct TrashedVideo {
     pub thumbnail_url: Option<String>,
 }
 
-/// A deleted comment that can be restored with its replies and drawings.
+/// A deleted comment that can be restored with its replies and drawings, or a deleted reply.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TrashedComment {
@@ -46,6 +45,27 @@ pub struct TrashedComment {
     /// Name of the user, guest or API token; `null` if it is not known.
     pub deleted_by: Option<String>,
     /// When the comment will be permanently deleted.
+    pub kept_until: Timestamp,
+    /// The parent comment, if this is a reply that was deleted on its own.
+    #[serde(default)]
+    pub reply_to: Option<MarkerId>,
+}
+
+/// A deleted subclip that can be restored.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct TrashedClip {
+    pub id: ClipId,
+    pub name: String,
+    pub video_id: VideoId,
+    /// Name of the video.
+    pub filename: String,
+    pub project: ProjectId,
+    pub duration_frames: u64,
+    pub deleted_at: Timestamp,
+    /// Name of the user or API token; `null` if it is not known.
+    pub deleted_by: Option<String>,
+    /// When the subclip will be permanently deleted.
     pub kept_until: Timestamp,
 }
 

@@ -249,6 +249,7 @@ export default {
   SEQUENCE: {
     title: "Bildsequenz",
     pattern: "Muster",
+    downloadReplaced: "Ersetzte Frames herunterladen",
     folder: "Ordner",
     frames: "Frames",
     files,
@@ -366,7 +367,7 @@ export default {
   TRASH: {
     empty: "Der Papierkorb ist leer",
     emptyHint:
-      "Gelöschte Videos, String-outs und Kommentare werden hier für begrenzte Zeit aufbewahrt, damit Sie sie wiederherstellen können.",
+      "Gelöschte Videos, Subclips, String-outs und Kommentare werden hier für begrenzte Zeit aufbewahrt, damit Sie sie wiederherstellen können.",
     deleted: (when, by) => (by ? `Gelöscht: ${when} von ${by}` : `Gelöscht: ${when}`),
     keptUntil: (day) => `Aufbewahrung bis ${day}`,
     restore: "Wiederherstellen",
@@ -379,6 +380,7 @@ export default {
       "Das Original und alle daraus gerenderten Dateien werden gelöscht. Das lässt sich nicht rückgängig machen.",
     videos: "Videos",
     quoted: (text) => `„${text}“`,
+    reply: "Antwort",
     moreComments: "Weitere Kommentare anzeigen",
     commentRestored: (video) => `Kommentar zu ${video} wiederhergestellt`,
     commentPurgeHint:

@@ -249,6 +249,7 @@ export default {
   SEQUENCE: {
     title: "Séquence d’images",
     pattern: "Modèle",
+    downloadReplaced: "Télécharger les images remplacées",
     folder: "Dossier",
     frames: "Images",
     files,
@@ -362,7 +363,7 @@ export default {
   TRASH: {
     empty: "La corbeille est vide",
     emptyHint:
-      "Les vidéos, bout-à-bout et commentaires supprimés sont conservés ici pendant une durée limitée, pour que vous puissiez les restaurer.",
+      "Les vidéos, sous-clips, bout-à-bout et commentaires supprimés sont conservés ici pendant une durée limitée, pour que vous puissiez les restaurer.",
     deleted: (when, by) => (by ? `Suppression ${when} par ${by}` : `Suppression ${when}`),
     keptUntil: (day) => `Conservation jusqu’au ${day}`,
     restore: "Restaurer",
@@ -375,6 +376,7 @@ export default {
       "L’original et tous les fichiers générés à partir de celui-ci seront supprimés. Cette action est irréversible.",
     videos: "Vidéos",
     quoted: (text) => `« ${text} »`,
+    reply: "Réponse",
     moreComments: "Afficher plus de commentaires",
     commentRestored: (video) => `Commentaire sur ${video} restauré`,
     commentPurgeHint:

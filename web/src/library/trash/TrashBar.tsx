@@ -8,17 +8,30 @@ import { Icon } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
 import { hasRole } from "../../access/projectRole";
 import { SELECTION } from "../selection/strings";
-import { deleteForGood, purgeComment, restoreComment, restoreVideo } from "./api";
+import {
+  deleteForGood,
+  purgeComment,
+  purgeSubclip,
+  restoreComment,
+  restoreSubclip,
+  restoreVideo,
+} from "./api";
 import { applyToAll, type TrashItem } from "./bulk";
 import { PurgeDialog } from "./PurgeDialog";
 import { TRASH as T } from "./strings";
 import { purgeStringout, restoreStringout } from "../../editing/stringouts/api";
 
-const RESTORE = { video: restoreVideo, comment: restoreComment, stringout: restoreStringout };
+const RESTORE = {
+  video: restoreVideo,
+  comment: restoreComment,
+  stringout: restoreStringout,
+  subclip: restoreSubclip,
+};
 const PURGE = {
   video: (id: string) => deleteForGood(id, false),
   comment: purgeComment,
   stringout: purgeStringout,
+  subclip: purgeSubclip,
 };
 
 interface TrashBarProps {
@@ -31,7 +44,7 @@ interface TrashBarProps {
 
 export function TrashBar({ items, selected, onSelect, loadAll }: TrashBarProps) {
   const me = useMe().data;
-  const { busy, run } = useChange("trash", "videos", "facets", "markers", "stringouts");
+  const { busy, run } = useChange("trash", "videos", "facets", "markers", "stringouts", "subclips");
   // Fixed when the dialog opens, so that nothing is deleted that the user hasn't been told about.
   const [asked, setAsked] = useState<readonly TrashItem[] | null>(null);
   const canPurge = ({ project }: TrashItem) => hasRole(me, "manager", project);

@@ -1,4 +1,4 @@
-// Deleted videos, string-outs and comments, which can be restored.
+// Deleted videos, subclips, string-outs and comments, which can be restored.
 
 import "./trash.css";
 import { useState } from "react";
@@ -8,6 +8,7 @@ import {
   listTrash,
   restoreVideo,
   listTrashedComments,
+  listTrashedSubclips,
   purgeComment,
   restoreComment,
 } from "./api";
@@ -23,6 +24,7 @@ import { PageHeader, Section } from "../../ui/PageHeader";
 import { SHELL } from "../../app/strings";
 import type { TrashItem } from "./bulk";
 import { TrashBar } from "./TrashBar";
+import { TrashedSubclips } from "./TrashedSubclips";
 import { TrashRow } from "./TrashRow";
 import { SmallPoster } from "../video-list/SmallPoster";
 import { useMe } from "../../access/api";
@@ -45,6 +47,12 @@ export default function Trash() {
     getNextPageParam: (last) => last.next_cursor,
     staleTime: 0,
   });
+  const subclipQuery = useQuery({
+    queryKey: ["trash", "subclips"],
+    queryFn: ({ signal }) => listTrashedSubclips(signal),
+    staleTime: 0,
+  });
+  const subclips = subclipQuery.data?.items ?? [];
   const me = useMe().data;
   const stringoutQuery = useStringouts({ trashed: true });
   const stringouts = (stringoutQuery.data?.items ?? []).filter(({ project }) =>
@@ -66,10 +74,12 @@ export default function Trash() {
     ...(videos ?? [])
       .filter((video) => !video.held_because)
       .map((video) => ({ ...video, kind: "video" as const })),
+    ...subclips.map((subclip) => ({ ...subclip, kind: "subclip" as const })),
     ...stringouts.map((stringout) => ({ ...stringout, kind: "stringout" as const })),
     ...loaded.map((comment) => ({ ...comment, kind: "comment" as const })),
   ];
   const items = itemsWith(comments);
+  const queries = [videoQuery, subclipQuery, stringoutQuery, commentQuery];
   const loadAll = async () => {
     let result: Pick<typeof commentQuery, "data" | "hasNextPage"> = commentQuery;
     while (result.hasNextPage) result = await commentQuery.fetchNextPage({ throwOnError: true });
@@ -78,10 +88,8 @@ export default function Trash() {
   return (
     <div className="trash">
       <PageHeader title={ACCESS.trash} parent={{ name: SHELL.pages.library, to: "/" }} />
-      <LoadFailed
-        query={videoQuery.error ? videoQuery : stringoutQuery.error ? stringoutQuery : commentQuery}
-      />
-      {videos?.length === 0 && comments?.length === 0 && stringoutQuery.data && stringouts.length === 0 && (
+      <LoadFailed query={queries.find(({ error }) => error) ?? commentQuery} />
+      {queries.every(({ data }) => data) && videos?.length === 0 && items.length === 0 && (
         <Notice icon="trash" title={T.empty}>
           <p>{T.emptyHint}</p>
         </Notice>
@@ -115,6 +123,7 @@ export default function Trash() {
           </ul>
         </Section>
       )}
+      <TrashedSubclips subclips={subclips} selectionOf={selectionOf} />
       <TrashedStringouts stringouts={stringouts} selectionOf={selectionOf} />
       {comments && comments.length > 0 && (
         <Section title={COMMENTS.title}>
@@ -146,7 +155,7 @@ interface CommentRowProps {
 }
 
 function CommentRow({ comment, ...selection }: CommentRowProps) {
-  const { text, author, video_id, filename, replies } = comment;
+  const { text, author, video_id, filename, replies, reply_to } = comment;
   const letters = [...text];
   const excerpt = letters.length > EXCERPT_LENGTH ? `${letters.slice(0, EXCERPT_LENGTH).join("")}…` : text;
   return (
@@ -159,7 +168,7 @@ function CommentRow({ comment, ...selection }: CommentRowProps) {
           {author || COMMENTS.anonymous} · <Link to={`/videos/${video_id}`}>{filename}</Link>
         </>
       }
-      amount={replies > 0 ? COMMENTS.replies(replies) : ""}
+      amount={reply_to ? T.reply : replies > 0 ? COMMENTS.replies(replies) : ""}
       restoredText={T.commentRestored(filename)}
       purgeHint={T.commentPurgeHint}
       restore={restoreComment}

@@ -33,7 +33,7 @@ interface TrashRowProps {
 
 export function TrashRow(props: TrashRowProps) {
   const { item, name, heldBecause, detail, amount, restoredText, purgeHint, restore, purge } = props;
-  const { busy, run } = useChange("trash", "videos", "facets", "markers", "stringouts");
+  const { busy, run } = useChange("trash", "videos", "facets", "markers", "stringouts", "subclips");
   const now = useNow(60_000);
   const [asking, setAsking] = useState(false);
   const canPurge = useHasLevel(item.project, "manager");

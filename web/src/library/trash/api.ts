@@ -1,7 +1,7 @@
-// Requests for deleted videos and comments.
+// Requests for deleted videos, subclips and comments.
 
 import { encode, request } from "../../api/client";
-import type { Marker, Page, TrashedComment, Video, TrashedVideo } from "../../api/types";
+import type { Clip, Marker, Page, TrashedClip, TrashedComment, Video, TrashedVideo } from "../../api/types";
 
 export function listTrashedComments(cursor: string | null, signal?: AbortSignal) {
   return request<Page<TrashedComment>>("GET", "/trash/comments", { query: { cursor }, signal });
@@ -13,6 +13,18 @@ export function restoreComment(id: string) {
 
 export function purgeComment(id: string) {
   return request<void>("DELETE", `/trash/comments/${encode(id)}`);
+}
+
+export function listTrashedSubclips(signal?: AbortSignal) {
+  return request<Page<TrashedClip>>("GET", "/trash/clips", { signal });
+}
+
+export function restoreSubclip(id: string) {
+  return request<Clip>("POST", `/trash/clips/${encode(id)}/restore`);
+}
+
+export function purgeSubclip(id: string) {
+  return request<void>("DELETE", `/trash/clips/${encode(id)}`);
 }
 
 export function listTrash(signal?: AbortSignal) {

@@ -3,7 +3,7 @@
 export interface TrashItem {
   id: string;
   project: string;
-  kind: "video" | "comment" | "stringout";
+  kind: "video" | "comment" | "stringout" | "subclip";
 }
 
 /**

@@ -6,7 +6,7 @@ import { count } from "../../lib/format";
 export const TRASH = texts("TRASH", {
   empty: "The trash is empty",
   emptyHint:
-    "Deleted videos, string-outs and comments are kept here for a limited time, so that you can restore them.",
+    "Deleted videos, subclips, string-outs and comments are kept here for a limited time, so that you can restore them.",
   deleted: (when: string, by: string | null) => (by ? `Deleted ${when} by ${by}` : `Deleted ${when}`),
   keptUntil: (day: string) => `Kept until ${day}`,
   restore: "Restore",
@@ -18,6 +18,7 @@ export const TRASH = texts("TRASH", {
   purgeHint: "This deletes the original and all files rendered from it. It can’t be undone.",
   videos: "Videos",
   quoted: (text: string) => `“${text}”`,
+  reply: "Reply",
   moreComments: "Show more comments",
   commentRestored: (video: string) => `Restored the comment on ${video}`,
   commentPurgeHint: "This deletes the comment along with its replies and drawings. It can’t be undone.",

@@ -261,4 +261,35 @@ async fn a_deleted_comment_is_restored_and_a_reply_is_shared_afterwards() {
         (status, &thread["comments"][0]["shared"]),
         (200, &json!(true))
     );
+
+    assert_eq!(
+        node.exchange("editor", "DELETE", &reply, Value::Null)
+            .await
+            .0,
+        204
+    );
+    let restore = format!("/trash{reply}/restore");
+    let (status, restored) = node.exchange("editor", "POST", &restore, Value::Null).await;
+    assert_eq!((status, restored), (200, thread));
+}
+
+#[tokio::test]
+async fn editors_restore_a_subclip_and_only_managers_purge_it() {
+    let (node, video) = Node::studio().await;
+    let new = json!({ "name": "Intro", "in_frame": 1, "out_frame": 9 });
+    let (_, clip) = (node.exchange("editor", "POST", &format!("/videos/{video}/clips"), new)).await;
+    let path = format!("/clips/{}", clip["id"].as_str().unwrap());
+    let (trashed, restore) = (format!("/trash{path}"), format!("/trash{path}/restore"));
+    for (role, method, path, status) in [
+        ("editor", "DELETE", &path, 204),
+        ("reviewer", "POST", &restore, 404),
+        ("editor", "POST", &restore, 200),
+        ("editor", "DELETE", &path, 204),
+        ("editor", "DELETE", &trashed, 403),
+        ("manager", "DELETE", &trashed, 204),
+        ("editor", "POST", &restore, 404),
+    ] {
+        let (got, _) = node.exchange(role, method, path, Value::Null).await;
+        assert_eq!(got, status, "{role}: {method} {path}");
+    }
 }

@@ -101,6 +101,7 @@ impl Walk {
             Some(match () {
                 () if has(&["stringouts"]) => all(c.stringouts().map(|one| one.id)),
                 () if has(&["trash/comments"]) => all(c.trashed_threads().map(|one| one.marker.id)),
+                () if has(&["trash/clips"]) => all(c.trashed_clips().map(|one| one.clip.id)),
                 () if has(&["trash", "restore"]) => all(c.trash().map(|one| one.video.id)),
                 () if has(&["video", "onto", "newest_of", "recording"]) => {
                     all(c.videos().map(|one| one.id))
@@ -208,6 +209,8 @@ impl Walk {
         .chain(c.clips().map(|one| (&one.name, of(one.video))))
         .chain(c.markers().map(|one| (&one.text, of(one.video))))
         .chain(c.comments().map(|one| (&one.text, of(one.video))))
+        .chain((c.trashed_clips()).map(|one| (&one.clip.name, of(one.clip.video))))
+        .chain((c.trashed_threads()).map(|one| (&one.marker.text, of(one.marker.video))))
         .chain(c.upload_links().map(|one| (&one.title, one.project)))
         .chain(c.bins().map(|one| (&one.name, *one.project)))
         .chain(c.stringouts().map(|one| (&one.name, one.project)))

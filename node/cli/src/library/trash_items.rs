@@ -1,0 +1,70 @@
+//! `reelmesh trash subclips`, and the permanent deletion of a subclip or comment in the trash.
+
+use std::fmt::Display;
+
+use protocol::http::Page;
+use protocol::http::editing::subclip::Clip;
+use protocol::http::library::trash::TrashedClip;
+use protocol::id::ClipId;
+
+use crate::access::users::print;
+use crate::client::Client;
+use crate::{Error, Shared, table};
+
+#[derive(Debug, clap::Args)]
+pub(super) struct SubclipArgs {
+    /// Restore the subclip with this ID.
+    #[arg(long, value_name = "ID", conflicts_with = "rm")]
+    restore: Option<ClipId>,
+    /// Permanently delete the subclip with this ID.
+    #[arg(long, value_name = "ID")]
+    rm: Option<ClipId>,
+}
+
+pub(super) async fn subclips(
+    shared: &Shared,
+    client: &Client,
+    args: SubclipArgs,
+) -> Result<(), Error> {
+    if let Some(id) = args.rm {
+        return purge(shared, client, "clips", "subclip", id).await;
+    }
+    if let Some(id) = args.restore {
+        let path = format!("/trash/clips/{id}/restore");
+        let clip: Clip = client.post_json(&path, &()).await?;
+        print(shared, &clip, || {
+            format!("Restored subclip {:?}.", clip.name)
+        });
+        return Ok(());
+    }
+    let trash: Page<TrashedClip> = client.fetch("/trash/clips", &[]).await?;
+    let empty = "There are no subclips in the trash.";
+    let head = ["NAME", "VIDEO", "DELETED", "BY", "KEPT UNTIL", "ID"];
+    table::print_list(shared, &trash.items, empty, head, |one| {
+        [
+            one.name.clone(),
+            one.filename.clone(),
+            table::time(one.deleted_at),
+            one.deleted_by.clone().unwrap_or_default(),
+            table::time(one.kept_until),
+            one.id.to_string(),
+        ]
+    });
+    Ok(())
+}
+
+/// Permanently deletes the item at `/trash/{list}/{id}`.
+pub(super) async fn purge(
+    shared: &Shared,
+    client: &Client,
+    list: &str,
+    noun: &str,
+    id: impl Display,
+) -> Result<(), Error> {
+    let id = id.to_string();
+    client.delete(&format!("/trash/{list}/{id}")).await?;
+    print(shared, &serde_json::json!({ "deleted": id }), || {
+        format!("Permanently deleted {noun} {id}.")
+    });
+    Ok(())
+}
