@@ -91,7 +91,7 @@ impl Report {
         }
         let is_included = |id: ProjectId| only.is_none_or(|only| only == id);
         for project in projects.iter().filter(|one| is_included(one.id)) {
-            if project.is_closed && project.videos > 0 {
+            if is_unreadable(project) {
                 let videos = table::count(project.videos, "video");
                 let reason = format!("it is archived; unarchive it to download its {videos}");
                 self.missing(&format!("project {}", project.name), None, &reason);
@@ -162,5 +162,30 @@ impl Report {
         );
         Err(Error::new(Kind::Failed, message)
             .hint("fix the problems listed above, then run the same command again to continue"))
+    }
+}
+
+/// Whether a project's videos are hidden because it is archived. The CLI on a node's machine keeps
+/// its role in such a project.
+fn is_unreadable(project: &Project) -> bool {
+    project.is_closed && project.level.is_none() && project.videos > 0
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_archived_project_is_missing_only_without_a_role() {
+        for (level, is_missing) in [(Some("manager"), false), (None, true)] {
+            let project = json!({
+                "id": ProjectId::LIBRARY, "name": "Old", "created_at": "2026-01-01T00:00:00Z",
+                "videos": 1, "level": level, "members": [], "viewers_download": false,
+                "editors_download_originals": true, "is_sealed": false, "is_closed": true,
+                "used_bytes": 1, "share": 1,
+            });
+            let project = serde_json::from_value(project).unwrap();
+            assert_eq!(is_unreadable(&project), is_missing);
+        }
     }
 }
