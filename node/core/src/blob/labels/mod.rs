@@ -37,6 +37,8 @@ pub struct Entry {
     pub cluster: ClusterId,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sequence: Option<SequencePart>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_in_trash: bool,
 }
 
 /// The image sequence that a pack or a frame list belongs to.
@@ -152,6 +154,7 @@ fn entries(catalog: &Catalog, cluster: ClusterId, hash: &BlobHash) -> Vec<Entry>
             card,
             cluster,
             sequence: sequence_part(catalog, video),
+            is_in_trash: catalog.trashed(video.id).is_some(),
         };
         if video.slots.is_empty() {
             entries.push(entry(None));

@@ -3,13 +3,14 @@
 //! Uploading the contents of a project's folder restores its videos and cards. An existing file is
 //! never replaced: a different file with the same name gets a number.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use media::archive::paths::numbered;
-use protocol::id::BlobHash;
+use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::name::fitted;
 
 use super::{Entry, Label};
@@ -27,6 +28,32 @@ pub enum Method {
     Link,
 }
 
+/// The current file of each name: the newest, preferably not in the trash. Others get a number.
+#[derive(Debug, Default)]
+pub(super) struct CurrentFiles(BTreeMap<Name, (bool, VideoId, BlobHash)>);
+
+/// A project, and either a card with a path or a file name.
+type Name = (String, Option<CardId>, String);
+
+impl CurrentFiles {
+    pub(super) fn add(&mut self, hash: BlobHash, entry: &Entry) {
+        let file = (!entry.is_in_trash, entry.id, hash);
+        let current = self.0.entry(Self::name(entry)).or_insert(file);
+        *current = file.max(*current);
+    }
+
+    fn is_replaced(&self, hash: &BlobHash, entry: &Entry) -> bool {
+        let current = self.0.get(&Self::name(entry));
+        current.is_some_and(|(.., current)| current != hash)
+    }
+
+    fn name(entry: &Entry) -> Name {
+        let card = entry.card.as_ref();
+        let path = card.map_or(&entry.name, |card| &card.path);
+        (entry.project.clone(), card.map(|it| it.id), path.clone())
+    }
+}
+
 /// Lists the originals in a `blobs` folder with their paths, without changing anything in it.
 ///
 /// # Errors
@@ -37,17 +64,15 @@ pub fn originals_in(blobs: &Path) -> Result<impl Iterator<Item = (BlobHash, Path
 }
 
 /// Verifies the original at `blob`, and then adds it to `root` like [`add`].
-///
-/// # Errors
-/// The original is damaged, or a disk fails.
-pub fn extract(
+pub(super) fn extract(
     blob: &Path,
     hash: &BlobHash,
     root: &Path,
     method: Method,
+    current: &CurrentFiles,
 ) -> io::Result<Vec<PathBuf>> {
     verify(blob, hash)?;
-    add(blob, hash, root, method)
+    add_beside(blob, hash, root, method, current)
 }
 
 pub(super) fn verify(blob: &Path, hash: &BlobHash) -> io::Result<()> {
@@ -66,18 +91,30 @@ pub(in crate::blob) fn add(
     root: &Path,
     method: Method,
 ) -> io::Result<Vec<PathBuf>> {
+    add_beside(blob, hash, root, method, &CurrentFiles::default())
+}
+
+/// Like [`add`], but leaves the names of other `current` files free.
+fn add_beside(
+    blob: &Path,
+    hash: &BlobHash,
+    root: &Path,
+    method: Method,
+    current: &CurrentFiles,
+) -> io::Result<Vec<PathBuf>> {
     create_folder(root)?;
     let mut targets = Vec::new();
     for entry in &Label::read(blob)?.files {
-        targets.push(target(root, entry)?);
+        targets.push((target(root, entry)?, current.is_replaced(hash, entry)));
     }
     if targets.is_empty() {
-        targets.push((root.to_owned(), hash.to_string()));
+        targets.push(((root.to_owned(), hash.to_string()), false));
     }
     targets.sort();
     targets.dedup();
-    let add = |(folder, name): &(PathBuf, String)| add_as(blob, hash, folder, name, method);
-    targets.iter().map(add).collect()
+    (targets.iter())
+        .map(|((folder, name), is_replaced)| add_as(blob, hash, folder, name, *is_replaced, method))
+        .collect()
 }
 
 /// Creates the folder for `entry`, and returns it with the file name.
@@ -139,11 +176,12 @@ fn add_as(
     blob: &Path,
     hash: &BlobHash,
     folder: &Path,
-    name: &str,
+    own_name: &str,
+    is_replaced: bool,
     method: Method,
 ) -> io::Result<PathBuf> {
     let source = fs::metadata(blob)?;
-    let name = first_free(name, |name| {
+    let name = first_free(own_name, |name| {
         let path = folder.join(name);
         match fs::symlink_metadata(&path) {
             Ok(found) if (found.dev(), found.ino()) == (source.dev(), source.ino()) => Ok(true),
@@ -151,6 +189,9 @@ fn add_as(
                 Ok(found.is_file() && found.len() == source.len() && has_hash(&path, hash)?)
             }
             Err(error) if error.kind() == ErrorKind::NotFound => {
+                if is_replaced && name == own_name {
+                    return Ok(false);
+                }
                 if method == Method::Copy || fs::hard_link(blob, &path).is_err() {
                     copy(File::open(blob)?, hash, folder, &path)?;
                 }

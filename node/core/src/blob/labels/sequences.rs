@@ -13,8 +13,8 @@ use protocol::sequence::list::FrameList;
 use protocol::sequence::name::Pattern;
 use protocol::sequence::pack::{self, Member};
 
-use super::Label;
-use super::named_folder::{self, Method, component};
+use super::named_folder::{self, CurrentFiles, Method, component};
+use super::{Entry, Label};
 
 /// The hash of an original or a frame, the file that it was read from, and the files written.
 pub type Extracted = (BlobHash, PathBuf, io::Result<Vec<PathBuf>>);
@@ -30,21 +30,27 @@ struct Shot {
     lists: Vec<(BlobHash, PathBuf)>,
 }
 
-/// Extracts `originals` like [`named_folder::extract`], but writes the frames of each sequence
-/// instead of its packs and its frame list.
+/// Verifies `originals` and adds them to `root` under their names. For a sequence, it writes the
+/// frames instead of the packs and the frame list.
 pub fn extract_all(
     originals: impl Iterator<Item = (BlobHash, PathBuf)>,
     root: &Path,
     method: Method,
 ) -> impl Iterator<Item = Extracted> {
     let (mut shots, mut files) = (BTreeMap::new(), Vec::new());
+    let mut current = CurrentFiles::default();
     for (hash, blob) in originals {
-        if !add_to_shots(&mut shots, hash, &blob) {
+        // An unreadable label is reported when the original is extracted as an ordinary file.
+        let entries = Label::read(&blob).unwrap_or_default().files;
+        for entry in &entries {
+            current.add(hash, entry);
+        }
+        if !add_to_shots(&mut shots, hash, &blob, entries) {
             files.push((hash, blob));
         }
     }
     let files = files.into_iter().map(move |(hash, blob)| {
-        let paths = named_folder::extract(&blob, &hash, root, method);
+        let paths = named_folder::extract(&blob, &hash, root, method, &current);
         (hash, blob, paths)
     });
     let shots = shots.into_values();
@@ -52,9 +58,12 @@ pub fn extract_all(
 }
 
 /// Adds an original to the sequences that its label names. Returns whether it has no other use.
-fn add_to_shots(shots: &mut BTreeMap<VideoId, Shot>, hash: BlobHash, blob: &Path) -> bool {
-    // An unreadable label is reported when the original is extracted as an ordinary file.
-    let entries = Label::read(blob).unwrap_or_default().files;
+fn add_to_shots(
+    shots: &mut BTreeMap<VideoId, Shot>,
+    hash: BlobHash,
+    blob: &Path,
+    entries: Vec<Entry>,
+) -> bool {
     let mut is_only_part = !entries.is_empty();
     for entry in entries {
         let pattern = (entry.sequence.as_ref()).and_then(|it| it.pattern.parse::<Pattern>().ok());
@@ -172,7 +181,7 @@ mod tests {
 
     use super::*;
     use crate::blob::Store;
-    use crate::blob::labels::{Entry, SequencePart};
+    use crate::blob::labels::SequencePart;
 
     const PATTERN: &str = "a.####.exr";
 
@@ -194,6 +203,7 @@ mod tests {
                 folder: format!("v{shot}"),
                 pack,
             }),
+            is_in_trash: false,
         };
         let label = Label { files: vec![entry] };
         store.write_label(&hash, &label).unwrap();

@@ -100,6 +100,7 @@ fn labelled(
         }),
         cluster: OLD,
         sequence: None,
+        is_in_trash: false,
     };
     let label = Label { files: vec![entry] };
     store.write_label(&hash, &label).unwrap();
@@ -235,8 +236,8 @@ fn extraction_verifies_originals_and_can_be_repeated() {
     expected.sort();
     for method in [Method::Copy, Method::Link] {
         let mut paths = Vec::new();
-        for (hash, blob) in named_folder::originals_in(store.root()).unwrap() {
-            let extracted = named_folder::extract(&blob, &hash, &out, method);
+        let originals = named_folder::originals_in(store.root()).unwrap();
+        for (_, blob, extracted) in sequences::extract_all(originals, &out, method) {
             assert_eq!(extracted.is_err(), blob == damaged);
             paths.extend(extracted.unwrap_or_default());
         }
@@ -245,6 +246,28 @@ fn extraction_verifies_originals_and_can_be_repeated() {
     }
     assert_eq!(fs::read(out.join("Coast/A001/a.mov")).unwrap(), b"1");
     assert_eq!(store.list().unwrap().len(), 3);
+}
+
+#[test]
+fn the_current_file_of_a_card_keeps_its_name() {
+    let dir = tempfile::tempdir().unwrap();
+    let store = Store::open(dir.path().join("blobs")).unwrap();
+    // The labels of older versions don't say which files are in the trash.
+    for (id, content, is_in_trash) in [(1, "old", false), (2, "now", false), (3, "gone", true)] {
+        let hash = labelled(&store, content.as_bytes(), "Coast", Some(1), "INDEX.XML");
+        let mut label = store.label(&hash).unwrap();
+        label.files[0].id = VideoId::from_uuid(Uuid::from_u128(id));
+        label.files[0].is_in_trash = is_in_trash;
+        store.write_label(&hash, &label).unwrap();
+    }
+    let mut originals: Vec<_> = named_folder::originals_in(store.root()).unwrap().collect();
+    for name in ["forwards", "backwards"] {
+        let out = dir.path().join(name);
+        let results = sequences::extract_all(originals.iter().cloned(), &out, Method::Link);
+        assert_eq!(results.filter(|(.., paths)| paths.is_ok()).count(), 3);
+        assert_eq!(fs::read(out.join("Coast/A001/INDEX.XML")).unwrap(), b"now");
+        originals.reverse();
+    }
 }
 
 #[tokio::test]
