@@ -7,7 +7,7 @@ use std::fs::File;
 use std::io;
 use std::path::{MAIN_SEPARATOR, Path};
 
-pub(crate) use os::{FileExt, create_new, inode};
+pub(crate) use os::{FileExt, changed_ns, create_new, inode};
 
 /// Returns a relative path with `/` as the separator, as cards, checksum files and journals store
 /// it. `None` if it is not valid Unicode.
@@ -51,6 +51,12 @@ mod os {
     pub(crate) fn inode(metadata: &Metadata) -> u64 {
         metadata.ino()
     }
+
+    /// When the file's content or attributes last changed. Programs can't set this time.
+    #[expect(clippy::unnecessary_wraps, reason = "Windows has no such time")]
+    pub(crate) fn changed_ns(metadata: &Metadata) -> Option<i128> {
+        Some(i128::from(metadata.ctime()) * 1_000_000_000 + i128::from(metadata.ctime_nsec()))
+    }
 }
 
 #[cfg(windows)]
@@ -91,5 +97,9 @@ mod os {
     /// Always 0. Only watched folders compare inodes, and only a node watches folders.
     pub(crate) const fn inode(_: &Metadata) -> u64 {
         0
+    }
+
+    pub(crate) const fn changed_ns(_: &Metadata) -> Option<i128> {
+        None
     }
 }

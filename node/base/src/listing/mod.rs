@@ -175,6 +175,7 @@ pub fn look(metadata: &fs::Metadata) -> FileStamp {
         size_bytes: metadata.len(),
         modified_ns,
         inode: platform::inode(metadata),
+        changed_ns: platform::changed_ns(metadata),
     }
 }
 

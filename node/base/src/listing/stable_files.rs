@@ -9,23 +9,23 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use bincode::{Decode, Encode};
 use protocol::time::{Span, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// File attributes that reveal a change.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize, Deserialize,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileStamp {
     pub size_bytes: u64,
     pub modified_ns: i128,
     pub inode: u64,
+    /// The change time (ctime); `None` on Windows, and in the journals of older versions.
+    #[serde(default)]
+    pub changed_ns: Option<i128>,
 }
 
 impl FileStamp {
-    /// Compares size and modification time but not the inode, which can change when a share is
-    /// remounted.
+    /// Compares size and modification time, but not the inode or the change time, which can change
+    /// when a share is remounted.
     pub fn is_like(&self, other: &Self) -> bool {
         (self.size_bytes, self.modified_ns) == (other.size_bytes, other.modified_ns)
     }
@@ -125,6 +125,7 @@ mod tests {
             size_bytes,
             modified_ns,
             inode: 1,
+            changed_ns: None,
         }
     }
 

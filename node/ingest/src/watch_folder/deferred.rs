@@ -73,7 +73,8 @@ impl Service {
                 file: Some(file.clone()),
             };
             self.record(journal, vec![change]);
-            if exists && self.options.put_away && all.get(&path) == Some(&file.look) {
+            let is_unchanged = all.get(&path) == Some(&file.look) && !file.needs_hash;
+            if exists && self.options.put_away && is_unchanged {
                 all.remove(&path);
                 let whole = self.options.path.join(&path);
                 self.put_away(journal, path, whole, file, now).await;

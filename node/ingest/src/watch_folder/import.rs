@@ -98,7 +98,8 @@ impl Service {
             let before = known.get(path).filter(|file| file.gone_since.is_none());
             let hash = hash(&file.whole, *look, before.is_some()).await?;
             if let Some(before) = before.filter(|before| before.content == Some(hash))
-                && is_filed(before)
+                // After a remount, a card whose videos were deleted can get another id.
+                && (is_filed(before) || (before.needs_hash && before.look == *look))
                 && !before.video.is_some_and(|video| self.is_lost(video))
             {
                 // The content is the same and only the file's attributes have changed. Do not
@@ -147,7 +148,7 @@ impl Service {
                 });
             }
         }
-        let (video, content) = self.import(&file.whole, *look, place.clone()).await?;
+        let (video, content) = self.import(file, content).await?;
         Ok(Taken {
             content,
             video: Some(video),
@@ -202,13 +203,13 @@ impl Service {
         catalogue.read(|all| all.video(video).is_some())
     }
 
-    /// Copies the file into the spool and creates the video.
+    /// Copies the file into the spool and creates the video. `content` is its hash, if known.
     async fn import(
         &self,
-        path: &Path,
-        look: FileStamp,
-        place: Option<Place>,
+        ready: &ReadyFile,
+        content: Option<BlobHash>,
     ) -> Result<(VideoId, BlobHash), Error> {
+        let (path, look, place) = (ready.whole.as_path(), ready.look, ready.place.clone());
         let layout = Layout::new(look.size_bytes).ok_or(Error::Empty)?;
         let owned = path.to_owned();
         let (file, first, last) = blocking(move || {
@@ -222,14 +223,13 @@ impl Service {
         let filename = path.file_name().unwrap_or_default().to_string_lossy();
         let modified = i64::try_from(look.modified_ns / 1_000_000).unwrap_or_default();
         let modified = Timestamp::from_millis(modified);
+        let name: &str = place.as_ref().map_or(&filename, |place| &place.path);
+        let key = FileKey::new(name, look.size_bytes, modified, &first, &last);
+        // A file that differs only in the middle has the key of the earlier upload.
+        let hashes = content.zip(self.handle.finished_hash(&key));
         let begin = Begin {
-            key: Some(FileKey::new(
-                place.as_ref().map_or(&filename, |place| &place.path),
-                look.size_bytes,
-                modified,
-                &first,
-                &last,
-            )),
+            key: Some(key),
+            is_fresh: hashes.is_some_and(|(own, earlier)| own != earlier),
             first: Some(first),
             filename: &filename,
             size_bytes: look.size_bytes,

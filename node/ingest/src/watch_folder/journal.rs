@@ -54,7 +54,9 @@ enum Name {
 #[derive(Encode, Decode)]
 struct OldEntry {
     path: String,
-    look: FileStamp,
+    size_bytes: u64,
+    modified_ns: i128,
+    inode: u64,
 }
 
 impl Journal {
@@ -76,18 +78,24 @@ impl Journal {
         }
         // Merge the legacy list: an older version may have run since the journal was written.
         let mut is_changed = false;
-        for OldEntry { path, look } in old_entries(&old)? {
-            let path = PathBuf::from(path);
+        for entry in old_entries(&old)? {
+            let path = PathBuf::from(entry.path);
             if known.get(&path).is_none() {
                 is_changed = true;
                 let file = Some(File {
-                    look,
+                    look: FileStamp {
+                        size_bytes: entry.size_bytes,
+                        modified_ns: entry.modified_ns,
+                        inode: entry.inode,
+                        changed_ns: None,
+                    },
                     content: None,
                     video: None,
                     card: None,
                     gone_since: None,
                     aside: None,
                     is_deferred: false,
+                    needs_hash: false,
                 });
                 known.apply(Change { path, file });
             }
@@ -169,7 +177,9 @@ impl Journal {
         let entries: Vec<OldEntry> = (files.into_iter())
             .map(|(path, file)| OldEntry {
                 path: path.to_string_lossy().into_owned(),
-                look: file.look,
+                size_bytes: file.look.size_bytes,
+                modified_ns: file.look.modified_ns,
+                inode: file.look.inode,
             })
             // Keep the newest entries that fit. The constants are the maximum encoded sizes of the
             // path length, size, time and inode.
@@ -248,6 +258,7 @@ mod tests {
                 size_bytes,
                 modified_ns: -7,
                 inode: u64::MAX,
+                changed_ns: Some(9),
             },
             content: Some(BlobHash::of(b"x")),
             video: None,
@@ -255,6 +266,7 @@ mod tests {
             gone_since: None,
             aside: None,
             is_deferred: false,
+            needs_hash: false,
         }
     }
 
@@ -306,6 +318,7 @@ mod tests {
             size_bytes: 5,
             modified_ns: -7,
             inode: 3,
+            changed_ns: None,
         };
         assert!(journal.known().has(Path::new("a"), &look));
         let same = File { look, ..file(0) };

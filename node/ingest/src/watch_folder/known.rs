@@ -41,6 +41,10 @@ pub struct File {
     /// It was imported while the node was disconnected, and has yet to be tagged and moved away.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_deferred: bool,
+    /// Its inode or change time is new, so it must be hashed: it may have been replaced by a file
+    /// with the same size and modification time.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub needs_hash: bool,
 }
 
 /// A change to the entry for `path`; a `file` of `None` deletes the entry.
@@ -79,7 +83,7 @@ impl ImportedFiles {
     /// Whether this file was imported and is unchanged.
     pub fn has(&self, path: &Path, look: &FileStamp) -> bool {
         let file = self.files.get(path);
-        file.is_some_and(|file| file.look == *look && file.gone_since.is_none())
+        file.is_some_and(|file| file.look == *look && file.gone_since.is_none() && !file.needs_hash)
     }
 
     /// Returns the imported files of this size, which may be duplicates of a new file.
@@ -104,9 +108,10 @@ impl ImportedFiles {
     ) -> Vec<Change> {
         let mut changes = BTreeMap::new();
         let is_valid = |file: &File| file.gone_since.is_none() || file.video.is_some_and(&exists);
-        let displaced: BTreeMap<&FileStamp, (&PathBuf, &File)> = (self.files.iter())
-            .filter(|(path, file)| all.get(*path) != Some(&file.look) && is_valid(file))
-            .map(|(path, file)| (&file.look, (path, file)))
+        let displaced: BTreeMap<FileStamp, (&PathBuf, &File)> = (self.files.iter())
+            .filter(|(path, file)| all.get(*path).map(identity) != Some(identity(&file.look)))
+            .filter(|(_, file)| is_valid(file))
+            .map(|(path, file)| (identity(&file.look), (path, file)))
             .collect();
         for (path, look) in all {
             let before = self.files.get(path);
@@ -117,15 +122,19 @@ impl ImportedFiles {
             // the sidecars of a card, may have swapped inodes.
             let back = before.filter(|file| file.look.is_like(look) && is_valid(file));
             let moved = if back.is_none() {
-                displaced.get(look).copied()
+                displaced.get(&identity(look)).copied()
             } else {
                 None
             };
             let Some(file) = back.or_else(|| moved.map(|(_, file)| file)) else {
                 continue;
             };
+            // Older versions recorded no change time, and the first one no hash.
+            let may_differ = file.look.inode != look.inode
+                || (file.look.changed_ns).is_some_and(|ns| Some(ns) != look.changed_ns);
             let file = File {
                 look: *look,
+                needs_hash: file.needs_hash || (may_differ && file.content.is_some()),
                 gone_since: None,
                 aside: None,
                 ..file.clone()
@@ -180,6 +189,14 @@ impl ImportedFiles {
     }
 }
 
+/// The attributes that a file keeps when it is moved.
+fn identity(look: &FileStamp) -> FileStamp {
+    FileStamp {
+        changed_ns: None,
+        ..*look
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -189,6 +206,7 @@ mod tests {
             size_bytes,
             modified_ns,
             inode,
+            changed_ns: None,
         }
     }
 
@@ -212,6 +230,7 @@ mod tests {
                     gone_since: None,
                     aside: None,
                     is_deferred: false,
+                    needs_hash: false,
                 }),
             });
         }
@@ -261,7 +280,7 @@ mod tests {
             };
             known.apply(change);
         }
-        assert!(list(&mut known, 0, &all).is_empty());
+        list(&mut known, 0, &all);
         let found: Vec<_> = known.files().map(|(_, file)| file.video).collect();
         assert_eq!(found, videos);
     }
@@ -274,7 +293,19 @@ mod tests {
         let back = map(&all, |path, old| {
             Some((path.to_owned(), look(old.size_bytes, 0, old.inode + 90)))
         });
-        assert!(list(&mut known, 99_999_999, &back).is_empty());
+        assert_eq!(list(&mut known, 99_999_999, &back), ["a", "b", "card/c"]);
+        assert!(known.files().all(|(_, file)| file.needs_hash));
+    }
+
+    #[test]
+    fn a_new_change_time_needs_a_hash_unless_the_journal_had_none() {
+        let (mut known, mut all) = known();
+        for (ns, unknown) in [(1, 0), (1, 0), (2, 3)] {
+            for look in all.values_mut() {
+                look.changed_ns = Some(ns);
+            }
+            assert_eq!(list(&mut known, 0, &all).len(), unknown);
+        }
     }
 
     #[test]
@@ -307,8 +338,11 @@ mod tests {
         let copied = map(&all, |path, old| {
             Some((path.to_owned(), look(old.size_bytes, 0, old.inode + 90)))
         });
-        assert_eq!(list(&mut known, 9, &copied), ["b"]);
-        assert_eq!(list(&mut known, 9, &all), ["b"]);
+        for listing in [&copied, &all] {
+            list(&mut known, 9, listing);
+            let gone = known.files().filter(|(_, file)| file.gone_since.is_some());
+            assert!(gone.map(|(path, _)| path.to_str()).eq([Some("b")]));
+        }
         list(&mut known, 10, &rest);
         list(&mut known, 10 + 31 * 86_400, &rest);
         assert_eq!(known.files().len(), 1, "removed files are forgotten");

@@ -532,6 +532,7 @@ impl Service {
             gone_since: None,
             aside: None,
             is_deferred,
+            needs_hash: false,
         };
         let moved = taken.from.map(|path| Change { path, file: None });
         let change = Change {

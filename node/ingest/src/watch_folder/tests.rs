@@ -53,7 +53,6 @@ impl World {
         let spool = Spool::open(data.join("spool")).unwrap();
         let options = upload::Options {
             reserve_bytes: 0,
-            size_max_bytes: 1 << 20,
             ..upload::Options::default()
         };
         let handle = Handle::open(options, spool, blobs.clone(), self.catalogue.clone()).unwrap();
@@ -341,8 +340,11 @@ async fn a_card_includes_sidecars_and_keeps_its_id_while_files_are_removed() {
 async fn failed_files_are_reported_and_tried_again_later() {
     let world = World::new();
     let mut node = world.start(|_| {});
-    let large = "x".repeat((1 << 20) + 1);
-    world.write("large.mov", &large);
+    let mut settings = world.catalogue.read(|all| all.settings().clone());
+    settings.upload_max_bytes = 10;
+    let limit = Command::SetSettings { settings };
+    world.catalogue.propose(Caller::Node, limit).await.unwrap();
+    world.write("large.mov", "far too large");
     node.poll(0).await;
     node.poll(10).await;
     let problems = node.status.borrow().problems.clone();
@@ -460,6 +462,24 @@ async fn files_are_known_by_their_content() {
     assert_eq!(world.videos(), left);
     assert_eq!(node.status.borrow().taken, 0);
     assert!(node.status.borrow().problems.is_empty());
+}
+
+#[tokio::test]
+async fn a_recording_that_differs_only_in_the_middle_is_imported() {
+    let world = World::new();
+    let mut node = world.start(|options| options.cards = true);
+    let end = "x".repeat(protocol::upload::CHUNK_SIZE as usize);
+    for (second, middle) in [(0, "bad"), (100, "new")] {
+        let content = format!("{end}{middle}{end}");
+        world.write("A001/1.mov", &content);
+        world.renew("A001/1.mov", Some(7));
+        node.settle(second).await;
+        let on_cards: Vec<_> = world.catalogue.read(|all| {
+            let files = all.cards().flat_map(|card| all.files_of_card(card.id));
+            files.map(|(_, file)| file.blob).collect()
+        });
+        assert_eq!(on_cards, [Some(BlobHash::of(content.as_bytes()))]);
+    }
 }
 
 #[tokio::test]
