@@ -60,8 +60,11 @@ pub struct CardMatch {
     pub id: CardId,
     /// Card key. Pass it as `card` in the tus metadata, and as `key` in `POST /api/v1/cards`.
     pub key: String,
-    /// Paths of the folder's recordings that are already on the card.
+    /// Paths of the folder's recordings that are already on the card, and need not be sent.
     pub stored_paths: Vec<String>,
+    /// Paths of the card's files that only offline nodes have. Send these again.
+    #[serde(default)]
+    pub unreachable_paths: Vec<String>,
 }
 
 impl ManifestFile {

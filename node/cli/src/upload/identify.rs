@@ -56,7 +56,7 @@ pub(super) async fn identify(
     let paths: Vec<&str> = known.iter().map(|file| file.path.as_str()).collect();
     let files = folder.count_files(&paths);
     // A file whose original is lost must be sent again, which repairs it.
-    let stored: BTreeMap<&str, (VideoId, BlobHash)> = (known.iter())
+    let mut stored: BTreeMap<&str, (VideoId, BlobHash)> = (known.iter())
         .filter(|file| !file.is_lost)
         .filter_map(|file| Some((&*file.path, (file.id?, file.blake3.as_ref()?.parse().ok()?))))
         .collect();
@@ -80,6 +80,9 @@ pub(super) async fn identify(
         if client.post_json::<Card>("/cards", &filing).await.is_err() {
             break;
         }
+    }
+    for path in &found.unreachable_paths {
+        stored.remove(path.as_str());
     }
     if finds_stored && !found.stored_paths.is_empty() {
         for item in &mut folder.items {

@@ -15,7 +15,7 @@ use node_base::card_manifest::{
     CardManifest, CardMatch, ID_PREFIX, ManifestFile, is_recording, sample_ranges,
 };
 use node_core::blob;
-use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
+use protocol::id::{BlobHash, CardId, NodeId, ProjectId, VideoId};
 use protocol::name::is_same;
 use protocol::upload::card::Place;
 use protocol::upload::{ChunkHash, Layout};
@@ -42,6 +42,22 @@ pub fn file_at(catalog: &Catalog, card: CardId, path: &str) -> Option<Arc<Video>
     let mut files = catalog.files_of_card(card);
     let found = files.find(|(stored, _)| *stored == path);
     found.map(|(_, file)| Arc::clone(file))
+}
+
+/// The nodes that are offline. It is empty while this node is disconnected, because it can't add a
+/// copy to a video then.
+pub(super) fn offline_nodes(catalog: &raft::Handle) -> BTreeSet<NodeId> {
+    if catalog.is_disconnected() {
+        return BTreeSet::new();
+    }
+    catalog.offline_nodes()
+}
+
+/// Whether the original has intact copies, but only on `offline` nodes.
+pub(super) fn is_unreachable(video: &Video, offline: &BTreeSet<NodeId>) -> bool {
+    video.in_place.is_none()
+        && video.intact_copies().next().is_some()
+        && video.intact_copies().all(|node| offline.contains(&node))
 }
 
 /// Derives the card id to use instead of `card` when that card already holds different recordings.
@@ -152,16 +168,20 @@ impl Matcher<'_> {
         if file.blob.is_some() || !is_recording(&place.path) {
             return false;
         }
+        let offline = offline_nodes(self.catalog);
         let occupants: Vec<(BlobHash, bool)> = self.catalog.read(|all| {
             let cards = std::iter::successors(Some(place.card), |card| Some(successor(*card)));
             (cards.map(|card| stored_id(all, card, self.project)))
                 .take_while(|card| all.card(*card).is_some())
                 .filter_map(|card| file_at(all, card, &place.path))
                 .filter(|video| video.size_bytes == file.size_bytes)
-                .filter_map(|video| Some((video.blob?, all.lacks_original(&video))))
+                .filter_map(|video| {
+                    let is_gone = all.lacks_original(&video) || is_unreachable(&video, &offline);
+                    Some((video.blob?, is_gone))
+                })
                 .collect()
         });
-        (occupants.iter()).any(|(blob, is_lost)| *is_lost || self.is_out_of_reach(blob))
+        (occupants.iter()).any(|(blob, is_gone)| *is_gone || self.is_out_of_reach(blob))
     }
 
     /// Whether reading an original would probably have to wait for a node that is unreachable.
@@ -206,7 +226,7 @@ impl Matcher<'_> {
         let shared = pairs.len();
         let is_incomplete =
             |video: &Video| (video.blob).is_some_and(|blob| history.incomplete.contains(&blob));
-        let mut stored = Vec::new();
+        let (mut stored, offline) = (Vec::new(), offline_nodes(self.catalog));
         for (file, video) in pairs {
             if is_incomplete(&video) {
                 continue;
@@ -218,6 +238,9 @@ impl Matcher<'_> {
             let Some(blob) = video.blob else { continue };
             // If the original's node is down, only the size is compared. `destination` still
             // prevents that original from being replaced.
+            if is_unreachable(&video, &offline) {
+                continue;
+            }
             let sample = self.read(blob, sample_ranges(file.size_bytes)).await;
             if sample.is_some_and(|bytes| BlobHash::of(&bytes) != file.sample) {
                 return None;
@@ -231,11 +254,18 @@ impl Matcher<'_> {
     }
 
     fn matched(&self, card: CardId, stored_paths: Vec<String>) -> CardMatch {
-        CardMatch {
-            id: self.catalog.read(|all| stored_id(all, card, self.project)),
-            key: format!("{ID_PREFIX}{card}"),
-            stored_paths,
-        }
+        let offline = offline_nodes(self.catalog);
+        self.catalog.read(|all| {
+            let id = stored_id(all, card, self.project);
+            let files = all.files_of_card(id);
+            let unreachable = files.filter(|(_, file)| is_unreachable(file, &offline));
+            CardMatch {
+                id,
+                key: format!("{ID_PREFIX}{card}"),
+                stored_paths,
+                unreachable_paths: unreachable.map(|(path, _)| path.to_owned()).collect(),
+            }
+        })
     }
 
     /// Whether `occupant` has the content of `file`. Returns false if the two cannot be compared.

@@ -4,17 +4,19 @@
 
 use std::sync::Arc;
 
-use catalog::Command;
 use catalog::access::caller::Caller;
+use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use catalog::command::CompleteUpload;
+use catalog::{Catalog, Command};
 use node_base::runtime::blocking;
-use protocol::id::BlobHash;
+use protocol::id::{BlobHash, VideoId};
 use tracing::{info, warn};
 
 use super::Error;
 use super::active_upload::ActiveUpload;
+use super::card_identity::{file_at, is_unreachable, offline_nodes, stored_id};
 use super::registry::{Handle, is_not_found};
-use super::session::{Record, Stage};
+use super::session::{Meta, Record, Stage};
 
 /// Runs the remaining steps of an upload whose chunks have all been received.
 pub(super) async fn finish(
@@ -37,9 +39,11 @@ pub(super) async fn finish(
     check_hash(hash, expected)?;
     adopt(handle, live, hash).await?;
     handle.promote(live).await?;
-    handle.file_deferred(live, hash).await?;
-    announce(handle, live, hash).await?;
-    handle.follow_repair(live).await?;
+    if !repair_unreachable(handle, live, hash).await? {
+        handle.file_deferred(live, hash).await?;
+        announce(handle, live, hash).await?;
+        handle.follow_repair(live).await?;
+    }
     let shared = Arc::clone(live);
     blocking(move || shared.set_stage(Stage::Finished(hash))).await?;
     live.folder().close();
@@ -108,6 +112,62 @@ async fn adopt(handle: &Handle, live: &Arc<ActiveUpload>, hash: BlobHash) -> Res
         Ok(())
     })
     .await
+}
+
+/// Gives a copy to the videos whose original is `blob` and is only on offline nodes. If the upload
+/// is a file that its card already has, that video replaces the upload's own, and this returns true.
+async fn repair_unreachable(
+    handle: &Handle,
+    live: &Arc<ActiveUpload>,
+    blob: BlobHash,
+) -> Result<bool, Error> {
+    let (catalogue, meta) = (handle.catalogue(), live.meta());
+    if handle.has_item(meta.video) {
+        return Ok(false);
+    }
+    let (node, offline) = (catalogue.node(), offline_nodes(catalogue));
+    let (mut videos, on_card) = handle.replica().read(|all| {
+        let videos = all.originals_of_blob(&blob);
+        let videos = videos.filter(|video| is_unreachable(video, &offline));
+        let videos: Vec<VideoId> = videos.map(|video| video.id).collect();
+        (videos, same_file_on_card(all, &meta, blob))
+    });
+    videos.extend(on_card);
+    for video in videos {
+        let add = Command::Cluster(ClusterCommand::AddCopy(AddCopy { video, blob, node }));
+        // The upload still succeeds as a video of its own.
+        if !matches!(handle.try_propose(Caller::Node, add).await, Ok(Some(_))) {
+            return Ok(false);
+        }
+    }
+    let Some(video) = on_card else {
+        return Ok(false);
+    };
+    let shared = Arc::clone(live);
+    blocking(move || shared.change_meta(|meta| meta.video = video)).await?;
+    let upload = meta.upload;
+    let abort = handle.try_propose(Caller::Node, Command::AbortUpload { upload });
+    // If this fails, the upload is left to expire.
+    if let Err(error) = abort.await {
+        warn!(%upload, %error, "cannot close an upload that has repaired a video");
+    }
+    Ok(true)
+}
+
+/// The video with this content at the card path that an upload is waiting to get. `None` if users
+/// have already worked with the upload's own video. The catalogue itself repairs a lost original.
+fn same_file_on_card(catalog: &Catalog, meta: &Meta, blob: BlobHash) -> Option<VideoId> {
+    let (place, own) = (meta.deferred_place.0.as_ref()?, catalog.video(meta.video)?);
+    let card = stored_id(catalog, place.card, *own.project);
+    let file = file_at(catalog, card, &place.path).filter(|file| file.blob == Some(blob))?;
+    let is_unused = own.blob.is_none()
+        && own.labels.tags.is_empty()
+        && own.labels.bins.is_empty()
+        && own.fields.is_empty()
+        && own.annotation.is_empty()
+        && !catalog.has_user_work(own.id);
+    // After a crash, the upload may already point to the card's video.
+    (file.id == own.id || (is_unused && !catalog.lacks_original(&file))).then_some(file.id)
 }
 
 /// Records the complete upload in the catalogue, or else as a pending item.

@@ -275,6 +275,40 @@ async fn uploading_a_lost_original_again_repairs_its_video_on_the_same_card() {
 }
 
 #[tokio::test]
+async fn uploading_an_unreachable_original_again_gives_its_video_a_copy() {
+    let world = World::new();
+    let node = world.start();
+    let (path, blob) = world.file("C1.MP4", 100);
+    let (me, holder) = (NodeId(1), NodeId(2));
+    let (video, uploaded) = node_core::blob::fixture::upload(1, blob, 100, holder);
+    let announced = [me, holder].map(|id| node_core::blob::fixture::announce(id, ""));
+    for command in announced.into_iter().chain(uploaded) {
+        let done = world.catalogue.propose(Caller::Node, command).await;
+        done.unwrap();
+    }
+    let on_card = place("C1.MP4");
+    let filed = node.handle.file(Caller::Node, Some(video), &on_card).await;
+    filed.unwrap();
+    world.catalogue.set_offline([holder].into());
+
+    let manifest = CardManifest {
+        name: "A001".to_owned(),
+        project: None,
+        files: vec![ManifestFile::read(world.dir.path(), "C1.MP4", 100).unwrap()],
+    };
+    let matcher = node.handle.matcher(ProjectId::LIBRARY);
+    let found = matcher.identify(&manifest, &CardHistory::default()).await;
+    assert!(found.stored_paths.is_empty());
+    assert_eq!(found.unreachable_paths, ["C1.MP4"]);
+
+    assert_eq!(node.upload_to_card(&path, "C1.MP4").await.video, video);
+    assert_eq!(world.videos(), [(video, Some(blob))]);
+    let copies = (world.catalogue).read(|all| all.video(video).unwrap().copies.clone());
+    assert_eq!(copies, [me, holder]);
+    node.stop().await;
+}
+
+#[tokio::test]
 async fn a_file_count_never_becomes_an_empty_file() {
     let world = World::new();
     let node = world.start();
