@@ -48,9 +48,12 @@ pub struct Job {
     /// Start of the last attempt; `null` if there was none.
     pub started_at: Option<Timestamp>,
     pub finished_at: Option<Timestamp>,
-    /// Why the job is still queued, or why a finished job's files aren't in the origin yet, with
-    /// one full sentence per reason. Empty otherwise.
+    /// Why the job is still queued, why a running job is waiting for a CPU, or why a finished job's
+    /// files aren't in the origin yet, with one full sentence per reason. Empty otherwise.
     pub waiting_because: Vec<String>,
+    /// What its cancellation means for the video, in full sentences; `null` unless it is cancelled.
+    #[serde(default)]
+    pub cancellation: Option<String>,
     /// Why the last attempt was placed on its node's CPU or GPU, as a full sentence. `null` for
     /// queued jobs, for jobs other than pieces, subclips and edit proxies, and below format level 3.
     #[serde(default)]

@@ -3,7 +3,7 @@
 import { lazy, Suspense, useState } from "react";
 import { useMe } from "../access/api";
 import { hasRole } from "../access/projectRole";
-import { useCancelJob, usePrioritiseJob, useRetryJobs } from "./queries";
+import { useCancelJobs, usePrioritiseJob, useRetryJobs } from "./queries";
 import type { Job, Priority } from "../api/types";
 import { notify } from "../ui/notify";
 import { JOBS, jobName } from "./strings";
@@ -33,7 +33,7 @@ export function useCanChangeJobs(): boolean {
 /** Retry or cancel, depending on the state. */
 function MainAction({ job }: { job: Job }) {
   const retry = useRetryJobs();
-  const cancel = useCancelJob();
+  const cancel = useCancelJobs();
   const onError = (error: Error) => notify(error.message, { tone: "bad" });
   const what = jobName(job);
   if (isRetryable(job)) {
@@ -56,7 +56,7 @@ function MainAction({ job }: { job: Job }) {
         type="button"
         disabled={cancel.isPending}
         aria-label={JOBS.cancelLabel(what, job.filename)}
-        onClick={() => cancel.mutate(job.id, { onError })}
+        onClick={() => cancel.mutate([job.id], { onError })}
       >
         {JOBS.cancel}
       </button>

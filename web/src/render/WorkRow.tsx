@@ -1,7 +1,7 @@
 // The work on one video: one bar, what to do about it, and its jobs when it is unfolded.
 
 import { useState } from "react";
-import { useCancelJob, usePrioritiseJob, useRetryJobs } from "./queries";
+import { useCancelJobs, usePrioritiseJob, useRetryJobs } from "./queries";
 import type { Priority } from "../api/types";
 import { isRetryable, useCanChangeJobs } from "./JobActions";
 import { JobReason } from "./JobReason";
@@ -66,7 +66,7 @@ export function WorkRow({ group }: { group: Group }) {
 
 function Actions({ group: { filename, jobs } }: { group: Group }) {
   const retry = useRetryJobs();
-  const cancel = useCancelJob();
+  const cancel = useCancelJobs();
   const prioritise = usePrioritiseJob();
   const onError = (error: Error) => notify(error.message, { tone: "bad" });
   const retryable = jobs.filter(isRetryable);
@@ -115,9 +115,11 @@ function Actions({ group: { filename, jobs } }: { group: Group }) {
               key: "cancel",
               name: JOBS.cancel,
               note: JOBS.cancelNote,
-              run: () => {
-                for (const { id } of open) cancel.mutate(id, { onError });
-              },
+              run: () =>
+                cancel.mutate(
+                  open.map(({ id }) => id),
+                  { onError },
+                ),
             },
           ]}
         />

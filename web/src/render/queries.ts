@@ -7,6 +7,7 @@ import { isWaiting } from "./waiting";
 import { cancelJob, fetchJobLog, listJobs, prioritiseJob, retryJob, type JobFilter } from "./api";
 import type { Job, Priority, RenderAgain } from "../api/types";
 import { renderVideo } from "../library/api";
+import { notify } from "../ui/notify";
 
 /** Polling interval for jobs without events: on-demand jobs, and all unfinished jobs on a video's page. */
 const UNFINISHED_MS = 2000;
@@ -27,7 +28,9 @@ export function useJobs(filter: JobFilter, enabled = true) {
       return jobs.some(hasNoEvents) ? UNFINISHED_MS : polling;
     },
   });
-  useRecheck(query, enabled && (query.data?.pages.some(({ items }) => items.some(isWaiting)) ?? false));
+  // A running job can become slow without an event.
+  const canChange = (job: Job) => job.state === "running" || isWaiting(job);
+  useRecheck(query, enabled && (query.data?.pages.some(({ items }) => items.some(canChange)) ?? false));
   return query;
 }
 
@@ -67,6 +70,12 @@ export function useJobLog(id: string, running: boolean) {
   });
 }
 
-export function useCancelJob() {
-  return useJobMutation(cancelJob);
+/** Cancels jobs of one video, and says what that means for the video. */
+export function useCancelJobs() {
+  return useJobMutation(async (ids: string[]) => {
+    const jobs = await Promise.all(ids.map(cancelJob));
+    // The job of a subclip or a proxy says the least.
+    const job = jobs.find((job) => job && !["clip", "proxy", "stringout"].includes(job.kind)) ?? jobs[0];
+    if (job?.cancellation) notify(job.cancellation);
+  });
 }

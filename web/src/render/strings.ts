@@ -34,7 +34,7 @@ export const JOBS = texts("JOBS", {
   showParts: (name: string) => `Show parts of ${name}`,
   retryVideo: (name: string) => `Retry ${name}`,
   moreVideo: (name: string) => `More actions for ${name}`,
-  cancelNote: "Cancel this video’s jobs",
+  cancelNote: "Cancel this video’s jobs. An unfinished video is marked as failed.",
   retry: "Retry",
   retryLabel: (job: string, name: string) => `Retry: ${job}, ${name}`,
   cancel: "Cancel",

@@ -68,6 +68,10 @@ enum Action {
         id: String,
     },
     /// Cancel a job.
+    ///
+    /// If the video needs the job for playback, its other playback jobs are cancelled too, and it is
+    /// marked as failed. `jobs retry` on any of these jobs resumes them all. Cancelling the job of a
+    /// subclip, an edit proxy or a string-out doesn't affect playback.
     #[command(after_help = examples!("jobs cancel 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
     Cancel {
         /// Job ID.
@@ -173,7 +177,11 @@ async fn log(shared: &Shared, client: &Client, id: &str) -> Result<(), Error> {
     Ok(())
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
+#[expect(
+    clippy::print_stdout,
+    clippy::print_stderr,
+    reason = "this is the command line"
+)]
 async fn act(
     shared: &Shared,
     client: &Client,
@@ -182,11 +190,18 @@ async fn act(
     done: &str,
 ) -> Result<(), Error> {
     let id = parsed(id)?;
-    client.post(&format!("/jobs/{id}/{verb}")).await?;
+    let job: Job = client.post_json(&format!("/jobs/{id}/{verb}"), &()).await?;
     if shared.json {
-        println!("{}", serde_json::json!({ verb: id }));
+        let mut line = serde_json::json!({ verb: id });
+        if let Some(cancellation) = job.cancellation {
+            line["cancellation"] = cancellation.into();
+        }
+        println!("{line}");
     } else {
         println!("{done} job {id}.");
+        if let Some(cancellation) = &job.cancellation {
+            eprintln!("{}", table::printable(cancellation));
+        }
     }
     Ok(())
 }
