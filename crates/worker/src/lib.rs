@@ -6,6 +6,7 @@
 pub mod audio;
 pub mod codec;
 pub mod container;
+pub mod cpu_wait;
 pub mod demo_video;
 pub mod elements;
 pub mod encode;

@@ -1,4 +1,4 @@
-// Why a job waits or failed, and what to do about it.
+// Why a job is queued, slow or failed, and what to do about it.
 
 import type { Job } from "../api/types";
 import { ADVICE, JOBS } from "./strings";
@@ -7,7 +7,7 @@ import { waitingText } from "./waiting";
 export function JobReason({ job }: { job: Job }) {
   const { state, failure } = job;
   const reasons = waitingText(job, Date.now());
-  if ((state === "done" || (state === "waiting" && !failure)) && reasons) {
+  if ((state === "done" || !failure) && reasons) {
     return <p className="job-reason hint">{reasons}</p>;
   }
   if (!failure || state === "done") {

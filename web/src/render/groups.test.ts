@@ -83,6 +83,11 @@ it("explains finished work until all its files are published", () => {
   expect(groups.map(({ explained }) => explained)).toEqual([unpublished, null]);
 });
 
+it("explains running work with the job that is slow", () => {
+  const slow = job("a", { state: "running", waiting_because: ["The CPU is busy."] });
+  expect(groupsOf([job("a", { state: "running" }), slow], START)[0]?.explained).toBe(slow);
+});
+
 it("doesn't show a video as half done before any frame is rendered", () => {
   const jobs = [
     job("a", { kind: "probe" }),

@@ -64,12 +64,13 @@ function groupOf(jobs: readonly Job[], nowMs: number): Group {
   const permille = Math.floor(progressOf(counted) / counted.length);
   const running = jobs.filter(({ state }) => state === "running");
   const state = STATES.find((each) => jobs.some((job) => job.state === each)) ?? "done";
+  const inState = jobs.filter((job) => job.state === state);
   return {
     video,
     filename,
     jobs,
     state,
-    explained: jobs.find((job) => (state === "done" ? isWaiting(job) : job.state === state)) ?? null,
+    explained: inState.find(isWaiting) ?? (state === "done" ? undefined : inState[0]) ?? null,
     permille,
     done: jobs.filter(({ state }) => state === "done").length,
     nodes: [...new Set(running.flatMap((job) => [job.node ?? [], job.duplicate_node ?? []].flat()))].sort(),

@@ -5,7 +5,7 @@
 //! settings of a real task, and the result is compared with what software produces.
 
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use gst::prelude::*;
 use protocol::cluster::format_level::Since;
@@ -17,6 +17,7 @@ use protocol::worker::{Encoder, Output};
 use super::devices::{self, Device};
 use super::elements::{NV12, P010, Scaler, decode, deinterlace, gpu_caps};
 use super::{advice, plan};
+use crate::cpu_wait::Timeout;
 use crate::encode::encoder::{self, RateControl};
 use crate::ladder::pipeline::KeyframeInterval;
 use crate::ladder::{is_sync_sample, request_keyframes};
@@ -249,13 +250,13 @@ impl Trial<'_> {
         let sink = running.sink(0).map_err(reason)?;
         sink.set_max_buffers(1);
         running.play().map_err(reason)?;
-        let began = Instant::now();
+        let mut timeout = Timeout::after(LIMIT);
         while sink
             .try_pull_sample(gst::ClockTime::from_mseconds(20))
             .is_none()
         {
             running.drain_bus().map_err(reason)?;
-            self.check_time(began)?;
+            self.check_time(&mut timeout)?;
         }
         (self.tick)();
         Ok(running)
@@ -408,13 +409,13 @@ impl Trial<'_> {
     ) -> Result<Vec<T>, String> {
         let sink = running.sink(0).map_err(reason)?;
         running.play().map_err(reason)?;
-        let (began, mut samples) = (Instant::now(), Vec::new());
+        let (mut timeout, mut samples) = (Timeout::after(LIMIT), Vec::new());
         loop {
             let has_ended = running.poll_bus().map_err(reason)?;
             while let Some(sample) = sink.try_pull_sample(gst::ClockTime::ZERO) {
                 samples.push(convert(&sample));
             }
-            self.check_time(began)?;
+            self.check_time(&mut timeout)?;
             match samples.len() {
                 _ if !has_ended => {}
                 found if found == count => return Ok(samples),
@@ -423,9 +424,9 @@ impl Trial<'_> {
         }
     }
 
-    fn check_time(&mut self, began: Instant) -> Result<(), String> {
+    fn check_time(&mut self, timeout: &mut Timeout) -> Result<(), String> {
         (self.tick)();
-        if began.elapsed() > LIMIT {
+        if timeout.has_expired() {
             return Err(format!(
                 "it did not finish within {} seconds",
                 LIMIT.as_secs()

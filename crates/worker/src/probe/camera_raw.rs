@@ -1,6 +1,6 @@
 //! Probes camera raw files by querying the GStreamer element that reads them.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use gst::prelude::*;
 use protocol::cluster::format_level::Since;
@@ -13,6 +13,7 @@ use protocol::media::timecode::Timecode;
 
 use super::first_frame;
 use super::video_format;
+use crate::cpu_wait::Timeout;
 use crate::input::camera_raw::{self, VIDEO_TRACK};
 use crate::input::check::{Refusal, check_dimensions, check_time};
 use crate::pipeline::{Pipeline, Running, internal};
@@ -148,8 +149,8 @@ fn first_sample(source: &gst::Element) -> Result<gst::Sample, Failure> {
     let running = Running::with_source(&Pipeline { text }, source, Pipeline::ENTRY)?;
     let sink = running.sink(0)?;
     running.play()?;
-    let deadline = Instant::now() + TIMEOUT;
-    while Instant::now() < deadline && !sink.is_eos() {
+    let mut timeout = Timeout::after(TIMEOUT);
+    while !timeout.has_expired() && !sink.is_eos() {
         if let Some(sample) = sink.try_pull_sample(gst::ClockTime::from_mseconds(10)) {
             return Ok(sample);
         }

@@ -4,7 +4,7 @@
 
 use std::path::Path;
 use std::sync::{Arc, Mutex};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use gst::prelude::*;
 use gst_video::prelude::VideoBufferExt as _;
@@ -16,6 +16,7 @@ use super::video_format::colour_of_caps;
 use crate::audio::lock;
 use crate::codec::VideoCodec;
 use crate::container::image_metadata::ImageMetadata;
+use crate::cpu_wait::Timeout;
 use crate::elements::{entry, single_frame_decoder, source};
 use crate::input::check::Refusal;
 use crate::input::sample_reader::SampleFeed;
@@ -171,7 +172,7 @@ impl Decoding {
     }
 
     pub(super) fn next_frame(&self) -> Result<gst::Sample, String> {
-        let deadline = Instant::now() + TIMEOUT;
+        let mut timeout = Timeout::after(TIMEOUT);
         loop {
             if let Some(sample) = self.sink.try_pull_sample(gst::ClockTime::from_mseconds(10)) {
                 return Ok(sample);
@@ -180,7 +181,7 @@ impl Decoding {
             if self.sink.is_eos() {
                 return Err("the stream ended without a frame".to_owned());
             }
-            if Instant::now() > deadline {
+            if timeout.has_expired() {
                 return Err("no frame was decoded in time".to_owned());
             }
         }

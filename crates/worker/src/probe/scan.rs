@@ -4,7 +4,7 @@
 
 use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use gst::prelude::*;
 use protocol::failure::Failure;
@@ -17,6 +17,7 @@ use crate::container::first_gop::{FrameType, Role, has_slices};
 use crate::container::mp4::demux_patch::Patch;
 use crate::container::mp4::samples::MAX_FRAMES;
 use crate::container::timing::Timing;
+use crate::cpu_wait::Timeout;
 use crate::input::avi_clock::AviClock;
 use crate::input::check::{MAX_TRACKS, Refusal};
 use crate::input::demuxed_video::{complete_start_codes, mpeg4_counter};
@@ -214,7 +215,7 @@ pub(super) fn scan(
     // Ignore the result, because an error also arrives as a bus message with more details.
     let _started = pipeline.0.set_state(gst::State::Playing);
 
-    let (mut moved, mut since) = (0, Instant::now());
+    let (mut moved, mut timeout) = (0, Timeout::after(STALL_TIMEOUT));
     loop {
         let message = bus.timed_pop(gst::ClockTime::from_mseconds(100));
         match message.as_deref().map(gst::MessageRef::view) {
@@ -249,8 +250,8 @@ pub(super) fn scan(
             state.streams.iter().map(|s| s.parsed_buffers).sum::<u64>() + state.streams.len() as u64
         };
         if now != moved {
-            (moved, since) = (now, Instant::now());
-        } else if since.elapsed() > STALL_TIMEOUT {
+            (moved, timeout) = (now, Timeout::after(STALL_TIMEOUT));
+        } else if timeout.has_expired() {
             lock(&shared).error = Some("reading has stalled".to_owned());
             break;
         }

@@ -2,7 +2,7 @@
 
 use std::io::Read;
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use gst::prelude::*;
 use protocol::failure::Failure;
@@ -10,6 +10,7 @@ use protocol::failure::Failure;
 use super::codec::Container;
 use super::scan::{check_readable, make};
 use crate::container::programme::packets::after_id3;
+use crate::cpu_wait::Timeout;
 use crate::input::check::{Magic, Refusal};
 use crate::input::original::{Original, set_location};
 
@@ -139,11 +140,11 @@ fn typefind(path: &Path) -> Result<Option<gst::Caps>, Failure> {
         .and_then(|()| gst::Element::link_many([&source, &typefind, &sink]))
         .map_err(super::scan::internal)?;
     let _started = pipeline.set_state(gst::State::Paused);
-    let deadline = Instant::now() + TIMEOUT;
+    let mut timeout = Timeout::after(TIMEOUT);
     let bus = pipeline.bus();
     let kinds = [gst::MessageType::AsyncDone, gst::MessageType::Error];
     let mut message = None;
-    while message.is_none() && Instant::now() < deadline {
+    while message.is_none() && !timeout.has_expired() {
         let wait = gst::ClockTime::from_mseconds(100);
         message = bus
             .as_ref()

@@ -1,10 +1,11 @@
-//! Explains why videos are not progressing.
+//! Explains why videos are slow or not progressing.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use catalog::Catalog;
 use catalog::library::video::Status;
-use catalog::render::job::Kind;
+use catalog::render::job::{Job, Kind};
 use catalog::render::scheduler::{self, Forecast, View};
 use coordinator::raft::scheduling::date;
 use node_base::runtime::now;
@@ -13,7 +14,10 @@ use protocol::http::library::video::Video;
 use protocol::id::{NodeId, VideoId};
 
 use crate::state::{Api, LiveStats};
-use crate::view::DOWN_AFTER;
+use crate::view::{DOWN_AFTER, busy_cpus};
+
+/// Maximum number of slow nodes that are named for a video.
+const SLOW_NODES_MAX: usize = 3;
 
 /// Fills in `waiting_because`. This takes one dry run of the scheduler if any of the videos is
 /// stalled, and none otherwise.
@@ -29,8 +33,19 @@ pub(crate) fn explain<'a>(
     };
     let mut stalled: Vec<&mut Video> = Vec::new();
     let found = api.catalog.read(|catalog| {
-        let videos = videos.into_iter();
-        stalled.extend(videos.filter(|video| is_stalled(catalog, video.id, is_working)));
+        for video in videos {
+            let Some(jobs) = playback_jobs(catalog, video.id) else {
+                continue;
+            };
+            let mut nodes = jobs.iter().flat_map(|job| job.attempt_nodes());
+            if nodes.any(is_working) {
+                let slow = jobs.iter().flat_map(|job| busy_cpus(catalog, figures, job));
+                let slow: BTreeSet<String> = slow.collect();
+                video.waiting_because = slow.into_iter().take(SLOW_NODES_MAX).collect();
+            } else {
+                stalled.push(video);
+            }
+        }
         if stalled.is_empty() {
             return None;
         }
@@ -54,11 +69,9 @@ pub(crate) fn explain<'a>(
     });
 }
 
-/// Whether a video has yet to be analysed or rendered, but no node is working on that.
-fn is_stalled(catalog: &Catalog, id: VideoId, is_working: impl Fn(NodeId) -> bool) -> bool {
-    let Some(video) = catalog.video(id) else {
-        return false;
-    };
+/// The jobs that make a video playable; `None` unless it has yet to be analysed or rendered.
+fn playback_jobs(catalog: &Catalog, id: VideoId) -> Option<Vec<&Arc<Job>>> {
+    let video = catalog.video(id)?;
     let is_unfinished = match video.status {
         Status::Probing | Status::Rendering => true,
         Status::Ready => video.building.is_some(),
@@ -69,5 +82,5 @@ fn is_stalled(catalog: &Catalog, id: VideoId, is_working: impl Fn(NodeId) -> boo
         Kind::Probe => true,
         Kind::Unit { generation, .. } => Some(generation) == video.building,
     });
-    is_unfinished && !jobs.flat_map(|job| job.attempt_nodes()).any(is_working)
+    is_unfinished.then(|| jobs.collect())
 }

@@ -4,10 +4,12 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::library::in_place::{FileState, FoundFile, FoundFiles, InPlaceCommand, Mount};
 use protocol::cluster::format_level::{Only, Since};
+use protocol::cluster::node_status::StatusReport;
 use protocol::http::Page;
 use protocol::http::job::{Job, JobState, RenderedAgain};
 use protocol::http::library::video::Video;
 use protocol::media::Lazy;
+use protocol::time::Timestamp;
 
 use super::*;
 
@@ -52,6 +54,10 @@ async fn jobs_are_listed_retried_and_cancelled() {
         .await
         .json();
     assert_eq!(cancelled.state, JobState::Cancelled);
+    assert_eq!(
+        cancelled.cancellation.unwrap(),
+        "The other unfinished playback jobs of a.mov were cancelled too, and the video is marked as failed. Retry one of its jobs to resume them all."
+    );
     let retried: Job = node
         .call(
             Method::POST,
@@ -71,6 +77,30 @@ async fn jobs_are_listed_retried_and_cancelled() {
         )
         .await;
     assert!(again.status.is_success() || again.status == StatusCode::CONFLICT);
+}
+
+#[tokio::test]
+async fn a_video_and_its_job_say_that_the_cpu_is_busy() {
+    let mut node = Node::new().await;
+    let (id, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
+    let (job, me) = (
+        fixture::waiting(&node.catalog, id)[0].0,
+        node.catalog.node(),
+    );
+    let until = Timestamp::from_millis(i64::MAX / 2);
+    let assign = Command::AssignJob(catalog::command::AssignJob::new(job, me, until));
+    node.catalog.propose(Caller::Node, assign).await.unwrap();
+    let report = StatusReport {
+        is_cpu_busy: Since(true),
+        ..StatusReport::empty(me, node_base::runtime::now())
+    };
+    node.api.live.vitals = watch::channel(Arc::new([(me, report)].into())).1;
+    node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);
+    let expected = ["Rendering is slow, because other programs are using the CPU of alpha."];
+    let video: Video = node.get(&format!("/api/v1/videos/{id}")).await.json();
+    assert_eq!(video.waiting_because, expected);
+    let job: Job = node.get(&format!("/api/v1/jobs/{job}")).await.json();
+    assert_eq!(job.waiting_because, expected);
 }
 
 #[tokio::test]

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use catalog::Catalog;
+use catalog::library::video::Status;
 use catalog::render::generation::UnitState;
 use catalog::render::job::{Job, Kind, Phase, State};
 use catalog::render::scheduler::{self, Forecast, View};
@@ -47,12 +48,42 @@ pub(crate) fn job(catalog: &Catalog, figures: &LiveStats, job: &Job) -> body::jo
         created_at: job.created_at,
         started_at: job.started_at,
         finished_at: job.finished_at,
-        waiting_because: Vec::new(),
+        waiting_because: busy_cpus(catalog, figures, job).collect(),
+        cancellation: cancellation(catalog, job),
         placed_because: scheduler::placed_because(job, |node| node_name(catalog, node)),
         failure: job.failure.as_ref().map(reworded),
         priority: job.priority,
         on_demand: job.is_on_demand(),
     }
+}
+
+/// A sentence for each node on which `job` is running while other programs use the CPU.
+pub(crate) fn busy_cpus(
+    catalog: &Catalog,
+    figures: &LiveStats,
+    job: &Job,
+) -> impl Iterator<Item = String> {
+    let is_busy = move |node: &NodeId| figures.vitals.get(node).is_some_and(|it| *it.is_cpu_busy);
+    job.attempt_nodes().filter(is_busy).map(move |node| {
+        let name = node_name(catalog, node);
+        format!("Rendering is slow, because other programs are using the CPU of {name}.")
+    })
+}
+
+fn cancellation(catalog: &Catalog, job: &Job) -> Option<String> {
+    let video = catalog.video(job.video);
+    let video = video.filter(|_| job.state == State::Cancelled)?;
+    let name = &video.filename;
+    let text = if catalog.is_independent(job) {
+        format!("The playback of {name} is not affected.")
+    } else if video.status == Status::Failed {
+        format!(
+            "The other unfinished playback jobs of {name} were cancelled too, and the video is marked as failed. Retry one of its jobs to resume them all."
+        )
+    } else {
+        return None;
+    };
+    Some(text)
 }
 
 /// A stored failure with the texts that users see.

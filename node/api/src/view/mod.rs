@@ -21,7 +21,7 @@ mod video;
 
 pub(super) use card::{card, contents};
 pub(super) use clip::{clip, size_bytes};
-pub(super) use job::{WaitReasons, job};
+pub(super) use job::{WaitReasons, busy_cpus, job};
 pub(super) use node::{DOWN_AFTER, Observer, node};
 pub(super) use pool::{pools, visible_pool};
 pub(super) use proxy::{proxy, proxy_file_name, proxy_name};

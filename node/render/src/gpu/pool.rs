@@ -130,6 +130,11 @@ impl Pool {
         }
     }
 
+    /// Follows a change of the cluster's ladder.
+    pub const fn set_ladder_sessions(&mut self, sessions: u16) {
+        self.sizing.ladder_sessions = sessions;
+    }
+
     /// Lends the GPU that suits a task best. `plan` returns the stages that the task would run on a
     /// GPU. An attempt that the scheduler `placed` on a GPU gets one even if all slots are taken.
     pub fn take(

@@ -129,6 +129,10 @@ impl Group {
         Ok(Ended { status, by_itself })
     }
 
+    pub(super) fn process_id(&self) -> u32 {
+        self.id.as_raw_nonzero().get().cast_unsigned()
+    }
+
     /// Suspends or resumes the whole process group.
     pub(super) fn hold(&self, still: bool) {
         let signal = if still { Signal::STOP } else { Signal::CONT };

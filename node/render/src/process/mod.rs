@@ -6,7 +6,7 @@
 //!
 //! The child decodes untrusted files, so the parent does not trust it either. All sizes are
 //! limited, as are the total time and the time without progress. An exit without a result or a
-//! failure counts as a crash.
+//! failure counts as a crash. Time that it spends waiting for a CPU doesn't count.
 
 mod command;
 mod contention;
@@ -15,25 +15,29 @@ mod group;
 mod parts;
 mod pipes;
 mod spares;
+mod starvation;
 mod task_profile;
 
 use std::io;
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::{Path, PathBuf};
+use std::pin::Pin;
 use std::process::ExitStatus;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use ::worker::cpu_wait::SAMPLE_EVERY;
+use node_base::runtime::blocking;
 use node_core::test_overrides::shares_machine;
 use protocol::failure::{Failure, FailureClass};
 use protocol::job::Progress;
-use protocol::worker::{self, Event, Output, Request};
+use protocol::worker::{self, Event, Output, Request, Urgency};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::process::Command;
 use tokio::sync::{Notify, mpsc, watch};
-use tokio::time::Instant;
+use tokio::time::{Instant, Sleep};
 use tokio_util::sync::CancellationToken;
-use tracing::{debug, warn};
+use tracing::{debug, info, warn};
 
 use self::contention::{Contender, Contention};
 use self::exit::Exit;
@@ -41,9 +45,11 @@ use self::group::{Ended, Group, Spawner};
 use self::parts::Item;
 use self::pipes::{Events, StderrTail};
 use self::spares::{RESERVE, SPARES, Spares};
+use self::starvation::Monitor;
 use super::sandbox::{self, Confinement, Enforcement, Limits, Policy, Purpose};
 
 pub use self::parts::{Frames, Parts, Supplier};
+pub(crate) use self::starvation::is_cpu_busy;
 pub use self::task_profile::TimeLimits;
 
 /// The hidden subcommand that a worker is started with.
@@ -251,22 +257,57 @@ impl Launcher {
         request: &Request,
         supplier: Option<Supplier<'_>>,
         clocks: TimeLimits,
-        on_progress: impl FnMut(Progress),
-        on_stderr: impl FnMut(&str) + Send + 'static,
+        mut on_progress: impl FnMut(Progress),
+        mut on_stderr: impl FnMut(&str) + Clone + Send + 'static,
         stop: &CancellationToken,
     ) -> End {
-        let run = self.try_run(request, supplier, clocks, on_progress, on_stderr, stop);
-        match run.await {
-            Ok(end) => end,
-            Err(error) => End::Failed(Failure::new(
-                FailureClass::Resource,
-                exit::NOT_STARTED,
-                "The node could not start a worker. See the node's log for details.",
-                error.to_string(),
-            )),
-        }
+        let error = loop {
+            let log = on_stderr.clone();
+            let run = self.try_run(request, supplier, clocks, &mut on_progress, log, stop);
+            match Box::pin(run).await {
+                Ok(Some(end)) => return end,
+                Ok(None) => {}
+                Err(error) => break error.to_string(),
+            }
+            info!("other programs are using the CPU; restarting a worker at a higher priority");
+            on_stderr("Other programs are using the CPU. Restarting at a higher priority.");
+            let (output, input) = (request.output.clone(), request.input.clone());
+            if let Err(error) = blocking(move || clear_output(&output, &input)).await {
+                break error.to_string();
+            }
+        };
+        End::Failed(Failure::new(
+            FailureClass::Resource,
+            exit::NOT_STARTED,
+            "The node could not start a worker. See the node's log for details.",
+            error,
+        ))
     }
 
+    /// Takes a spare worker or starts one, and returns it with the bytes for its standard input.
+    async fn start(
+        &self,
+        policy: &Policy,
+        request: &Request,
+        supplier: Option<Supplier<'_>>,
+        urgency: Urgency,
+    ) -> Result<(Group, Vec<u8>), Error> {
+        let failed = |error: worker::Error| Error::Ended {
+            reason: error.to_string(),
+        };
+        let mut input = worker::frame(request).map_err(failed)?;
+        if let Some(supplier) = supplier {
+            input.append(&mut worker::frame(&supplier.announcement()).map_err(failed)?);
+        }
+        let Some(spare) = self.spares.take(urgency) else {
+            return Ok((self.spawn(self.command_with(policy)?).await?, input));
+        };
+        let mut first = worker::frame(&self.policy_json(policy)?).map_err(failed)?;
+        first.append(&mut input);
+        Ok((spare, first))
+    }
+
+    /// Runs one worker. Returns `None` if it was starved, and must start again.
     async fn try_run(
         &self,
         request: &Request,
@@ -275,25 +316,11 @@ impl Launcher {
         mut on_progress: impl FnMut(Progress),
         on_stderr: impl FnMut(&str) + Send + 'static,
         stop: &CancellationToken,
-    ) -> Result<End, Error> {
+    ) -> Result<Option<End>, Error> {
         let policy = self.policy_for(request);
-        let failed = |error: worker::Error| Error::Ended {
-            reason: error.to_string(),
-        };
-        let mut input = worker::frame(request).map_err(failed)?;
-        if let Some(supplier) = supplier {
-            input.append(&mut worker::frame(&supplier.announcement()).map_err(failed)?);
-        }
         let urgency = task_profile::urgency(&request.task);
         let mut contender = Contender::new(&self.contention, urgency);
-        let mut group = if let Some(spare) = self.spares.take(urgency) {
-            let mut first = worker::frame(&self.policy_json(&policy)?).map_err(failed)?;
-            first.append(&mut input);
-            input = first;
-            spare
-        } else {
-            self.spawn(self.command_with(&policy)?).await?
-        };
+        let (mut group, input) = self.start(&policy, request, supplier, urgency).await?;
         let stdin = group.child.stdin.take();
         let mut events = Events::new(group.child.stdout.take());
         let stderr = StderrTail::follow(group.child.stderr.take(), on_stderr);
@@ -319,6 +346,8 @@ impl Launcher {
         tokio::pin!(stall);
         let mut waiting = parts::InputWait::new();
         let mut done_most = 0;
+        let mut monitor = Monitor::new(group.process_id(), policy.limits.nice);
+        let mut sample_at = Instant::now() + SAMPLE_EVERY;
 
         let exit_reason = loop {
             let is_timed = contender.is_timed();
@@ -329,9 +358,17 @@ impl Launcher {
                     if let Some(suspend) = change.suspend {
                         group.hold(suspend);
                     }
-                    for clock in [&mut wall, &mut stall] {
-                        let deadline = clock.deadline() + change.extension;
-                        clock.as_mut().reset(deadline);
+                    extend([wall.as_mut(), stall.as_mut()], change.extension);
+                    continue;
+                }
+                () = tokio::time::sleep_until(sample_at) => {
+                    sample_at = Instant::now() + SAMPLE_EVERY;
+                    let (lost, is_starved) = monitor.sample();
+                    if is_starved {
+                        break ExitReason::Starved;
+                    }
+                    if is_timed {
+                        extend([wall.as_mut(), stall.as_mut()], lost);
                     }
                     continue;
                 }
@@ -365,7 +402,10 @@ impl Launcher {
                 Err(reason) => break ExitReason::Invalid(reason),
             }
         };
-        Ok(exit_reason.finish(group, clocks, stderr).await)
+        monitor.finish();
+        let is_starved = matches!(exit_reason, ExitReason::Starved);
+        let end = exit_reason.finish(group, clocks, stderr).await;
+        Ok((!is_starved).then_some(end))
     }
 
     fn worker_started(&self, gstreamer: String) {
@@ -413,7 +453,8 @@ impl Launcher {
     /// The sandbox policy for the worker that runs `request`.
     fn policy_for(&self, request: &Request) -> Policy {
         let mut policy = self.policy();
-        policy.limits.nice += task_profile::niceness(&request.task);
+        let nice = policy.limits.nice + task_profile::niceness(&request.task);
+        policy.limits.nice = starvation::niceness(nice);
         if !request.input.is_empty() {
             policy = policy.reading(&request.input);
         }
@@ -454,6 +495,29 @@ impl Launcher {
     }
 }
 
+fn extend(clocks: [Pin<&mut Sleep>; 2], time: Duration) {
+    for clock in clocks {
+        let deadline = clock.deadline() + time;
+        clock.reset(deadline);
+    }
+}
+
+/// Removes what a worker has written to the folder `output`, which can also contain its `input`.
+fn clear_output(output: &str, input: &str) -> io::Result<()> {
+    if output.is_empty() {
+        return Ok(());
+    }
+    for entry in std::fs::read_dir(output)? {
+        let entry = entry?;
+        if entry.file_type()?.is_dir() {
+            std::fs::remove_dir_all(entry.path())?;
+        } else if entry.path() != Path::new(input) {
+            std::fs::remove_file(entry.path())?;
+        }
+    }
+    Ok(())
+}
+
 /// Why no further events are expected from a worker.
 #[derive(Debug)]
 enum ExitReason {
@@ -465,6 +529,8 @@ enum ExitReason {
     Invalid(String),
     Stalled,
     TimedOut,
+    /// Other programs leave it too little CPU time at its priority.
+    Starved,
     Stopped,
 }
 
@@ -499,7 +565,7 @@ impl ExitReason {
         match self {
             Self::Done(output) => End::Done(output),
             Self::Failed(failure) => End::Failed(exit::reported(failure)),
-            Self::Stopped => End::Stopped,
+            Self::Starved | Self::Stopped => End::Stopped,
             Self::Silent => match ended {
                 Ok(ended) if ended.by_itself => {
                     End::Failed(Exit::from(ended.status).failure(stderr))

@@ -25,7 +25,9 @@ impl Service {
                 self.device_files = found;
             }
         }
+        let rungs = self.catalogue.read(|all| all.settings().ladder.rungs.len());
         let mut pool = self.context.gpus.lock();
+        pool.set_ladder_sessions(u16::try_from(rungs).unwrap_or(u16::MAX));
         if devices_changed {
             pool.request_trial();
         }
@@ -39,7 +41,7 @@ impl Service {
         self.publish_status();
     }
 
-    /// Updates the announced encoders, and the GPUs and speeds in the status report.
+    /// Updates the announced encoders, and the renderer's part of the status report.
     pub(super) fn publish_status(&self) {
         let now_ms = self.now_ms();
         let gpus = self.context.gpus.lock().statuses(now_ms);
@@ -57,6 +59,8 @@ impl Service {
         let throughputs = self.context.speeds().report(now_ms);
         self.options.status.gpus.send_replace(gpus);
         self.options.status.throughputs.send_replace(throughputs);
+        let is_cpu_busy = process::is_cpu_busy();
+        self.options.status.is_cpu_busy.send_replace(is_cpu_busy);
     }
 
     pub(super) fn trial_ended(&self, ended: Result<Result<Hardware, process::Error>, JoinError>) {

@@ -176,8 +176,8 @@ pub struct Video {
     /// alphabetical order.
     #[serde(default)]
     pub at_work: Vec<String>,
-    /// Why analysis or rendering is not progressing, with one full sentence per reason. Empty while
-    /// it progresses, and when there is nothing to render.
+    /// Why analysis or rendering is slow or not progressing, with one full sentence per reason.
+    /// Empty while it progresses normally, and when there is nothing to render.
     #[serde(default)]
     pub waiting_because: Vec<String>,
     /// Unusual properties of the source that were corrected for, in full sentences.

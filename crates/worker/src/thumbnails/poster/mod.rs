@@ -5,7 +5,7 @@ mod padding;
 pub mod pipeline;
 
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use gst::prelude::*;
 use gst_video::prelude::*;
@@ -17,6 +17,7 @@ use protocol::media::poster::POSITIONS_PERMILLE;
 use protocol::media::{FrameRange, Resolution};
 use protocol::worker::StillsTask;
 
+use crate::cpu_wait::Timeout;
 use crate::input::Input;
 use crate::output::Output;
 use crate::pipeline::{Pipeline, Running, internal};
@@ -29,7 +30,7 @@ const CONTRAST_MIN: u64 = 10;
 /// Every poster is written in both formats: WebP is smaller, JPEG is supported everywhere. Above
 /// these qualities, the files grow faster than the images improve.
 const FORMATS: [Format; 2] = [Format::Jpeg(82), Format::WebP(78)];
-const TIMEOUT: gst::ClockTime = gst::ClockTime::from_seconds(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Image format with its quality, at most 100.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -188,15 +189,26 @@ fn first_of(
 
 /// The next decoded frame; `None` at the end.
 fn next_frame(running: &Running, sink: &gst_app::AppSink) -> Result<Option<gst::Sample>, Failure> {
-    let began = Instant::now();
+    let mut timeout = Timeout::after(TIMEOUT);
     loop {
         if let Some(sample) = sink.try_pull_sample(gst::ClockTime::from_mseconds(20)) {
             return Ok(Some(sample));
         }
-        if sink.is_eos() || began.elapsed() > Duration::from(TIMEOUT) {
+        if sink.is_eos() || timeout.has_expired() {
             return Ok(None);
         }
         running.poll_bus()?;
+    }
+}
+
+/// Like [`next_frame`], but leaves errors on the bus.
+fn pull_sample(sink: &gst_app::AppSink) -> Option<gst::Sample> {
+    let mut timeout = Timeout::after(TIMEOUT);
+    loop {
+        let sample = sink.try_pull_sample(gst::ClockTime::from_mseconds(100));
+        if sample.is_some() || sink.is_eos() || timeout.has_expired() {
+            return sample;
+        }
     }
 }
 
@@ -239,7 +251,7 @@ fn choose_by_seeking(input: Input<'_>, description: &Pipeline) -> Result<gst::Sa
     if !found && (!seekable || best.is_some()) {
         running.play()?;
         for _ in 0..SEARCH_FRAMES {
-            let Some(sample) = sink.try_pull_sample(TIMEOUT) else {
+            let Some(sample) = pull_sample(&sink) else {
                 break;
             };
             if keep_better(&mut best, sample)? {
@@ -284,14 +296,13 @@ fn keep_better(
 }
 
 fn preroll(running: &Running, sink: &gst_app::AppSink) -> Result<gst::Sample, Failure> {
-    let mut waited = gst::ClockTime::ZERO;
+    let mut timeout = Timeout::after(TIMEOUT);
     let step = gst::ClockTime::from_mseconds(100);
     loop {
         if let Some(sample) = sink.try_pull_preroll(step) {
             return Ok(sample);
         }
-        waited += step;
-        if running.poll_bus()? || sink.is_eos() || waited > TIMEOUT {
+        if running.poll_bus()? || sink.is_eos() || timeout.has_expired() {
             return Err(no_frames());
         }
     }
@@ -402,7 +413,7 @@ pub(crate) fn encode(
         .and_then(|_| source.end_of_stream())
         .map_err(|error| internal(&format!("the image encoder stopped: {error}")))?;
     let sink = running.sink(0)?;
-    let sample = sink.try_pull_sample(TIMEOUT);
+    let sample = pull_sample(&sink);
     let Some(buffer) = sample.as_ref().and_then(|sample| sample.buffer()) else {
         running.poll_bus()?;
         return Err(internal("the image encoder produced no image"));
