@@ -161,6 +161,8 @@ fn samples() -> Vec<Vec<u8>> {
             hold: Since::default(),
             publish_problem: Since::default(),
             site_traffic: Since::default(),
+            is_cpu_busy: Since::default(),
+            started_with: Since::default(),
         }),
     ]
 }

@@ -38,9 +38,10 @@ impl Service {
                 // Its admission has already created its record.
                 drop(self.abilities.wait_for(Option::is_some).await);
             }
+            let mut is_first = true;
             loop {
                 let abilities = self.abilities.borrow_and_update().clone();
-                let announced = self.announce(abilities).await;
+                let announced = self.announce(abilities, is_first).await;
                 self.refused.send_replace(match &announced {
                     Err(Error::Rejected(why)) => Some(why.to_string()),
                     _ => None,
@@ -50,6 +51,7 @@ impl Service {
                     tokio::time::sleep(RETRY).await;
                     continue;
                 }
+                is_first = false;
                 if self.abilities.changed().await.is_err() {
                     // The media service has ended, so nothing more will change.
                     std::future::pending::<()>().await;
@@ -62,17 +64,19 @@ impl Service {
         }
     }
 
-    async fn announce(&self, abilities: Option<Capabilities>) -> Result<(), Error> {
+    async fn announce(&self, abilities: Option<Capabilities>, is_first: bool) -> Result<(), Error> {
         let known = self.catalog.node();
         let before = self.catalog.read(|catalog| catalog.node(known).cloned());
         let abilities = abilities.unwrap_or_else(|| Capabilities {
             encoders: Vec::new(),
             sandbox: "not known yet".to_owned(),
         });
+        // `apply` may have changed the site since this node started.
+        let placed = before.as_ref().filter(|_| !is_first);
         let node = Node {
             id: known,
             name: self.node.name.clone(),
-            site: self.node.site.clone(),
+            site: placed.map_or(&self.node.site, |node| &node.site).clone(),
             role: role(self.node.role),
             version: Version {
                 program: env!("CARGO_PKG_VERSION").to_owned(),

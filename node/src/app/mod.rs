@@ -65,6 +65,7 @@ pub(crate) struct App {
     /// The address of the web UI; `None` on a worker without the catalogue.
     pub(crate) url: Option<String>,
     catalog: raft::Handle,
+    statuses: node_core::node_status::Handle,
     file: Option<PathBuf>,
     /// Declared after the endpoint to outlive it: the catalogue is closed on these threads.
     _threads: Threads,
@@ -126,6 +127,7 @@ impl App {
             services,
             url,
             catalog: core.catalog,
+            statuses: core.statuses,
             file: options.file,
             _threads: core.net.threads,
             _folder: folder,
@@ -148,7 +150,7 @@ impl App {
         let mut terminate = signal(SignalKind::terminate()).context("cannot handle SIGTERM")?;
         let mut interrupt = signal(SignalKind::interrupt()).context("cannot handle SIGINT")?;
         let mut hang_up = signal(SignalKind::hangup()).context("cannot handle SIGHUP")?;
-        let (catalog, file) = (self.catalog, self.file);
+        let (catalog, statuses, file) = (self.catalog, self.statuses.watch(), self.file);
         let mut restarts = catalog.restarts();
         let mut ended = Ended::Stopped;
         let stop = async {
@@ -177,7 +179,9 @@ impl App {
                         ended = Ended::Restart;
                         return;
                     }
-                    _ = hang_up.recv() => reload::apply_file(&catalog, file.as_deref()).await,
+                    _ = hang_up.recv() => {
+                        reload::apply_file(&catalog, &statuses, file.as_deref()).await;
+                    }
                 }
             }
         };

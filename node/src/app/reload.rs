@@ -7,12 +7,19 @@ use catalog::access::caller::Caller;
 use catalog::cluster::membership::NodeSpec;
 use coordinator::raft;
 use node_base::config::Config;
+use node_core::cluster::settings;
+use node_core::node_status::Table;
+use tokio::sync::watch;
 use tracing::{info, warn};
 
 use super::announce;
 
 /// Reads the file again and applies it to the cluster.
-pub(super) async fn apply_file(catalog: &raft::Handle, file: Option<&Path>) {
+pub(super) async fn apply_file(
+    catalog: &raft::Handle,
+    statuses: &watch::Receiver<Table>,
+    file: Option<&Path>,
+) {
     let Some(file) = file else {
         info!(
             "SIGHUP: this node was started without a configuration file, so there is nothing to apply"
@@ -22,10 +29,10 @@ pub(super) async fn apply_file(catalog: &raft::Handle, file: Option<&Path>) {
     let applied = async {
         let config = Config::load(Some(file))?;
         let wanted = wanted(&config)?;
-        let mut sentences =
-            node_core::cluster::settings::apply(catalog, Caller::Node, &config.shared()).await?;
+        let mut sentences = settings::apply(catalog, Caller::Node, &config.shared()).await?;
         sentences
             .extend(node_api::cluster::membership::apply(catalog, Caller::Node, &wanted).await?);
+        sentences.extend(config.restarts(&settings::started_with(catalog, statuses)));
         anyhow::Ok(sentences)
     };
     match applied.await {

@@ -390,6 +390,18 @@ mod tests {
         }
     }
 
+    #[test]
+    fn no_service_takes_a_cluster_wide_setting_from_the_file() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/app/start");
+        for entry in fs::read_dir(folder).unwrap() {
+            let source = fs::read_to_string(entry.unwrap().path()).unwrap();
+            // The file's ladder sizes the GPUs only until the job runner has read the catalogue.
+            for key in shared::KEYS.iter().filter(|key| **key != "render.ladder") {
+                assert!(!source.contains(&format!("config.{key}")), "{key}");
+            }
+        }
+    }
+
     #[tokio::test]
     async fn the_first_node_sets_the_settings_of_the_cluster() {
         let catalog = Handle::in_memory(NodeId(1));

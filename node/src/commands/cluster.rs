@@ -158,7 +158,8 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
             },
         )
         .await?;
-    for sentence in &applied.sentences {
+    let restarts = config.restarts(&applied.started_with);
+    for sentence in applied.sentences.iter().chain(&restarts) {
         say(shared, sentence);
     }
     if !applied.compared_settings {
@@ -227,7 +228,7 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
     for sentence in &silent {
         say(shared, sentence);
     }
-    if !shared.json && silent.is_empty() {
+    if !shared.json && silent.is_empty() && restarts.is_empty() {
         println!("The cluster matches the file.");
     }
     Ok(())

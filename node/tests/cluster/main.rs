@@ -350,6 +350,17 @@ fn a_restarted_follower_applies_a_changed_setting(cluster: &mut Cluster) {
     let to = cluster.machines[0].url.clone();
     let applied = done(&["apply", &cluster.file(), "--to", &to]);
     assert!(!applied.contains("max_attempts"), "{applied}");
+
+    let text = fs::read_to_string(cluster.file()).expect("there");
+    let edited = cluster.path("edited.toml").display().to_string();
+    let text = text.replace("[render]\n", "[render]\nkeep_location = true\n");
+    fs::write(&edited, text).expect("written");
+    let applied = done(&["apply", &edited, "--to", &to]);
+    let asks_for_restart = applied.contains("To apply render.keep_location, copy");
+    assert!(
+        asks_for_restart && !applied.contains("matches"),
+        "{applied}"
+    );
 }
 
 /// Kills the node that receives an upload. The client must continue on another node without sending

@@ -1,5 +1,7 @@
 //! Pure: node status reports, sent to the leader every few seconds and not replicated.
 
+use std::collections::BTreeMap;
+
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
@@ -51,7 +53,15 @@ pub struct StatusReport {
     /// never publishes.
     pub publish_problem: Since<3, Option<String>>,
     pub site_traffic: Since<3, SiteTraffic>,
+    /// Whether other programs use so much of the CPU that its renders are slow.
+    pub is_cpu_busy: Since<4, bool>,
+    /// The settings with which it was started; `None` on a pool worker and in older versions.
+    pub started_with: Since<4, Option<Fingerprints>>,
 }
+
+/// Short hashes of the settings that a node reads only when it starts, by key. Keys that have their
+/// default value are left out.
+pub type Fingerprints = BTreeMap<String, u32>;
 
 /// One node's use of its site's link, which carries the traffic to other sites and to the origin.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
@@ -95,6 +105,8 @@ impl StatusReport {
             hold: Since::default(),
             publish_problem: Since::default(),
             site_traffic: Since::default(),
+            is_cpu_busy: Since::default(),
+            started_with: Since::default(),
         }
     }
 }

@@ -291,6 +291,8 @@ fn reports(golden: &mut Golden) {
         hold: Since::default(),
         publish_problem: Since::default(),
         site_traffic: Since::default(),
+        is_cpu_busy: Since::default(),
+        started_with: Since::default(),
     };
     golden.check("vitals", &vitals);
     let held = StatusReport {
@@ -299,6 +301,12 @@ fn reports(golden: &mut Golden) {
         ..vitals.clone()
     };
     golden.check("vitals_held", &held);
+    let busy = StatusReport {
+        is_cpu_busy: Since(true),
+        started_with: Since(Some([("render.sandbox".to_owned(), 7)].into())),
+        ..vitals.clone()
+    };
+    golden.check("vitals_busy", &busy);
     let gpu = GpuStatus {
         id: "nvidia0".to_owned(),
         name: "GPU".to_owned(),

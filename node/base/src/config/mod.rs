@@ -25,6 +25,7 @@ mod render;
 pub mod rule;
 pub mod shared;
 mod site;
+pub mod startup;
 mod store;
 mod units;
 mod watch;

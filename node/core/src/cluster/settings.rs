@@ -7,11 +7,16 @@ use catalog::editing::proxy::ProxyCommand;
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
 use node_base::config::shared::{self, RULES, SITES, Shared};
+use node_base::config::startup::StartedWith;
 use node_base::config::{self, rule};
+use node_base::runtime::now;
 use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::media::Lazy;
 use protocol::name::folded;
 use serde_json::Value;
+use tokio::sync::watch;
+
+use crate::node_status::{Table, is_online};
 
 /// The file in the data folder that records the values on which the node's configuration file and
 /// the cluster last agreed.
@@ -137,6 +142,18 @@ pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Ve
         }
     }
     Ok(found.iter().map(Difference::made).collect())
+}
+
+/// The settings that the online nodes read when they started.
+pub fn started_with(catalog: &Handle, statuses: &watch::Receiver<Table>) -> StartedWith {
+    let reports = Table::clone(&statuses.borrow());
+    catalog.read(|catalog| {
+        let nodes = catalog.permanent_members().filter_map(|node| {
+            let report = reports.get(&node.id).filter(|it| is_online(it, now()))?;
+            Some((node.name.clone(), report.started_with.0.clone()))
+        });
+        nodes.collect()
+    })
 }
 
 fn check_lazy(lazy: Lazy, level: FormatLevel) -> Result<(), config::Error> {

@@ -28,7 +28,7 @@ use node_base::config::{Work, Zone};
 use node_base::runtime::{Reading, blocking, now};
 use protocol::cluster::format_level::Since;
 use protocol::cluster::node_status::{
-    Hold, PauseReason, SiteTraffic, StatusReport, VitalsReply, WrongPasswords,
+    Fingerprints, Hold, PauseReason, SiteTraffic, StatusReport, VitalsReply, WrongPasswords,
 };
 use protocol::cluster::throughput::Throughput;
 use protocol::gpu::{GpuState, GpuStatus};
@@ -115,6 +115,8 @@ pub struct Rendering {
     pub gpus: watch::Sender<Vec<GpuStatus>>,
     /// Set by the renderer.
     pub throughputs: watch::Sender<Vec<Throughput>>,
+    /// Whether other programs slow the renders down. Set by the renderer.
+    pub is_cpu_busy: watch::Sender<bool>,
     /// Load that other programs put on each GPU, in thousandths by GPU id. Read by the renderer.
     pub gpu_load: watch::Sender<BTreeMap<String, u16>>,
     /// Set while the node must hand back its jobs and accept no more. A change is reported at once.
@@ -129,6 +131,7 @@ pub struct Service {
     rest: watch::Sender<Option<PauseReason>>,
     rendering: Rendering,
     resting: IdleTime,
+    started_with: Option<Fingerprints>,
     began: Timestamp,
 }
 
@@ -263,9 +266,15 @@ impl Service {
             rest,
             rendering: Rendering::default(),
             resting,
+            started_with: None,
             began: now(),
         };
         Ok((service, handle))
+    }
+
+    /// Adds the settings with which this node was started to its reports.
+    pub fn report_settings(&mut self, started_with: Fingerprints) {
+        self.started_with = Some(started_with);
     }
 
     /// The handle to give to the renderer.
@@ -353,6 +362,8 @@ impl Service {
         vitals.gpus = Since(self.rendering.gpus.borrow().clone());
         vitals.throughputs = Since(self.rendering.throughputs.borrow().clone());
         vitals.hold = Since(*self.rendering.hold.borrow());
+        vitals.is_cpu_busy = Since(*self.rendering.is_cpu_busy.borrow());
+        vitals.started_with = Since(self.started_with.clone());
         let pending = options.catalog.pending().own_items();
         let uploads = pending.iter().filter(|item| item.as_file().is_some());
         vitals.site_traffic = Since(SiteTraffic {

@@ -18,6 +18,7 @@ pub(super) fn restrict(report: &mut StatusReport) {
         report.installed = Since::default();
         report.wrong_passwords = Since::default();
         report.publish_problem = Since::default();
+        report.started_with = Since::default();
     }
 }
 

@@ -16,6 +16,7 @@ use tracing::{info, warn};
 
 use super::Error;
 use super::active_upload::{ActiveUpload, WriterToken};
+use super::card_identity::{is_unreachable, offline_nodes};
 use super::pack::is_superseded;
 use super::registry::Handle;
 use super::session::{Meta, Session, Stage};
@@ -92,8 +93,7 @@ impl Handle {
     }
 
     async fn begin_file(&self, caller: Caller, begin: Begin<'_>) -> Result<Opened, Error> {
-        let chars_max = self.inner().options.filename_chars as usize;
-        let filename = display_name(begin.filename, chars_max)?;
+        let filename = display_name(begin.filename, self.filename_chars())?;
         self.check_begin(&begin)?;
         if !begin.is_trusted {
             self.check_quota(begin.owner, begin.size_bytes)?;
@@ -136,6 +136,14 @@ impl Handle {
         self.check_drained(&begin)?;
         let live = self.create(caller, begin, filename).await?;
         self.resume(live).await
+    }
+
+    /// The hash of the finished upload with this key, if this node still remembers one.
+    pub(crate) fn finished_hash(&self, key: &FileKey) -> Option<BlobHash> {
+        match self.by_key(key)?.meta().stage {
+            Stage::Finished(hash) => Some(hash),
+            Stage::Receiving | Stage::Adopting(_) => None,
+        }
     }
 
     /// Finds an upload and makes the caller its writer. When this returns, the previous writer has
@@ -217,7 +225,8 @@ impl Handle {
             }
             Some(live.take_over().await?)
         };
-        let expires_at = live.session().expires_at(self.inner().options.expiry);
+        let expiry = self.expiry();
+        let expires_at = live.session().expires_at(expiry);
         Ok(Opened {
             live,
             ticket,
@@ -365,17 +374,23 @@ impl Handle {
     }
 
     /// Whether an earlier upload of the same file is obsolete: its video was deleted, its original
-    /// is damaged or lost, it was aborted or finished on another node, or it is a superseded pack.
+    /// is damaged, lost or unreachable, it was aborted or finished on another node, or it is a
+    /// superseded pack.
     async fn is_stale(&self, live: &ActiveUpload) -> Result<bool, Error> {
         let catalogue = &self.inner().catalogue;
         let (upload, video) = (live.upload(), live.video());
+        let offline = offline_nodes(catalogue);
         let is_gone = || match live.meta().stage {
             // The client then sends the file again, which repairs the original.
             Stage::Finished(hash) if self.inner().blobs.is_damaged(&hash) => true,
             _ if self.has_item(video) => false,
             Stage::Finished(_) => catalogue.read(|all| {
                 let found = all.video_of_upload(upload).or_else(|| all.video(video));
-                found.is_none_or(|video| all.lacks_original(video) || is_superseded(all, video.id))
+                found.is_none_or(|video| {
+                    all.lacks_original(video)
+                        || is_unreachable(video, &offline)
+                        || is_superseded(all, video.id)
+                })
             }),
             Stage::Receiving => catalogue.read(|all| all.upload(upload).is_none()),
             Stage::Adopting(_) => false,

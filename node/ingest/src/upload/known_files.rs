@@ -104,7 +104,7 @@ impl Handle {
         if !self.has_original(&blob, size_bytes) {
             return Ok(None);
         }
-        let filename = display_name(filename, self.options().filename_chars as usize)?;
+        let filename = display_name(filename, self.filename_chars())?;
         let catalogue = &self.inner().catalogue;
         // The catalogue compares names byte by byte. If an existing video has the same name in
         // another Unicode form, use that video's form.

@@ -33,8 +33,18 @@ impl Handle {
 
     /// Largest file that is accepted.
     pub fn size_max_bytes(&self) -> u64 {
-        let options = &self.inner().options;
-        options.size_max_bytes.min(protocol::upload::FILE_SIZE_MAX)
+        let max_bytes = self.catalogue().read(|all| all.settings().upload_max_bytes);
+        max_bytes.min(protocol::upload::FILE_SIZE_MAX)
+    }
+
+    /// An upload without activity for this long is removed.
+    pub fn expiry(&self) -> Span {
+        self.catalogue().read(|all| all.settings().upload_expiry)
+    }
+
+    /// Longer file names are truncated to this many characters.
+    pub(super) fn filename_chars(&self) -> usize {
+        (self.catalogue()).read(|all| all.settings().filename_max_chars as usize)
     }
 
     pub(super) fn check_size(&self, size_bytes: u64) -> Result<(), Error> {

@@ -45,15 +45,9 @@ pub use cluster::Peers;
 pub use reconcile::Service;
 pub use registry::{Handle, Progress};
 
-/// Upload settings from the node's configuration.
+/// Upload settings from the node's configuration. The cluster-wide ones are in the catalogue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Options {
-    /// Largest file that is accepted.
-    pub size_max_bytes: u64,
-    /// An upload without activity for this long is removed.
-    pub expiry: Span,
-    /// Longer file names are truncated to this many characters.
-    pub filename_chars: u32,
     /// Free space that an upload must leave on the disk.
     pub reserve_bytes: u64,
     /// Number of nodes that must store a chunk before it is acknowledged: 1 or 2.
@@ -70,9 +64,6 @@ pub struct Options {
 impl Default for Options {
     fn default() -> Self {
         Self {
-            size_max_bytes: 1 << 40,
-            expiry: Span::from_secs(7 * 86_400),
-            filename_chars: 255,
             reserve_bytes: 1 << 30,
             copies: 1,
             cors_origins: Vec::new(),

@@ -131,8 +131,9 @@ impl Service {
                 self.handle.resume_handover(&live, donor).await;
             }
         }
+        let expiry = self.handle.expiry();
         for live in self.handle.private() {
-            if self.has_expired(live.session().expires_at(self.handle.options().expiry)) {
+            if self.has_expired(live.session().expires_at(expiry)) {
                 info!(upload = %live.upload(), "upload expired");
                 self.handle.remove(&live).await?;
             }
@@ -210,8 +211,8 @@ impl Service {
 
     /// `is_registered` says whether the catalogue or a pending item has the upload on this node.
     async fn settle(&self, live: &Arc<ActiveUpload>, is_registered: bool) -> Result<(), Error> {
-        let meta = live.meta();
-        let expires_at = live.session().expires_at(self.handle.options().expiry);
+        let (meta, expiry) = (live.meta(), self.handle.expiry());
+        let expires_at = live.session().expires_at(expiry);
         match meta.stage {
             Stage::Adopting(_) => match self.handle.finish(live, None).await {
                 Ok(_) => Ok(()),

@@ -89,7 +89,7 @@ pub(crate) async fn start(
     let passwords = Passwords::default();
     let share = Share::of_process();
     let publisher = origin.clone();
-    let (status_service, statuses) = node_status::Service::new(node_status::Options {
+    let (mut status_service, statuses) = node_status::Service::new(node_status::Options {
         catalog: catalog.clone(),
         cluster: identity.cluster(),
         pool: net.pool(alpn::VITALS)?,
@@ -113,6 +113,7 @@ pub(crate) async fn start(
     })?;
     let renditions = open_renditions(&data_dir, &catalog, &identity, &net, &link, &statuses)?;
     let edge = edge.with_renditions(renditions.clone());
+    status_service.report_settings(config.fingerprints(&node.name).unwrap_or_default());
     let render_status = status_service.rendering();
     services.add("node status", |stop| status_service.run(stop));
     services.add("binary upgrade", |stop| {

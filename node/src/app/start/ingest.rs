@@ -105,9 +105,6 @@ pub(crate) fn start(
 
 fn upload_options(config: &Config) -> upload::Options {
     upload::Options {
-        size_max_bytes: config.limits.upload_size.as_bytes(),
-        expiry: config.limits.upload_expiry.into(),
-        filename_chars: config.limits.filename_chars,
         copies: config.ingest.copies,
         reserve_bytes: config.limits.disk_reserve.as_bytes(),
         // Also allow the URLs of all nodes, because the web UI fails over to another node if its

@@ -87,6 +87,10 @@ pub struct Applied {
     /// Whether settings were applied as well. Older nodes apply only `nodes`.
     #[serde(default)]
     pub compared_settings: bool,
+    /// For each online node, hashes of the settings that it read when it started, by key; `null` if
+    /// its version doesn't report them. `reelmesh apply` uses them to name the nodes to restart.
+    #[serde(default)]
+    pub started_with: BTreeMap<String, Option<BTreeMap<String, u32>>>,
 }
 
 /// Whether to drain a node.

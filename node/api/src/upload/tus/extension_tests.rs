@@ -9,7 +9,7 @@ use catalog::access::caller::Caller;
 use http_body_util::{BodyExt, StreamBody};
 use hyper::body::Frame;
 use media::checksum::Hasher;
-use node_ingest::upload::{self, Options, Service};
+use node_ingest::upload::{self, Service};
 use protocol::http::Page;
 use protocol::http::upload::Upload;
 use protocol::id::BlobHash;
@@ -145,14 +145,15 @@ async fn a_length_may_be_set_after_the_last_byte_and_never_changes() {
 
 #[tokio::test]
 async fn an_upload_without_length_ends_at_the_largest_file() {
-    let f = Fixture::with(Options {
-        size_max_bytes: 1000,
-        ..Options::default()
-    });
+    let f = Fixture::new();
+    f.configure(|it| it.upload_max_bytes = 1000).await;
     let path = f.begin(&[("upload-defer-length", "1")]).await;
     let (status, _) = f.patch(&path, 0, vec![1; 1001]).await;
     assert_eq!(status, StatusCode::PAYLOAD_TOO_LARGE);
     assert_eq!(f.offset(&path).await, 1000, "what fits is kept");
+    // A higher limit applies without a restart.
+    f.configure(|it| it.upload_max_bytes = 2000).await;
+    f.create(2000).await;
 }
 
 #[tokio::test]
@@ -270,13 +271,18 @@ async fn joining_continues_after_a_crash() {
 
 #[tokio::test]
 async fn unfinished_uploads_expire() {
-    let f = Fixture::with(Options {
-        expiry: Span::from_secs(0),
-        ..Options::default()
-    });
+    let f = Fixture::new();
     let deferred = f.begin(&[("upload-defer-length", "1")]).await;
     let part = f.part(b"abc").await;
     let plain = f.create(3).await;
+    for path in [&deferred, &part, &plain] {
+        let upload = path.rsplit('/').next().unwrap().parse().unwrap();
+        let live = f.handle.find(upload).unwrap();
+        let touched_at = node_base::runtime::now() - Span::from_secs(120);
+        *live.session() = upload::session::Session::new(live.layout(), touched_at);
+    }
+    f.configure(|it| it.upload_expiry = Span::from_secs(60))
+        .await;
     Service::new(f.handle.clone()).reconcile().await.unwrap();
     for path in [deferred, part, plain] {
         let (status, _) = f.ask(&format!("HEAD {path}"), &[], "").await;

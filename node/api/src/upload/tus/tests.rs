@@ -5,6 +5,7 @@ use axum::body::Body;
 use axum::http::{HeaderMap, Request, Response, StatusCode};
 use bytes::Bytes;
 use catalog::access::caller::Caller;
+use catalog::cluster::settings::Settings;
 use http_body_util::BodyExt;
 use node_core::blob::Store;
 use node_ingest::upload::spool::Spool;
@@ -63,6 +64,14 @@ impl Fixture {
             handle,
             router,
         }
+    }
+
+    /// Changes the cluster's settings while the node runs.
+    pub(super) async fn configure(&self, change: impl FnOnce(&mut Settings)) {
+        let mut settings = self.catalogue.read(|all| all.settings().clone());
+        change(&mut settings);
+        let command = catalog::Command::SetSettings { settings };
+        self.catalogue.propose(Caller::Node, command).await.unwrap();
     }
 
     /// Number of uploads in the spool.
@@ -250,10 +259,8 @@ async fn creation_may_include_some_or_all_data() {
 #[tokio::test]
 #[expect(clippy::too_many_lines, reason = "one table")]
 async fn invalid_requests_get_the_status_that_tus_requires() {
-    let f = Fixture::with(Options {
-        size_max_bytes: 1000,
-        ..Options::default()
-    });
+    let f = Fixture::new();
+    f.configure(|it| it.upload_max_bytes = 1000).await;
     let path = f.create(100).await;
     let patch = format!("PATCH {path}");
     let unknown = "/api/v1/uploads/01890000-0000-7000-8000-000000000000";

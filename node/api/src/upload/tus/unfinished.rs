@@ -54,6 +54,7 @@ pub(super) fn list(handle: &Handle, base: &str, request: &Request) -> Response {
             && filter.size_bytes.is_none_or(|size| size == size_bytes)
     };
     let me = handle.name();
+    let expiry = handle.expiry();
     let here = handle.open_uploads().into_iter().filter_map(|live| {
         let meta = live.meta();
         // Uploads of unknown length and partial uploads can only be resumed by the client that
@@ -71,7 +72,7 @@ pub(super) fn list(handle: &Handle, base: &str, request: &Request) -> Response {
             offset_bytes: session.readable_bytes(),
             received_bytes: session.received_bytes(),
             created_at: meta.created_at,
-            expires_at: session.expires_at(handle.options().expiry),
+            expires_at: session.expires_at(expiry),
             is_active: session.expires_at(ACTIVE) > now,
             url: format!("{base}/{}", meta.upload),
             node: me.clone(),
@@ -88,7 +89,7 @@ pub(super) fn list(handle: &Handle, base: &str, request: &Request) -> Response {
             offset_bytes: 0,
             received_bytes: 0,
             created_at: away.opened_at,
-            expires_at: away.opened_at + handle.options().expiry,
+            expires_at: away.opened_at + expiry,
             // Only the node that holds the upload knows whether it is active. Assume that it is
             // while that node is up.
             is_active: away.is_up,
