@@ -23,6 +23,7 @@ use super::upload::Upload;
 use crate::access::api_token::{ApiToken, Charge};
 use crate::access::audit_log::Entry;
 use crate::access::users::{Moved, UserRecord};
+use crate::cluster::ca::CaState;
 use crate::cluster::membership::Token;
 use crate::cluster::node::Node;
 use crate::cluster::pool::PoolRecord;
@@ -94,6 +95,7 @@ pub enum Record {
     Receipt(Only<3, Receipt>) = 34,
     SequenceDefaults(Only<3, (ProjectId, sequence::Settings)>) = 35,
     Stringout(Only<3, Stringout>) = 36,
+    Ca(Only<4, CaState>) = 37,
 }
 
 impl Catalog {
@@ -152,6 +154,7 @@ impl Catalog {
         .chain(
             (self.sequence_defaults.clone().into_iter()).map(|d| Record::SequenceDefaults(Only(d))),
         )
+        .chain(self.ca.record())
     }
 
     /// Builds a catalogue from `records`, with new indexes.
@@ -255,6 +258,7 @@ impl Catalog {
             Record::Stringout(Only(stringout)) => {
                 self.stringouts.insert(stringout.id, Arc::new(stringout));
             }
+            Record::Ca(Only(state)) => *self.ca = state,
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));
             }

@@ -2,6 +2,7 @@
 
 pub mod alpn;
 pub mod bandwidth;
+pub mod ca;
 pub mod format_level;
 pub mod join;
 pub mod node_status;

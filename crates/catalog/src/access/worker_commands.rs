@@ -11,6 +11,7 @@ use protocol::media::probe_check;
 use crate::Catalog;
 use crate::Command;
 use crate::Request;
+use crate::cluster::ca::{CaCommand, Confirm};
 use crate::cluster::membership::ClusterCommand;
 use crate::cluster::pool::PoolCommand;
 use crate::command::JobResult;
@@ -78,6 +79,10 @@ impl Catalog {
             Command::Cluster(ClusterCommand::DropCopy(copy)) => copy.node == worker,
             Command::Cluster(ClusterCommand::MarkDamaged(Only(copy))) => copy.node == worker,
             Command::Cluster(ClusterCommand::RetireCopy(Only(copy))) => copy.node == worker,
+            Command::Cluster(ClusterCommand::HoldsCaKey(Only(report))) => report.node == worker,
+            Command::Cluster(ClusterCommand::Ca(Only(
+                CaCommand::RecordKey { node, .. } | CaCommand::Confirm(Confirm { node, .. }),
+            ))) => *node == worker,
             Command::InPlace(Only(InPlaceCommand::Mount(mount))) => mount.node == worker,
             _ => false,
         }

@@ -86,6 +86,7 @@ impl Record {
     fn without_nodes(self) -> Option<Self> {
         Some(match self {
             Self::Node(_)
+            | Self::Ca(_)
             | Self::Pool(Only(PoolRecord::Worker(_)))
             | Self::Session(_)
             | Self::Strikes(_)

@@ -14,6 +14,7 @@ use protocol::job::Unit;
 use protocol::preset::Lut;
 use protocol::time::Timestamp;
 
+use super::ca::CaState;
 use super::node::{Node, Role};
 use super::pool::{Pool, PoolRecord};
 use super::settings::Settings;
@@ -50,6 +51,7 @@ pub struct OwnWork {
     sounds: BTreeMap<(VideoId, VideoId), SyncedSound>,
     folders: BTreeMap<String, Folder>,
     pool: Vec<PoolRecord>,
+    ca: CaState,
 }
 
 /// A generation with only the units that this node is rendering or holds. Other nodes' units are
@@ -115,6 +117,7 @@ impl OwnWork {
             .chain(audio_tracks.map(|pair| Record::SyncedSound(Only(pair))))
             .chain(looks.map(|look| Record::Look(Only(look))))
             .chain(self.pool.iter().map(|p| Record::Pool(Only(p.clone()))))
+            .chain(self.ca.record())
             .collect()
     }
 
@@ -315,6 +318,8 @@ impl Catalog {
         });
         own.nodes
             .extend(voters.map(|voter| (voter.id, Arc::clone(voter))));
+        let known: Vec<NodeId> = own.nodes.keys().copied().collect();
+        own.ca = self.ca.subset(&known);
         for job in self.jobs_running_on(node) {
             own.take_job(self, job);
         }

@@ -72,6 +72,7 @@ use testkit::world::{
 };
 
 mod audio_sync;
+mod ca;
 mod colour_transforms;
 mod in_place;
 mod offline;
@@ -292,6 +293,8 @@ const fn name_of_cluster_command(command: &ClusterCommand) -> &'static str {
         ClusterCommand::RemoveLostNode(_) => "cluster_remove_lost_node",
         ClusterCommand::MarkDamaged(_) => "cluster_mark_damaged",
         ClusterCommand::RetireCopy(_) => "cluster_retire_copy",
+        ClusterCommand::HoldsCaKey(_) => "cluster_holds_ca_key",
+        ClusterCommand::Ca(Only(command)) => ca::name_of(command),
     }
 }
 
@@ -368,7 +371,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 175;
+const COMMANDS: usize = 181;
 
 fn person_id() -> PersonId {
     PersonId::derived(at_ms(0), 1, 11)
@@ -1062,6 +1065,7 @@ fn video() -> Video {
         pack: Since(None),
         fields: Since::default(),
         annotation: Since::default(),
+        added_by: Since::default(),
     }
 }
 
@@ -1322,6 +1326,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(safety::commands());
     commands.extend(upload_links::commands());
     commands.extend(pools::commands());
+    commands.extend(ca::commands());
     commands.extend(on_demand::commands());
     commands.push(offline::command());
     commands.extend(sequence::commands());
@@ -1376,6 +1381,7 @@ fn stored_bytes_never_change() {
         .chain(safety::records())
         .chain(upload_links::records())
         .chain(pools::records())
+        .chain(ca::records())
         .chain(offline::records())
         .chain(sequence::records())
         .chain(stringouts::records())
