@@ -131,7 +131,7 @@ async fn receive_quic(length: Duration, keys: &Path) -> anyhow::Result<u64> {
 
 async fn send_quic(length: Duration, keys: &Path) -> anyhow::Result<()> {
     let identity = Identity::open(keys)?;
-    let tls = authority::client_config(identity.authority_pem(), alpn::UPLOAD.names())?;
+    let tls = authority::client_config(&identity.authority_pem(), alpn::UPLOAD.names())?;
     let address = SocketAddr::new(far().parse()?, QUIC_PORT);
     let endpoint = transport::bind_client(address, tls)?;
     let connection = endpoint.connect(address, alpn::SERVER_NAME)?.await?;

@@ -34,7 +34,7 @@ pub(crate) fn prepare(dir: &Path) -> anyhow::Result<()> {
         let admission = Admission {
             node: NodeId(node),
             certificate_pem: founder.certify(NodeId(node), &public_key)?,
-            authority_pem: founder.authority_pem().to_owned(),
+            authority_pem: founder.authority_pem(),
             authority_key_pem: None,
             level: protocol::cluster::format_level::Since::default(),
         };

@@ -3,6 +3,7 @@
 //! TLS configurations are passed in; this crate neither creates nor validates certificates.
 
 pub mod congestion;
+mod distrust;
 pub mod endpoint;
 pub mod nearest;
 pub mod pool;
@@ -11,6 +12,7 @@ pub mod stream;
 mod threads;
 pub mod window;
 
+pub use distrust::Distrusted;
 pub use endpoint::{bind, bind_client};
 pub use pool::{DialError, Pool};
 pub use router::{Admit, Handler, Router, level};

@@ -11,6 +11,7 @@ use futures::future::{BoxFuture, Shared};
 use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, IdleTimeout, VarInt};
 
+use super::distrust::{Distrusted, close_on_change};
 use super::router::FULL_REASON;
 use super::{Error, endpoint};
 
@@ -65,6 +66,7 @@ pub struct Pool {
 struct Inner {
     endpoint: Endpoint,
     config: ClientConfig,
+    distrusted: Option<Distrusted>,
     slots: Mutex<BTreeMap<(String, String), Slot>>,
 }
 
@@ -80,6 +82,15 @@ impl Pool {
     /// # Errors
     /// The TLS configuration does not allow QUIC.
     pub fn new(endpoint: Endpoint, tls: rustls::ClientConfig) -> Result<Self, Error> {
+        Self::closing_on(None, endpoint, tls)
+    }
+
+    /// Like [`Self::new`], but closes its connections whenever `distrusted` changes.
+    pub fn closing_on(
+        distrusted: Option<Distrusted>,
+        endpoint: Endpoint,
+        tls: rustls::ClientConfig,
+    ) -> Result<Self, Error> {
         let mut config = ClientConfig::new(Arc::new(QuicClientConfig::try_from(tls)?));
         let mut transport = endpoint::transport(IDLE_MAX, KEEP_ALIVE);
         transport
@@ -90,6 +101,7 @@ impl Pool {
             inner: Arc::new(Inner {
                 endpoint,
                 config,
+                distrusted,
                 slots: Mutex::default(),
             }),
         })
@@ -136,7 +148,14 @@ impl Pool {
     ) -> Dialling {
         let inner = Arc::clone(&self.inner);
         let (address, name) = key.clone();
-        let dial = async move { inner.dial(&address, &name).await };
+        let distrusted = inner.distrusted.as_ref().map(Distrusted::subscribe);
+        let dial = async move {
+            let dialled = inner.dial(&address, &name).await;
+            if let (Ok(connection), Some(distrusted)) = (&dialled, distrusted) {
+                tokio::spawn(close_on_change(connection.clone(), distrusted));
+            }
+            dialled
+        };
         let dialling = dial.boxed().shared();
         // A separate task, so that the dial continues if the caller is cancelled.
         tokio::spawn(dialling.clone());

@@ -16,6 +16,8 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tracing::debug;
 
+use super::distrust::{Distrusted, close_on_change};
+
 /// Maximum concurrent handshakes.
 const HANDSHAKES_MAX: usize = 512;
 
@@ -51,6 +53,7 @@ pub type Admit = Box<dyn Fn(&Connection) -> Option<NodeId> + Send + Sync>;
 #[derive(Default, Clone)]
 pub struct Router {
     routes: BTreeMap<Vec<u8>, Route>,
+    distrusted: Distrusted,
 }
 
 #[derive(Clone)]
@@ -82,6 +85,12 @@ impl Router {
         self
     }
 
+    /// Closes the connections of peers with a certificate whenever `distrusted` changes.
+    #[must_use]
+    pub fn closing_on(self, distrusted: Distrusted) -> Self {
+        Self { distrusted, ..self }
+    }
+
     /// The ALPN names for the TLS configuration.
     pub fn protocols(&self) -> Vec<Vec<u8>> {
         self.routes.keys().cloned().collect()
@@ -105,10 +114,20 @@ impl Router {
             let router = self.clone();
             let shutdown = shutdown.clone();
             tasks.spawn(async move {
+                let distrusted = router.distrusted.subscribe();
                 let connection = connected(incoming).await;
                 drop(handshake);
-                if let Some(connection) = connection {
-                    router.serve(connection, shutdown).await;
+                let Some(connection) = connection else { return };
+                let watching = async {
+                    if connection.peer_identity().is_some() {
+                        close_on_change(connection.clone(), distrusted).await;
+                    }
+                    // The handler notices the closed connection and finishes by itself.
+                    std::future::pending::<()>().await;
+                };
+                tokio::select! {
+                    () = router.serve(connection.clone(), shutdown) => {}
+                    () = watching => {}
                 }
             });
         }

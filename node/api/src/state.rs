@@ -144,7 +144,7 @@ pub struct Api {
     /// The node reports not ready when its data disk has less free space than this.
     pub disk_floor_bytes: u64,
     /// Admits machines to the cluster.
-    pub membership: Membership,
+    pub membership: Reading<Membership>,
     /// Fetches originals that are stored on other nodes.
     pub originals: blob::Fetcher,
     /// Addresses of the web UI on all nodes.
@@ -182,7 +182,7 @@ pub struct Api {
     pub sweeping: SweepSettings,
     pub passwords: Passwords,
     /// How playback grants are signed.
-    pub delivery: grants::Options,
+    pub delivery: Reading<grants::Options>,
     pub web_ui: WebUi,
     pub transient: Transient,
 }
@@ -252,10 +252,10 @@ impl Api {
         };
         Self {
             logs,
-            membership: Membership {
+            membership: Reading::new(|| Membership {
                 authority: protocol::id::BlobHash::of(b"authority"),
                 admits: true,
-            },
+            }),
             pages: Pages::new([]),
             raise_level_after: None,
             require_token,
@@ -291,7 +291,7 @@ impl Api {
                 grace: Duration::from_hours(48),
             },
             passwords: Passwords::default(),
-            delivery: grants::Options::default(),
+            delivery: Reading::new(grants::Options::default),
             web_ui: WebUi::for_tests(),
             transient: Transient::default(),
         }

@@ -13,7 +13,7 @@ use node_core::link::Link;
 use node_core::node_status;
 use node_core::origin::Origin;
 use node_ingest::upload;
-use protocol::cluster::alpn::{BANDWIDTH, OFFLINE, Protocol, RENDITION, VERIFY};
+use protocol::cluster::alpn::{BANDWIDTH, CA, OFFLINE, Protocol, RENDITION, VERIFY};
 use protocol::http::upload::quic::Quic;
 use transport::Threads;
 
@@ -52,7 +52,7 @@ impl Net {
         let address = node.quic;
         let protocols = [
             UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG, RESULT, BANDWIDTH, RENDITION, VERIFY,
-            OFFLINE,
+            OFFLINE, CA,
         ]
         .map(Protocol::names);
         let mut tls = identity
@@ -86,14 +86,19 @@ impl Net {
         };
         Ok(Some(node_api::Tls {
             config: Arc::new(public.server_config()?),
-            quic_port: self.quic()?.port,
+            quic_port: self.quic()?.read().port,
         }))
     }
 
     /// A connection pool to other nodes for one protocol.
     pub(crate) fn pool(&self, protocol: Protocol) -> anyhow::Result<transport::Pool> {
         let tls = self.identity.peer_config(protocol.names())?;
-        Ok(transport::Pool::new(self.endpoint.clone(), tls)?)
+        let (distrusted, endpoint) = (self.identity.distrusted(), self.endpoint.clone());
+        Ok(transport::Pool::closing_on(
+            Some(distrusted),
+            endpoint,
+            tls,
+        )?)
     }
 
     /// Maps each protocol to the service that handles it.
@@ -117,7 +122,13 @@ impl Net {
                 peers.admit_with_pool_workers(connection)
             })
         };
-        let mut router = transport::Router::default();
+        let ca = Arc::new(cluster::ca_server::Server {
+            identity: Arc::clone(&self.identity),
+            peers: peers.clone(),
+        });
+        let mut router = transport::Router::default()
+            .closing_on(self.identity.distrusted())
+            .route(CA.names(), ca, PEERS_MAX);
         if !peers.catalog.has_no_replica() {
             let arbiter = cluster::rpc::Server::new(link.clone(), admit_with_pool_workers());
             router = router.route(BANDWIDTH.names(), arbiter, PEERS_MAX);
@@ -184,17 +195,18 @@ impl Net {
     }
 
     /// The parameters that clients need to connect to the endpoint.
-    pub(crate) fn quic(&self) -> anyhow::Result<Quic> {
+    pub(crate) fn quic(&self) -> anyhow::Result<Reading<Quic>> {
         let bound = self
             .endpoint
             .local_addr()
             .context("cannot determine the QUIC endpoint's address")?;
-        Ok(Quic {
+        let identity = Arc::clone(&self.identity);
+        Ok(Reading::new(move || Quic {
             port: bound.port(),
             listens_on: Some(bound.ip()).filter(|ip| !ip.is_unspecified()),
             server_name: protocol::cluster::alpn::SERVER_NAME.to_owned(),
-            authority_pem: self.identity.authority_pem().to_owned(),
-        })
+            authority_pem: identity.authority_pem(),
+        }))
     }
 }
 

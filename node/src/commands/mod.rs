@@ -10,6 +10,7 @@ mod pause;
 mod recover;
 #[cfg(test)]
 mod reference;
+mod rotate_ca;
 mod serve;
 #[cfg(test)]
 mod tests;
@@ -52,7 +53,7 @@ pub(crate) enum Command {
     /// Resume rendering on this machine after `reelmesh pause`.
     #[command(after_help = examples!("resume", "resume --id slurm-4711", "resume --all"))]
     Resume(pause::ResumeArgs),
-    /// Create or recover a cluster, or finalise an upgrade.
+    /// Create or recover a cluster, finalise an upgrade, or rotate the cluster's CA.
     #[command(subcommand, after_help = examples!("cluster init --config cluster.toml --node node-1"))]
     Cluster(Cluster),
     /// Join this machine to a cluster.
@@ -102,6 +103,7 @@ impl NodeCommands for Command {
                 cluster::init(shared, &args).map(|()| ExitCode::SUCCESS)
             }
             Self::Cluster(Cluster::Recover(args)) => block_on(recover::run(shared, args)),
+            Self::Cluster(Cluster::RotateCa(args)) => block_on(rotate_ca::run(shared, args)),
             Self::Cluster(Cluster::Finalise) => block_on(cluster::finalise(shared)),
             Self::Join(args) => block_on(cluster::join(shared, args)),
             Self::Apply(args) => block_on(cluster::apply(shared, args)),

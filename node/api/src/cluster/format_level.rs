@@ -39,14 +39,19 @@ pub(crate) async fn raise_level(
 
 /// Fails below format level 3, which `action` needs.
 pub(crate) fn require_third(api: &Api, action: &str) -> Result<(), Error> {
+    require_level(api, FormatLevel::THIRD, action)
+}
+
+/// Fails below format level `needed`, which `action` needs.
+pub(crate) fn require_level(api: &Api, needed: FormatLevel, action: &str) -> Result<(), Error> {
     let level = api.catalog.level();
-    if level >= FormatLevel::THIRD {
+    if level >= needed {
         return Ok(());
     }
     Err(Error::conflict(
         "format_level_too_low",
         format!(
-            "{action} requires format level 3, but the cluster is at format level {level}. Upgrade all nodes, then run `reelmesh cluster finalise`. `reelmesh nodes ls` shows what the upgrade is waiting for."
+            "{action} requires format level {needed}, but the cluster is at format level {level}. Upgrade all nodes, then run `reelmesh cluster finalise`. `reelmesh nodes ls` shows what the upgrade is waiting for."
         ),
     ))
 }

@@ -1,6 +1,7 @@
 //! Nodes, membership and cluster-wide settings.
 
 pub(crate) mod backup;
+pub(crate) mod ca;
 pub(crate) mod connection;
 pub(crate) mod format_level;
 pub(crate) mod health;

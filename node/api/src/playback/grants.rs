@@ -86,7 +86,7 @@ pub(crate) fn for_guests(
     let expires = grant::expiry(now, GUEST_LIFE);
     let expires = ends_at.map_or(expires, |end| end.min(expires));
     let left = expires.since(now).as_millis();
-    let grant = grant::sign(api.delivery.scheme, key, video, expires);
+    let grant = grant::sign(api.delivery.read().scheme, key, video, expires);
     Some(GuestGrant {
         prefix: prefix(api, catalog, video, &grant),
         renew_at: now + Span::from_millis(left / 2),
@@ -98,9 +98,10 @@ pub(crate) fn check(api: &Api, grant: &str, video: VideoId) -> Result<Span, Erro
     let now = api.catalog.time_of_day();
     let checked = api.catalog.read(|catalog| {
         // Also accept the next key, because the node that signed the grant may already use it.
-        let announced = api.delivery.announced(catalog);
+        let options = api.delivery.read();
+        let announced = options.announced(catalog);
         let keys = keys(catalog).chain(announced.as_ref().map(Announced::key));
-        grant::verify(api.delivery.scheme, keys, grant, video, now)
+        grant::verify(options.scheme, keys, grant, video, now)
     });
     match checked {
         Ok(expires) => Ok(expires.since(now)),
@@ -120,7 +121,7 @@ pub(crate) async fn give(
     Id(id): Id<VideoId>,
 ) -> Result<axum::Json<Grant>, Error> {
     let now = api.catalog.time_of_day();
-    let Options { scheme, life, .. } = api.delivery;
+    let Options { scheme, life, .. } = api.delivery.read();
     api.catalog.read(|catalog| {
         let video = catalog
             .video(id)
@@ -190,7 +191,9 @@ pub(crate) async fn list_keys(
             );
         }
     });
-    let keys = api.catalog.read(|catalog| listed(catalog, api.delivery));
+    let keys = api
+        .catalog
+        .read(|catalog| listed(catalog, api.delivery.read()));
     Ok(axum::Json(keys))
 }
 
@@ -218,7 +221,7 @@ pub(crate) async fn add_key(
     let newest = |catalog: &Catalog| catalog.signing_keys().last().map_or(0, |key| key.id);
     let (after, next) = api
         .catalog
-        .read(|catalog| (newest(catalog), api.delivery.announced(catalog)));
+        .read(|catalog| (newest(catalog), api.delivery.read().announced(catalog)));
     let secret = if announced {
         next.ok_or_else(Error::no_announced_key)?.secret
     } else {
@@ -229,7 +232,9 @@ pub(crate) async fn add_key(
     api.catalog
         .propose(caller, Command::Delivery(command))
         .await?;
-    let keys = api.catalog.read(|catalog| listed(catalog, api.delivery));
+    let keys = api
+        .catalog
+        .read(|catalog| listed(catalog, api.delivery.read()));
     Ok(axum::Json(keys))
 }
 

@@ -276,7 +276,7 @@ async fn http_3_serves_the_same_beside_the_other_protocols() {
     .await;
     assert_eq!(status, StatusCode::NOT_FOUND);
     // The other protocols are served with the cluster's certificate, not the public one.
-    let authority = secured.identity.authority_pem().to_owned();
+    let authority = secured.identity.authority_pem();
     assert!(secured.dial(&authority, b"other/1").await.is_ok());
     assert!(secured.dial(&authority, HTTP3).await.is_err());
     assert!(secured.dial(&secured.pem, b"other/1").await.is_err());

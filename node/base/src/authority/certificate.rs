@@ -13,7 +13,7 @@ use super::Error;
 /// Certificates outlive the machines of the cluster: access ends by removing a node, not by expiry.
 const NOT_AFTER_YEAR: i32 = 2126;
 
-/// The cluster's id is derived from the CA certificate.
+/// The cluster's id is derived from the certificate of its first CA.
 pub(super) fn cluster_of(authority: &CertificateDer<'_>) -> ClusterId {
     let hash = blake3::derive_key("reelmesh 2026 cluster id v1", authority);
     let bytes = *hash.first_chunk().expect("32 bytes have a first 16");

@@ -5,25 +5,22 @@ use std::sync::Arc;
 use protocol::id::BlobHash;
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::version::TLS13;
 use rustls::{ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
 
+use super::credentials::{Certificate, roots};
 use super::{Error, provider};
 
-/// TLS configuration of a client that trusts `authority_pem` alone.
+/// TLS configuration of a client that trusts only the CAs in `authority_pem`.
 ///
 /// # Errors
 /// The text contains no certificate.
 pub fn client_config(authority_pem: &str, alpn: Vec<Vec<u8>>) -> Result<ClientConfig, Error> {
-    let certificate =
-        CertificateDer::from_pem_slice(authority_pem.as_bytes()).map_err(Error::Given)?;
-    let mut roots = RootCertStore::empty();
-    roots.add(certificate)?;
+    let trusted = Certificate::all(authority_pem).map_err(Error::Given)?;
     let mut config = ClientConfig::builder_with_provider(provider())
         .with_protocol_versions(&[&TLS13])?
-        .with_root_certificates(roots)
+        .with_root_certificates(roots(&trusted)?)
         .with_no_client_auth();
     config.alpn_protocols = alpn;
     Ok(config)

@@ -1,30 +1,36 @@
 //! The cluster's certificate authority (CA) and this node's certificate, stored under `tls/`.
 //!
 //! The first node creates the CA; other nodes get a certificate from it when they join. The
-//! cluster's id is derived from the CA, so another CA means another cluster. Clients trust this CA
-//! alone. They download its certificate over the node's HTTP API, so they trust QUIC exactly as far
-//! as that address. The CA's private key is sent to voters, encrypted and only for a voter's join
-//! token, so that each of them can admit machines.
+//! cluster's id is derived from its first CA, and is part of every node's certificate. Clients
+//! download the CA certificate over the node's HTTP API, so they trust QUIC exactly as far as that
+//! address. The CA's private key is sent only to voters, so that each of them can admit machines.
 
 mod certificate;
 mod client;
+mod credentials;
+mod live;
 pub mod peers;
+mod rotation;
 
 use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use catalog::cluster::ca::FOUNDER;
 use protocol::cluster::join::Admission;
 use protocol::id::{BlobHash, ClusterId, NodeId};
 use rcgen::{Issuer, KeyPair};
+use rustls::client::Resumption;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
-use rustls::server::WebPkiClientVerifier;
 use rustls::version::TLS13;
-use rustls::{ClientConfig, RootCertStore, ServerConfig};
+use rustls::{ClientConfig, ServerConfig};
+use transport::Distrusted;
 
 use self::certificate::{UntrustedKey, authority_params, cluster_of, node_params};
+use self::credentials::{Certificate, Credentials, to_pem};
+use self::live::{Live, Prepared};
 use crate::platform;
 
 pub use self::certificate::check_public_key;
@@ -34,9 +40,6 @@ const AUTHORITY_CERT: &str = "authority.pem";
 const AUTHORITY_KEY: &str = "authority.key";
 const NODE_CERT: &str = "node.pem";
 const NODE_KEY: &str = "node.key";
-
-/// The node that creates the cluster.
-const FOUNDER: NodeId = NodeId(1);
 
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
@@ -59,8 +62,12 @@ pub enum Error {
         "{path} does not contain a node ID; move the tls folder aside and join the cluster again"
     )]
     Nameless { path: PathBuf },
-    #[error("this node does not have the cluster's CA key; use a voter instead")]
+    #[error(
+        "the node that was asked does not have the cluster's CA key; voters get it from each other automatically, so try again, and if that fails, run `reelmesh status` on that node"
+    )]
     NoAuthorityKey,
+    #[error("the key that another node sent does not belong to the cluster's CA")]
+    WrongAuthorityKey,
     #[error("the public key is not a P-256 key")]
     PublicKey,
     #[error("the certificate that the cluster issued is invalid")]
@@ -72,21 +79,12 @@ pub enum Error {
 pub struct Identity {
     node: NodeId,
     cluster: ClusterId,
-    authority_pem: String,
-    authority: CertificateDer<'static>,
-    /// The CA's private key. Only voters have it.
-    authority_key_pem: Option<Secret>,
-    chain: Vec<CertificateDer<'static>>,
+    public_key: peers::PublicKey,
     key: PrivateKeyDer<'static>,
-}
-
-/// Text that is left out of `Debug` output.
-struct Secret(String);
-
-impl std::fmt::Debug for Secret {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Secret")
-    }
+    /// The `tls` folder; `None` for a pool worker.
+    dir: Option<PathBuf>,
+    live: Arc<Live>,
+    distrusted: Distrusted,
 }
 
 /// The private key of a pool worker, which is never written to disk.
@@ -114,18 +112,35 @@ impl Identity {
     /// # Errors
     /// A certificate in `admission` is invalid.
     pub fn in_memory(key: &MemoryKey, admission: &Admission) -> Result<Self, Error> {
-        let authority = CertificateDer::from_pem_slice(admission.authority_pem.as_bytes())
-            .map_err(Error::Given)?;
-        let certificate = CertificateDer::from_pem_slice(admission.certificate_pem.as_bytes())
-            .map_err(|_| Error::Issued)?;
+        // Only the issuer, which comes first: a pool worker would never stop trusting an old CA.
+        let trusted = vec![Certificate::given(&admission.authority_pem)?];
+        let chain = Certificate::all(&admission.certificate_pem).map_err(|_| Error::Issued)?;
+        let key = PrivatePkcs8KeyDer::from(key.0.serialize_der()).into();
+        Self::new(Credentials::new(chain, trusted, ""), key, None)
+    }
+
+    fn new(
+        credentials: Credentials,
+        key: PrivateKeyDer<'static>,
+        dir: Option<&Path>,
+    ) -> Result<Self, Error> {
+        let own = std::slice::from_ref(&credentials.chain[0].der);
+        let (node, cluster) = peers::identify(own).ok_or_else(|| match dir {
+            Some(dir) => Error::Nameless {
+                path: dir.join(NODE_CERT),
+            },
+            None => Error::Issued,
+        })?;
+        let public_key = peers::public_key(own).ok_or(Error::PublicKey)?;
+        let live = Arc::new(Live::new(Prepared::new(credentials, &key)?));
         Ok(Self {
-            node: admission.node,
-            cluster: cluster_of(&authority),
-            authority_pem: admission.authority_pem.clone(),
-            authority_key_pem: None,
-            chain: vec![certificate, authority.clone()],
-            authority,
-            key: PrivatePkcs8KeyDer::from(key.0.serialize_der()).into(),
+            node,
+            cluster,
+            public_key,
+            key,
+            dir: dir.map(Path::to_owned),
+            live,
+            distrusted: Distrusted::default(),
         })
     }
 
@@ -163,35 +178,22 @@ impl Identity {
     }
 
     fn read(dir: &Path) -> Result<Self, Error> {
-        let path = dir.join(AUTHORITY_CERT);
-        let authority_pem = read_text(&path)?;
-        let authority = CertificateDer::from_pem_slice(authority_pem.as_bytes())
-            .map_err(|source| Error::Pem { path, source })?;
-        let path = dir.join(NODE_CERT);
-        let certificate =
-            CertificateDer::from_pem_file(&path).map_err(|source| Error::Pem { path, source })?;
+        let certificates = |name: &str| {
+            let path = dir.join(name);
+            let text = read_text(&path)?;
+            Certificate::all(&text).map_err(|source| Error::Pem { path, source })
+        };
+        let (trusted, chain) = (certificates(AUTHORITY_CERT)?, certificates(NODE_CERT)?);
         let path = dir.join(NODE_KEY);
         let key =
             PrivateKeyDer::from_pem_file(&path).map_err(|source| Error::Pem { path, source })?;
         let path = dir.join(AUTHORITY_KEY);
-        let authority_key_pem = if path.exists() {
-            Some(Secret(read_text(&path)?))
+        let ca_keys = if path.exists() {
+            read_text(&path)?
         } else {
-            None
+            String::new()
         };
-        let named = peers::identify(std::slice::from_ref(&certificate));
-        let (node, _) = named.ok_or_else(|| Error::Nameless {
-            path: dir.join(NODE_CERT),
-        })?;
-        Ok(Self {
-            node,
-            cluster: cluster_of(&authority),
-            authority_pem,
-            authority_key_pem,
-            chain: vec![certificate, authority.clone()],
-            authority,
-            key,
-        })
+        Self::new(Credentials::new(chain, trusted, &ca_keys), key, Some(dir))
     }
 
     /// Stores the certificates from joining a cluster; this machine's key is in `dir` already.
@@ -220,35 +222,68 @@ impl Identity {
         self.node == FOUNDER
     }
 
-    /// The CA certificate for clients. Not a secret.
-    pub fn authority_pem(&self) -> &str {
-        &self.authority_pem
+    pub fn public_key(&self) -> &[u8] {
+        &self.public_key
     }
 
-    /// Hash of the CA certificate, which join tokens contain.
+    /// The certificate of the CA that issued this node's own.
+    pub fn issuer_pem(&self) -> String {
+        self.live.get().credentials.issuer().pem.clone()
+    }
+
+    /// The trusted CA certificates, for clients. Not a secret. During a rotation there are several,
+    /// and this node's issuer comes first, because older clients read only one.
+    pub fn authority_pem(&self) -> String {
+        let now = self.credentials();
+        let others = now.trusted.iter().filter(|ca| *ca != now.issuer());
+        to_pem(std::iter::once(now.issuer()).chain(others))
+    }
+
+    /// Hash of the issuer's certificate, which join tokens contain.
     pub fn authority_hash(&self) -> BlobHash {
-        BlobHash::of(&self.authority)
+        BlobHash::of(&self.live.get().credentials.issuer().der)
     }
 
-    /// The private key of the CA, to be sent to another voter.
+    /// Whether this node has its issuer's key, and can therefore admit machines.
+    pub fn has_authority_key(&self) -> bool {
+        self.authority_key().is_ok()
+    }
+
+    /// The private key of this node's issuer, to be sent to another voter.
     ///
     /// # Errors
-    /// This node is not a voter.
-    pub fn authority_key_pem(&self) -> Result<&str, Error> {
-        match &self.authority_key_pem {
-            Some(Secret(pem)) => Ok(pem),
-            None => Err(Error::NoAuthorityKey),
-        }
+    /// This node does not have it.
+    pub fn authority_key_pem(&self) -> Result<String, Error> {
+        Ok(self.authority_key()?.serialize_pem())
     }
 
-    /// Issues a certificate for `node` with the public key `public_key`.
+    /// Like [`Self::authority_key_pem`], for the CA with the certificate `ca_pem`.
+    pub fn key_pem_of(&self, ca_pem: &str) -> Result<String, Error> {
+        let key = self.credentials().key_of(&Certificate::given(ca_pem)?)?;
+        Ok(key.serialize_pem())
+    }
+
+    /// Issues a certificate for `node` with the public key `public_key`, and returns its chain.
     ///
     /// # Errors
     /// This node does not have the CA's key, or the public key is invalid.
     pub fn certify(&self, node: NodeId, public_key: &[u8]) -> Result<String, Error> {
+        let now = self.credentials();
+        let mut chain = self.certify_by(&now.issuer().pem, node, public_key)?;
+        chain.push_str(&to_pem(&now.chain[1..]));
+        Ok(chain)
+    }
+
+    /// Like [`Self::certify`], for the CA with the certificate `ca_pem`, and without the chain.
+    pub fn certify_by(
+        &self,
+        ca_pem: &str,
+        node: NodeId,
+        public_key: &[u8],
+    ) -> Result<String, Error> {
         check_public_key(public_key)?;
-        let key = KeyPair::from_pem(self.authority_key_pem()?)?;
-        let issuer = Issuer::new(authority_params()?, &key);
+        let key = self.credentials().key_of(&Certificate::given(ca_pem)?)?;
+        let issuer = Issuer::new(authority_params()?, key.as_ref());
         let certificate =
             node_params(node, self.cluster)?.signed_by(&UntrustedKey(public_key), &issuer)?;
         Ok(certificate.pem())
@@ -265,7 +300,7 @@ impl Identity {
     /// # Errors
     /// This node does not have the authority's key.
     pub fn signing_seed(&self) -> Result<[u8; 32], Error> {
-        let key = KeyPair::from_pem(self.authority_key_pem()?)?;
+        let key = self.authority_key()?;
         let bytes = blake3::derive_key("reelmesh 2026 playback key seed v1", key.serialized_der());
         Ok(bytes)
     }
@@ -274,16 +309,15 @@ impl Identity {
     /// optional, but must be issued by this cluster; each protocol decides whether it requires one.
     ///
     /// # Errors
-    /// Key and certificate do not match.
+    /// Never with the built-in provider.
     pub fn server_config(&self, alpn: Vec<Vec<u8>>) -> Result<ServerConfig, Error> {
-        let clients = WebPkiClientVerifier::builder_with_provider(self.roots()?, provider())
-            .allow_unauthenticated()
-            .build()?;
         let mut config = ServerConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&TLS13])?
-            .with_client_cert_verifier(clients)
-            .with_single_cert(self.chain.clone(), self.key.clone_key())?;
+            .with_client_cert_verifier(self.live.clone())
+            .with_cert_resolver(self.live.clone());
         config.alpn_protocols = alpn;
+        // A resumed session skips the certificates, so it would outlive a rotation of the CA.
+        config.send_tls13_tickets = 0;
         Ok(config)
     }
 
@@ -291,20 +325,30 @@ impl Identity {
     /// `alpn`.
     ///
     /// # Errors
-    /// Key and certificate do not match.
+    /// Never with the built-in provider.
     pub fn peer_config(&self, alpn: Vec<Vec<u8>>) -> Result<ClientConfig, Error> {
         let mut config = ClientConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&TLS13])?
-            .with_root_certificates(self.roots()?)
-            .with_client_auth_cert(self.chain.clone(), self.key.clone_key())?;
+            .dangerous()
+            .with_custom_certificate_verifier(self.live.clone())
+            .with_client_cert_resolver(self.live.clone());
         config.alpn_protocols = alpn;
+        config.resumption = Resumption::disabled();
         Ok(config)
     }
 
-    fn roots(&self) -> Result<Arc<RootCertStore>, Error> {
-        let mut roots = RootCertStore::empty();
-        roots.add(self.authority.clone())?;
-        Ok(Arc::new(roots))
+    /// Tells the transport when to close its connections.
+    pub fn distrusted(&self) -> Distrusted {
+        self.distrusted.clone()
+    }
+
+    fn credentials(&self) -> Credentials {
+        self.live.get().credentials.clone()
+    }
+
+    fn authority_key(&self) -> Result<Arc<KeyPair>, Error> {
+        let now = self.live.get();
+        now.credentials.key_of(now.credentials.issuer())
     }
 }
 

@@ -3,10 +3,28 @@
 use std::os::unix::fs::PermissionsExt;
 
 use protocol::cluster::alpn::{SERVER_NAME, peer_name};
-use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier as _;
+use rustls::pki_types::{ServerName, UnixTime};
+use rustls::server::danger::ClientCertVerifier as _;
 
 use super::*;
+
+fn chain(identity: &Identity) -> Vec<CertificateDer<'static>> {
+    identity.live.get().certified.cert.clone()
+}
+
+fn accepts_client(server: &Identity, client: &Identity) -> bool {
+    let (chain, now) = (chain(client), UnixTime::now());
+    let verified = server.live.verify_client_cert(&chain[0], &chain[1..], now);
+    verified.is_ok()
+}
+
+fn accepts_server(client: &Identity, server: &Identity, name: &str) -> bool {
+    let (chain, now) = (chain(server), UnixTime::now());
+    let name = ServerName::try_from(name).unwrap();
+    let verified = (client.live).verify_server_cert(&chain[0], &chain[1..], &name, &[], now);
+    verified.is_ok()
+}
 
 #[test]
 fn a_restart_reads_the_same_certificates() {
@@ -15,7 +33,7 @@ fn a_restart_reads_the_same_certificates() {
     let first = Identity::open(&tls).unwrap();
     let second = Identity::open(&tls).unwrap();
     assert_eq!(first.authority_pem(), second.authority_pem());
-    assert_eq!(first.chain, second.chain);
+    assert_eq!(chain(&first), chain(&second));
     for key in [AUTHORITY_KEY, NODE_KEY] {
         let mode = fs::metadata(tls.join(key)).unwrap().permissions().mode();
         assert_eq!(
@@ -33,7 +51,7 @@ fn an_interrupted_first_start_is_completed() {
     fs::remove_file(dir.path().join(NODE_CERT)).unwrap();
     let identity = Identity::open(dir.path()).unwrap();
     identity.server_config(vec![b"x".to_vec()]).unwrap();
-    client_config(identity.authority_pem(), vec![b"x".to_vec()]).unwrap();
+    client_config(&identity.authority_pem(), vec![b"x".to_vec()]).unwrap();
 }
 
 #[test]
@@ -50,7 +68,7 @@ fn a_joined_node_has_the_same_cluster_and_its_own_id() {
     let admission = Admission {
         node: NodeId(2),
         certificate_pem: founder.certify(NodeId(2), &public_key).unwrap(),
-        authority_pem: founder.authority_pem().to_owned(),
+        authority_pem: founder.authority_pem(),
         authority_key_pem: None,
         level: protocol::cluster::format_level::Since::default(),
     };
@@ -89,33 +107,60 @@ fn a_pool_worker_can_authenticate_only_as_a_client() {
     let admission = Admission {
         node,
         certificate_pem: founder.certify(node, key.public_key()).unwrap(),
-        authority_pem: founder.authority_pem().to_owned(),
+        authority_pem: founder.authority_pem(),
         authority_key_pem: None,
         level: protocol::cluster::format_level::Since::default(),
     };
     let worker = Identity::in_memory(&key, &admission).unwrap();
     worker.peer_config(vec![b"x".to_vec()]).unwrap();
     assert_eq!(
-        peers::identify(&worker.chain),
+        peers::identify(&chain(&worker)),
         Some((node, founder.cluster()))
     );
+    assert!(accepts_client(&founder, &worker));
+    assert!(accepts_server(&worker, &founder, SERVER_NAME));
+    assert!(!accepts_server(&founder, &worker, SERVER_NAME));
+    let name = peer_name(node, founder.cluster());
+    assert!(!accepts_server(&founder, &worker, &name));
+}
 
-    let now = rustls::pki_types::UnixTime::now();
-    let clients = WebPkiClientVerifier::builder_with_provider(founder.roots().unwrap(), provider());
-    let clients = clients.build().unwrap();
-    assert!(
-        clients
-            .verify_client_cert(&worker.chain[0], &[], now)
-            .is_ok()
-    );
-    let servers = WebPkiServerVerifier::builder_with_provider(founder.roots().unwrap(), provider());
-    let servers = servers.build().unwrap();
-    let is_server = |identity: &Identity, name: &str| {
-        let name = rustls::pki_types::ServerName::try_from(name).unwrap();
-        let verified = servers.verify_server_cert(&identity.chain[0], &[], &name, &[], now);
-        verified.is_ok()
-    };
-    assert!(is_server(&founder, SERVER_NAME));
-    assert!(!is_server(&worker, SERVER_NAME));
-    assert!(!is_server(&worker, &peer_name(node, founder.cluster())));
+#[test]
+fn a_rotation_keeps_the_cluster_id_and_survives_a_restart_after_each_step() {
+    let dir = tempfile::tempdir().unwrap();
+    let restarted = || Identity::open(dir.path()).unwrap();
+    // Its copy in memory never learns of the new CA, like a removed voter or a running upload.
+    let old = restarted();
+    let ca = restarted().create_ca().unwrap();
+    restarted().trust(&ca).unwrap();
+    assert_eq!(restarted().signing_seed().ok(), old.signing_seed().ok());
+
+    let issue = |ca: &str, node| restarted().certify_by(ca, node, old.public_key()).unwrap();
+    for wrong in [
+        issue(&old.issuer_pem(), FOUNDER),
+        issue(&ca.certificate_pem, NodeId(2)),
+    ] {
+        let switched = restarted().switch_to(&ca, &wrong);
+        assert!(matches!(switched, Err(Error::Issued)));
+    }
+    let kept = restarted().keep_key(&ca.certificate_pem, &old.authority_key_pem().unwrap());
+    assert!(matches!(kept, Err(Error::WrongAuthorityKey)));
+
+    let own = issue(&ca.certificate_pem, FOUNDER);
+    restarted().switch_to(&ca, &own).unwrap();
+    let node = restarted();
+    assert!(node.is_issued_by(&ca) && node.has_authority_key());
+    assert!(accepts_client(&node, &old) && accepts_client(&old, &node));
+    let has_old_ca = |node: &Identity| chain(node).contains(&chain(&old)[1]);
+    assert!(has_old_ca(&node), "for the holders of old tokens");
+
+    let distrusted = node.distrusted().subscribe();
+    node.retire_other_cas().unwrap();
+    assert!(distrusted.has_changed().unwrap());
+    for node in [node, restarted()] {
+        assert_eq!(node.cluster(), old.cluster());
+        assert!(!accepts_client(&node, &old) && !accepts_server(&node, &old, SERVER_NAME));
+        assert!(accepts_server(&old, &node, SERVER_NAME) && !has_old_ca(&node));
+        assert!(node.key_pem_of(&old.issuer_pem()).is_err());
+        assert_ne!(node.signing_seed().unwrap(), old.signing_seed().unwrap());
+    }
 }

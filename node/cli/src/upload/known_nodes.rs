@@ -512,7 +512,7 @@ mod tests {
         let endpoint = transport::bind(local, tls, identity.reset_secret()).unwrap();
         let nodes = KnownNodes {
             inner: Arc::new(Inner {
-                authority_pem: identity.authority_pem().to_owned(),
+                authority_pem: identity.authority_pem(),
                 server_name: alpn::SERVER_NAME.to_owned(),
                 page: String::new(),
                 base: String::new(),

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use catalog::playback::SigningKey;
 use coordinator::raft::Handle;
+use node_base::runtime::Reading;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use protocol::time::{Span, Timestamp};
@@ -50,7 +51,7 @@ enum CdnResponse {
 /// Checks the CDN periodically until `shutdown`, and publishes warnings for the operator to `told`.
 pub async fn run(
     catalog: Handle,
-    options: Options,
+    options: Reading<Options>,
     now: fn() -> Timestamp,
     told: watch::Sender<Vec<String>>,
     shutdown: CancellationToken,
@@ -58,6 +59,7 @@ pub async fn run(
     let work = async {
         let mut last = None;
         loop {
+            let options = options.read();
             let (base, signs, next) = catalog.read(|state| {
                 let signs = state.signing_keys().last().copied();
                 let signs = signs.filter(|_| state.is_playback_private());

@@ -8,6 +8,7 @@ use catalog::{Catalog, Command, Reply};
 use coordinator::raft::{Error, Handle};
 use node_base::authority;
 use node_base::config::{Config, Signature};
+use node_base::runtime::Reading;
 use protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
@@ -34,7 +35,7 @@ pub fn options(config: &Config, seed: Option<Seed>) -> Options {
 /// Adds the first key once playback is private, and a new one when the newest is old enough.
 pub async fn keys(
     catalog: Handle,
-    options: Options,
+    options: Reading<Options>,
     now: fn() -> Timestamp,
     shutdown: CancellationToken,
 ) {
@@ -42,7 +43,7 @@ pub async fn keys(
     loop {
         changes.mark_unchanged();
         let leads = catalog.is_leader();
-        let due = catalog.read(|state| due(state, &options, leads.then(now)));
+        let due = catalog.read(|state| due(state, &options.read(), leads.then(now)));
         if let Some(due) = due
             && let Err(error) = add(&catalog, due).await
         {
@@ -97,7 +98,7 @@ fn due(state: &Catalog, options: &Options, now: Option<Timestamp>) -> Option<Due
         let is_due = now.unwrap_or_else(|| state.at()) >= announced.signs_from;
         return is_due.then_some(Due { after, secret });
     }
-    // Without the seed, add a random key. A leader may lack the seed if it didn't join as a voter.
+    // Without the seed, add a random key. A leader may lack the seed until it has the CA key.
     let is_due = now?.since(newest.added_at) >= options.key_life;
     is_due.then_some(Due {
         after,

@@ -109,7 +109,7 @@ impl Server {
         })));
         match self.catalog.propose(Caller::Node, admit).await {
             Ok(Reply::NodeAdmitted { node, .. }) => self
-                .admission(node, Role::Worker, &request.public_key)
+                .admission(node, false, &request.public_key)
                 .map_err(|error| unavailable(&error)),
             Ok(reply) => Err(unavailable(&format!(
                 "unexpected reply from the catalogue: {reply:?}"
@@ -164,25 +164,30 @@ impl Server {
             }
             Err(error) => return Err(error.to_string()),
         };
-        self.admission(node, role, &request.public_key)
+        // A used token still admits the same public key, which is no secret. So only a voter that
+        // has never started gets the CA key here; others fetch it over a peer connection.
+        let member = self.catalog.read(|catalog| catalog.node(node).cloned());
+        let member = member.filter(|member| member.removed_at.is_none()).ok_or(
+            "the node that used this join token was removed; create another with `reelmesh tokens create`",
+        )?;
+        let is_new_voter =
+            role == Role::Voter && member.role == Role::Voter && member.version.is_empty();
+        self.admission(node, is_new_voter, &request.public_key)
             .map_err(|error| error.to_string())
     }
 
     fn admission(
         &self,
         node: NodeId,
-        role: Role,
+        with_key: bool,
         public_key: &[u8],
     ) -> Result<Admission, authority::Error> {
-        let authority_key_pem = match role {
-            Role::Voter => Some(self.identity.authority_key_pem()?.to_owned()),
-            Role::Learner | Role::Worker => None,
-        };
+        let authority_key_pem = with_key.then(|| self.identity.authority_key_pem());
         Ok(Admission {
             node,
             certificate_pem: self.identity.certify(node, public_key)?,
-            authority_pem: self.identity.authority_pem().to_owned(),
-            authority_key_pem,
+            authority_pem: self.identity.authority_pem(),
+            authority_key_pem: authority_key_pem.transpose()?,
             level: Since(self.catalog.level()),
         })
     }
@@ -286,7 +291,7 @@ pub async fn join(
 }
 
 pub(super) const OTHER_CLUSTER: &str =
-    "the token belongs to another cluster, or predates a restore";
+    "the token belongs to another cluster, or predates a restore or a CA rotation";
 
 /// Why the nodes in a token did not admit a machine.
 #[derive(Debug, Default)]

@@ -1,5 +1,7 @@
 //! Raft over QUIC between nodes, and joining the cluster.
 
+pub mod ca;
+pub mod ca_server;
 pub mod format_level;
 pub mod join;
 pub mod members;

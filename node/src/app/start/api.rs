@@ -91,7 +91,8 @@ pub(crate) fn start(
     }
     protocols = net::route_offline(protocols, &peers, handles.ingest.exchange.clone());
     let (certificate, certificate_warnings) = watch::channel(Vec::new());
-    let api = state(core, handles, certificate_warnings)?;
+    let mut api = state(core, handles, certificate_warnings)?;
+    api.warnings.push(start_ca(core, services)?);
     let routes = if core.node.has_catalogue() {
         let loopback = acceptor.address().ip().is_loopback();
         node_api::router(
@@ -169,10 +170,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         deliveries: config.delivery_folders.clone(),
         delivery_folders: deliveries::paths(config, &core.node),
         disk_floor_bytes: config.limits.disk_reserve.as_bytes(),
-        membership: Membership {
-            authority: identity.authority_hash(),
-            admits: identity.authority_key_pem().is_ok(),
-        },
+        membership: membership(core),
         pages: pages.behind(config.http.public_url.clone()),
         raise_level_after: config.cluster.raise_level_after(),
         require_token: config.auth.require_token,
@@ -208,6 +206,30 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         delivery: publish.signing,
         transient: Transient::default(),
     })
+}
+
+fn membership(core: &Core) -> Reading<Membership> {
+    let identity = Arc::clone(&core.identity);
+    Reading::new(move || Membership {
+        authority: identity.authority_hash(),
+        admits: identity.has_authority_key(),
+    })
+}
+
+/// Starts the service that keeps this node's certificates and CA key up to date.
+fn start_ca(core: &Core, services: &mut Services) -> anyhow::Result<Warnings> {
+    let (sender, warnings) = watch::channel(Vec::new());
+    let service = node_core::cluster::ca::Service {
+        identity: Arc::clone(&core.identity),
+        client: node_core::cluster::rpc::Client {
+            catalog: core.catalog.clone(),
+            cluster: core.identity.cluster(),
+            pool: core.net.pool(alpn::CA)?,
+        },
+        warnings: sender,
+    };
+    services.add("CA", |stop| service.run(stop));
+    Ok(warnings)
 }
 
 fn route_renditions(

@@ -1,6 +1,6 @@
 //! Starts publishing to the origin and to delivery folders, and the services that look after the CDN.
 
-use node_base::runtime::now;
+use node_base::runtime::{Reading, now};
 use node_core::auth::key_derivation::{self, Seed};
 use node_core::auth::{cdn_check, key_rotation};
 use node_publish::sweep::{self, Sweeper};
@@ -18,8 +18,18 @@ pub(crate) struct Publish {
     /// Nodes that appear to publish to a different origin.
     pub(crate) strangers: watch::Receiver<Vec<NodeId>>,
     pub(crate) sweeper: Sweeper,
-    pub(crate) signing: key_derivation::Options,
+    pub(crate) signing: Reading<key_derivation::Options>,
     pub(crate) warnings: Vec<Warnings>,
+}
+
+/// The seed depends on the CA key, which can arrive or change while the node runs.
+fn signing(core: &Core) -> Reading<key_derivation::Options> {
+    let options = key_rotation::options(&core.config, None);
+    let identity = std::sync::Arc::clone(&core.identity);
+    Reading::new(move || key_derivation::Options {
+        seed: identity.signing_seed().ok().map(Seed::new),
+        ..options
+    })
 }
 
 pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
@@ -89,13 +99,13 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
     services.add_on_replica("CDN purge", |stop| {
         cdn_purge::run(catalog.clone(), command, stop)
     });
-    let signing = key_rotation::options(config, core.identity.signing_seed().ok().map(Seed::new));
+    let signing = signing(core);
     services.add_on_replica("key rotation", |stop| {
-        key_rotation::keys(catalog.clone(), signing, now, stop)
+        key_rotation::keys(catalog.clone(), signing.clone(), now, stop)
     });
     let (sender, warning) = watch::channel(Vec::new());
     services.add_on_replica("CDN check", |stop| {
-        cdn_check::run(catalog.clone(), signing, now, sender, stop)
+        cdn_check::run(catalog.clone(), signing.clone(), now, sender, stop)
     });
     warnings.push(warning);
     Publish {

@@ -37,7 +37,7 @@ impl<S: Sync> FromRequestParts<S> for Client {
 impl Client {
     /// Hashes the address with a key that all nodes share, so that the catalogue holds no address.
     pub(super) fn viewer(self, api: &Api) -> Viewer {
-        let mut hasher = blake3::Hasher::new_keyed(api.membership.authority.as_bytes());
+        let mut hasher = blake3::Hasher::new_keyed(api.membership.read().authority.as_bytes());
         let has_cdn = api.catalog.read(|catalog| {
             // Only a cluster with private playback has a secret that every node knows.
             if let Some(key) = catalog.signing_keys().last() {

@@ -81,7 +81,7 @@ impl World {
             handle,
             blobs,
             address: endpoint.local_addr().unwrap(),
-            authority_pem: identity.authority_pem().to_owned(),
+            authority_pem: identity.authority_pem(),
             router: tokio::spawn(router.run(endpoint.clone(), shutdown.clone())),
             endpoint,
             shutdown,

@@ -62,12 +62,12 @@ impl Node {
             path,
             require_token,
         );
-        let place = Quic {
+        let place = node_base::runtime::Reading::new(|| Quic {
             port: 7443,
             listens_on: None,
             server_name: String::new(),
             authority_pem: String::new(),
-        };
+        });
         let router = server::router(api, tus::router(uploads), quic::router(place), true);
         Self {
             _data: data,

@@ -1,0 +1,61 @@
+//! Serves `/api/v1/cluster/ca`: the cluster's certificate authority (CA), and its rotation.
+
+use axum::extract::State;
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::cluster::ca::CaCommand;
+use catalog::cluster::membership::ClusterCommand;
+use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::http::cluster::ca::{CaStatus, OldPoolToken};
+use protocol::http::problem::Problem;
+
+use super::format_level::require_level;
+use crate::error::Error;
+use crate::server::local_client::Local;
+use crate::state::Api;
+
+/// Get the cluster's certificate authority
+#[utoipa::path(get, path = "/api/v1/cluster/ca", tag = "nodes",
+    responses((status = 200, body = CaStatus), (status = 403, body = Problem)))]
+pub(crate) async fn ca_status(State(api): State<Api>, _: Local) -> axum::Json<CaStatus> {
+    axum::Json(describe(&api))
+}
+
+/// Rotate the cluster's certificate authority
+///
+/// Starts a rotation unless one is in progress. It continues in the background until `stage` is
+/// `idle`.
+#[utoipa::path(post, path = "/api/v1/cluster/ca/rotate", tag = "nodes",
+    responses((status = 200, body = CaStatus), (status = 403, body = Problem), (status = 409, body = Problem)))]
+pub(crate) async fn rotate_ca(
+    State(api): State<Api>,
+    caller: Caller,
+    _: Local,
+) -> Result<axum::Json<CaStatus>, Error> {
+    require_level(&api, FormatLevel::FOURTH, "Rotating the CA")?;
+    let rotate = Command::Cluster(ClusterCommand::Ca(Only(CaCommand::Rotate)));
+    api.catalog.propose(caller, rotate).await?;
+    Ok(axum::Json(describe(&api)))
+}
+
+fn describe(api: &Api) -> CaStatus {
+    let fingerprint = api.membership.read().authority.to_string();
+    api.catalog.without_local_view().read(|catalog| {
+        let holders = catalog.ca_key_holders().into_iter();
+        let holders = holders.filter_map(|id| catalog.node(id));
+        let nodes = catalog.nodes_delaying_rotation().into_iter();
+        let tokens = catalog.tokens_delaying_rotation().into_iter();
+        let tokens = tokens.map(|(pool, hash)| OldPoolToken {
+            id: hash.short(),
+            pool: pool.to_owned(),
+        });
+        CaStatus {
+            fingerprint,
+            stage: catalog.ca().stage.as_str().to_owned(),
+            rotated_at: catalog.ca().rotated_at,
+            key_holders: holders.map(|node| node.name.clone()).collect(),
+            waiting_for_nodes: nodes.map(|node| node.name.clone()).collect(),
+            waiting_for_tokens: tokens.collect(),
+        }
+    })
+}
