@@ -178,11 +178,13 @@ impl OpenOriginal {
 /// `Content-Disposition` (RFC 6266) with an ASCII name for old clients and the full name as in RFC
 /// 8187.
 pub(crate) fn attachment(filename: &str) -> String {
-    let filename = protocol::name::shortened(filename);
+    // Names of string-outs, presets and the like can contain path separators.
+    let is_reserved = |c: char| c.is_control() || c == '/' || c == '\\';
+    let filename = protocol::name::shortened(&filename.replace(is_reserved, "_"));
     let plain: String = filename
         .chars()
         .map(|c| {
-            if c == ' ' || (c.is_ascii_graphic() && !matches!(c, '"' | '\\' | '/' | '%')) {
+            if c == ' ' || (c.is_ascii_graphic() && !matches!(c, '"' | '%')) {
                 c
             } else {
                 '_'
@@ -219,7 +221,8 @@ mod tests {
         );
         assert_eq!(
             attachment("été\"\r\n/..%2e"),
-            "attachment; filename=\"_t_____.._2e\"; filename*=UTF-8''%C3%A9t%C3%A9%22%0D%0A%2F..%252e"
+            "attachment; filename=\"_t_____.._2e\"; filename*=UTF-8''%C3%A9t%C3%A9%22___..%252e"
         );
+        assert!(attachment("Day 1/2.edl").ends_with("''Day%201_2.edl"));
     }
 }
