@@ -82,24 +82,33 @@ impl Error {
         self.report_as(shared.json)
     }
 
+    pub(super) fn report_as(&self, is_json: bool) -> ExitCode {
+        self.print(None, is_json);
+        ExitCode::from(self.kind as u8)
+    }
+
+    /// Prints the error, with the `video` that it concerns if a command has several.
     #[expect(
         clippy::print_stderr,
         clippy::print_stdout,
         reason = "this is the command line"
     )]
-    pub(super) fn report_as(&self, is_json: bool) -> ExitCode {
+    pub(super) fn print(&self, video: Option<&str>, is_json: bool) {
         if is_json {
-            let error = serde_json::json!({
+            let mut line = serde_json::json!({
                 "error": { "kind": self.kind.as_str(), "message": self.message, "hints": self.hints }
             });
-            println!("{error}");
+            if let Some(video) = video {
+                line["error"]["video"] = video.into();
+            }
+            println!("{line}");
         } else {
-            eprintln!("error: {}", self.message);
+            let video = video.map_or_else(String::new, |video| format!("{video:?}: "));
+            eprintln!("error: {video}{}", self.message);
             for hint in &self.hints {
                 eprintln!("hint: {hint}");
             }
         }
-        ExitCode::from(self.kind as u8)
     }
 }
 

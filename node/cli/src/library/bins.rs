@@ -11,6 +11,7 @@ use reqwest::Method;
 use serde::Serialize;
 use serde_json::json;
 
+use super::outcomes::Outcomes;
 use super::{ls, tags};
 use crate::access::projects::find_project;
 use crate::access::users::print;
@@ -271,9 +272,13 @@ async fn fill(
     contents: &Contents,
     adds: bool,
 ) -> Result<(), Error> {
-    let mut videos = Vec::new();
+    let mut outcomes = Outcomes::new(shared, contents.videos.len());
+    let mut videos: Vec<Video> = Vec::new();
     for name in &contents.videos {
-        videos.push(client.video(name).await?);
+        videos.extend(outcomes.check(name, client.video(name).await)?);
+    }
+    if videos.is_empty() {
+        return outcomes.finish();
     }
     let is_known = find(&bins, &contents.bin).is_ok();
     bins.retain(|entry| videos.iter().all(|one| one.project == entry.bin.project));
@@ -292,14 +297,17 @@ async fn fill(
     let mut labels = Labelling::default();
     if adds {
         labels.add_bins.push(bin.id);
-    } else if let Some(video) = videos.iter().find(|one| !one.bins.contains(&bin.id)) {
-        let message = format!("{:?} is not in the bin {path:?}", video.filename);
-        return Err(Error::new(Kind::NotFound, message)
-            .hint("if the video is in a sub-bin, use the path of that bin"));
     } else {
+        for video in videos.iter().filter(|one| !one.bins.contains(&bin.id)) {
+            let message = format!("{:?} is not in the bin {path:?}", video.filename);
+            let error = Error::new(Kind::NotFound, message)
+                .hint("if the video is in a sub-bin, use the path of that bin");
+            outcomes.check(&video.filename, Err::<(), _>(error))?;
+        }
+        videos.retain(|one| one.bins.contains(&bin.id));
         labels.remove_bins.push(bin.id);
     }
-    tags::label(shared, client, &videos, labels, |video| {
+    tags::label(shared, client, &videos, labels, outcomes, |video| {
         if adds {
             format!("Added {} to {path}.", video.filename)
         } else {

@@ -9,6 +9,7 @@ pub(crate) mod filter;
 pub(crate) mod ls;
 pub(crate) mod mv;
 pub(crate) mod originals;
+pub(crate) mod outcomes;
 pub(crate) mod rename;
 pub(crate) mod rm;
 pub(crate) mod sequence;

@@ -3,6 +3,7 @@
 use protocol::http::access::users::{LosingVideo, MovePreview, Moved};
 use reqwest::Method;
 
+use super::outcomes::Outcomes;
 use super::tags::BATCH_MAX;
 use crate::access::projects::find_project;
 use crate::access::users::print;
@@ -29,18 +30,6 @@ pub(crate) struct Args {
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let project = find_project(&client, &args.project).await?;
-    let (mut ids, mut has_sequence) = (Vec::new(), false);
-    for name in &args.videos {
-        let video = client.video_named(name).await?;
-        if video.project != project.id {
-            ids.push(video.id);
-            has_sequence |= video.sequence.is_some();
-        }
-    }
-    let batches = ids.chunks(BATCH_MAX).map(|ids| Moved {
-        videos: ids.to_vec(),
-    });
-    let batches: Vec<Moved> = batches.collect();
     let path = format!("/projects/{}/videos", project.id);
     let mut plan = MovePreview {
         videos: Vec::new(),
@@ -49,18 +38,38 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         stringouts: Vec::new(),
         locked_until: None,
     };
-    // Preview every batch first, so that nothing moves if a permission is missing.
-    for batch in &batches {
-        let part: MovePreview = client.post_json(&format!("{path}/preview"), batch).await?;
+    let (mut ids, mut has_sequence) = (Vec::new(), false);
+    let mut outcomes = Outcomes::new(shared, args.videos.len());
+    // Preview every video first, so that nothing moves if a permission is missing.
+    for name in &args.videos {
+        let video = outcomes.check(name, client.video_named(name).await)?;
+        let Some(video) = video.filter(|video| video.project != project.id) else {
+            continue;
+        };
+        let videos = vec![video.id];
+        let preview = format!("{path}/preview");
+        let part = client.post_json(&preview, &Moved { videos }).await;
+        let Some(part) = outcomes.check::<MovePreview>(name, part)? else {
+            continue;
+        };
+        ids.push(video.id);
+        has_sequence |= video.sequence.is_some();
         merge(&mut plan.videos, part.videos, |a, b| a.id == b.id);
         merge(&mut plan.bins, part.bins, |a, b| a.id == b.id);
         merge(&mut plan.links, part.links, |a, b| a.id == b.id);
         merge(&mut plan.stringouts, part.stringouts, |a, b| a.id == b.id);
         plan.locked_until = plan.locked_until.max(part.locked_until);
     }
+    let checked = outcomes.finish();
+    checked.map_err(|error| error.hint("no videos were moved"))?;
     if !args.dry_run {
-        for batch in &batches {
-            client.change(Method::POST, &path, batch).await?;
+        for (number, batch) in ids.chunks(BATCH_MAX).enumerate() {
+            let videos = batch.to_vec();
+            let moved = client.change(Method::POST, &path, &Moved { videos }).await;
+            moved.map_err(|error| match number * BATCH_MAX {
+                0 => error,
+                done => error.hint(format!("the first {done} videos were moved")),
+            })?;
         }
     }
     print(shared, &plan, || {

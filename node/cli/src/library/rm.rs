@@ -6,6 +6,7 @@ use protocol::http::library::trash::TrashedVideo;
 use protocol::http::library::video::Video;
 use protocol::id::VideoId;
 
+use super::outcomes::Outcomes;
 use super::trash;
 use crate::client::Client;
 use crate::client::matching::{Accept, Label, Named};
@@ -39,53 +40,67 @@ impl Named for Target {
     }
 }
 
-#[expect(clippy::print_stdout, reason = "this is the command line")]
 #[expect(clippy::print_stderr, reason = "a hint beside the output")]
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
+    let mut outcomes = Outcomes::new(shared, args.videos.len());
     let mut restorable = Vec::new();
     for name in &args.videos {
-        let video = match Box::pin(find(&client, name, args.permanently)).await? {
-            Target::Live(video) => video,
-            Target::Trashed(video) => {
-                trash::remove(shared, &client, &video).await?;
-                continue;
-            }
-        };
-        let (id, filename) = (video.id, table::printable(&video.filename));
-        // Older nodes have no string-outs.
-        let query = [("video", id.to_string())];
-        let affected: Option<Page<Stringout>> = client.fetch("/stringouts", &query).await.ok();
-        client.delete(&format!("/videos/{id}")).await?;
-        if args.permanently {
-            purge(&client, id).await?;
-        }
-        if shared.json {
-            println!("{}", serde_json::json!({ "deleted": id }));
-            continue;
-        }
-        for Stringout { name, .. } in affected.into_iter().flat_map(|page| page.items) {
-            eprintln!("Deleting {filename} leaves a gap in the string-out {name:?}.");
-        }
-        // The video is already deleted, so a failure to read the trash is not an error.
-        let is_trashed = if args.permanently {
-            Some(false)
-        } else {
-            let trashed = client.trashed().await.ok();
-            trashed.map(|videos| videos.iter().any(|one| one.id == id))
-        };
-        restorable.extend((is_trashed == Some(true)).then(|| id.to_string()));
-        match is_trashed.filter(|_| table::is_terminal()) {
-            Some(true) => println!("Moved {filename} to the trash."),
-            Some(false) if args.permanently => println!("Permanently deleted {filename}."),
-            _ => println!("Deleted {} ({id}).", video.filename),
-        }
+        let deleted = Box::pin(delete(shared, &client, name, args.permanently)).await;
+        let trashed = outcomes.check(name, deleted)?.flatten();
+        restorable.extend(trashed.map(|id| id.to_string()));
     }
     if !restorable.is_empty() {
         let ids = restorable.join(" ");
         eprintln!("To undo, run `reelmesh trash restore {ids}`.");
     }
-    Ok(())
+    outcomes.finish()
+}
+
+/// Deletes one video. Returns its id if the hint on restoring applies to it.
+#[expect(clippy::print_stdout, reason = "this is the command line")]
+#[expect(clippy::print_stderr, reason = "a hint beside the output")]
+async fn delete(
+    shared: &Shared,
+    client: &Client,
+    name: &str,
+    permanently: bool,
+) -> Result<Option<VideoId>, Error> {
+    let video = match Box::pin(find(client, name, permanently)).await? {
+        Target::Live(video) => video,
+        Target::Trashed(video) => {
+            trash::remove(shared, client, &video).await?;
+            return Ok(None);
+        }
+    };
+    let (id, filename) = (video.id, table::printable(&video.filename));
+    // Older nodes have no string-outs.
+    let query = [("video", id.to_string())];
+    let affected: Option<Page<Stringout>> = client.fetch("/stringouts", &query).await.ok();
+    client.delete(&format!("/videos/{id}")).await?;
+    if permanently {
+        purge(client, id).await?;
+    }
+    if shared.json {
+        println!("{}", serde_json::json!({ "deleted": id }));
+        return Ok(None);
+    }
+    for Stringout { name, .. } in affected.into_iter().flat_map(|page| page.items) {
+        eprintln!("Deleting {filename} leaves a gap in the string-out {name:?}.");
+    }
+    // The video is already deleted, so a failure to read the trash is not an error.
+    let is_trashed = if permanently {
+        Some(false)
+    } else {
+        let trashed = client.trashed().await.ok();
+        trashed.map(|videos| videos.iter().any(|one| one.id == id))
+    };
+    match is_trashed.filter(|_| table::is_terminal()) {
+        Some(true) => println!("Moved {filename} to the trash."),
+        Some(false) if permanently => println!("Permanently deleted {filename}."),
+        _ => println!("Deleted {} ({id}).", video.filename),
+    }
+    Ok((is_trashed == Some(true)).then_some(id))
 }
 
 /// Finds the video to delete. With `searches_trash`, videos in the trash count as well.

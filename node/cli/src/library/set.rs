@@ -3,6 +3,7 @@
 use protocol::http::library::video::{Video, VideoChange};
 use reqwest::Method;
 
+use super::outcomes::Outcomes;
 use crate::access::users::print;
 use crate::client::Client;
 use crate::table::printable;
@@ -23,21 +24,24 @@ pub(crate) struct Args {
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
-    let mut ids = Vec::new();
-    for name in &args.videos {
-        ids.push(client.video_exact(name).await?.id);
-    }
     let change = VideoChange {
         filename: None,
         rating: args.rating,
         description: args.description,
     };
-    for id in ids {
-        let path = format!("/videos/{id}");
-        let video: Video = client.send_json(Method::PATCH, &path, &change).await?;
-        print(shared, &video, || {
-            printable(&format!("Updated {}.", video.filename))
-        });
+    let mut outcomes = Outcomes::new(shared, args.videos.len());
+    for name in &args.videos {
+        let updated = async {
+            let path = format!("/videos/{}", client.video_exact(name).await?.id);
+            client
+                .send_json::<Video>(Method::PATCH, &path, &change)
+                .await
+        };
+        if let Some(video) = outcomes.check(name, updated.await)? {
+            print(shared, &video, || {
+                printable(&format!("Updated {}.", video.filename))
+            });
+        }
     }
-    Ok(())
+    outcomes.finish()
 }

@@ -6,6 +6,7 @@ use protocol::http::review::{Facets, Labelling, Tag};
 use protocol::name::folded;
 use reqwest::Method;
 
+use super::outcomes::Outcomes;
 use crate::access::users::print;
 use crate::client::Client;
 use crate::client::matching::is_file_name;
@@ -79,13 +80,18 @@ async fn list(shared: &Shared, client: &Client, video: Option<&str>) -> Result<(
 }
 
 async fn apply(shared: &Shared, client: &Client, args: Change, adds: bool) -> Result<(), Error> {
-    let mut videos = Vec::new();
+    let mut outcomes = Outcomes::new(shared, 1 + args.also.len());
+    let mut videos: Vec<Video> = Vec::new();
     for name in std::iter::once(&args.video).chain(&args.also) {
-        videos.push(if adds {
-            client.video(name).await?
+        let found = if adds {
+            client.video(name).await
         } else {
-            client.video_exact(name).await?
-        });
+            client.video_exact(name).await
+        };
+        videos.extend(outcomes.check(name, found)?);
+    }
+    if videos.is_empty() {
+        return outcomes.finish();
     }
     let mut labels = Labelling::default();
     if adds {
@@ -107,32 +113,55 @@ async fn apply(shared: &Shared, client: &Client, args: Change, adds: bool) -> Re
         }
         labels.remove_tags = args.tags;
     }
-    label(shared, client, &videos, labels, |video| {
-        match &video.tags[..] {
+    label(
+        shared,
+        client,
+        &videos,
+        labels,
+        outcomes,
+        |video| match &video.tags[..] {
             [] => format!("{} now has no tags.", video.filename),
             tags => format!("{} is now tagged {}.", video.filename, tags.join(", ")),
-        }
-    })
+        },
+    )
     .await
 }
 
-/// Applies `labels` to `videos`, and prints each updated video.
+/// Applies `labels` to `videos`, and prints each updated video or its error.
 pub(super) async fn label(
     shared: &Shared,
     client: &Client,
     videos: &[Video],
     mut labels: Labelling,
+    mut outcomes: Outcomes,
     describe: impl Fn(&Video) -> String,
 ) -> Result<(), Error> {
     for batch in videos.chunks(BATCH_MAX) {
         labels.videos = batch.iter().map(|video| video.id).collect();
-        client.change(Method::POST, "/labels", &labels).await?;
-        for id in &labels.videos {
-            let video: Video = client.fetch(&format!("/videos/{id}"), &[]).await?;
-            print(shared, &video, || printable(&describe(&video)));
+        let is_done = match client.change(Method::POST, "/labels", &labels).await {
+            Ok(()) => true,
+            Err(error) if videos.len() == 1 || error.kind() == Kind::Unreachable => {
+                outcomes.check(&batch[0].filename, Err::<(), _>(error))?;
+                continue;
+            }
+            // A rejected request changes nothing, so find the cause by sending one per video.
+            Err(_) => false,
+        };
+        for Video { id, filename, .. } in batch {
+            labels.videos = vec![*id];
+            let updated = async {
+                if !is_done {
+                    client.change(Method::POST, "/labels", &labels).await?;
+                }
+                // This also fails for a video that the node has skipped.
+                client.fetch::<Video>(&format!("/videos/{id}"), &[]).await
+            };
+            if let Some(video) = outcomes.check(filename, updated.await)? {
+                print(shared, &video, || printable(&describe(&video)));
+            }
         }
     }
-    Ok(())
+    outcomes.finish()
 }
 
 fn has_tag(video: &Video, tag: &str) -> bool {

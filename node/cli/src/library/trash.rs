@@ -7,6 +7,7 @@ use protocol::http::library::video::Video;
 use protocol::http::review::Marker;
 use protocol::id::MarkerId;
 
+use super::outcomes::Outcomes;
 use crate::client::Client;
 use crate::client::matching::{self, Accept};
 use crate::editing::stringout;
@@ -81,23 +82,34 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         }
         Action::Stringouts(args) => stringout::trash::run(shared, &client, args).await?,
         Action::Restore { videos } => {
+            let mut outcomes = Outcomes::new(shared, videos.len());
             for name in &videos {
-                let found = find(&client, &trash.items, name, Accept::Partial).await?;
-                let path = format!("/videos/{}/restore", found.id);
-                let video: Video = client.post_json(&path, &()).await?;
-                if shared.json {
-                    println!("{}", serde_json::json!(video));
-                } else {
-                    println!("Restored {}.", video.filename);
-                    super::sequence::print_warnings(&video);
+                let restored = async {
+                    let found = find(&client, &trash.items, name, Accept::Partial).await?;
+                    let path = format!("/videos/{}/restore", found.id);
+                    client.post_json::<Video>(&path, &()).await
+                };
+                match outcomes.check(name, restored.await)? {
+                    Some(video) if shared.json => println!("{}", serde_json::json!(video)),
+                    Some(video) => {
+                        println!("Restored {}.", video.filename);
+                        super::sequence::print_warnings(&video);
+                    }
+                    None => {}
                 }
             }
+            outcomes.finish()?;
         }
         Action::Rm { videos } => {
+            let mut outcomes = Outcomes::new(shared, videos.len());
             for name in &videos {
-                let found = find(&client, &trash.items, name, Accept::Exact).await?;
-                remove(shared, &client, found).await?;
+                let removed = async {
+                    let found = find(&client, &trash.items, name, Accept::Exact).await?;
+                    remove(shared, &client, found).await
+                };
+                outcomes.check(name, removed.await)?;
             }
+            outcomes.finish()?;
         }
         Action::Comments { restore } => comments(shared, &client, restore).await?,
         Action::Empty => {

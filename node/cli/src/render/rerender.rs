@@ -4,6 +4,7 @@ use protocol::http::Page;
 use protocol::http::library::video::Video;
 
 use crate::client::Client;
+use crate::library::outcomes::Outcomes;
 use crate::{Error, Kind, Shared, table};
 use protocol::http::job::{RenderAgain, RenderedAgain};
 
@@ -31,18 +32,25 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         missing: args.missing,
         all_renditions: args.all_renditions,
     };
+    let mut outcomes = Outcomes::new(shared, args.videos.len());
     let mut skipped = 0;
     for name in &args.videos {
-        let video = client.video(name).await?;
+        let Some(video) = outcomes.check(name, client.video(name).await)? else {
+            continue;
+        };
         match again(&client, &video, options).await {
-            Ok(done) => print_summary(shared, &video, options, done),
             Err(error) if args.videos.len() > 1 && is_about_video(error.code()) => {
                 skipped += 1;
                 print_skipped(shared, &video, &error);
             }
-            Err(error) => return Err(error),
+            done => {
+                if let Some(done) = outcomes.check(name, done)? {
+                    print_summary(shared, &video, options, done);
+                }
+            }
         }
     }
+    outcomes.finish()?;
     if skipped > 0 {
         let message = format!("skipped {}", table::count(skipped, "video"));
         return Err(Error::new(Kind::Failed, message));
