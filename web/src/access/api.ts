@@ -37,8 +37,11 @@ export function useProjects(enabled = true) {
   });
 }
 
-export function moveVideos(project: string, videos: readonly string[]) {
-  return request<void>("POST", `/projects/${encode(project)}/videos`, { body: { videos } });
+export function moveVideos(project: string, videos: readonly string[], expected?: string) {
+  return request<void>("POST", `/projects/${encode(project)}/videos`, {
+    body: { videos },
+    query: { expected },
+  });
 }
 
 export function previewMove(project: string, videos: readonly string[]) {

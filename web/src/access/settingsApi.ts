@@ -76,9 +76,16 @@ export function changeProject(id: string, change: ProjectChange) {
 }
 
 /** Without a level, the member is removed. */
-export function setMember(project: string, member: string, level: AccessLevel | null): Promise<unknown> {
+export function setMember(
+  project: string,
+  member: string,
+  level: AccessLevel | null,
+  expected?: string,
+): Promise<unknown> {
   const path = `/projects/${encode(project)}/members/${encode(member)}`;
-  return level === null ? request<void>("DELETE", path) : request<Project>("PUT", path, { body: { level } });
+  return level === null
+    ? request<void>("DELETE", path)
+    : request<Project>("PUT", path, { body: { level }, query: { expected } });
 }
 
 export function listHistory(cursor: string | null, signal?: AbortSignal) {

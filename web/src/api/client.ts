@@ -24,6 +24,10 @@ export class ApiError extends Error {
   }
 }
 
+/** Whether a request failed because its `expected` value had been changed. */
+export const isConflict = (error: unknown): boolean =>
+  error instanceof ApiError && error.code === "changed_meanwhile";
+
 type Query = Record<string, string | number | boolean | null | undefined>;
 
 interface Options {

@@ -6,6 +6,7 @@ import { count, plural } from "../lib/format";
 const videos = (number: number) => count(number, "video");
 
 export const LIBRARY = texts("LIBRARY", {
+  skipped: (number: number) => `Skipped ${count(number, "video")} that you can no longer access.`,
   title: "Library",
   /** The button that shows the sidebar on small screens. */
   browse: "Browse",

@@ -38,7 +38,8 @@ export function ProjectMembers({ project, isManager }: ProjectMembersProps) {
   const rows = project.members
     .map((member) => ({ ...member, full_name: people.find(({ id }) => id === member.id)?.full_name ?? "" }))
     .sort((a, b) => displayName(a).localeCompare(displayName(b)));
-  const set = (member: string, level: AccessLevel) => run(() => setMember(project.id, member, level));
+  const set = (member: string, level: AccessLevel, expected?: string) =>
+    run(() => setMember(project.id, member, level, expected));
   const remove = async (member: Member) => {
     const { id, level } = member;
     const isRemoved = await run(async () => {
@@ -47,7 +48,7 @@ export function ProjectMembers({ project, isManager }: ProjectMembersProps) {
     });
     if (isRemoved)
       notify(P.memberRemoved(displayName(member), project.name), {
-        action: { name: SHELL.undo, run: () => void set(id, level) },
+        action: { name: SHELL.undo, run: () => void set(id, level, "none") },
       });
   };
   /** Changes a member's role, or removes the member. Asks first if that locks users out of a sealed project. */

@@ -53,14 +53,19 @@ function SoundOf({ video, items }: { video: Video; items: readonly SyncedSound[]
   const [isChoosing, setChoosing] = useState(false);
   const used = items.find(({ is_used }) => is_used);
   const others = items.filter((item) => item !== used);
-  const use = async ({ id, filename }: Pick<Video, "id" | "filename">, startNs?: number) => {
+  const use = async (
+    { id, filename }: Pick<Video, "id" | "filename">,
+    startNs?: number,
+    expected?: string,
+  ) => {
     // It may have been rejected a moment ago.
     keep(pairOf({ video, recording: { id, filename } }));
-    if (await run(() => confirmSound(video.id, id, startNs))) notify(S.used(video.filename, filename));
+    if (await run(() => confirmSound(video.id, id, startNs, false, expected)))
+      notify(S.used(video.filename, filename));
   };
   const backToCamera = async ({ recording }: SyncedSound) => {
     const done = await run(() => leaveSound(video.id, recording.id));
-    const undo = () => void use(recording);
+    const undo = () => void use(recording, undefined, "none");
     if (done) notify(S.cameraUsed(video.filename), { action: { name: SHELL.undo, run: undo } });
   };
   // Most videos have only the sound of their camera, and those who may not change that need not read it.

@@ -32,9 +32,15 @@ export function useDoubtfulSound() {
 }
 
 /** Makes a recording the sound of a video. Without `startNs`, it stays where it was found. */
-export function confirmSound(video: string, recording: string, startNs?: number, keepalive = false) {
+export function confirmSound(
+  video: string,
+  recording: string,
+  startNs?: number,
+  keepalive = false,
+  expected?: string,
+) {
   const body = startNs === undefined ? {} : { start_ns: startNs };
-  return request<SyncedSound>("PUT", pathOf(video, recording), { body, keepalive });
+  return request<SyncedSound>("PUT", pathOf(video, recording), { body, keepalive, query: { expected } });
 }
 
 /** The recording is right, but the video plays with the sound of its camera. */

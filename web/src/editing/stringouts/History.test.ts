@@ -1,6 +1,7 @@
 import { expect, it, vi } from "vitest";
 import { ApiError } from "../../api/client";
 import type { StringoutItem } from "../../api/types";
+import type { Attempt } from "./api";
 import { applyEdit, type Edit } from "./edits";
 import { History } from "./History";
 import type { Timeline } from "./timeline";
@@ -16,16 +17,30 @@ function createHistory() {
       source: video_id ? { video_id, in_frame: 0, out_frame: 9, frame_rate } : null,
     }) as StringoutItem;
   let timeline: Timeline = { frame_rate, duration_frames: 0, items: [..."abcd", null].map(itemOf) };
-  const save = vi.fn(async (edit: Edit, _key?: string) => {
+  let revision = 0;
+  const current = () => ({ ...timeline, revision: String(revision) });
+  let cached = current();
+  const saveElsewhere = (edit: Edit) => {
+    revision += 1;
     if (edit.kind === "restore") {
       const added = edit.items.map(({ video }) => itemOf(video));
       timeline = { ...timeline, items: [...timeline.items, ...added] };
       timeline = applyEdit(timeline, { ...edit, kind: "move", ids: added.map(({ id }) => id) });
     } else timeline = applyEdit(timeline, edit);
+  };
+  const refresh = async () => {
+    cached = current();
+  };
+  const save = vi.fn(async (edit: Edit, attempt?: Attempt) => {
+    if (attempt && attempt.expected !== String(revision))
+      throw new ApiError(409, "changed_meanwhile", "Stale");
+    saveElsewhere(edit);
+    await refresh();
     return timeline;
   });
+  const first = () => timeline.items[0]?.source;
   const videos = () => timeline.items.map(({ source }) => source?.video_id ?? "-").join("");
-  return { history: new History({ read: () => timeline, save }), save, videos };
+  return { history: new History({ read: () => cached, refresh, save }), save, saveElsewhere, first, videos };
 }
 
 it("undoes and redoes edits of restored items, until a new edit", async () => {
@@ -62,6 +77,28 @@ it("restores an item in its place after another user removes the next one", asyn
   await save({ kind: "remove", ids: [3] });
   await history.step("undo");
   expect(videos()).toBe("abd-");
+});
+
+it("doesn't undo a trim after another user has set the same point", async () => {
+  const { history, saveElsewhere, first } = createHistory();
+  await history.edit({ kind: "change", ids: [1], change: { in_frame: 5 } });
+  saveElsewhere({ kind: "change", ids: [1], change: { in_frame: 7 } });
+  await expect(history.step("undo")).rejects.toThrow("another user has changed the item");
+  expect(first()?.in_frame).toBe(7);
+  saveElsewhere({ kind: "change", ids: [1], change: { in_frame: 5, out_frame: 8 } });
+  await history.step("undo");
+  expect(first()).toMatchObject({ in_frame: 0, out_frame: 8 });
+});
+
+it("undoes a move unless another user has moved the same item", async () => {
+  const { history, saveElsewhere, videos } = createHistory();
+  await history.edit({ kind: "move", ids: [1], before: 3 });
+  saveElsewhere({ kind: "move", ids: [3], before: null });
+  await history.step("undo");
+  expect(videos()).toBe("abd-c");
+  saveElsewhere({ kind: "move", ids: [1], before: null });
+  await expect(history.step("redo")).rejects.toThrow("another user has changed the item");
+  expect(videos()).toBe("bd-ca");
 });
 
 it("reports steps that can't be undone, instead of undoing an older one", async () => {

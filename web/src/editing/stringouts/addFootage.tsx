@@ -52,11 +52,13 @@ async function add(client: QueryClient, footage: Footage, choose: boolean): Prom
     const before = bin && (await list()).find((each) => each.id === id);
     const stringout = await addItems(id, items);
     const ids = stringout.items.slice(before?.item_count ?? -items.length).map((item) => item.id);
-    report(stringout, ids.length, () => sendEdit(id, { kind: "remove", ids }));
+    report(stringout, ids.length, () =>
+      sendEdit(id, { kind: "remove", ids }, { expected: stringout.revision }),
+    );
   };
   const onCreate = async (name: string) => {
     const stringout = await createStringout({ name, project, items });
-    report(stringout, stringout.item_count, () => trashStringout(stringout.id));
+    report(stringout, stringout.item_count, () => trashStringout(stringout.id, stringout.revision));
   };
 
   const all = await list();

@@ -21,33 +21,38 @@ export const createStringout = (body: {
 }) => request<Stringout>("POST", "/stringouts", { body });
 export const changeStringout = (id: string, body: StringoutChange) =>
   request<Stringout>("PATCH", pathOf(id), { body });
-export const trashStringout = (id: string) => request<void>("DELETE", pathOf(id));
+export const trashStringout = (id: string, expected?: string) =>
+  request<void>("DELETE", pathOf(id), { query: { expected } });
 export const restoreStringout = (id: string) => request<Stringout>("POST", `/trash${pathOf(id)}/restore`);
 export const purgeStringout = (id: string) => request<void>("DELETE", `/trash${pathOf(id)}`);
 export const renderStringout = (id: string) => request<Stringout>("POST", `${pathOf(id)}/render`);
 export const saveAsVideo = (id: string) => request<Video>("POST", `${pathOf(id)}/video`);
 export const downloadUrl = (id: string) => `${BASE}${pathOf(id)}/download`;
-export const addItems = (
-  id: string,
-  items: NewStringoutItem[],
-  before: number | null = null,
-  idempotencyKey: string = newIdempotencyKey(),
-) => request<Stringout>("POST", `${pathOf(id)}/items`, { body: { items, before }, idempotencyKey });
+export const addItems = (id: string, items: NewStringoutItem[]) =>
+  sendEdit(id, { kind: "restore", ids: [], items, before: null });
 
-/** With the same `idempotencyKey`, items are added only once. */
-export async function sendEdit(id: string, edit: Edit, idempotencyKey?: string): Promise<Stringout> {
-  const path = `${pathOf(id)}/items`;
+export interface Attempt {
+  /** With the same key, the edit is applied only once. */
+  idempotencyKey?: string;
+  /** The edit fails unless the string-out has this revision. */
+  expected?: string | undefined;
+}
+
+export async function sendEdit(id: string, edit: Edit, attempt: Attempt = {}): Promise<Stringout> {
+  const { idempotencyKey = newIdempotencyKey(), expected } = attempt;
+  const send = (method: "POST" | "PATCH", path: string, body: unknown) =>
+    request<Stringout>(method, `${pathOf(id)}/items${path}`, { body, query: { expected }, idempotencyKey });
   switch (edit.kind) {
     case "change":
-      return request("PATCH", `${path}/${edit.ids[0]}`, { body: edit.change });
+      return send("PATCH", `/${edit.ids[0]}`, edit.change);
     case "move":
-      return request("POST", `${path}/move`, { body: { items: edit.ids, before: edit.before } });
+      return send("POST", "/move", { items: edit.ids, before: edit.before });
     case "remove":
-      return request("POST", `${path}/remove`, { body: { items: edit.ids } });
+      return send("POST", "/remove", { items: edit.ids });
     case "restore":
-      return addItems(id, edit.items, edit.before, idempotencyKey);
+      return send("POST", "", { items: edit.items, before: edit.before });
     case "pin":
-      await addItems(id, edit.items, edit.ids[0], idempotencyKey);
+      await send("POST", "", { items: edit.items, before: edit.ids[0] });
       return sendEdit(id, { kind: "remove", ids: edit.ids });
   }
 }

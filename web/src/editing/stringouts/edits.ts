@@ -93,6 +93,54 @@ export function rebased(edit: Edit, order: readonly number[], { items }: Timelin
   };
 }
 
+/** The state that an edit has left, which its inverse must still find. */
+export interface Result {
+  /** The IDs of all items. */
+  order: number[];
+  /** The sources of the edited items, in the order of the inverse's `ids`. */
+  sources: (StringoutSource | null | undefined)[];
+}
+
+/** Whether `edit` would overwrite a change that has been made since `result`. */
+export function overwrites(edit: Edit, result: Result, { items }: Timeline): boolean {
+  if (edit.kind === "restore") return false;
+  const current = new Map(items.map(({ id, source }) => [id, source]));
+  if (edit.kind === "move") {
+    const earlier = new Set(result.order);
+    const then = placesOf(
+      edit.ids,
+      result.order.filter((id) => current.has(id)),
+    );
+    const now = placesOf(
+      edit.ids,
+      [...current.keys()].filter((id) => earlier.has(id)),
+    );
+    // Moving another item replaces at most one neighbour.
+    return then.some(({ id, left, right }, at) => {
+      const place = now[at];
+      return place?.id !== id || (place.left !== left && place.right !== right);
+    });
+  }
+  const all: (keyof ItemChange)[] = ["name", "in_frame", "out_frame", "follow_newest"];
+  const keys = edit.kind === "change" ? all.filter((key) => key in edit.change) : all;
+  return edit.ids.some((id, index) => {
+    const [then, now] = [result.sources[index], current.get(id)];
+    return then && now && keys.some((key) => then[key] !== now[key]);
+  });
+}
+
+/** The items `ids` as they appear in `order`, each with its nearest neighbours outside `ids`. */
+function placesOf(ids: number[], order: number[]) {
+  const own = new Set(ids);
+  const others = order.filter((id) => !own.has(id));
+  const positions = order.flatMap((id, at) => (own.has(id) ? [{ id, at }] : []));
+  return positions.map(({ id, at }, passed) => ({
+    id,
+    left: others[at - passed - 1],
+    right: others[at - passed],
+  }));
+}
+
 /** Replaces the IDs of items that have been restored. */
 export function withNewIds(edit: Edit, newIds: ReadonlyMap<number, number>): Edit {
   const renamed = (id: number) => newIds.get(id) ?? id;

@@ -42,6 +42,7 @@ export const STRINGOUTS = texts("STRINGOUTS", {
   stepNeedsSource:
     "The item’s video was deleted or moved. Restore it in another tab and try again, or skip this step.",
   skipStep: "Skip step",
+  stepChanged: "This step can’t be reversed, because another user has changed the item.",
   stepDropped: "This step can’t be reversed, because its item was a gap or has been removed.",
   trashShared: "Delete this shared string-out?",
   trashSharedHint: "Guests of its review links can’t watch it while it is in the trash.",

@@ -5,7 +5,7 @@ import { useQueryClient } from "@tanstack/react-query";
 import type { Stringout } from "../../api/types";
 import { SHELL } from "../../app/strings";
 import { notify, notifyUntil, runLatestAction } from "../../ui/notify";
-import { cacheStringout, sendEdit } from "./api";
+import { cacheStringout, fetchStringout, sendEdit } from "./api";
 import { applyEdit, inverseOf, type Edit } from "./edits";
 import { History, isRefusal, type Direction } from "./History";
 import { STRINGOUTS as S } from "./strings";
@@ -35,10 +35,15 @@ export function useEdits(saved: Stringout): Edits {
     () =>
       new History({
         read: () => client.getQueryData<Stringout>(queryKey) ?? saved,
-        async save(edit, idempotencyKey) {
+        async refresh() {
+          const rejected = saving.current;
+          setPending((all) => all.filter((each) => each !== rejected));
+          cacheStringout(client, await fetchStringout(saved.id));
+        },
+        async save(edit, attempt) {
           saving.current = edit;
           setPending((all) => (all.includes(edit) ? all : [edit, ...all]));
-          const result = await sendEdit(saved.id, edit, idempotencyKey);
+          const result = await sendEdit(saved.id, edit, attempt);
           cacheStringout(client, result);
           return result;
         },

@@ -24,8 +24,9 @@ export function renameClip(id: string, name: string) {
   return request<Clip>("PATCH", `/clips/${encode(id)}`, { body: { name } });
 }
 
-export function trimClip(id: string, range: { in: number; out: number }) {
+export function trimClip(id: string, range: { in: number; out: number }, expected?: string) {
   return request<Clip>("PATCH", `/clips/${encode(id)}`, {
+    query: { expected },
     body: { in_frame: range.in, out_frame: range.out },
   });
 }

@@ -149,6 +149,8 @@ export default {
     stepNeedsSource:
       "Das Video des Elements wurde gelöscht oder verschoben. Stellen Sie es in einem anderen Tab wieder her oder überspringen Sie diesen Schritt.",
     skipStep: "Schritt überspringen",
+    stepChanged:
+      "Dieser Schritt lässt sich nicht umkehren, weil ein anderer Benutzer das Element geändert hat.",
     stepDropped:
       "Dieser Schritt lässt sich nicht umkehren, weil sein Element eine Lücke war oder entfernt wurde.",
     trashShared: "Diesen geteilten String-out löschen?",

@@ -153,6 +153,7 @@ export default {
     stepNeedsSource:
       "La vidéo de l’élément a été supprimée ou déplacée. Restaurez-la dans un autre onglet et réessayez, ou ignorez cette étape.",
     skipStep: "Ignorer l’étape",
+    stepChanged: "Cette étape est irréversible, car un autre utilisateur a modifié l’élément.",
     stepDropped: "Cette étape est irréversible, car son élément était un trou ou a été retiré.",
     trashShared: "Supprimer ce bout-à-bout partagé ?",
     trashSharedHint: "Les invités ne peuvent pas le regarder tant qu’il est dans la corbeille.",

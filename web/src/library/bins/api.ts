@@ -13,8 +13,8 @@ export function renameBin(id: string, name: string) {
 }
 
 /** Moves a bin into another one, or to the top. */
-export function moveBin(id: string, parent: string | null) {
-  return request<Bin>("PUT", `/bins/${encode(id)}/parent`, { body: { parent } });
+export function moveBin(id: string, parent: string | null, expected?: string) {
+  return request<Bin>("PUT", `/bins/${encode(id)}/parent`, { body: { parent }, query: { expected } });
 }
 
 export function deleteBin(id: string, keepalive = false) {

@@ -35,9 +35,9 @@ export function useBinActions() {
       return undefined;
     }
   };
-  const put = (bin: PlacedBin, parent: string | null) =>
+  const put = (bin: PlacedBin, parent: string | null, expected?: string) =>
     run(async () => {
-      const moved = await moveBin(bin.id, parent);
+      const moved = await moveBin(bin.id, parent, expected);
       void client.invalidateQueries({ queryKey: ["videos"] });
       return moved;
     });
@@ -48,7 +48,7 @@ export function useBinActions() {
     async move(bin: PlacedBin, into: PlacedBin | null) {
       if (await put(bin, into?.id ?? null))
         notify(into ? BINS.moved(bin.name, into.path) : BINS.movedToTop(bin.name), {
-          action: { name: SHELL.undo, run: () => void put(bin, bin.parent) },
+          action: { name: SHELL.undo, run: () => void put(bin, bin.parent, into?.id ?? "none") },
         });
     },
     remove(bin: PlacedBin, onUndo: () => void) {

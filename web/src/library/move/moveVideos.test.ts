@@ -26,8 +26,8 @@ test("the toast counts all versions, and undo returns each video to its own proj
   await vi.waitFor(() =>
     expect(vi.mocked(moveVideos).mock.calls).toEqual([
       ["coast", ["v2", "other"]],
-      ["library", ["v1", "v2"]],
-      ["city", ["other"]],
+      ["library", ["v1", "v2"], "coast"],
+      ["city", ["other"], "coast"],
     ]),
   );
 });

@@ -71,7 +71,7 @@ export async function runMove(client: QueryClient, { target, batches }: MovePlan
   const moveBack = async () => {
     for (const source of new Set(moved.map(({ project }) => project))) {
       for (const ids of batchesOf(moved.filter(({ project }) => project === source))) {
-        await moveVideos(source, ids);
+        await moveVideos(source, ids, target.id);
         setProject(ids, source);
       }
     }

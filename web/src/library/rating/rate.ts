@@ -1,12 +1,13 @@
 // Rates videos: optimistic, and with undo.
 
 import type { QueryClient } from "@tanstack/react-query";
-import { request } from "../../api/client";
+import { isConflict, request } from "../../api/client";
 import { changeVideo } from "../../api/events";
 import type { Video } from "../../api/types";
 import { SHELL } from "../../app/strings";
 import { plural } from "../../lib/format";
 import { notify, notifyUntil } from "../../ui/notify";
+import { reportSkipped, type SkippedVideos } from "../selection/skipped";
 import { LIBRARY } from "../strings";
 import { RATING } from "./strings";
 
@@ -18,12 +19,13 @@ const BATCH = 200;
 let queue: Promise<unknown> = Promise.resolve();
 let closeToast: (() => void) | undefined;
 
-export async function rate(client: QueryClient, videos: readonly Video[], rating: number): Promise<void> {
-  if (!(await save(client, videos, rating))) return;
+export async function rate(client: QueryClient, selected: readonly Video[], rating: number): Promise<void> {
+  const videos = await save(client, selected, rating);
+  if (videos.length === 0) return;
   const undo = () => {
     for (const old of new Set(videos.map((video) => video.rating))) {
       const rated = videos.filter((video) => video.rating === old).map((video) => ({ ...video, rating }));
-      void save(client, rated, old);
+      void save(client, rated, old, rating);
     }
   };
   const name = plural(videos.length, videos[0]?.filename ?? "", LIBRARY.videos(videos.length));
@@ -34,23 +36,35 @@ export async function rate(client: QueryClient, videos: readonly Video[], rating
   });
 }
 
-function save(client: QueryClient, videos: readonly Video[], rating: number): Promise<boolean> {
+/** Returns the videos that were rated. With `expected`, it fails if a video has another rating. */
+function save(
+  client: QueryClient,
+  videos: readonly Video[],
+  rating: number,
+  expected?: number,
+): Promise<Video[]> {
   const show = (id: string, rating: number) => changeVideo(client, id, (video) => ({ ...video, rating }));
   // Each update scans the cached lists, so the rest of a large selection waits for its events.
   const shown = videos.slice(0, BATCH);
   for (const { id } of shown) show(id, rating);
   const saved = queue.then(async () => {
+    const skipped = new Set<string>();
     for (let start = 0; start < videos.length; start += BATCH) {
       const ids = videos.slice(start, start + BATCH).map(({ id }) => id);
       try {
-        await request("POST", "/ratings", { body: { videos: ids, rating } });
+        const options = { body: { videos: ids, rating }, query: { expected } };
+        const response = await request<SkippedVideos | undefined>("POST", "/ratings", options);
+        for (const id of response?.skipped ?? []) skipped.add(id);
       } catch (error) {
         for (const video of shown.slice(start)) show(video.id, video.rating);
+        if (isConflict(error))
+          for (const key of ["videos", "video"]) void client.invalidateQueries({ queryKey: [key] });
         notify((error as Error).message, { tone: "bad" });
-        return false;
+        return videos.slice(0, start).filter(({ id }) => !skipped.has(id));
       }
     }
-    return true;
+    reportSkipped(client, [...skipped]);
+    return videos.filter(({ id }) => !skipped.has(id));
   });
   queue = saved;
   return saved;

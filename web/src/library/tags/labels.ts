@@ -7,6 +7,7 @@ import type { Labelling, Video } from "../../api/types";
 import { folded } from "../../lib/folded";
 import { notify } from "../../ui/notify";
 import { SHELL } from "../../app/strings";
+import { reportSkipped } from "../selection/skipped";
 
 export interface Change {
   kind: "tag" | "bin";
@@ -52,19 +53,22 @@ export async function changeLabels(
 ): Promise<void> {
   const affected = videos.filter((video) => hasLabel(video, change) !== change.add).map(({ id }) => id);
   if (affected.length === 0) return;
+  /** Returns the number of changed videos. */
   const apply = async (change: Change) => {
     for (const id of affected) changeVideo(client, id, (video) => withChange(video, change));
     try {
-      await label(labelRequest(affected, change));
-      return true;
+      const skipped = await label(labelRequest(affected, change));
+      reportSkipped(client, skipped);
+      return affected.length - skipped.length;
     } catch (error) {
       for (const id of affected) changeVideo(client, id, (video) => withChange(video, inverse(change)));
       notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
-      return false;
+      return 0;
     }
   };
-  if (await apply(change))
-    notify(message(affected.length), {
+  const changed = await apply(change);
+  if (changed > 0)
+    notify(message(changed), {
       action: { name: SHELL.undo, run: () => void apply(inverse(change)) },
     });
 }

@@ -113,15 +113,16 @@ export function useEditor(video: Video): Editor {
   const [shownComment, setShownComment] = useState<string | null>(null);
   const clips = (video.clips ?? []).filter(({ id }) => !hidden.has(id));
   /** Optimistic, and rolled back if the node rejects the range. */
-  const setRange = async (clip: Clip, range: Range): Promise<boolean> => {
+  const setRange = async (clip: Clip, range: Range, expected?: string): Promise<boolean> => {
     const put = (next: Clip) => changeVideo(client, video.id, (old) => withClip(old, next));
     put({ ...clip, in_frame: range.in, out_frame: range.out, duration_frames: range.out - range.in });
     setMarks(range);
     try {
-      put(await trimClip(clip.id, range));
+      put(await trimClip(clip.id, range, expected));
       return true;
     } catch (error) {
       put(clip);
+      if (expected) void client.invalidateQueries({ queryKey: ["video", video.id] });
       notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
       return false;
     }
@@ -157,7 +158,8 @@ export function useEditor(video: Video): Editor {
       const old = { in: clip.in_frame, out: clip.out_frame };
       void setRange(clip, range).then((isSaved) => {
         if (!isSaved) return;
-        const undo = () => void setRange({ ...clip, in_frame: range.in, out_frame: range.out }, old);
+        const saved = { ...clip, in_frame: range.in, out_frame: range.out };
+        const undo = () => void setRange(saved, old, `${range.in}-${range.out}`);
         notify(MARKS.trimmed(clip.name), { action: { name: SHELL.undo, run: undo } });
       });
     },

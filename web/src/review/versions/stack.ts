@@ -29,12 +29,15 @@ const idsOf = async (video: string) => (await fetchVersions(video)).versions.map
 export function stack(client: QueryClient, older: Named, newer: Named) {
   return run(client, async () => {
     const coming = await idsOf(newer.id);
-    await addVersion(older.id, newer.id);
+    const stacked = (await addVersion(older.id, newer.id)).versions.map((version) => version.video);
     const undo = async () => {
-      for (const id of coming) await removeVersion(id);
+      for (const [index, id] of coming.entries()) {
+        const left = stacked.filter((each) => !coming.slice(0, index).includes(each));
+        await removeVersion(id, left[left.indexOf(id) - 1] ?? "none");
+      }
       for (const [index, id] of coming.entries()) {
         const before = coming[index - 1];
-        if (before) await addVersion(before, id);
+        if (before) await addVersion(before, id, "none");
       }
     };
     notify(V.stacked(newer.filename, older.filename), {
@@ -67,9 +70,9 @@ export function takeOut(client: QueryClient, video: Named) {
     const [before, after] = [all[at - 1], all[at + 1]];
     await removeVersion(video.id);
     const undo = async () => {
-      if (before) await addVersion(before, video.id);
+      if (before) await addVersion(before, video.id, "none");
       // The others come along behind it.
-      else if (after) await addVersion(video.id, after);
+      else if (after) await addVersion(video.id, after, "none");
     };
     notify(V.unstacked(video.filename), {
       action: { name: SHELL.undo, run: () => void run(client, undo) },

@@ -30,12 +30,15 @@ export function fetchVersions(id: string, signal?: AbortSignal) {
 }
 
 /** Makes `video`, with its own versions, the next version after `onto`. */
-export function addVersion(onto: string, video: string) {
-  return request<Versions>("POST", `/videos/${encode(onto)}/versions`, { body: { video } });
+export function addVersion(onto: string, video: string, expected?: string) {
+  return request<Versions>("POST", `/videos/${encode(onto)}/versions`, {
+    body: { video },
+    query: { expected },
+  });
 }
 
-export function removeVersion(video: string) {
-  return request<void>("DELETE", `/videos/${encode(video)}/versions`);
+export function removeVersion(video: string, expected?: string) {
+  return request<void>("DELETE", `/videos/${encode(video)}/versions`, { query: { expected } });
 }
 
 /** Without a decision, the verdict is taken back. `name` counts only where nobody signs in. */
