@@ -1,7 +1,7 @@
 //! Attaches an HTTP request's idempotency key to the commands that its handler proposes.
 //!
 //! The key is stored in a task-local variable, so modules that propose commands need not pass it
-//! on.
+//! on. A request makes its change with one proposal, and declares any other as a [`side_step`].
 
 use std::cell::Cell;
 use std::future::Future;
@@ -19,8 +19,8 @@ struct KeyScope {
 }
 
 tokio::task_local! {
-    static KEY_SCOPE: KeyScope;
-static HAS_COMMITTED: Cell<bool>;
+    static KEY_SCOPE: Option<KeyScope>;
+    static COMMITS: Cell<usize>;
 }
 
 /// Runs `work` under the idempotency key `key`, so that its commands are applied only once. The key
@@ -32,26 +32,34 @@ pub async fn served<T>(key: BlobHash, request: BlobHash, work: impl Future<Outpu
         commands: Cell::new(0),
         ids: Cell::new(0),
     };
-    KEY_SCOPE.scope(served, work).await
+    KEY_SCOPE.scope(Some(served), work).await
 }
 
-/// Runs `work`, and also returns whether a command that it proposed was accepted.
-pub async fn track_commits<T>(work: impl Future<Output = T>) -> (T, bool) {
-    let noted = async { (work.await, HAS_COMMITTED.with(Cell::get)) };
-    HAS_COMMITTED.scope(Cell::new(false), noted).await
+/// Runs `work`, which is not the request's own change but prepares it or tidies up after it. Its
+/// proposals don't use the idempotency key and aren't counted, so they must be safe to repeat.
+pub async fn side_step<T>(work: impl Future<Output = T>) -> T {
+    KEY_SCOPE
+        .scope(None, COMMITS.scope(Cell::new(0), work))
+        .await
+}
+
+/// Runs `work`, and also returns how many of its proposals were accepted.
+pub async fn count_commits<T>(work: impl Future<Output = T>) -> (T, usize) {
+    let counted = async { (work.await, COMMITS.with(Cell::get)) };
+    COMMITS.scope(Cell::new(0), counted).await
 }
 
 pub(super) fn record_commit() {
-    // Ignore the error, which only means that this task is not running inside `track_commits`.
-    HAS_COMMITTED
-        .try_with(|flag| flag.set(true))
+    // Ignore the error, which only means that this task is not running inside `count_commits`.
+    COMMITS
+        .try_with(|commits| commits.set(commits.get() + 1))
         .unwrap_or_default();
 }
 
 /// Returns deterministic bytes for a new id, so that every retry of the request generates the same
 /// id. Returns `None` if the request has no idempotency key.
 pub fn id_bytes() -> Option<[u8; 16]> {
-    let found = KEY_SCOPE.try_with(|served| {
+    with_key(|served| {
         let number = served.ids.replace(served.ids.get().saturating_add(1));
         let mut hasher = blake3::Hasher::new_derive_key("reelmesh 2026 ids of a keyed request v1");
         hasher.update(served.key.as_bytes());
@@ -59,18 +67,29 @@ pub fn id_bytes() -> Option<[u8; 16]> {
         let mut bytes = [0; 16];
         hasher.finalize_xof().fill(&mut bytes);
         bytes
-    });
-    found.ok()
+    })
+}
+
+/// The idempotency key for the next command, without using it up.
+pub(super) fn peek() -> Option<IdempotencyKey> {
+    with_key(|served| IdempotencyKey {
+        key: served.key,
+        request: served.request,
+        number: served.commands.get(),
+    })
 }
 
 /// The idempotency key for the next command.
 pub(super) fn next() -> Option<IdempotencyKey> {
-    let found = KEY_SCOPE.try_with(|served| IdempotencyKey {
-        key: served.key,
-        request: served.request,
-        number: served
-            .commands
-            .replace(served.commands.get().saturating_add(1)),
-    });
-    found.ok()
+    let next = peek()?;
+    with_key(|served| {
+        served.commands.set(next.number.saturating_add(1));
+        next
+    })
+}
+
+fn with_key<T>(read: impl FnOnce(&KeyScope) -> T) -> Option<T> {
+    KEY_SCOPE
+        .try_with(|served| served.as_ref().map(read))
+        .ok()?
 }

@@ -25,6 +25,7 @@ mod read_index;
 mod request_ids;
 mod restart;
 pub(crate) mod state_machine;
+mod transaction;
 
 pub mod membership;
 pub mod network;

@@ -31,6 +31,7 @@ use crate::editing::colour_transform::SetLook;
 use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
 use crate::editing::stringout::StringoutCommand;
+use crate::expectation::Expectation;
 use crate::library::fields::ChangeFields;
 use crate::library::in_place::InPlaceCommand;
 use crate::library::trash::TrashCommand;
@@ -38,6 +39,7 @@ use crate::render::job::Placement;
 use crate::render::priority::PriorityCommand;
 use crate::review::review_link::ShareCommand;
 use crate::sequence::SequenceCommand;
+use crate::transaction::TransactionCommand;
 use crate::upload::card::CardCommand;
 use crate::upload::offline::SyncStep;
 use crate::upload::resume::IngestCommand;
@@ -169,6 +171,10 @@ pub enum Command {
     ChangeFields(Only<3, ChangeFields>) = 46,
     /// String-outs and their rendering.
     Stringout(Only<3, StringoutCommand>) = 47,
+    /// Applies several commands, or one that exceeds a log entry, completely or not at all.
+    Transaction(Only<4, TransactionCommand>) = 48,
+    /// Makes its transaction fail if a value has changed.
+    Expect(Only<4, Expectation>) = 49,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.

@@ -18,6 +18,8 @@ pub(super) struct Context {
     stamp: Stamp,
     /// Number of ids derived so far.
     derived: u16,
+    /// Position of the current command in its transaction, from 1; otherwise 0.
+    part: u16,
     effects: Vec<Effect>,
     /// The same effects, for finding duplicates.
     seen: BTreeSet<Effect>,
@@ -30,6 +32,7 @@ impl Context {
             by,
             stamp,
             derived: 0,
+            part: 0,
             effects: Vec::new(),
             seen: BTreeSet::new(),
         }
@@ -50,6 +53,12 @@ impl Context {
 
     pub(super) fn into_effects(self) -> Vec<Effect> {
         self.effects
+    }
+
+    /// Starts the next command of a transaction, which can derive as many ids as any other.
+    pub(super) const fn begin_part(&mut self, number: u16) {
+        self.part = number;
+        self.derived = 0;
     }
 
     /// Whether the command can derive this many more ids.
@@ -82,12 +91,16 @@ impl Context {
     /// An id has a 12-bit sequence and a 62-bit index. The upper 46 bits of the index hold the log
     /// index, which is enough for 7e13 entries. The remaining bits hold the upper bits of the
     /// command's position in its entry, and the number of the id within the command.
+    ///
+    /// The position in a transaction overlaps the upper bits of the log index. Ids also contain the
+    /// time, so they could collide only if a billion entries had the same millisecond.
     pub(super) fn next_position(&mut self) -> (u64, u16) {
         let number = u64::from(self.derived & 0x0fff);
         self.derived = self.derived.wrapping_add(1);
         let upper = u64::from(self.stamp.sequence >> 12);
+        let part = u64::from(self.part) << 46;
         (
-            (self.stamp.index << 16) | (upper << 12) | number,
+            ((self.stamp.index << 16) | (upper << 12) | number) ^ part,
             self.stamp.sequence & 0x0fff,
         )
     }
@@ -114,8 +127,11 @@ mod tests {
                     },
                     None,
                 );
-                for _ in 0..100 {
-                    assert!(ids.insert(context.job_id()));
+                for part in [0, 1, 2, 40_000] {
+                    context.begin_part(part);
+                    for _ in 0..100 {
+                        assert!(ids.insert(context.job_id()));
+                    }
                 }
             }
         }

@@ -16,7 +16,7 @@ use super::outcome::{Outcome, Rejection, Reply};
 const KEYS_MAX: usize = 20_000;
 /// Lifetime of a key; clients do not retry after that.
 const KEPT: Span = Span::from_secs(24 * 3600);
-/// Maximum number of commands per request.
+/// Maximum number of stored replies per request. From format level 4, a request has only one.
 const COMMANDS_MAX: usize = 16;
 
 /// The idempotency key of a client request, and the position of one command within that request.
@@ -47,7 +47,7 @@ impl Catalog {
 
     /// The stored outcome of a repeated command, or a refusal if the key belongs to another
     /// request.
-    pub(super) fn stored_outcome(&self, once: &IdempotencyKey) -> Option<Outcome> {
+    pub fn stored_outcome(&self, once: &IdempotencyKey) -> Option<Outcome> {
         let asked = self.asked.get(&once.key)?;
         if asked.request != once.request {
             return Some(Outcome::refused(Rejection::KeyReused));

@@ -128,6 +128,11 @@ impl Rejection {
     pub fn is_over_quota(&self) -> bool {
         matches!(self, Self::Limit { what, .. } if what.ends_with(QUOTA))
     }
+
+    /// Whether a value that the request expected had been changed.
+    pub fn is_changed_meanwhile(&self) -> bool {
+        matches!(self, Self::WrongState { state, .. } if state == crate::expectation::CHANGED)
+    }
 }
 
 /// A change notification, which wakes the loops that depend on the changed data.

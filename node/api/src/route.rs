@@ -7,7 +7,7 @@ use axum::Router;
 use axum::extract::{DefaultBodyLimit, Request};
 use axum::handler::Handler;
 use axum::http::Method;
-use axum::middleware::from_fn;
+use axum::middleware::{from_fn, from_fn_with_state};
 use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter, on};
 use catalog::access::users::Permission;
@@ -20,8 +20,11 @@ use super::state::Api;
 use crate::access::permissions::Object;
 use crate::server::idempotency;
 
-/// Maximum request body size in bytes, unless the route sets another limit.
-const BODY_MAX_BYTES: usize = 64 << 10;
+/// Maximum request body size in bytes, unless the route sets another limit. It has room for the
+/// largest group, drawing or set of fields, even in indented JSON with escaped text.
+const BODY_MAX_BYTES: usize = 512 << 10;
+/// The same for routes that any client can call.
+const PUBLIC_BODY_MAX_BYTES: usize = 64 << 10;
 
 /// The permission required to call a route. The authentication middleware checks it before the
 /// handler runs.
@@ -60,6 +63,9 @@ pub(super) enum Idempotency {
     Keyed,
     /// The key is ignored, for the given reason.
     Ignored(&'static str),
+    /// The key is ignored, for the given reason, and the request can commit several times. Each
+    /// step must leave a state from which the client can continue. All other routes commit once.
+    Steps(&'static str),
 }
 
 /// Declares a route.
@@ -179,7 +185,10 @@ impl<S: Clone + Send + Sync + 'static> Route<S> {
                 schemas: Vec::new(),
             },
             handler: on(filter, handler),
-            body_max_bytes: BODY_MAX_BYTES,
+            body_max_bytes: match permission {
+                RouteAccess::Public(_) => PUBLIC_BODY_MAX_BYTES,
+                _ => BODY_MAX_BYTES,
+            },
         }
     }
 
@@ -207,7 +216,8 @@ pub(super) fn router<S: Clone + Send + Sync + 'static>(
             handler = handler.route_layer(from_fn(idempotency::once));
         }
         if route.declaration.idempotency != Idempotency::Safe {
-            handler = handler.route_layer(from_fn(idempotency::own_write));
+            let is_in_steps = matches!(route.declaration.idempotency, Idempotency::Steps(_));
+            handler = handler.route_layer(from_fn_with_state(is_in_steps, idempotency::own_write));
         }
         let handler = handler.route_layer(DefaultBodyLimit::max(route.body_max_bytes));
         let methods = paths.entry(route.declaration.path).or_default();

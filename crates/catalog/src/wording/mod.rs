@@ -36,6 +36,9 @@ pub(crate) fn describe(rejection: &Rejection) -> String {
         Rejection::Stale { given, current } => format!(
             "stale result: the job is at epoch {current}, but the result is from epoch {given}"
         ),
+        Rejection::WrongState { what, .. } if rejection.is_changed_meanwhile() => {
+            format!("{what} has been changed in the meantime, so your change was not applied")
+        }
         Rejection::WrongState { what, state } => wrong_state(what, state),
         Rejection::Limit { what, given, limit } => out_of_range(what, *given, *limit),
         Rejection::Answered => "this request repeats one that was already answered".to_owned(),

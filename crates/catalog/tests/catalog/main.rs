@@ -29,5 +29,6 @@ mod sequence;
 mod span;
 mod stills;
 mod throughput;
+mod transaction;
 mod users;
 mod webhook;

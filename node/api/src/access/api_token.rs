@@ -5,7 +5,7 @@ use axum::http::StatusCode;
 use catalog::access::api_token::{self, AccessCommand, SetQuota};
 use catalog::access::caller::Caller;
 use catalog::{Catalog, Command};
-use coordinator::raft;
+use coordinator::raft::{self, idempotency::side_step};
 use protocol::cluster::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::access::api_token::{
@@ -183,11 +183,8 @@ pub(crate) async fn revoke(
     api.catalog.propose(caller, Command::Access(revoke)).await?;
     // Only a node can abort an upload. The caller's permission was checked for the revocation.
     for upload in uploads {
-        match api
-            .catalog
-            .propose(Caller::Node, Command::AbortUpload { upload })
-            .await
-        {
+        let abort = Command::AbortUpload { upload };
+        match side_step(api.catalog.propose(Caller::Node, abort)).await {
             // The upload was completed in the meantime.
             Ok(_) | Err(raft::Error::Rejected(_)) => {}
             // The token is revoked in any case, and the upload expires by itself.

@@ -8,6 +8,7 @@ use catalog::access::caller::Caller;
 use catalog::access::users::{
     ChangeProject, CreateProject, Member, MoveVideos, Permission, SetMember, UserCommand,
 };
+use catalog::expectation::Subject;
 use catalog::placement::SiteRulesChange;
 use catalog::{Catalog, Command};
 use protocol::cluster::format_level::{Only, Since};
@@ -24,7 +25,8 @@ use protocol::role::AccessLevel;
 use super::permissions::Access;
 use crate::cluster::format_level::require_third;
 use crate::error::Error;
-use crate::server::extract::{Id, Json};
+use crate::server::expected::Expected;
+use crate::server::extract::{Id, Json, Query};
 use crate::server::local_client::Local;
 use crate::state::Api;
 
@@ -239,16 +241,18 @@ fn member(api: &Api, text: &str) -> Result<Member, Error> {
 
 /// Add a user or a group to a project, or change their role
 #[utoipa::path(put, path = "/api/v1/projects/{id}/members/{member}", tag = "projects",
-    params(("id" = ProjectId, Path), ("member" = String, Path)), request_body = MemberLevel,
+    params(("id" = ProjectId, Path), ("member" = String, Path), Expected), request_body = MemberLevel,
     responses((status = 200, body = Project), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn add_member(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Path((project, name)): Path<(ProjectId, String)>,
+    Query(expected): Query<Expected>,
     Json(MemberLevel { level }): Json<MemberLevel>,
 ) -> Result<axum::Json<Project>, Error> {
-    set_member(&api, caller, &access, project, &name, Some(level)).await?;
+    let level = Some(level);
+    set_member(&api, caller, &access, project, &name, level, &expected).await?;
     changed(&api, &access, project)
 }
 
@@ -262,7 +266,8 @@ pub(crate) async fn remove_member(
     access: Access,
     Path((project, name)): Path<(ProjectId, String)>,
 ) -> Result<StatusCode, Error> {
-    set_member(&api, caller, &access, project, &name, None).await?;
+    let expected = Expected::default();
+    set_member(&api, caller, &access, project, &name, None, &expected).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -273,6 +278,7 @@ async fn set_member(
     project: ProjectId,
     name: &str,
     level: Option<AccessLevel>,
+    expected: &Expected,
 ) -> Result<(), Error> {
     found(api, access, project)?;
     let member = member(api, name)?;
@@ -281,7 +287,10 @@ async fn set_member(
         member,
         level,
     };
-    propose(api, caller, UserCommand::SetMember(set)).await
+    let set = Command::People(Only(UserCommand::SetMember(set)));
+    let guarded = expected.guard([Subject::Role(project, member)], [set]);
+    api.catalog.propose_all(caller, guarded).await?;
+    Ok(())
 }
 
 /// Move videos into a project
@@ -289,22 +298,26 @@ async fn set_member(
 /// All versions of a video move with it, and so does its deletion lock. The videos leave the bins and
 /// review links of their old project, and rejoin them if they are moved back.
 #[utoipa::path(post, path = "/api/v1/projects/{id}/videos", tag = "projects",
-    params(("id" = ProjectId, Path)), request_body = Moved,
+    params(("id" = ProjectId, Path), Expected), request_body = Moved,
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn take_videos(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Id(to): Id<ProjectId>,
+    Query(expected): Query<Expected>,
     Json(Moved { videos }): Json<Moved>,
 ) -> Result<StatusCode, Error> {
     check_move(&api, &access, &videos, to)?;
-    propose(
-        &api,
-        caller,
-        UserCommand::MoveVideos(MoveVideos { videos, to }),
-    )
-    .await?;
+    // Some videos may already have moved along with another version.
+    let moving: Vec<Subject> = api.catalog.read(|catalog| {
+        let videos = videos.iter().filter_map(|id| catalog.video(*id));
+        let moving = videos.filter(|video| *video.project != to);
+        moving.map(|video| Subject::Project(video.id)).collect()
+    });
+    let moved = Command::People(Only(UserCommand::MoveVideos(MoveVideos { videos, to })));
+    let guarded = expected.guard(moving, [moved]);
+    api.catalog.propose_all(caller, guarded).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -7,6 +7,7 @@ use catalog::access::users::Permission;
 use catalog::editing::audio_sync::{
     self as pairs, AudioSyncCommand, Choice, DecideAudioMatch, SyncState,
 };
+use catalog::expectation::Subject;
 use catalog::{Catalog, Command};
 use protocol::cluster::format_level::Only;
 use protocol::http::Page;
@@ -17,6 +18,7 @@ use serde::Deserialize;
 
 use crate::access::permissions::Access;
 use crate::error::Error;
+use crate::server::expected::Expected;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
 
@@ -83,13 +85,14 @@ pub(crate) async fn list(
 /// The video then plays with this recording, unless `is_used` is `false`. Use `start_ns` to adjust
 /// the offset, or to sync a pair that was not matched automatically.
 #[utoipa::path(put, path = "/api/v1/videos/{id}/synced-sound/{recording}", tag = "sound",
-    params(("id" = VideoId, Path), ("recording" = VideoId, Path)), request_body = SoundChoice,
+    params(("id" = VideoId, Path), ("recording" = VideoId, Path), Expected), request_body = SoundChoice,
     responses((status = 200, body = SyncedSound), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn choose(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Path((video, recording)): Path<(VideoId, VideoId)>,
+    Query(expected): Query<Expected>,
     Json(choice): Json<SoundChoice>,
 ) -> Result<axum::Json<SyncedSound>, Error> {
     let is_used = choice.is_used.unwrap_or(true);
@@ -99,7 +102,7 @@ pub(crate) async fn choose(
         start_ns: choice.start_ns,
         choice: if is_used { Choice::Use } else { Choice::Keep },
     };
-    settle(&api, caller, &access, choice).await?;
+    settle(&api, caller, &access, choice, &expected).await?;
     let shown = api.catalog.read(|catalog| {
         let pair = catalog.synced_sound(video, recording)?;
         shown_pair(catalog, pair)
@@ -127,7 +130,7 @@ pub(crate) async fn refuse(
         start_ns: None,
         choice: Choice::Wrong,
     };
-    settle(&api, caller, &access, choice).await?;
+    settle(&api, caller, &access, choice, &Expected::default()).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -136,6 +139,7 @@ async fn settle(
     caller: Caller,
     access: &Access,
     choice: DecideAudioMatch,
+    expected: &Expected,
 ) -> Result<(), Error> {
     api.catalog.read(|catalog| {
         for id in [choice.video, choice.recording] {
@@ -146,10 +150,10 @@ async fn settle(
         }
         Ok::<_, Error>(())
     })?;
-    let command = AudioSyncCommand::Settle(choice);
-    api.catalog
-        .propose(caller, Command::SyncedSound(Only(command)))
-        .await?;
+    let recording = Subject::Recording(choice.video);
+    let command = Command::SyncedSound(Only(AudioSyncCommand::Settle(choice)));
+    let guarded = expected.guard([recording], [command]);
+    api.catalog.propose_all(caller, guarded).await?;
     Ok(())
 }
 

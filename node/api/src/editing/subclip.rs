@@ -6,6 +6,7 @@ use axum::response::Response;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::{ChangeClip, CreateClip};
+use catalog::expectation::Subject;
 use protocol::http::editing::subclip::{Clip, ClipChange, NewClip};
 use protocol::http::problem::Problem;
 use protocol::id::{ClipId, VideoId};
@@ -15,7 +16,8 @@ use protocol::media::FrameRange;
 use super::source::checked_name;
 pub(crate) use super::source::{Point, Source};
 use crate::error::Error;
-use crate::server::extract::{Id, Json};
+use crate::server::expected::Expected;
+use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency::new_id;
 use crate::server::immutable;
 use crate::state::Api;
@@ -63,23 +65,18 @@ pub(crate) async fn mark(
         None => source.name_at(frames.start),
     };
     let id = ClipId::from_uuid(new_id());
-    let command = Command::CreateClip(CreateClip {
+    let mut commands = vec![Command::CreateClip(CreateClip {
         clip: id,
         video,
         name,
         frames,
         mode: new.mode,
-    });
+    })];
     if new.render {
-        // Check the mode first, so that no subclip is created if it cannot be rendered.
         source.check_mode(new.mode)?;
+        commands.push(Command::RenderClip { clip: id });
     }
-    api.catalog.propose(caller, command).await?;
-    if new.render {
-        api.catalog
-            .propose(caller, Command::RenderClip { clip: id })
-            .await?;
-    }
+    api.catalog.propose_all(caller, commands).await?;
     shown(&api, id).map(|clip| (StatusCode::CREATED, axum::Json(clip)))
 }
 
@@ -98,12 +95,13 @@ pub(crate) async fn one(
 ///
 /// Changing its range or mode discards its rendered file.
 #[utoipa::path(patch, path = "/api/v1/clips/{id}", tag = "clips",
-    params(("id" = ClipId, Path)), request_body = ClipChange,
+    params(("id" = ClipId, Path), Expected), request_body = ClipChange,
     responses((status = 200, body = Clip), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn change(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<ClipId>,
+    Query(expected): Query<Expected>,
     Json(change): Json<ClipChange>,
 ) -> Result<axum::Json<Clip>, Error> {
     let (video, old) = api.catalog.read(|catalog| {
@@ -136,7 +134,8 @@ pub(crate) async fn change(
         frames,
         mode: change.mode,
     });
-    api.catalog.propose(caller, command).await?;
+    let guarded = expected.guard([Subject::Frames(id)], [command]);
+    api.catalog.propose_all(caller, guarded).await?;
     shown(&api, id).map(axum::Json)
 }
 

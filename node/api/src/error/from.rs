@@ -49,6 +49,9 @@ impl From<Rejection> for Error {
             Rejection::Stale { .. } => (StatusCode::CONFLICT, "stale"),
             Rejection::Answered => (StatusCode::CONFLICT, "answered"),
             Rejection::KeyReused => (StatusCode::UNPROCESSABLE_ENTITY, "idempotency_key_reused"),
+            Rejection::WrongState { .. } if rejection.is_changed_meanwhile() => {
+                (StatusCode::CONFLICT, "changed_meanwhile")
+            }
             Rejection::WrongState { .. } => (StatusCode::CONFLICT, "wrong_state"),
             Rejection::Limit { .. } => (StatusCode::UNPROCESSABLE_ENTITY, "limit_exceeded"),
             Rejection::Denied(_) => (StatusCode::FORBIDDEN, "forbidden"),

@@ -4,7 +4,9 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
 use catalog::access::caller::Caller;
+use catalog::expectation::Subject;
 use catalog::library::bins::{CreateBin, MoveBin, RenameBin};
 use catalog::library::tags::SetLabels;
 use catalog::review::{OrderClips, ReviewCommand};
@@ -16,14 +18,15 @@ use protocol::http::editing::subclip::Clip;
 use protocol::http::problem::Problem;
 use protocol::http::review::{
     Bin, BinName, BinParent, BitDepthCount, CardCount, ClipOrder, Facets, Labelling, NameCount,
-    RateCount, SiteCount, Tag,
+    RateCount, SiteCount, SkippedVideos, Tag,
 };
 use protocol::id::{BinId, ProjectId, VideoId};
 use protocol::name::folded;
 
 use crate::access::permissions::{Access, check_synced};
 use crate::error::Error;
-use crate::server::extract::{Id, Json};
+use crate::server::expected::Expected;
+use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency::new_id;
 use crate::state::Api;
 use crate::view;
@@ -91,22 +94,14 @@ fn counted(names: Vec<(&str, u64)>) -> Vec<NameCount> {
 
 /// Change the tags and bins of several videos at once
 #[utoipa::path(post, path = "/api/v1/labels", tag = "review", request_body = Labelling,
-    responses((status = 204), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+    responses((status = 200, body = SkippedVideos, description = "Some videos were skipped"), (status = 204), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn label(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Json(mut wanted): Json<Labelling>,
-) -> Result<StatusCode, Error> {
-    // Skip videos that the caller cannot see, as if they no longer existed.
-    api.catalog.read(|catalog| {
-        let sees = |id: &VideoId| {
-            let video = catalog.video(*id);
-            video.is_some_and(|video| access.0.sees(*video.project))
-        };
-        wanted.videos.retain(sees);
-        (wanted.videos.iter()).try_for_each(|id| check_synced(catalog, *id))
-    })?;
+) -> Result<Response, Error> {
+    let response = skip_hidden(&api, &access, &mut wanted.videos)?;
     let (add_tags, remove_tags) = api.catalog.read(|catalog| {
         let scope = catalog.scope(catalog.visible(&access.0).as_ref());
         let known = |tag: &String| catalog.spelling_in(tag.trim(), &scope).map(str::to_owned);
@@ -125,7 +120,28 @@ pub(crate) async fn label(
         remove_bins: wanted.remove_bins,
     });
     propose(&api, caller, command).await?;
-    Ok(StatusCode::NO_CONTENT)
+    Ok(response)
+}
+
+/// Removes the videos that don't exist or that the caller can't see, and returns the response that
+/// reports them.
+pub(super) fn skip_hidden(
+    api: &Api,
+    access: &Access,
+    videos: &mut Vec<VideoId>,
+) -> Result<Response, Error> {
+    let mut skipped = Vec::new();
+    api.catalog.read(|catalog| {
+        let sees = |id: &VideoId| (catalog.video(*id)).is_some_and(|it| access.0.sees(*it.project));
+        skipped.extend(videos.iter().copied().filter(|id| !sees(id)));
+        videos.retain(sees);
+        videos.iter().try_for_each(|id| check_synced(catalog, *id))
+    })?;
+    Ok(if skipped.is_empty() {
+        StatusCode::NO_CONTENT.into_response()
+    } else {
+        axum::Json(SkippedVideos { skipped }).into_response()
+    })
 }
 
 /// List bins
@@ -195,13 +211,14 @@ pub(crate) async fn rename_bin(
 ///
 /// Its contents move with it.
 #[utoipa::path(put, path = "/api/v1/bins/{id}/parent", tag = "review",
-    params(("id" = BinId, Path)), request_body = BinParent,
+    params(("id" = BinId, Path), Expected), request_body = BinParent,
     responses((status = 200, body = Bin), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn move_bin(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Id(bin): Id<BinId>,
+    Query(expected): Query<Expected>,
     Json(BinParent { parent }): Json<BinParent>,
 ) -> Result<axum::Json<Bin>, Error> {
     let known = shown(&api, bin)?;
@@ -213,8 +230,9 @@ pub(crate) async fn move_bin(
         ..BinLocation::of(&known)
     };
     check_bin_name(&api, &known.name, Some(bin), place)?;
-    let moved = MoveBin { bin, parent };
-    propose(&api, caller, ReviewCommand::MoveBin(Only(moved))).await?;
+    let moved = ReviewCommand::MoveBin(Only(MoveBin { bin, parent }));
+    let guarded = expected.guard([Subject::Parent(bin)], [Command::Review(moved)]);
+    api.catalog.propose_all(caller, guarded).await?;
     shown(&api, bin).map(axum::Json)
 }
 

@@ -32,24 +32,13 @@ pub(crate) async fn change(
     Id(video): Id<VideoId>,
     Json(changes): Json<BTreeMap<String, Option<String>>>,
 ) -> Result<axum::Json<Video>, Error> {
-    propose(&api, caller, video, changes).await?;
-    shown(&api, video).map(axum::Json)
-}
-
-/// Validates and applies changes to the fields of a video.
-pub(super) async fn propose(
-    api: &Api,
-    caller: Caller,
-    video: VideoId,
-    changes: Changes,
-) -> Result<(), Error> {
     let current = (api.catalog).read(|catalog| Some((*catalog.video(video)?.fields).clone()));
     let current = current.ok_or_else(|| Error::video_not_found(video))?;
-    require_third(api, "Changing the fields of a video")?;
+    require_third(&api, "Changing the fields of a video")?;
     check(&current, &changes)?;
     let command = ChangeFields { video, changes };
     api.catalog.propose(caller, command.into()).await?;
-    Ok(())
+    shown(&api, video).map(axum::Json)
 }
 
 /// Checks that `changes` can be applied to `current`.

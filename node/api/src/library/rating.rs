@@ -1,39 +1,43 @@
 //! Serves `/api/v1/ratings`: star ratings of several videos.
 
 use axum::extract::State;
-use axum::http::StatusCode;
+use axum::response::Response;
+use catalog::Command;
 use catalog::access::caller::Caller;
+use catalog::expectation::Subject;
 use catalog::library::annotation::Annotate;
 use protocol::http::library::video::Rating;
 use protocol::http::problem::Problem;
+use protocol::http::review::SkippedVideos;
 
-use crate::access::permissions::{Access, check_synced};
+use super::bins_and_tags::skip_hidden;
+use crate::access::permissions::Access;
 use crate::cluster::format_level::require_third;
 use crate::error::Error;
-use crate::server::extract::Json;
+use crate::server::expected::Expected;
+use crate::server::extract::{Json, Query};
 use crate::state::Api;
 
 /// Rate several videos at once
-#[utoipa::path(post, path = "/api/v1/ratings", tag = "videos", request_body = Rating,
-    responses((status = 204), (status = 403, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+#[utoipa::path(post, path = "/api/v1/ratings", tag = "videos", params(Expected), request_body = Rating,
+    responses((status = 200, body = SkippedVideos, description = "Some videos were skipped"), (status = 204), (status = 403, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn rate_videos(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    Query(expected): Query<Expected>,
     Json(wanted): Json<Rating>,
-) -> Result<StatusCode, Error> {
+) -> Result<Response, Error> {
     require_third(&api, "Rating a video")?;
     let Rating { mut videos, rating } = wanted;
-    // Skip videos that the caller cannot see, as if they no longer existed.
-    api.catalog.read(|catalog| {
-        videos.retain(|id| (catalog.video(*id)).is_some_and(|video| access.0.sees(*video.project)));
-        videos.iter().try_for_each(|id| check_synced(catalog, *id))
-    })?;
+    let response = skip_hidden(&api, &access, &mut videos)?;
+    let ratings: Vec<_> = videos.iter().copied().map(Subject::Rating).collect();
     let command = Annotate {
         videos,
         rating: Some(rating),
         description: None,
     };
-    api.catalog.propose(caller, command.into()).await?;
-    Ok(StatusCode::NO_CONTENT)
+    let guarded = expected.guard(ratings, [Command::from(command)]);
+    api.catalog.propose_all(caller, guarded).await?;
+    Ok(response)
 }

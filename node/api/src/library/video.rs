@@ -358,6 +358,7 @@ pub(crate) async fn change(
     let filename = filename.transpose()?;
     // Check that the video exists first, because a missing video has its own error code.
     shown(&api, id)?;
+    let mut commands = Vec::new();
     if change.rating.is_some() || change.description.is_some() {
         require_third(&api, "Rating or describing a video")?;
         let printable = |text: String| text.replace("\r\n", "\n").replace('\t', " ");
@@ -366,19 +367,15 @@ pub(crate) async fn change(
             rating: change.rating,
             description: change.description.map(printable),
         };
-        api.catalog.propose(caller, command.into()).await?;
+        commands.push(Command::from(command));
     }
     if let Some(filename) = filename {
-        api.catalog
-            .propose(
-                caller,
-                Command::RenameVideo(RenameVideo {
-                    video: id,
-                    filename,
-                }),
-            )
-            .await?;
+        commands.push(Command::RenameVideo(RenameVideo {
+            video: id,
+            filename,
+        }));
     }
+    api.catalog.propose_all(caller, commands).await?;
     shown(&api, id).map(axum::Json)
 }
 

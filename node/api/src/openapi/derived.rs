@@ -58,7 +58,7 @@ pub(super) fn operation(route: &Declaration) -> Option<Value> {
             let key = json!({ "$ref": "#/components/parameters/IdempotencyKey" });
             operation["parameters"] = parameters.chain([key]).collect();
         }
-        Idempotency::Ignored(reason) => {
+        Idempotency::Ignored(reason) | Idempotency::Steps(reason) => {
             paragraphs.push(format!("Ignores `Idempotency-Key`: {reason}."));
         }
     }

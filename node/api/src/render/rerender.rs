@@ -79,11 +79,12 @@ pub(crate) async fn again(
         vec![published]
     };
     let mut done = RenderedAgain::default();
+    let mut commands = Vec::new();
     for generation in chosen {
         let lose = DeliveryCommand::LoseGeneration {
             generation: generation.id,
         };
-        api.catalog.propose(caller, Command::Delivery(lose)).await?;
+        commands.push(Command::Delivery(lose));
         if generation.is_of_clip() {
             done.clips += 1;
         } else if generation.is_of_proxy() {
@@ -92,6 +93,7 @@ pub(crate) async fn again(
             done.renditions = true;
         }
     }
+    api.catalog.propose_all(caller, commands).await?;
     Ok(axum::Json(done))
 }
 

@@ -2,13 +2,14 @@
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
+use catalog::expectation::Subject;
 use catalog::review::ReviewCommand;
 use catalog::review::approval::SetApproval;
 use catalog::review::pending_approval::RequestApproval;
 use catalog::review::version::AddVersion;
+use catalog::{Catalog, Command};
 use protocol::cluster::format_level::Only;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
@@ -22,7 +23,8 @@ use super::comment::author;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::library::bins_and_tags::propose;
-use crate::server::extract::{Id, Json};
+use crate::server::expected::Expected;
+use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency::new_id;
 use crate::state::Api;
 use crate::view;
@@ -44,13 +46,14 @@ pub(crate) async fn list(
 ///
 /// If the other video has versions of its own, they are added too.
 #[utoipa::path(post, path = "/api/v1/videos/{id}/versions", tag = "versions",
-    params(("id" = VideoId, Path)), request_body = NewVersion,
+    params(("id" = VideoId, Path), Expected), request_body = NewVersion,
     responses((status = 200, body = Versions), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn add(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Id(onto): Id<VideoId>,
+    Query(expected): Query<Expected>,
     Json(NewVersion { video }): Json<NewVersion>,
 ) -> Result<axum::Json<Versions>, Error> {
     api.catalog.read(|catalog| {
@@ -65,22 +68,25 @@ pub(crate) async fn add(
         onto,
         stack: StackId::from_uuid(new_id()),
     }));
-    propose(&api, caller, add).await?;
+    let guarded = expected.guard([Subject::PreviousVersion(video)], [Command::Review(add)]);
+    api.catalog.propose_all(caller, guarded).await?;
     shown(&api, onto).map(axum::Json)
 }
 
 /// Remove a video from its version stack
 #[utoipa::path(delete, path = "/api/v1/videos/{id}/versions", tag = "versions",
-    params(("id" = VideoId, Path)),
+    params(("id" = VideoId, Path), Expected),
     responses((status = 204), (status = 404, body = Problem)))]
 pub(crate) async fn remove(
     State(api): State<Api>,
     caller: Caller,
     Id(video): Id<VideoId>,
+    Query(expected): Query<Expected>,
 ) -> Result<StatusCode, Error> {
     shown(&api, video)?;
     let remove = ReviewCommand::RemoveVersion { video: Only(video) };
-    propose(&api, caller, remove).await?;
+    let guarded = expected.guard([Subject::PreviousVersion(video)], [Command::Review(remove)]);
+    api.catalog.propose_all(caller, guarded).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

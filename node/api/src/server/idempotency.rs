@@ -114,10 +114,18 @@ pub(crate) async fn consistent(
 }
 
 /// Middleware: turns a 404 into 410 if the request's change was committed, because 404 would imply
-/// that nothing happened.
-pub(crate) async fn own_write(request: Request, next: Next) -> Response {
-    let (response, has_committed) = idempotency::track_commits(next.run(request)).await;
-    if has_committed && response.status() == StatusCode::NOT_FOUND {
+/// that nothing happened. In debug builds, it also checks that the request commits only once.
+pub(crate) async fn own_write(
+    State(is_in_steps): State<bool>,
+    request: Request,
+    next: Next,
+) -> Response {
+    let (response, commits) = idempotency::count_commits(next.run(request)).await;
+    debug_assert!(
+        is_in_steps || commits <= 1,
+        "a request must be atomic: use `propose_all`, `side_step` or `Idempotency::Steps`"
+    );
+    if commits > 0 && response.status() == StatusCode::NOT_FOUND {
         return Error::gone().into_response();
     }
     response

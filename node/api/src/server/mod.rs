@@ -6,6 +6,7 @@ mod base_path;
 pub(crate) mod connection_limit;
 pub(crate) mod cookie;
 pub(crate) mod cors;
+pub(crate) mod expected;
 pub(crate) mod extract;
 pub mod h3;
 pub(crate) mod idempotency;

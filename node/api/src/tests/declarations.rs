@@ -244,7 +244,7 @@ async fn every_error_of_the_api_is_a_described_problem() {
     let (node, _) = Node::studio().await;
     let description: Value = node.get("/api/v1/openapi.json").await.json();
     let mut undescribed = Vec::new();
-    let too_large = " ".repeat(65 << 10);
+    let too_large = " ".repeat(513 << 10);
     // Event streams never end, and signing out would end the administrator's session.
     let routes = declared()
         .filter(|route| !route.path.ends_with("/events") && !route.path.ends_with("/session"));

@@ -4,6 +4,7 @@
 //! threads, so their timeouts would expire at once.
 
 mod access;
+mod atomicity;
 mod cards;
 mod cluster;
 mod declarations;

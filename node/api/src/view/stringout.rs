@@ -42,6 +42,7 @@ pub(crate) fn summary(
         gap_count: (timeline.items.len() - timeline.sources().count()) as u64,
         is_shared: catalog.is_stringout_shared(stringout.id),
         items: Vec::new(),
+        revision: String::new(),
         thumbnails: first.map_or_else(Vec::new, |video| thumbnails(catalog, video)),
         status,
         progress_permille,
@@ -63,6 +64,7 @@ pub(crate) fn with_items(catalog: &Catalog, stringout: &Stringout) -> body::Stri
     });
     body::Stringout {
         items: items.collect(),
+        revision: stringout.revision(),
         ..summary(catalog, stringout, &catalog.wanted_timelines(catalog.at()))
     }
 }

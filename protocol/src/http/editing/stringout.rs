@@ -27,6 +27,10 @@ pub struct Stringout {
     pub is_shared: bool,
     /// The items in order. Empty in lists of string-outs.
     pub items: Vec<StringoutItem>,
+    /// Changes with the name, the format and the items. Send it as `expected` to apply an edit only
+    /// to this state. Empty in lists of string-outs.
+    #[serde(default)]
+    pub revision: String,
     /// The posters of the first item's video.
     pub thumbnails: Vec<Thumbnail>,
     /// The status of the file with the current items; `virtual` if none was requested.

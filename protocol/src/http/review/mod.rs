@@ -165,12 +165,20 @@ pub struct BitDepthCount {
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Labelling {
-    /// At most 200. Videos that no longer exist are skipped.
+    /// At most 200. Videos that don't exist or that you can't see are skipped and reported.
     pub videos: Vec<VideoId>,
     pub add_tags: Vec<String>,
     pub remove_tags: Vec<String>,
     pub add_bins: Vec<BinId>,
     pub remove_bins: Vec<BinId>,
+}
+
+/// The videos that a change to several videos has left out.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct SkippedVideos {
+    /// These videos don't exist, or you can't see them. The others were changed.
+    pub skipped: Vec<VideoId>,
 }
 
 /// The order of a video's subclips.

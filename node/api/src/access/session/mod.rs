@@ -10,6 +10,7 @@ use catalog::Command;
 use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::{ChangeUser, Person, SetPassword, SignIn as Remember, UserCommand};
 use catalog::notify::NotifyCommand;
+use coordinator::raft::idempotency::side_step;
 use node_base::authority;
 use node_core::auth::password::LENGTH;
 use protocol::api_token::Secret;
@@ -319,6 +320,7 @@ pub(crate) async fn change_me(
         check(&api, &extensions, &name.unwrap_or_default(), old).await?;
         check_length(password)?;
     }
+    let mut commands = Vec::new();
     if let Some(full_name) = change.full_name {
         let change = UserCommand::ChangeUser(ChangeUser {
             person: id,
@@ -327,24 +329,29 @@ pub(crate) async fn change_me(
             is_admin: None,
             is_disabled: None,
         });
-        api.catalog
-            .propose(as_user(&api, id), Command::People(Only(change)))
-            .await?;
+        commands.push(Command::People(Only(change)));
     }
-    if let Some(choice) = change.mail {
+    let mut mail = change.mail.map(|choice| {
         let choose = NotifyCommand::ChooseMail { person: id, choice };
-        api.catalog
-            .propose(Caller::Node, Command::Notify(Only(choose)))
-            .await?;
+        Command::Notify(Only(choose))
+    });
+    if api.catalog.level() >= FormatLevel::FOURTH {
+        commands.extend(mail.take());
+    }
+    let ends_sessions = change.password.is_some();
+    if let Some(password) = change.password {
+        commands.push(password_command(&api, id, password, None).await?);
+    }
+    api.catalog.propose_all(as_user(&api, id), commands).await?;
+    // Below format level 4, only a node can change the email preference.
+    if let Some(mail) = mail {
+        side_step(api.catalog.propose(Caller::Node, mail)).await?;
     }
     let mut cookie = None;
-    if let Some(password) = change.password {
-        set_password(&api, id, password, None).await?;
-        cookie = Some(
-            create_session(&api, NewSignIn::browser(id, &headers))
-                .await?
-                .0,
-        );
+    if ends_sessions {
+        // The change has been made. Without a new session, the user only has to sign in again.
+        let session = side_step(create_session(&api, NewSignIn::browser(id, &headers))).await;
+        cookie = session.ok().map(|(secret, _)| secret);
     }
     let mut response = axum::Json(describe(&api, &access)).into_response();
     if let Some(secret) = cookie {
@@ -374,12 +381,12 @@ fn check_length(password: &str) -> Result<(), Error> {
     Err(Error::bad_request("bad_password", detail))
 }
 
-async fn set_password(
+async fn password_command(
     api: &Api,
     person: PersonId,
     password: String,
     invitation: Option<BlobHash>,
-) -> Result<(), Error> {
+) -> Result<Command, Error> {
     check_length(&password)?;
     let password = api.passwords.hash(password).await?;
     let set = UserCommand::SetPassword(SetPassword {
@@ -387,10 +394,7 @@ async fn set_password(
         password,
         invitation,
     });
-    api.catalog
-        .propose(as_user(api, person), Command::People(Only(set)))
-        .await?;
-    Ok(())
+    Ok(Command::People(Only(set)))
 }
 
 /// List your sessions
@@ -530,7 +534,8 @@ async fn choose(
     chosen.check()?;
     let secret: Option<Secret> = chosen.code.parse().ok();
     let invitation = secret.map(|secret| secret.hash());
-    set_password(api, user.id, chosen.password, invitation).await?;
+    let set = password_command(api, user.id, chosen.password, invitation).await?;
+    api.catalog.propose(as_user(api, user.id), set).await?;
     let (secret, _) = create_session(api, NewSignIn::browser(user.id, headers)).await?;
     let mut response = Redirect::to("/").into_response();
     set_cookie(&mut response, is_tls(headers), &secret);

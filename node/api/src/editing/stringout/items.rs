@@ -14,11 +14,12 @@ use protocol::http::problem::Problem;
 use protocol::id::{ProjectId, StringoutId, VideoId};
 use protocol::media::FrameRange;
 
-use super::{edit, timeline};
+use super::{check_edits, edit, timeline};
 use crate::access::permissions::{Access, check_synced};
 use crate::editing::subclip::Source;
 use crate::error::Error;
-use crate::server::extract::{Id, Json};
+use crate::server::expected::Expected;
+use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
 
 /// Room for items in one command, and the most that an item needs besides its name.
@@ -27,37 +28,38 @@ const ITEM_BYTES: usize = 40;
 
 /// Add videos, subclips or bins to a string-out
 #[utoipa::path(post, path = "/api/v1/stringouts/{id}/items", tag = "stringouts",
-    params(("id" = StringoutId, Path)), request_body = NewStringoutItems,
+    params(("id" = StringoutId, Path), Expected), request_body = NewStringoutItems,
     responses((status = 200, body = Stringout), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn add_stringout_items(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Id(id): Id<StringoutId>,
+    Query(expected): Query<Expected>,
     Json(new): Json<NewStringoutItems>,
 ) -> Result<axum::Json<Stringout>, Error> {
-    let edits = api.catalog.read(|catalog| {
+    let (stringout, items) = api.catalog.read(|catalog| {
         let stringout = catalog.stringout(id);
         let stringout = stringout.ok_or_else(|| Error::stringout_not_found(id))?;
         let (_, items) = resolve(catalog, &access, Some(stringout.project), &new.items)?;
-        let edits = batches(items, new.before);
-        if edits.len() > 1 {
-            // Check all batches first, so that an invalid request adds nothing.
-            catalog.edited_stringout(stringout.clone(), edits.clone())?;
-        }
-        Ok::<_, Error>(edits)
+        Ok::<_, Error>((stringout.clone(), items))
     })?;
-    edit(&api, caller, id, edits).await
+    let edits = batches(items, new.before);
+    if edits.len() > 1 {
+        check_edits(&api, stringout, &edits)?;
+    }
+    edit(&api, caller, id, &expected, edits).await
 }
 
 /// Trim or rename an item, or choose whether it follows the newest version
 #[utoipa::path(patch, path = "/api/v1/stringouts/{id}/items/{item}", tag = "stringouts",
-    params(("id" = StringoutId, Path), ("item" = u32, Path)), request_body = StringoutItemChange,
+    params(("id" = StringoutId, Path), ("item" = u32, Path), Expected), request_body = StringoutItemChange,
     responses((status = 200, body = Stringout), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn change_stringout_item(
     State(api): State<Api>,
     caller: Caller,
     path: Result<Path<(StringoutId, u32)>, PathRejection>,
+    Query(expected): Query<Expected>,
     Json(change): Json<StringoutItemChange>,
 ) -> Result<axum::Json<Stringout>, Error> {
     let Path((id, item)) = path.map_err(|error| Error::bad_id(error.body_text()))?;
@@ -75,35 +77,38 @@ pub(crate) async fn change_stringout_item(
         end: change.out_frame,
         follows_newest: change.follow_newest,
     });
-    edit(&api, caller, id, vec![change]).await
+    edit(&api, caller, id, &expected, vec![change]).await
 }
 
 /// Reorder the items of a string-out
 #[utoipa::path(post, path = "/api/v1/stringouts/{id}/items/move", tag = "stringouts",
-    params(("id" = StringoutId, Path)), request_body = StringoutMove,
+    params(("id" = StringoutId, Path), Expected), request_body = StringoutMove,
     responses((status = 200, body = Stringout), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn move_stringout_items(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<StringoutId>,
+    Query(expected): Query<Expected>,
     Json(StringoutMove { items, before }): Json<StringoutMove>,
 ) -> Result<axum::Json<Stringout>, Error> {
     check_count(items.len())?;
-    edit(&api, caller, id, vec![Edit::Move { items, before }]).await
+    let moved = Edit::Move { items, before };
+    edit(&api, caller, id, &expected, vec![moved]).await
 }
 
 /// Remove items from a string-out
 #[utoipa::path(post, path = "/api/v1/stringouts/{id}/items/remove", tag = "stringouts",
-    params(("id" = StringoutId, Path)), request_body = StringoutRemoval,
+    params(("id" = StringoutId, Path), Expected), request_body = StringoutRemoval,
     responses((status = 200, body = Stringout), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn remove_stringout_items(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<StringoutId>,
+    Query(expected): Query<Expected>,
     Json(StringoutRemoval { items }): Json<StringoutRemoval>,
 ) -> Result<axum::Json<Stringout>, Error> {
     check_count(items.len())?;
-    edit(&api, caller, id, vec![Edit::Remove(items)]).await
+    edit(&api, caller, id, &expected, vec![Edit::Remove(items)]).await
 }
 
 /// Resolves subclips and bins into ranges of videos. Also returns their project, which must be

@@ -13,6 +13,7 @@ use catalog::access::users::Permission;
 use catalog::editing::stringout::edit::Edit;
 use catalog::editing::stringout::timeline::{Timeline, TimelineId};
 use catalog::editing::stringout::{self as record, StringoutCommand};
+use catalog::expectation::Subject;
 use protocol::cluster::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::stringout::{NewStringout, Stringout, StringoutChange};
@@ -22,13 +23,14 @@ use serde::Deserialize;
 
 use crate::access::permissions::Access;
 use crate::error::Error;
+use crate::server::expected::Expected;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency::new_id;
 use crate::state::Api;
 use crate::view;
 
-/// Size limit of a request with the maximum number of items.
-pub(crate) const BODY_MAX_BYTES: usize = 2 << 20;
+/// Size limit of a request with the maximum number of items, whose names are escaped.
+pub(crate) const BODY_MAX_BYTES: usize = 6 << 20;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -101,17 +103,18 @@ pub(crate) async fn create_stringout(
         size: new.size,
     }];
     edits.extend(items::batches(items, None));
-    // Check all batches first, so that an invalid request creates nothing.
     let empty = record::Stringout::new(id, project, name.clone(), api.catalog.now());
-    (api.catalog).read(|catalog| catalog.edited_stringout(empty, edits.clone()))?;
+    check_edits(&api, empty, &edits)?;
     let later = edits.split_off(edits.len().min(2));
     let create = StringoutCommand::Create {
         stringout: id,
         name,
         edits,
     };
-    propose(&api, caller.in_project(api.catalog.node(), project), create).await?;
-    Ok((StatusCode::CREATED, edit(&api, caller, id, later).await?))
+    let caller = caller.in_project(api.catalog.node(), project);
+    let all = std::iter::once(Command::Stringout(Only(create))).chain(commands(id, later));
+    api.catalog.propose_all(caller, all.collect()).await?;
+    Ok((StatusCode::CREATED, shown(&api, id)?))
 }
 
 /// Get a string-out with its items
@@ -127,12 +130,13 @@ pub(crate) async fn get_stringout(
 
 /// Rename a string-out, or change its frame rate or size
 #[utoipa::path(patch, path = "/api/v1/stringouts/{id}", tag = "stringouts",
-    params(("id" = StringoutId, Path)), request_body = StringoutChange,
+    params(("id" = StringoutId, Path), Expected), request_body = StringoutChange,
     responses((status = 200, body = Stringout), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn change_stringout(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<StringoutId>,
+    Query(expected): Query<Expected>,
     Json(change): Json<StringoutChange>,
 ) -> Result<axum::Json<Stringout>, Error> {
     let set = Edit::Set {
@@ -140,7 +144,7 @@ pub(crate) async fn change_stringout(
         rate: change.frame_rate,
         size: change.size,
     };
-    edit(&api, caller, id, vec![set]).await
+    edit(&api, caller, id, &expected, vec![set]).await
 }
 
 /// Render a string-out to a file
@@ -161,15 +165,18 @@ pub(crate) async fn render_stringout(
 
 /// Move a string-out to the trash
 #[utoipa::path(delete, path = "/api/v1/stringouts/{id}", tag = "stringouts",
-    params(("id" = StringoutId, Path)),
+    params(("id" = StringoutId, Path), Expected),
     responses((status = 204), (status = 404, body = Problem)))]
 pub(crate) async fn delete_stringout(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<StringoutId>,
+    Query(expected): Query<Expected>,
 ) -> Result<StatusCode, Error> {
     check_exists(&api, id)?;
-    propose(&api, caller, StringoutCommand::Trash(id)).await?;
+    let trash = Command::Stringout(Only(StringoutCommand::Trash(id)));
+    let guarded = expected.guard([Subject::Revision(id)], [trash]);
+    api.catalog.propose_all(caller, guarded).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -213,16 +220,30 @@ fn check_exists(api: &Api, id: StringoutId) -> Result<(), Error> {
     found.ok_or_else(|| Error::stringout_not_found(id))
 }
 
+/// Rejects invalid batches before they are proposed, because undoing a transaction is slow.
+fn check_edits(api: &Api, stringout: record::Stringout, edits: &[Edit]) -> Result<(), Error> {
+    let edits = edits.iter().cloned();
+    match (api.catalog).read(|catalog| catalog.edited_stringout(stringout, edits)) {
+        Err(rejection) if !api.catalog.is_retry() => Err(rejection.into()),
+        _ => Ok(()),
+    }
+}
+
+fn commands(id: StringoutId, edits: Vec<Edit>) -> impl Iterator<Item = Command> {
+    let command = move |edit| Command::Stringout(Only(StringoutCommand::Edit(id, edit)));
+    edits.into_iter().map(command)
+}
+
 async fn edit(
     api: &Api,
     caller: Caller,
     id: StringoutId,
+    expected: &Expected,
     edits: Vec<Edit>,
 ) -> Result<axum::Json<Stringout>, Error> {
     check_exists(api, id)?;
-    for edit in edits {
-        propose(api, caller, StringoutCommand::Edit(id, edit)).await?;
-    }
+    let guarded = expected.guard([Subject::Revision(id)], commands(id, edits));
+    api.catalog.propose_all(caller, guarded).await?;
     shown(api, id)
 }
 

@@ -1,10 +1,13 @@
 //! Serves `/api/v1/imports/clips`: creates subclips and markers from confirmed events.
 
 use axum::extract::State;
-use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::command::ChangeClip;
+use catalog::editing::bulk_add::Addition;
+use catalog::{Catalog, Command, Stamp};
+use node_base::runtime::blocking;
+use protocol::cluster::format_level::Only;
 use protocol::http::editing::timeline_import::{
     ImportCut, ImportCuts, ImportOutcome, ImportedClip, ImportedClips,
 };
@@ -22,9 +25,9 @@ use crate::state::Api;
 
 /// Create subclips from the confirmed events of a timeline
 ///
-/// Subclips and markers that already exist are not created again. An event that fails doesn't stop
-/// the others. With `files`, the subclips are also rendered; poll `GET /api/v1/clips/{id}` for
-/// their progress.
+/// Subclips and markers that already exist are not created again. An invalid event is reported, and
+/// all others are imported together. With `files`, the subclips are also rendered; poll
+/// `GET /api/v1/clips/{id}` for their progress.
 #[utoipa::path(post, path = "/api/v1/imports/clips", tag = "clips", request_body = ImportCuts,
     responses((status = 200, body = ImportedClips), (status = 422, body = Problem)))]
 pub(crate) async fn clips(
@@ -33,92 +36,118 @@ pub(crate) async fn clips(
     access: Access,
     Json(wanted): Json<ImportCuts>,
 ) -> Result<axum::Json<ImportedClips>, Error> {
-    let mut made = ImportedClips {
-        new_clips: 0,
-        new_markers: 0,
-        clips: Vec::with_capacity(wanted.cuts.len()),
+    let mut draft = Draft {
+        catalog: api.catalog.without_local_view().read(Catalog::clone),
+        caller,
+        applied: 0,
+        additions: Vec::new(),
+        renders: Vec::new(),
     };
-    for cut in &wanted.cuts {
-        let clip = match one(&api, caller, &access, &wanted, cut).await {
-            Ok((clip, new_markers)) => {
-                made.new_markers += new_markers;
-                clip
-            }
-            // After a server error, the remaining events would fail too.
-            Err(error) if error.status().is_server_error() => return Err(error),
-            Err(error) => ImportedClip {
-                clip_id: None,
-                outcome: ImportOutcome::Failed,
-                reason: Some(error.detail().to_owned()),
-            },
-        };
-        made.new_clips += u64::from(clip.outcome == ImportOutcome::New);
-        made.clips.push(clip);
-    }
+    let (made, commands) = blocking(move || {
+        let made = draft.add_all(&access, &wanted);
+        (made, draft.into_commands())
+    })
+    .await;
+    api.catalog.propose_all(caller, commands).await?;
     Ok(axum::Json(made))
 }
 
-async fn one(
-    api: &Api,
+/// Tries each event on a copy of the catalogue, and collects the changes that succeed.
+struct Draft {
+    catalog: Catalog,
     caller: Caller,
-    access: &Access,
-    wanted: &ImportCuts,
-    cut: &ImportCut,
-) -> Result<(ImportedClip, u64), Error> {
-    let mut plan = Plan::new(new_id);
-    let (source, event) = api.catalog.read(|catalog| {
-        access.check(catalog, Permission::Edit, cut.video_id)?;
-        let source = Source::in_catalog(catalog, cut.video_id)?;
-        let event = plan.add_event(catalog, &source, cut, wanted.handles, wanted.mode)?;
-        Ok::<_, Error>((source, event))
-    })?;
-    api.catalog.propose(caller, plan.into_command()).await?;
-    let reason = match event.clip {
-        Some(clip) if wanted.files => render(api, caller, &source, clip, wanted.mode).await?,
-        _ => None,
-    };
-    let clip = ImportedClip {
-        clip_id: event.clip,
-        outcome: event.outcome,
-        reason,
-    };
-    Ok((clip, event.new_markers))
+    /// Number of commands that were applied to the copy.
+    applied: u64,
+    additions: Vec<Addition>,
+    renders: Vec<Command>,
 }
 
-/// Queues a render of the subclip unless it already has a file. Returns the reason if it cannot be
-/// rendered.
-async fn render(
-    api: &Api,
-    caller: Caller,
-    source: &Source,
-    clip: ClipId,
-    mode: Mode,
-) -> Result<Option<String>, Error> {
-    if let Err(error) = source.check_mode(mode) {
-        return Ok(Some(Error::from(error).detail().to_owned()));
+impl Draft {
+    fn add_all(&mut self, access: &Access, wanted: &ImportCuts) -> ImportedClips {
+        let mut made = ImportedClips {
+            new_clips: 0,
+            new_markers: 0,
+            clips: Vec::with_capacity(wanted.cuts.len()),
+        };
+        for cut in &wanted.cuts {
+            let clip = match self.add(access, wanted, cut) {
+                Ok((clip, new_markers)) => {
+                    made.new_markers += new_markers;
+                    clip
+                }
+                Err(error) => ImportedClip {
+                    clip_id: None,
+                    outcome: ImportOutcome::Failed,
+                    reason: Some(error.detail().to_owned()),
+                },
+            };
+            made.new_clips += u64::from(clip.outcome == ImportOutcome::New);
+            made.clips.push(clip);
+        }
+        made
     }
-    let known = api.catalog.read(|catalog| {
-        let clip = catalog.clip(clip)?;
-        let has_file = clip.rendered.is_some() || clip.rendering.is_some();
-        Some((has_file, clip.mode))
-    });
-    match known {
-        Some((true, _)) => return Ok(None),
-        Some((false, own)) if own != mode => {
-            let change = ChangeClip {
+
+    fn add(
+        &mut self,
+        access: &Access,
+        wanted: &ImportCuts,
+        cut: &ImportCut,
+    ) -> Result<(ImportedClip, u64), Error> {
+        access.check(&self.catalog, Permission::Edit, cut.video_id)?;
+        let source = Source::in_catalog(&self.catalog, cut.video_id)?;
+        let mut plan = Plan::new(new_id);
+        let event = plan.add_event(&self.catalog, &source, cut, wanted.handles, wanted.mode)?;
+        let additions = plan.into_additions();
+        self.apply(Command::Add(Only(additions.clone())))?;
+        self.additions.extend(additions);
+        let to_render = event.clip.filter(|_| wanted.files);
+        let error = to_render.and_then(|clip| self.render(&source, clip, wanted.mode).err());
+        let clip = ImportedClip {
+            clip_id: event.clip,
+            outcome: event.outcome,
+            reason: error.map(|error| error.detail().to_owned()),
+        };
+        Ok((clip, event.new_markers))
+    }
+
+    /// Queues a render of the subclip unless it already has a file.
+    fn render(&mut self, source: &Source, clip: ClipId, mode: Mode) -> Result<(), Error> {
+        source.check_mode(mode)?;
+        let known = self.catalog.clip(clip);
+        if known.is_some_and(|it| it.rendered.is_some() || it.rendering.is_some()) {
+            return Ok(());
+        }
+        let change = known.filter(|it| it.mode != mode).map(|_| {
+            Command::ChangeClip(ChangeClip {
                 clip,
                 name: None,
                 frames: None,
                 mode: Some(mode),
-            };
-            api.catalog
-                .propose(caller, Command::ChangeClip(change))
-                .await?;
+            })
+        });
+        for command in change.into_iter().chain([Command::RenderClip { clip }]) {
+            self.apply(command.clone())?;
+            self.renders.push(command);
         }
-        _ => {}
+        Ok(())
     }
-    api.catalog
-        .propose(caller, Command::RenderClip { clip })
-        .await?;
-    Ok(None)
+
+    fn apply(&mut self, command: Command) -> Result<(), Error> {
+        for part in self.catalog.proposals(self.caller, command)? {
+            self.applied += 1;
+            // No log entry has this many commands, so the derived ids can't be in use.
+            let stamp = Stamp {
+                index: self.applied,
+                sequence: u16::MAX,
+                at: self.catalog.at(),
+            };
+            self.catalog.apply_by(stamp, self.caller.by(), part).reply?;
+        }
+        Ok(())
+    }
+
+    fn into_commands(self) -> Vec<Command> {
+        let add = (!self.additions.is_empty()).then_some(Command::Add(Only(self.additions)));
+        add.into_iter().chain(self.renders).collect()
+    }
 }

@@ -87,7 +87,11 @@ impl Plan {
     /// The command that creates everything atomically. If the catalogue rejects any item, nothing
     /// is created.
     pub(super) fn into_command(self) -> Command {
-        Command::Add(Only(self.additions.into_values().flatten().collect()))
+        Command::Add(Only(self.into_additions()))
+    }
+
+    pub(super) fn into_additions(self) -> Vec<Addition> {
+        self.additions.into_values().flatten().collect()
     }
 
     /// Adds a subclip, unless one exists with the same frames and, if given, the same name.

@@ -5,9 +5,10 @@ pub(crate) mod status;
 
 use axum::extract::State;
 use axum::http::StatusCode;
-use catalog::Reply;
 use catalog::access::caller::Caller;
+use catalog::library::fields::ChangeFields;
 use catalog::sequence::{Origin, Sequence, SequenceCommand, command};
+use catalog::{Command, Reply};
 use protocol::fields::{Changes, Fields};
 use protocol::http::library::sequence::{OpenSequence, OpenedSequence};
 use protocol::http::library::video::Video;
@@ -53,7 +54,6 @@ pub(crate) async fn open(
     let changes: Changes = (wanted.fields.into_iter())
         .map(|(name, value)| (name, Some(value)))
         .collect();
-    super::fields::check(&Fields::new(), &changes)?;
     let mut caller = caller.in_project(api.catalog.node(), project);
     if wanted.project.is_none() {
         let (folder, pattern) = (&wanted.folder, &selection.pattern);
@@ -62,6 +62,14 @@ pub(crate) async fn open(
         caller = caller.in_project(api.catalog.node(), project);
     }
     let id = VideoId::from_uuid(new_id());
+    // If another request creates the sequence first, changing the fields of `id` fails with 404,
+    // and the `consistent` middleware repeats this request.
+    let known = api.catalog.read(|all| {
+        let known = all.find_sequence(caller.project(), &wanted.folder, &selection.pattern)?;
+        Some((known.id, (*known.fields).clone()))
+    });
+    let (video, fields) = known.unwrap_or_else(|| (id, Fields::new()));
+    super::fields::check(&fields, &changes)?;
     let open = SequenceCommand::Open(Box::new(command::OpenSequence {
         video: id,
         pattern: selection.pattern,
@@ -70,12 +78,13 @@ pub(crate) async fn open(
         expected: wanted.expected.or(selection.range),
         settings: wanted.settings,
     }));
-    let Reply::UploadCompleted { video } = api.catalog.propose(caller, open.into()).await? else {
+    let mut commands = vec![Command::from(open)];
+    if !changes.is_empty() {
+        commands.push(ChangeFields { video, changes }.into());
+    }
+    let Reply::UploadCompleted { video } = api.catalog.propose_all(caller, commands).await? else {
         return Err(Error::gone());
     };
-    if !changes.is_empty() {
-        super::fields::propose(&api, caller, video, changes).await?;
-    }
     let is_new = video == id;
     let status = if is_new {
         StatusCode::CREATED

@@ -105,7 +105,7 @@ async fn a_video_is_renamed_and_removed() {
     node.call(Method::PATCH, &path, &[], "{}")
         .await
         .check_problem(415, "unsupported_media_type");
-    let huge = format!(r#"{{"filename":"{}"}}"#, "x".repeat(100_000));
+    let huge = format!(r#"{{"filename":"{}"}}"#, "x".repeat(600_000));
     node.call(Method::PATCH, &path, &json, &huge)
         .await
         .check_problem(413, "body_too_large");

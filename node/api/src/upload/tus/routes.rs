@@ -14,11 +14,11 @@ use protocol::id::UploadId;
 
 use super::handlers::{chunk, collection, one};
 use super::link;
-use crate::route::Idempotency::{self, Ignored, Safe};
+use crate::route::Idempotency::{self, Safe, Steps};
 use crate::route::RouteAccess::{self, CheckedByHandler, Public};
 use crate::route::{Route, route};
 
-const RESUMABLE: Idempotency = Ignored("tus resumes an upload from its offset");
+const RESUMABLE: Idempotency = Steps("tus resumes an upload from its offset");
 const LINK: RouteAccess = Public("the upload link is verified");
 
 #[rustfmt::skip]

@@ -265,7 +265,8 @@ async fn lists_tell_nothing_about_other_projects() {
             &tag.replace("Secret", "x"),
         )
         .await;
-    assert_eq!(label.status, StatusCode::NO_CONTENT);
+    let skipped = serde_json::json!({ "skipped": [video] });
+    assert_eq!(label.json::<serde_json::Value>(), skipped);
     let shown: Video = node
         .by("viewer", "GET", &format!("/api/v1/videos/{video}"), "")
         .await

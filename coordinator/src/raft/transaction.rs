@@ -1,0 +1,139 @@
+//! Commits the commands of one request, as a transaction where they need one.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use catalog::access::caller::Caller;
+use catalog::transaction::{Transaction, TransactionCommand};
+use catalog::{Command, Rejection, Reply};
+use futures::future::BoxFuture;
+use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::codec;
+use tracing::debug;
+
+use super::handle::{Error, Handle};
+use super::idempotency;
+use super::storage::record::COMMANDS_MAX;
+
+/// Upper bound for the bytes that a request adds to its command.
+const REQUEST_OVERHEAD: usize = 192;
+
+/// The number of transactions that this process has begun.
+static BEGUN: AtomicU64 = AtomicU64::new(0);
+
+impl Handle {
+    /// Like [`Self::propose`], but applies `commands` in order, completely or not at all. Returns
+    /// the reply of the first command that changes anything.
+    ///
+    /// Below format level 4, the commands are committed one by one, so a failure keeps the earlier
+    /// ones.
+    ///
+    /// # Errors
+    /// As for [`Self::propose`]. Rejecting a command after another has changed something is slow
+    /// in a large library, so check first whatever a user can get wrong.
+    pub fn propose_all(
+        &self,
+        caller: Caller,
+        commands: Vec<Command>,
+    ) -> BoxFuture<'_, Result<Reply, Error>> {
+        Box::pin(async move {
+            if commands.is_empty() {
+                return Ok(Reply::Already);
+            }
+            self.check_connected()?;
+            let reply = if self.level() < FormatLevel::FOURTH {
+                self.commit_each(caller, commands).await?
+            } else if let Some(stored) = self.stored_reply() {
+                stored?
+            } else {
+                self.commit_together(caller, commands).await?
+            };
+            idempotency::record_commit();
+            Ok(reply)
+        })
+    }
+
+    /// Whether the current request's idempotency key has been used before. Checks against the
+    /// catalogue can then fail because of the request's own changes.
+    pub fn is_retry(&self) -> bool {
+        self.stored_reply().is_some()
+    }
+
+    fn stored_reply(&self) -> Option<Result<Reply, Rejection>> {
+        let once = idempotency::peek()?;
+        let stored = self.replica().read(|all| all.stored_outcome(&once))?;
+        Some(stored.reply)
+    }
+
+    fn parts(&self, caller: Caller, command: Command) -> Result<Vec<Command>, Rejection> {
+        self.replica().read(|all| all.proposals(caller, command))
+    }
+
+    async fn commit_each(&self, caller: Caller, commands: Vec<Command>) -> Result<Reply, Error> {
+        // `apply` can't check expected values yet, so check them here, against current data.
+        if commands.iter().any(|it| matches!(it, Command::Expect(_))) {
+            self.linearize().await?;
+        }
+        let mut first = Reply::Already;
+        for command in commands {
+            if let Command::Expect(Only(expected)) = &command {
+                if !self.is_retry() {
+                    self.replica().read(|all| all.check_expectation(expected))?;
+                }
+                continue;
+            }
+            for part in self.parts(caller, command)? {
+                let reply = self.commit(caller, part).await?;
+                if first == Reply::Already {
+                    first = reply;
+                }
+            }
+        }
+        Ok(first)
+    }
+
+    async fn commit_together(
+        &self,
+        caller: Caller,
+        commands: Vec<Command>,
+    ) -> Result<Reply, Error> {
+        let mut parts = Vec::new();
+        for command in commands {
+            parts.extend(self.parts(caller, command)?);
+        }
+        let level = self.level();
+        let is_large = |part: &Command| {
+            let encoded = codec::encode_at(level, part);
+            encoded.is_ok_and(|bytes| bytes.len() + REQUEST_OVERHEAD > COMMANDS_MAX)
+        };
+        if parts.len() <= 1 && !parts.iter().any(is_large) {
+            let Some(only) = parts.pop() else {
+                return Ok(Reply::Already);
+            };
+            return self.commit(caller, only).await;
+        }
+        let salt = format!("{} {}", self.node(), BEGUN.fetch_add(1, Ordering::Relaxed));
+        let Transaction {
+            id,
+            staging,
+            commit,
+        } = Transaction::new(level, salt.as_bytes(), &parts)?;
+        let committed = async {
+            for stage in staging {
+                idempotency::side_step(self.commit(caller, stage)).await?;
+            }
+            self.commit(caller, commit).await
+        };
+        let reply = committed.await;
+        // Chunks remain after a rejection, and after a retry that another node had already served.
+        // If the cluster doesn't respond, they expire instead.
+        if matches!(reply, Ok(_) | Err(Error::Rejected(_)))
+            && self.replica().read(|all| all.is_staged(id))
+        {
+            let discard = self.commit(caller, TransactionCommand::Discard(id).into());
+            if let Err(error) = idempotency::side_step(discard).await {
+                debug!(%error, "cannot discard a staged transaction");
+            }
+        }
+        reply
+    }
+}

@@ -1,0 +1,142 @@
+//! Tests that a request is applied completely or not at all, and only once.
+
+use catalog::Command;
+use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::users::account_of;
+use catalog::command::RenameVideo;
+use catalog::editing::stringout::StringoutCommand;
+use catalog::editing::stringout::edit::{Edit, NewItem};
+use catalog::snapshot::Record;
+use protocol::cluster::format_level::Only;
+use protocol::http::editing::stringout::Stringout;
+use serde_json::{Value, json};
+
+use super::access::users::{film, person};
+use super::*;
+
+async fn stringout(node: &Node, items: Value) -> Stringout {
+    let new = json!({ "name": "Selects", "items": items }).to_string();
+    let created = node.json(Method::POST, "/api/v1/stringouts", &new).await;
+    created.json()
+}
+
+#[tokio::test]
+async fn a_large_addition_is_applied_once_or_not_at_all() {
+    let node = Node::new().await;
+    let (video, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
+    let id = stringout(&node, json!([])).await.id;
+    let name = "x".repeat(190);
+    let items = vec![json!({ "video": video, "name": name }); 1200];
+    let body = json!({ "items": items }).to_string();
+    let path = format!("/api/v1/stringouts/{id}/items");
+    let keyed = [
+        ("content-type", "application/json"),
+        ("idempotency-key", "k"),
+    ];
+    for _ in 0..2 {
+        let added = node.call(Method::POST, &path, &keyed, &body).await;
+        assert_eq!(added.json::<Stringout>().item_count, 1200);
+    }
+
+    // The batches of a concurrent request, which was checked while the string-out was empty.
+    let item = NewItem {
+        video,
+        name,
+        frames: None,
+        follows_newest: false,
+    };
+    let (items, before) = (vec![item; 240], None);
+    let batch = StringoutCommand::Edit(id, Edit::Add { items, before });
+    let batches = vec![Command::Stringout(Only(batch)); 5];
+    assert!(
+        node.catalog
+            .propose_all(Caller::Node, batches)
+            .await
+            .is_err()
+    );
+    node.catalog.read(|all| {
+        assert_eq!(all.stringout(id).unwrap().items.len(), 1200);
+        assert!(!all.records().any(|it| matches!(it, Record::Staged(_))));
+    });
+}
+
+#[tokio::test]
+async fn each_command_of_a_transaction_is_authorised_and_audited() {
+    let (node, video) = Node::studio().await;
+    let editor = Caller::Client(Actor {
+        who: Principal::Account(account_of(person("editor"))),
+        project: film(),
+    });
+    let rename = |name: &str| {
+        let filename = name.to_owned();
+        Command::RenameVideo(RenameVideo { video, filename })
+    };
+    let state = |all: &Catalog| {
+        (
+            all.video(video).unwrap().filename.clone(),
+            all.audit_log_len(),
+        )
+    };
+    let before = node.catalog.read(state);
+    let settings = node.catalog.read(|all| all.settings().clone());
+    let forbidden = vec![rename("b.mov"), Command::SetSettings { settings }];
+    assert!(node.catalog.propose_all(editor, forbidden).await.is_err());
+    assert_eq!(node.catalog.read(state), before);
+    let renames = vec![rename("b.mov"), rename("c.mov")];
+    node.catalog.propose_all(editor, renames).await.unwrap();
+    assert_eq!(node.catalog.read(state), ("c.mov".to_owned(), before.1 + 2));
+}
+
+#[tokio::test]
+async fn an_edit_of_an_outdated_revision_is_refused() {
+    let node = Node::new().await;
+    let (video, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
+    let Stringout { id, revision, .. } = stringout(&node, json!([{ "video": video }])).await;
+    let path = format!("/api/v1/stringouts/{id}/items/1?expected={revision}");
+    let trimmed = node.json(Method::PATCH, &path, r#"{"in_frame":22}"#).await;
+    assert_eq!(trimmed.status, StatusCode::OK);
+    let undone = node.json(Method::PATCH, &path, r#"{"in_frame":0}"#).await;
+    undone.check_problem(409, "changed_meanwhile");
+    let start = |all: &Catalog| all.stringout(id).unwrap().items[0].frames.start;
+    assert_eq!(node.catalog.read(start), 22);
+}
+
+#[tokio::test]
+async fn expected_values_are_checked_with_and_without_transactions() {
+    for node in [Node::new().await, Node::at_second_level().await] {
+        let (video, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
+        let range = r#"{"in_frame":5,"out_frame":10}"#;
+        let path = format!("/api/v1/videos/{video}/clips");
+        let clip: Value = node.json(Method::POST, &path, range).await.json();
+        let id = clip["id"].as_str().unwrap();
+        let path = format!("/api/v1/clips/{id}?expected=5-10");
+        let trimmed = node.json(Method::PATCH, &path, r#"{"in_frame":7}"#).await;
+        assert_eq!(trimmed.status, StatusCode::OK);
+        let undone = node.json(Method::PATCH, &path, r#"{"in_frame":0}"#).await;
+        undone.check_problem(409, "changed_meanwhile");
+    }
+}
+
+#[tokio::test]
+async fn a_rating_reports_skipped_videos() {
+    let (node, video) = Node::studio().await;
+    let body = json!({ "videos": [video, VideoId::LEAST], "rating": 3 });
+    let rated = node.succeed("editor", "POST", "/ratings", body).await;
+    assert_eq!(rated, json!({ "skipped": [VideoId::LEAST] }));
+    let rating = |all: &Catalog| all.video(video).unwrap().annotation.rating;
+    assert_eq!(node.catalog.read(rating), 3);
+}
+
+#[tokio::test]
+async fn requests_at_the_stated_limits_are_not_too_large() {
+    let (node, video) = Node::studio().await;
+    let stroke = json!({ "shape": "pen", "points": vec![[65_535, 65_535]; 40] });
+    let text = "\u{1f3ac}".repeat(4000);
+    let comment = json!({ "in_frame": 1, "text": text, "strokes": vec![stroke; 200] });
+    let path = format!("/videos/{video}/markers");
+    let created = node.succeed("editor", "POST", &path, comment).await;
+    assert_eq!(created["strokes"].as_array().unwrap().len(), 200);
+
+    let group = json!({ "name": "All", "members": vec![person("editor"); 2000] });
+    node.succeed("admin", "POST", "/groups", group).await;
+}
