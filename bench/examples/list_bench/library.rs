@@ -82,6 +82,7 @@ fn video(number: u64, filename: String) -> Video {
         pack: Since(None),
         fields: Since::default(),
         annotation: Since::default(),
+        added_by: Since::default(),
     }
 }
 

@@ -179,10 +179,28 @@ impl Catalog {
         self.at = self.at.max(stamp.at);
         self.proxy_tables.luts.forget_unfinished(self.at);
         let mut context = Context::new(self.at, stamp, by);
-        match self.carry_out(&mut context, command) {
+        match self.carry_out_guarded(&mut context, command) {
             Ok(reply) => Outcome::done(reply, context.into_effects()),
             Err(rejection) => Outcome::refused(rejection),
         }
+    }
+
+    /// Carries out a command, and undoes it if it changed a review link that the caller can't
+    /// change.
+    fn carry_out_guarded(
+        &mut self,
+        context: &mut Context,
+        command: Command,
+    ) -> Result<Reply, Rejection> {
+        let by = context.by.filter(|_| self.level >= FormatLevel::FOURTH);
+        let Some(links) = self.guard_links(by) else {
+            return self.carry_out(context, command);
+        };
+        // A refused command has changed nothing, so its rejection needs no undoing.
+        self.atomically(|catalog| {
+            let reply = catalog.carry_out(context, command);
+            catalog.check_links(&links).map(|()| reply)
+        })?
     }
 
     /// Runs `change`, and undoes all of it if it fails.

@@ -10,9 +10,10 @@ use super::caller::Caller;
 use super::users::{MoveVideos, UserCommand};
 use crate::Catalog;
 use crate::command::Command;
+use crate::context::Context;
 use crate::editing::bulk_add::{self, Addition};
 use crate::library::trash::TrashCommand;
-use crate::outcome::Rejection;
+use crate::outcome::{Rejection, Stamp};
 use crate::review::ReviewCommand;
 use crate::review::comment::{ChangeMarker, WITHDRAWN_TEXT};
 
@@ -24,6 +25,7 @@ impl Catalog {
     ///
     /// The local replica already shows that the command must be refused.
     pub fn proposals(&self, caller: Caller, command: Command) -> Result<Vec<Command>, Rejection> {
+        self.check_guest_rules(caller, &command)?;
         let is_current = self.level >= FormatLevel::THIRD;
         if let Command::Add(Only(additions)) = command {
             self.dry_run_additions(caller.by(), &additions)?;
@@ -76,5 +78,23 @@ impl Catalog {
             }
             command => vec![command],
         })
+    }
+
+    /// Below format level 4, `apply` doesn't protect review links, so try the command on a copy.
+    fn check_guest_rules(&self, caller: Caller, command: &Command) -> Result<(), Rejection> {
+        let by = caller.by().filter(|_| self.level < FormatLevel::FOURTH);
+        self.check_guest_frames(by, command)?;
+        let Some(links) = self.guard_links(by) else {
+            return Ok(());
+        };
+        let stamp = Stamp {
+            index: 0,
+            sequence: 0,
+            at: self.at,
+        };
+        let mut copy = self.clone();
+        // If the command fails, `apply` reports why.
+        drop(copy.carry_out(&mut Context::new(self.at, stamp, by), command.clone()));
+        copy.check_links(&links)
     }
 }

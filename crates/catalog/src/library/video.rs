@@ -76,6 +76,9 @@ pub struct Video {
     /// Free-form fields, such as the shot and the artist.
     pub fields: Since<3, Fields>,
     pub annotation: Since<3, Annotation>,
+    /// The account that uploaded, moved or restored it into its project. Its permissions decide
+    /// which automatic changes the file can cause.
+    pub added_by: Since<4, Option<BlobHash>>,
 }
 
 /// Status of a video. Append only.
@@ -142,6 +145,7 @@ impl Video {
             pack: Since::default(),
             fields: Since::default(),
             annotation: Since::default(),
+            added_by: Since::default(),
         }
     }
 

@@ -62,7 +62,7 @@ impl Catalog {
         let Some(found) = found else { return false };
         let proxy = found.slots.iter().find_map(|slot| self.proxy_of(slot));
         let is_tried = |proxy: &VideoId| *found.shown_from == Some(*proxy);
-        let Some(proxy) = proxy.filter(|proxy| !is_tried(proxy)) else {
+        let Some(proxy) = proxy.filter(|it| !is_tried(it) && !self.needs_approval(*it, id)) else {
             return false;
         };
         let mut video = (**found).clone();

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 
 use protocol::id::{StringoutId, VideoId};
+use protocol::media::FrameRange;
 
 use super::review_link::{Share, ShareItem};
 use crate::Catalog;
@@ -40,6 +41,34 @@ impl Catalog {
     pub fn shared_timeline(&self, share: &Share, id: VideoId) -> Option<Timeline> {
         let mut shared = self.shared_timelines(share).into_iter();
         self.timeline(shared.find(|timeline| timeline.for_guests() == id)?)
+    }
+
+    /// The part of `frames` that a link shows of `video` itself, or else in its first subclip that
+    /// has any of them. Timelines don't count.
+    pub fn shared_frames(
+        &self,
+        share: &Share,
+        video: VideoId,
+        frames: FrameRange,
+    ) -> Option<FrameRange> {
+        let shown = self.shared(share);
+        if shown.contains(&(video, None)) {
+            return Some(frames);
+        }
+        let clips = shown.into_iter().filter_map(|(_, clip)| self.clip(clip?));
+        let mut parts = clips.filter(|it| it.video == video).map(|it| FrameRange {
+            start: frames.start.max(it.frames.start),
+            end: frames.end.min(it.frames.end),
+        });
+        parts.find(|part| part.start < part.end)
+    }
+
+    /// Whether a link shows any of these frames of `video`, directly or in a timeline.
+    pub(crate) fn shows_any_of(&self, share: &Share, video: VideoId, frames: FrameRange) -> bool {
+        let timelines = self.shared_timelines(share).into_iter();
+        let mut timelines = timelines.filter_map(|id| self.timeline(id));
+        self.shared_frames(share, video, frames).is_some()
+            || timelines.any(|timeline| timeline.locate(video, frames).is_some())
     }
 
     /// Whether a link shows any frame of `video`, directly or in a timeline.

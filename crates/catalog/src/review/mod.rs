@@ -5,6 +5,7 @@ pub mod approval;
 pub mod carry_comments;
 pub mod drawing;
 pub mod inbox;
+mod link_guard;
 mod link_timelines;
 pub mod pending_approval;
 pub mod review_link;

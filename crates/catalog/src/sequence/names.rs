@@ -34,7 +34,9 @@ impl Catalog {
         };
         if video.sequence.is_some() {
             if is_first {
-                self.pair_audio(context, id);
+                for recording in self.best_audio(id).into_iter().rev() {
+                    self.pair_by_name(context, id, recording);
+                }
                 self.stack_by_name(context, &video);
             }
             self.carry_by_number(context, id);
@@ -42,30 +44,34 @@ impl Catalog {
             let shots = index::starting_with(&self.index.sequences.shots, *video.project, &name);
             let shots: Vec<VideoId> = shots.map(|(_, id)| id).collect();
             for shot in shots {
-                if self.best_audio(shot) == Some(id) {
-                    self.pair_audio(context, shot);
+                if self.best_audio(shot).contains(&id) {
+                    self.pair_by_name(context, shot, id);
                 }
             }
         }
     }
 
-    fn pair_audio(&mut self, context: &mut Context, id: VideoId) {
-        if let Some(recording) = self.best_audio(id) {
-            self.pair_by_name(context, id, recording);
-        }
-    }
-
-    /// The newest of the WAV files whose name matches the longest part of the shot's.
-    fn best_audio(&self, id: VideoId) -> Option<VideoId> {
-        let video = self.video(id).filter(|video| video.published.is_some())?;
-        let sequence = video.sequence()?;
+    /// The WAV files for a shot, best first: the newest of those whose name matches the longest part
+    /// of the shot's. Only the last one can be used without approval.
+    fn best_audio(&self, id: VideoId) -> Vec<VideoId> {
+        let video = self.video(id).filter(|video| video.published.is_some());
+        let Some((video, sequence)) = video.and_then(|it| Some((it, it.sequence()?))) else {
+            return Vec::new();
+        };
         let (folder, pattern) = (&sequence.folder, &sequence.pattern);
         let shot = pattern.shot(folder).to_lowercase();
-        let mut names = (1..=shot.len()).rev().filter_map(|end| shot.get(..end));
-        names.find_map(|name| {
-            pattern.audio_match(folder, &format!("{name}.wav"))?;
-            index::named(&self.index.sequences.audio, *video.project, name).last()
-        })
+        let names = (1..=shot.len()).rev().filter_map(|end| shot.get(..end));
+        let mut best = Vec::new();
+        for name in names.filter(|it| pattern.audio_match(folder, &format!("{it}.wav")).is_some()) {
+            let files = index::named(&self.index.sequences.audio, *video.project, name);
+            for file in files.collect::<Vec<_>>().into_iter().rev() {
+                best.push(file);
+                if !self.needs_approval(file, id) {
+                    return best;
+                }
+            }
+        }
+        best
     }
 
     /// The own settings of the latest version that is not newer, so that a shot keeps its look.
@@ -105,6 +111,9 @@ impl Catalog {
         let stack = StackId::derived(context.at, index, position);
         if let Some(&(_, onto)) = older.iter().max() {
             let video = video.id;
+            if self.newest_version(onto) == onto && self.version_needs_approval(video, onto) {
+                return;
+            }
             // If the stack is full, the sequence stays a separate video.
             drop(self.add_version(context, AddVersion { video, onto, stack }));
             // A version that is restored from the trash must not end up above its replacement.

@@ -197,7 +197,8 @@ impl Catalog {
             self.store_original(context, video, blob, vec![node]);
             return Ok(Reply::UploadCompleted { video: id });
         }
-        if let Some(video) = self.repair_with_upload(context, id, blob, &[node], can_edit) {
+        let can_merge = can_edit && !self.is_from_guest(id);
+        if let Some(video) = self.repair_with_upload(context, id, blob, &[node], can_merge) {
             return Ok(Reply::UploadCompleted { video });
         }
         self.store_original(context, video, blob, vec![node]);

@@ -290,6 +290,7 @@ impl Catalog {
                 pack: Since(None),
                 fields: Since::default(),
                 annotation: Since::default(),
+                added_by: Since::default(),
             },
         );
         let job = context.job_id();

@@ -15,6 +15,7 @@ use std::sync::{Arc, Mutex};
 
 use colour::Converter;
 use protocol::failure::{Failure, FailureClass};
+use protocol::media::FrameRange;
 use protocol::preset::Lut;
 use protocol::sequence::colour::Transform;
 use protocol::sequence::list::{Frame, FrameList};
@@ -90,6 +91,8 @@ pub(crate) struct Sequence {
 #[derive(Debug, Default)]
 struct TaskState {
     threads: usize,
+    /// The only frames that may be held over a gap. Guests must see none outside an item.
+    bounds: Option<FrameRange>,
     converter: Option<Arc<Converter>>,
     bad_frames: BTreeMap<FrameNumber, String>,
 }
@@ -103,7 +106,12 @@ impl Sequence {
             Task::StringoutPiece(task) => task.threads,
             _ => 1,
         };
+        let bounds = match task {
+            Task::StringoutPiece(task) => task.piece.item.map(|item| item.source),
+            _ => None,
+        };
         *lock(&self.state) = TaskState {
+            bounds,
             threads: threads.max(1).into(),
             ..TaskState::default()
         };

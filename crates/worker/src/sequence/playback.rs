@@ -52,14 +52,18 @@ struct Playback {
 }
 
 impl Playback {
-    /// The listed frames before the range, in it, and after it.
+    /// The listed frames before the range, in it, and after it, within the task's bounds.
     fn split(&self) -> [&[Frame]; 3] {
         let all = &self.sequence.list.frames;
-        let [start, end] = [self.range.start, self.range.end].map(|index| {
+        let position = |index| {
             let number = self.first.saturating_add_unsigned(index);
             all.partition_point(|frame| frame.number < number)
-        });
-        [&all[..start], &all[start..end], &all[end..]]
+        };
+        let (start, end) = (position(self.range.start), position(self.range.end));
+        let bounds = lock(&self.sequence.state).bounds;
+        let first = bounds.map_or(0, |it| position(it.start).min(start));
+        let last = bounds.map_or(all.len(), |it| position(it.end).max(end));
+        [&all[first..start], &all[start..end], &all[end..last]]
     }
 
     fn run(&self, sender: &Sender) -> Result<(), Failure> {

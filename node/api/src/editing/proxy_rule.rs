@@ -40,8 +40,15 @@ fn shown(catalog: &Catalog, rule: &Rule, made: &BTreeMap<RuleId, ProxyCounts>) -
         ready: made.ready,
         waiting: made.waiting,
         failed: made.failed,
-        problem: found.err().map(|error| error.to_string()),
+        problem: (found.err().map(|error| error.to_string())).or_else(|| approval(catalog, rule)),
     }
+}
+
+fn approval(catalog: &Catalog, rule: &Rule) -> Option<String> {
+    let videos = catalog.awaiting_approval(rule);
+    (rule.is_on && videos > 0).then(|| {
+        format!("Review links would offer {videos} of its proxies to guests. These are created once a manager saves the rule.")
+    })
 }
 
 /// Whether the account can see a rule of `project`. A rule without a project applies to all

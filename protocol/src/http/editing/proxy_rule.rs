@@ -34,7 +34,7 @@ pub struct ProxyRule {
     pub waiting: u64,
     /// Number of its edit proxies that failed.
     pub failed: u64,
-    /// Why the rule can't match any videos, such as a bin that no longer exists.
+    /// Why the rule skips videos, such as a bin that no longer exists or a missing approval.
     pub problem: Option<String>,
 }
 

@@ -64,7 +64,7 @@ pub struct Sequence {
 }
 
 /// The settings that a sequence is rendered with, and where each comes from.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct AppliedSettings {
     pub frame_rate_source: Source,

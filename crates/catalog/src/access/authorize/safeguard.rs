@@ -4,7 +4,7 @@
 //! same result. Below that, the proposing node runs them against its own replica, in
 //! [`Catalog::proposals`].
 
-use protocol::cluster::format_level::{Only, Since};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::id::{BinId, ProjectId, VideoId};
 use protocol::review_link::Download;
 use protocol::upload::card;
@@ -27,6 +27,9 @@ impl Catalog {
         command: &Command,
     ) -> Result<(), Rejection> {
         let rights = || self.rights_of(by);
+        if self.level >= FormatLevel::FOURTH {
+            self.check_guest_frames(by, command)?;
+        }
         match command {
             Command::Card(CardCommand::File(file)) => self.check_card_file(by, file),
             Command::Card(CardCommand::Delete { card }) => {
@@ -53,7 +56,10 @@ impl Catalog {
             Command::Share(Only(ShareCommand::Change(change))) => {
                 self.check_share_change(&rights(), change)
             }
-            Command::Stringout(Only(StringoutCommand::Edit(id, _))) => {
+            // From format level 4, `review::link_guard` covers this and every other change.
+            Command::Stringout(Only(StringoutCommand::Edit(id, _)))
+                if self.level < FormatLevel::FOURTH =>
+            {
                 // Guests see every edit, so editing could publish any video of the project.
                 let shared = self
                     .stringout(*id)
@@ -69,6 +75,37 @@ impl Catalog {
             Command::Access(AccessCommand::SetScope(Only(set))) => {
                 let before = self.named_token(&set.name)?.scope.as_ref();
                 self.check_grant(&rights(), set.scope.as_ref(), before)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks that a guest writes only on frames that the link shows, and only in threads that are
+    /// visible to guests.
+    pub(crate) fn check_guest_frames(
+        &self,
+        by: Option<Actor>,
+        command: &Command,
+    ) -> Result<(), Rejection> {
+        let (Some(Principal::Guest { share, .. }), Command::Review(command)) =
+            (by.map(|by| by.who), command)
+        else {
+            return Ok(());
+        };
+        let thread = |id| self.marker(id).map(|it| (it.video, it.frames, *it.is_shared));
+        let target = match command {
+            ReviewCommand::CreateMarker(new) => Some((new.video, new.frames, true)),
+            ReviewCommand::CreateComment(reply) => thread(reply.marker),
+            ReviewCommand::Draw(Only(draw)) => thread(draw.marker),
+            ReviewCommand::ChangeMarker(change) => thread(change.marker)
+                .map(|(video, frames, is_shared)| (video, change.frames.unwrap_or(frames), is_shared)),
+            _ => None,
+        };
+        match target.zip(self.share(share)) {
+            Some(((video, frames, is_shared), link))
+                if !is_shared || !self.shows_any_of(link, video, frames) =>
+            {
+                Err(denied("this review link doesn't show these frames"))
             }
             _ => Ok(()),
         }

@@ -1,6 +1,7 @@
 //! Pure: finds metadata that contradicts a match between an audio recording and a video.
 
 use bincode::{Decode, Encode};
+use protocol::cluster::format_level::Only;
 use protocol::media::probe::Probe;
 use protocol::time::Timestamp;
 
@@ -20,6 +21,8 @@ pub enum Conflict {
     Offset = 3,
     /// Only the timecode matches, and another recording matches by waveform.
     OtherRecording = 4,
+    /// The uploader of the recording isn't permitted to change the video's audio.
+    Uploader(Only<4, ()>) = 5,
 }
 
 impl Conflict {
@@ -31,6 +34,9 @@ impl Conflict {
             Self::SceneOrTake => "The audio and the video have different scene or take numbers.",
             Self::Offset => "The timecode and the waveform give different offsets.",
             Self::OtherRecording => "Another recording matches the video's waveform.",
+            Self::Uploader(_) => {
+                "The audio was uploaded by a guest, or by a user who can't change the video's review link."
+            }
         }
     }
 }

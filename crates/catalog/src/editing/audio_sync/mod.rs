@@ -14,7 +14,7 @@ mod take;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
 
@@ -326,6 +326,24 @@ impl Catalog {
         }
         self.put_audio_match(context, pair, before);
         Ok(Reply::Done)
+    }
+
+    /// If `pair` needs a user's approval, only suggests it, and returns `true`.
+    fn hold_for_approval(&mut self, context: &mut Context, pair: SyncedSound) -> bool {
+        if !self.needs_approval(pair.recording, pair.video) {
+            return false;
+        }
+        let before = self.active_recording(pair.video).copied();
+        if before.is_none_or(|it| it.recording != pair.recording) {
+            let suggestion = SyncedSound {
+                state: SyncState::Doubtful,
+                is_used: false,
+                conflict: Since(pair.conflict.or(Some(Conflict::Uploader(Only(()))))),
+                ..pair
+            };
+            self.put_audio_match(context, suggestion, before);
+        }
+        true
     }
 
     /// Stores a match. `before` is the recording that the video played with until now.

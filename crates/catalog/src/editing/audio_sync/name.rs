@@ -30,13 +30,6 @@ impl Catalog {
         if others.iter().any(is_decided) || self.check_offset(video, recording, 0).is_err() {
             return;
         }
-        let before = self.active_recording(video).copied();
-        for other in others {
-            self.synced_sound.put(SyncedSound {
-                is_used: false,
-                ..other
-            });
-        }
         let pair = SyncedSound {
             video,
             recording,
@@ -48,6 +41,16 @@ impl Catalog {
             is_automatic: Since(true),
             conflict: Since(None),
         };
+        if self.hold_for_approval(context, pair) {
+            return;
+        }
+        let before = self.active_recording(video).copied();
+        for other in others {
+            self.synced_sound.put(SyncedSound {
+                is_used: false,
+                ..other
+            });
+        }
         self.put_audio_match(context, pair, before);
     }
 

@@ -41,6 +41,9 @@ impl Catalog {
             is_automatic: Since(true),
             conflict: found.conflict,
         };
+        if self.hold_for_approval(context, new) {
+            return;
+        }
         if others.iter().any(|other| self.outranks(other, &new)) {
             new = outranked(new);
         }

@@ -10,13 +10,16 @@ mod forecast;
 use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
-use protocol::id::{ProjectId, ProxyId, RuleId, VideoId};
+use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::id::{BlobHash, ProjectId, ProxyId, RuleId, VideoId};
 use protocol::job::Priority;
 use protocol::name::folded;
 use protocol::time::Timestamp;
+use roaring::RoaringBitmap;
 
 use super::proxy::Proxy;
 use crate::Catalog;
+use crate::access::authorize;
 use crate::context::Context;
 use crate::index::{Facet, Sort};
 use crate::limits::{self, count};
@@ -57,6 +60,8 @@ pub struct Rule {
     pub revision: u32,
     /// Priority of the jobs that the rule queues.
     pub priority: Priority,
+    /// The account that last saved the rule. The rule can't change review links that it can't.
+    pub saved_by: Since<4, Option<BlobHash>>,
 }
 
 /// Changes to rules. Append only.
@@ -141,13 +146,8 @@ impl Catalog {
         let mut free = usize::try_from(WAITING_MAX.saturating_sub(waiting)).unwrap_or_default();
         let mut due = Vec::new();
         for rule in self.rules().filter(|rule| rule.is_on) {
-            let Ok(mut found) = self.matching_rule(&RuleSelector::from(rule)) else {
-                continue;
-            };
             let index = &self.index.videos.by_text;
-            if let Some(done) = index.with(&Facet::Rule(rule.id, rule.revision)) {
-                found -= done;
-            }
+            let (found, _) = self.unhandled_by(rule);
             if free == 0 || found.is_empty() {
                 continue;
             }
@@ -161,6 +161,25 @@ impl Catalog {
             });
         }
         due
+    }
+
+    /// Number of videos that a rule skips until a user who can change their review links saves it.
+    pub fn awaiting_approval(&self, rule: &Rule) -> u64 {
+        self.unhandled_by(rule).1.len()
+    }
+
+    /// The matching videos that a rule hasn't handled: those that are due, and those that need
+    /// approval.
+    fn unhandled_by(&self, rule: &Rule) -> (RoaringBitmap, RoaringBitmap) {
+        let found = self.matching_rule(&RuleSelector::from(rule));
+        let (mut found, index) = (found.unwrap_or_default(), &self.index.videos.by_text);
+        if let Some(done) = index.with(&Facet::Rule(rule.id, rule.revision)) {
+            found -= done;
+        }
+        let saved_by = rule.saved_by.filter(|_| !found.is_empty());
+        let guarded = self.with_guarded_proxies(saved_by).into_iter();
+        let guarded = index.set_of(guarded.filter_map(|id| Some((self.video(id)?.created_at, id))));
+        (&found - &guarded, found & guarded)
     }
 
     pub(crate) fn change_rules(
@@ -215,6 +234,7 @@ impl Catalog {
         let rules = self.rules.len() + usize::from(known.is_none());
         limits::at_most("the number of rules", count(rules), count(RULES_MAX))?;
         let since = known.and_then(|known| known.since).unwrap_or(context.at);
+        let by = context.by.filter(|_| self.level >= FormatLevel::FOURTH);
         let rule = Rule {
             id,
             name,
@@ -228,6 +248,7 @@ impl Catalog {
             }),
             preset,
             priority,
+            saved_by: Since(by.as_ref().and_then(authorize::account)),
         };
         if known == Some(&rule) {
             return Ok(Reply::Already);
@@ -259,7 +280,8 @@ impl Catalog {
         )?;
         let preset = self.preset_or_refuse(&rule.preset)?;
         let mut reply = Reply::Already;
-        for id in command.videos {
+        let guarded = self.with_guarded_proxies(*rule.saved_by);
+        for id in command.videos.into_iter().filter(|id| !guarded.contains(id)) {
             // Skip a video that was deleted after the command was proposed.
             let Ok(mut video) = self.video_or_refuse(id) else {
                 continue;

@@ -41,7 +41,7 @@ impl Catalog {
             for part in recording {
                 let file = records[part.video];
                 let audio: Vec<&Video> = part.audio.iter().map(|index| records[*index]).collect();
-                let audio_obstacle = audio.iter().find_map(|audio| unusable(audio, file));
+                let audio_obstacle = audio.iter().find_map(|audio| self.unusable(audio, file));
                 let audio = audio.iter().filter(|_| audio_obstacle.is_none());
                 let audio: Vec<VideoId> = audio.map(|audio| audio.id).collect();
                 let mut warning = None;
@@ -109,7 +109,19 @@ impl Catalog {
         } else if self.locked_until(file) > self.locked_until(first) {
             "It has a deletion lock of its own."
         } else {
-            return unusable(file, first);
+            return self.unusable(file, first);
+        };
+        Some(reason.to_owned())
+    }
+
+    /// Why `file` can't be a part of `video`, whatever users have done with it.
+    fn unusable(&self, file: &Video, video: &Video) -> Option<String> {
+        let reason = if file.project != video.project {
+            "The files are in different projects."
+        } else if !video.span().parts.contains(&file.id) && self.needs_approval(file.id, video.id) {
+            "The video is on a review link that the uploader can't change."
+        } else {
+            &file.span().refusal.as_ref()?.reason
         };
         Some(reason.to_owned())
     }
@@ -132,15 +144,6 @@ impl Catalog {
 
 fn belongs_to(file: &Video, card: CardId) -> bool {
     file.slots.first().is_some_and(|slot| slot.card == card)
-}
-
-/// Why `file` can't be a part of `video`, whatever users have done with it.
-fn unusable(file: &Video, video: &Video) -> Option<String> {
-    if file.project == video.project {
-        Some(file.span().refusal.as_ref()?.reason.clone())
-    } else {
-        Some("The files are in different projects.".to_owned())
-    }
 }
 
 fn describe<'a>(path: &'a str, file: &'a Video) -> File<'a> {

@@ -68,6 +68,16 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         created_at: at_ms(0),
         revision: 300,
         priority: Priority::Low,
+        saved_by: Since(None),
+    };
+    let account = Some(testkit::world::blob(7));
+    let saved = Rule {
+        saved_by: Since(account),
+        ..rule.clone()
+    };
+    let added = Video {
+        added_by: Since(account),
+        ..super::video()
     };
     let video = Video {
         rules: Since([(rule_id(), 300)].into()),
@@ -78,6 +88,8 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ..super::proxy()
     });
     vec![
+        ("rule_saved_by", Record::Rule(Only(saved))),
+        ("video_added_by", Record::Video(added)),
         ("rule", Record::Rule(Only(rule))),
         ("video_with_rule", Record::Video(video)),
         ("proxy_of_rule", Record::Proxy(proxy)),

@@ -5,7 +5,7 @@ use axum::http::StatusCode;
 use catalog::Command;
 use catalog::editing::stringout::timeline::Timeline;
 use catalog::review::ReviewCommand;
-use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
+use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker, Marker};
 use protocol::cluster::format_level::{Only, Since};
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{NewNote, NewReply, NewStroke, NoteChange, ReviewNote};
@@ -73,6 +73,9 @@ fn place(api: &Api, guest: &Guest, new: &NewNote) -> Result<(VideoId, FrameRange
         start,
         end: end.unwrap_or_else(|| start.saturating_add(1)),
     })?;
+    let shown = (api.catalog).read(|catalog| catalog.shared_frames(&guest.share, video, frames));
+    let detail = "This frame is outside the subclip. Comment on one of the subclip's frames.";
+    let frames = shown.ok_or_else(|| Error::bad_clip("frame_outside_subclip", detail))?;
     Ok((video, frames))
 }
 
@@ -217,7 +220,8 @@ fn comment(api: &Api, guest: &Guest) -> Result<(MarkerId, CommentId), Error> {
 fn timeline_of(api: &Api, guest: &Guest, id: MarkerId) -> Option<(Timeline, VideoId)> {
     api.catalog.read(|catalog| {
         let marker = catalog.marker(id);
-        let marker = marker.filter(|it| !catalog.shares_video(&guest.share, it.video))?;
+        let direct = |it: &Marker| catalog.shared_frames(&guest.share, it.video, it.frames);
+        let marker = marker.filter(|it| direct(it).is_none())?;
         let timelines = catalog.shared_timelines(&guest.share).into_iter();
         let mut timelines = timelines.filter_map(|id| catalog.timeline(id));
         let found = timelines.find(|it| it.locate(marker.video, marker.frames).is_some())?;
@@ -241,8 +245,8 @@ fn shown_on(
         if let Some(on) = on {
             return timeline::comment(catalog, guest, on, marker);
         }
-        let shows = catalog.shares_video(&guest.share, marker.video);
-        shows.then(|| view::note(catalog, guest, marker))
+        catalog.shared_frames(&guest.share, marker.video, marker.frames)?;
+        Some(view::note(catalog, guest, marker))
     });
     found.ok_or_else(|| Error::marker_not_found(id))
 }

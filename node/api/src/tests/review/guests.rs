@@ -416,6 +416,31 @@ async fn a_new_version_is_offered_by_its_name_and_stacked() {
 }
 
 #[tokio::test]
+async fn guests_of_a_subclip_read_and_write_only_its_comments() {
+    use serde_json::json;
+
+    let (node, video) = Node::studio().await;
+    let path = format!("/api/v1/videos/{video}/clips");
+    let range = r#"{"in_frame":2,"out_frame":5}"#;
+    let clip: serde_json::Value = node.by("editor", "POST", &path, range).await.json();
+    let whole = node.share(json!({ "items": [{ "video": video }] })).await;
+    let part = node.share(json!({ "items": [{ "clip": clip["id"] }] })).await;
+    let (whole, part) = (Browser::new(&node, &whole), Browser::new(&node, &part));
+    let path = format!("/videos/{video}/notes");
+    let new = |start, end| json!({ "in_frame": start, "out_frame": end, "text": "x", "name": "Ana" });
+
+    let refused = part.ask(Method::POST, &path, &new(7, 8)).await;
+    assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY);
+    let trimmed: ReviewNote = part.ask(Method::POST, &path, &new(3, 8)).await.json();
+    assert_eq!((trimmed.in_frame, trimmed.out_frame), (3, 5));
+    let outside: ReviewNote = whole.ask(Method::POST, &path, &new(7, 8)).await.json();
+    let path = format!("/notes/{}/comments", outside.id);
+    let reply = json!({ "text": "x", "name": "Ben" });
+    let refused = part.ask(Method::POST, &path, &reply).await;
+    assert_eq!(refused.status, StatusCode::NOT_FOUND);
+}
+
+#[tokio::test]
 async fn a_link_to_a_subclip_plays_nothing_once_the_render_is_cancelled() {
     use catalog::access::caller::Caller;
     use catalog::access::users::{MoveVideos, UserCommand};

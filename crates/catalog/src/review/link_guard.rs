@@ -1,0 +1,202 @@
+//! Pure: what guests get changes only with the permission to share it (format level 4).
+//!
+//! A caller's command is judged by its result: the contents of each review link that the caller
+//! couldn't create must be the same afterwards. Automatic changes can't be refused, so they ask
+//! [`Catalog::needs_approval`] first. Comments and approvals have their own permissions.
+
+use std::collections::BTreeSet;
+
+use protocol::cluster::format_level::FormatLevel;
+use protocol::id::{BlobHash, ClipId, ProjectId, ProxyId, ShareId, VideoId};
+use protocol::media::FrameRange;
+use protocol::review_link::Download;
+use protocol::http::library::sequence::AppliedSettings;
+use protocol::sequence::{NumberRange, Settings};
+use protocol::subclip::Mode;
+
+use super::review_link::{Share, ShareItem};
+use crate::Catalog;
+use crate::access::authorize::{self, safeguard::denied};
+use crate::access::caller::Actor;
+use crate::access::users::{Permission, Permissions};
+use crate::editing::colour_transform::Look;
+use crate::editing::stringout::timeline::Timeline;
+use crate::library::video::Video;
+use crate::outcome::Rejection;
+use crate::upload::link::is_link_account;
+
+/// The contents of the links that a caller must leave unchanged.
+#[derive(Debug)]
+pub(crate) struct Guarded(Vec<(ShareId, Contents)>);
+
+/// Everything that a link shows or offers, whether or not it has been rendered yet.
+#[derive(Debug, PartialEq, Eq)]
+struct Contents {
+    videos: Vec<SharedVideo>,
+    timelines: Vec<(Timeline, Vec<Media>)>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+struct SharedVideo {
+    filename: String,
+    media: Media,
+    subclip: Option<Subclip>,
+    proxies: Vec<ProxyId>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+struct Subclip {
+    name: String,
+    frames: FrameRange,
+    /// The mode of its file, if the link offers one.
+    file: Option<Mode>,
+}
+
+/// The inputs that determine a video's frames and audio.
+#[derive(Debug, PartialEq, Eq)]
+struct Media {
+    /// Its files, including the packs of a sequence from the start of their upload.
+    files: Vec<VideoId>,
+    sequence: Option<(Settings, Option<AppliedSettings>, Option<NumberRange>)>,
+    colour_transform: Option<Look>,
+    audio: Option<(VideoId, i64)>,
+}
+
+impl Catalog {
+    /// Records the contents of the active links that `by` could affect but not create. `None` if
+    /// there are none, which is the usual case.
+    pub(crate) fn guard_links(&self, by: Option<Actor>) -> Option<Guarded> {
+        let rights = self.rights(&authorize::account(&by?)?);
+        let may = |act, project| self.permits(&rights, act, project);
+        let mut projects: BTreeSet<ProjectId> = self.projects().map(|it| it.id).collect();
+        projects.retain(|id| {
+            may(Permission::Edit, *id)
+                && !(may(Permission::Share, *id) && may(Permission::DownloadOriginal, *id))
+        });
+        projects.first()?;
+        let links = self.links_beyond(&rights);
+        let links = links.filter(|link| projects.contains(&link.project));
+        let links: Vec<_> = links.map(|link| (link.id, self.contents(link))).collect();
+        (!links.is_empty()).then_some(Guarded(links))
+    }
+
+    /// Refuses if a guarded link is still active, and has other contents than before.
+    pub(crate) fn check_links(&self, before: &Guarded) -> Result<(), Rejection> {
+        let changed = before.0.iter().find_map(|(id, contents)| {
+            (self.open_share(*id, self.at)).filter(|link| self.contents(link) != *contents)
+        });
+        changed.map_or(Ok(()), |link| {
+            Err(denied(&format!(
+                "this would change what guests get from the review link {:?}, which you don't have permission to change. Ask a manager to make the change, or to disable the link",
+                link.title
+            )))
+        })
+    }
+
+    /// Whether a user has to approve that `file` becomes part of the frames or audio of `video`.
+    pub(crate) fn needs_approval(&self, file: VideoId, video: VideoId) -> bool {
+        let Some(account) = self.added_by(file) else {
+            return false;
+        };
+        if is_link_account(&account) && self.added_by(video) != Some(account) {
+            return true;
+        }
+        let rights = self.rights(&account);
+        (self.links_beyond(&rights)).any(|link| self.shows_frames_of(link, video))
+    }
+
+    /// Whether a user has to approve that `new` replaces `newest` as the latest version.
+    pub(crate) fn version_needs_approval(&self, new: VideoId, newest: VideoId) -> bool {
+        let follows = |link: &Share| {
+            let can_follow = |it: &ShareItem| matches!(it, ShareItem::NewestOf(_) | ShareItem::Bin(_));
+            let timelines = self.shared_timelines(link).into_iter();
+            let mut timelines = timelines.filter_map(|id| self.timeline(id));
+            (link.items.iter().any(can_follow) && self.shares_video(link, newest))
+                || timelines.any(|it| it.sources().any(|it| it.follows_newest && it.video == newest))
+        };
+        let rights = self.added_by(new).map(|account| self.rights(&account));
+        rights.is_some_and(|rights| self.links_beyond(&rights).any(follows))
+    }
+
+    /// The videos whose proxies are offered by an active link that `account` couldn't create.
+    pub(crate) fn with_guarded_proxies(&self, account: Option<BlobHash>) -> BTreeSet<VideoId> {
+        let Some(rights) = account.map(|account| self.rights(&account)) else {
+            return BTreeSet::new();
+        };
+        let links = self.links_beyond(&rights);
+        let links = links.filter(|link| link.downloads.contains(&Download::Proxy));
+        let shown = links.flat_map(|link| self.shared(link));
+        shown.filter(|(_, clip)| clip.is_none()).map(|(id, _)| id).collect()
+    }
+
+    /// Whether a file came through an upload link.
+    pub(crate) fn is_from_guest(&self, file: VideoId) -> bool {
+        self.added_by(file).as_ref().is_some_and(is_link_account)
+    }
+
+    /// The account that is responsible for the automatic changes that a file causes. `None` if a
+    /// node imported it, and below format level 4.
+    fn added_by(&self, file: VideoId) -> Option<BlobHash> {
+        let file = self.video(file).filter(|_| self.level >= FormatLevel::FOURTH)?;
+        file.added_by.or_else(|| self.owner(file.id))
+    }
+
+    /// The active links that an account with these `rights` couldn't create.
+    fn links_beyond(&self, rights: &Permissions) -> impl Iterator<Item = &Share> {
+        let active = self.shares().filter_map(|link| self.open_share(link.id, self.at));
+        active.filter(move |link| {
+            let may = |act| self.permits(rights, act, link.project);
+            let has_originals = link.downloads.contains(&Download::Original);
+            !may(Permission::Share) || (has_originals && !may(Permission::DownloadOriginal))
+        })
+    }
+
+    fn contents(&self, link: &Share) -> Contents {
+        let videos = self.shared(link).into_iter();
+        let videos = videos.filter_map(|(id, clip)| self.shared_video(link, self.video(id)?, clip));
+        let timelines = self.shared_timelines(link).into_iter();
+        let timelines = timelines.filter_map(|id| self.timeline(id)).map(|timeline| {
+            let sources = timeline.sources().filter_map(|it| self.video(it.video));
+            let media = sources.map(|video| self.media(video)).collect();
+            (timeline, media)
+        });
+        Contents {
+            videos: videos.collect(),
+            timelines: timelines.collect(),
+        }
+    }
+
+    /// Returns `None` for a sequence without frames, which can expire during any command.
+    fn shared_video(&self, link: &Share, video: &Video, clip: Option<ClipId>) -> Option<SharedVideo> {
+        if video.sequence.is_some() && video.blob.is_none() {
+            self.packs_of(video.id).next()?;
+        }
+        let offers = |kind| link.downloads.contains(&kind);
+        let subclip = clip.and_then(|id| self.clip(id)).map(|clip| Subclip {
+            name: clip.name.clone(),
+            frames: clip.frames,
+            file: (offers(Download::Subclip) && clip.rendered.or(clip.rendering).is_some())
+                .then_some(clip.mode),
+        });
+        let proxies = self.proxies_of_video(video.id).map(|proxy| proxy.id);
+        Some(SharedVideo {
+            filename: video.filename.clone(),
+            media: self.media(video),
+            subclip,
+            proxies: proxies.filter(|_| offers(Download::Proxy) && clip.is_none()).collect(),
+        })
+    }
+
+    fn media(&self, video: &Video) -> Media {
+        let span = video.span();
+        let others = span.parts.iter().chain(&span.joining).copied();
+        let packs = self.packs_of(video.id).map(|pack| pack.id);
+        let files = [video.id].into_iter().chain(*video.shown_from);
+        Media {
+            files: files.chain(others).chain(packs).collect(),
+            sequence: (video.sequence()).map(|it| (it.settings.clone(), it.applied(), it.expected)),
+            colour_transform: self.look(video).map(|(look, _)| look),
+            audio: (self.active_recording(video.id)).map(|it| (it.recording, it.start_ns)),
+        }
+    }
+}

@@ -1,0 +1,405 @@
+//! Tests that what guests get changes only with the permission to share it.
+
+use catalog::access::caller::Caller;
+use catalog::cluster::format_level::RaiseLevel;
+use catalog::command::{ChangeClip, CompleteUpload, CreateClip, RenameVideo};
+use catalog::editing::audio_sync::{
+    AudioMatch, AudioMatches, AudioSyncCommand, Choice, DecideAudioMatch, FoundBy, SyncState,
+};
+use catalog::editing::proxy::{CreateProxy, ProxyCommand};
+use catalog::editing::proxy_rule::{PutRule, RuleCommand};
+use catalog::editing::stringout::StringoutCommand;
+use catalog::editing::stringout::edit::{Edit, NewItem};
+use catalog::library::bins::CreateBin;
+use catalog::library::tags::SetLabels;
+use catalog::render::generation::Stage;
+use catalog::render::job::{Kind, State};
+use catalog::review::review_link::ShareOptions;
+use catalog::sequence::command::{OpenSequence, SetFrames};
+use catalog::sequence::{Contents, Origin, SequenceCommand, changed_ranges};
+use catalog::upload::OpenUpload;
+use catalog::upload::link::{CreateUploadLink, UploadLinkCommand, link_account};
+use protocol::cluster::format_level::FormatLevel;
+use protocol::id::{BlobHash, RuleId, StringoutId, UploadLinkId};
+use protocol::media::probe::{Probe, VideoTrack};
+use protocol::preset::Preset;
+use protocol::sequence::list::{Frame, FrameList, Location};
+use testkit::world::{blob, clip_id, proxy_id, rendered, upload_id};
+
+use super::*;
+use crate::sequence::{header_probe, pattern};
+use crate::users::person;
+
+const MANAGER: u64 = 4;
+const NODE: NodeId = NodeId(1);
+
+fn user(number: u64) -> Actor {
+    Actor {
+        who: Principal::Account(catalog::access::users::account_of(person(number))),
+        project: project(1),
+    }
+}
+
+fn editor() -> Actor {
+    user(EDITOR + 1)
+}
+
+/// A project whose editors can't share, with the subclip 5 to 10 of video 1, and a bin and a
+/// string-out with video 3.
+fn studio(level: FormatLevel) -> World {
+    let mut world = World::cinema();
+    for to in (2..=level.number()).map(FormatLevel::new) {
+        let nodes = [NODE].into();
+        world.must(None, Command::RaiseLevel(Only(RaiseLevel { to, nodes })));
+    }
+    world.people(UserCommand::ChangeProject(ChangeProject {
+        project: project(1),
+        editors_share: Some(false),
+        ..ChangeProject::default()
+    }));
+    let item = NewItem {
+        video: video_id(3),
+        name: String::new(),
+        frames: None,
+        follows_newest: true,
+    };
+    for command in [
+        Command::CreateClip(CreateClip {
+            clip: clip_id(1),
+            video: video_id(1),
+            name: "Select".to_owned(),
+            frames: FrameRange { start: 5, end: 10 },
+            mode: protocol::subclip::Mode::default(),
+        }),
+        Command::Review(ReviewCommand::CreateBin(CreateBin {
+            bin: bin_id(1),
+            name: "Client".to_owned(),
+            parent: Since(None),
+        })),
+        into_bin(3),
+        Command::Stringout(Only(StringoutCommand::Create {
+            stringout: StringoutId::LEAST,
+            name: "Selects".to_owned(),
+            edits: vec![Edit::Add {
+                items: vec![item],
+                before: None,
+            }],
+        })),
+    ] {
+        world.must(Some(editor()), command);
+    }
+    world
+}
+
+fn into_bin(video: u64) -> Command {
+    Command::Review(ReviewCommand::Label(SetLabels {
+        videos: vec![video_id(video)],
+        add_tags: Vec::new(),
+        remove_tags: Vec::new(),
+        add_bins: vec![bin_id(1)],
+        remove_bins: Vec::new(),
+    }))
+}
+
+fn link(items: Vec<ShareItem>, options: ShareOptions) -> Command {
+    let mut command = share(1, items);
+    if let Command::Share(Only(ShareCommand::Create(new))) = &mut command {
+        *new.options = options;
+    }
+    command
+}
+
+fn recording() -> Probe {
+    let mut found = probe(1920, 1080, 100, true);
+    found.video = VideoTrack::plain(found.video.frame_rate, 4_000_000_000);
+    found
+}
+
+impl World {
+    fn must(&mut self, by: Option<Actor>, command: Command) {
+        self.apply(by, command).expect("accepted");
+    }
+
+    /// Runs all jobs and publishes their results. Every probe finds `found`.
+    fn settle(&mut self, found: &Probe) {
+        loop {
+            let waiting = self.catalog.jobs().find(|it| it.state == State::Waiting);
+            let Some(job) = waiting.cloned() else { break };
+            let mut steps = if job.kind == Kind::Probe {
+                let assign = catalog::command::AssignJob::new(job.id, NODE, at_ms(1_000_000));
+                let finish = FinishJob {
+                    job: job.id,
+                    epoch: job.epoch + 1,
+                    node: NODE,
+                    result: JobResult::Probe(Box::new(found.clone())),
+                };
+                vec![Command::AssignJob(assign), Command::FinishJob(finish)]
+            } else {
+                rendered(&self.catalog, &job, at_ms(1_000_000)).to_vec()
+            };
+            steps.drain(..).for_each(|step| self.must(None, step));
+        }
+        let building = self.catalog.generations_in(Stage::Building);
+        for generation in building.map(|it| it.id).collect::<Vec<_>>() {
+            self.must(None, Command::PublishGeneration { generation });
+        }
+    }
+
+    fn add_wav(&mut self, by: Actor, number: u64, name: &str) {
+        let open = OpenUpload {
+            upload: upload_id(number),
+            video: video_id(number),
+            filename: name.to_owned(),
+            size_bytes: 1,
+            node: NODE,
+            sequence: Since(None),
+        };
+        self.must(Some(by), Command::OpenUpload(open));
+        let complete = CompleteUpload {
+            upload: upload_id(number),
+            blob: blob(number),
+            node: NODE,
+        };
+        self.must(None, Command::CompleteUpload(complete));
+        self.settle(&recording());
+    }
+
+    fn add_shot(&mut self, by: Actor, number: u64, name: &str) {
+        let open = OpenSequence {
+            video: video_id(number),
+            pattern: pattern(name),
+            folder: String::new(),
+            origin: Origin::Uploaded,
+            expected: None,
+            settings: protocol::sequence::Settings::default(),
+        };
+        self.must(Some(by), SequenceCommand::Open(Box::new(open)).into());
+        let list = FrameList {
+            pattern: pattern(name),
+            packs: Vec::new(),
+            frames: vec![Frame {
+                number: 1001,
+                size_bytes: 1,
+                hash: Some(blob(number)),
+                location: Location::InPlace { modified_ns: 1 },
+            }],
+            ignored: protocol::sequence::pack::Ignored::default(),
+        };
+        let set = SetFrames {
+            video: video_id(number),
+            previous: None,
+            list: BlobHash::of(&list.to_bytes()),
+            list_bytes: 1,
+            node: NODE,
+            contents: Contents::of(&list).unwrap(),
+            dirty: changed_ranges(None, &list),
+            packs: Vec::new(),
+        };
+        self.must(None, SequenceCommand::SetFrames(Box::new(set)).into());
+        self.settle(&header_probe(1001));
+    }
+
+    fn upload_link(&mut self) -> Actor {
+        let id = UploadLinkId::LEAST;
+        let create = UploadLinkCommand::Create(Box::new(CreateUploadLink {
+            id,
+            secret: ShareSecret([2; 16]),
+            project: project(1),
+            title: "Audio".to_owned(),
+            message: String::new(),
+            expires_at: at_ms(1_000_000),
+            limit_bytes: 1000,
+        }));
+        let create = catalog::access::api_token::AccessCommand::UploadLink(Only(create));
+        self.must(Some(user(MANAGER)), Command::Access(create));
+        Actor {
+            who: Principal::Account(link_account(id)),
+            project: project(1),
+        }
+    }
+
+    fn audio(&self, video: u64) -> Option<VideoId> {
+        Some(self.catalog.active_recording(video_id(video))?.recording)
+    }
+}
+
+/// Links, each with a command that changes it.
+fn changes() -> Vec<(Command, Command)> {
+    let restricted = ShareOptions {
+        restricts_subclips: true,
+        ..ShareOptions::default()
+    };
+    let stringout = ShareOptions {
+        stringouts: vec![StringoutId::LEAST],
+        ..ShareOptions::default()
+    };
+    let widen = Command::ChangeClip(ChangeClip {
+        clip: clip_id(1),
+        name: None,
+        frames: Some(FrameRange { start: 0, end: 25 }),
+        mode: None,
+    });
+    let rename = Command::RenameVideo(RenameVideo {
+        video: video_id(1),
+        filename: "other.mov".to_owned(),
+    });
+    let proxy = Command::Proxy(ProxyCommand::Create(CreateProxy {
+        proxy: proxy_id(1),
+        video: video_id(1),
+        preset: Preset::built_in().remove(0).name,
+    }));
+    let trash = Command::Trash(Only(TrashCommand::Put { video: video_id(1) }));
+    vec![
+        (link(vec![ShareItem::Clip(clip_id(1))], restricted), widen),
+        (share(1, vec![ShareItem::Bin(bin_id(1))]), into_bin(4)),
+        (share(1, vec![ShareItem::NewestOf(video_id(3))]), stacked(4, 3)),
+        (link(Vec::new(), stringout), stacked(4, 3)),
+        (share(1, vec![video(1)]), rename),
+        (share(1, vec![video(1)]), proxy),
+        (share(1, vec![video(1)]), trash),
+    ]
+}
+
+#[test]
+fn an_editor_who_cannot_share_cannot_change_an_active_link() {
+    for (link, command) in changes() {
+        let mut world = studio(FormatLevel::FOURTH);
+        world.must(Some(user(MANAGER)), link);
+        let before = world.catalog.clone();
+        let refusal = world.apply(Some(editor()), command.clone()).unwrap_err();
+        assert!(refusal.to_string().contains("\"Link 1\""), "{refusal}");
+        // Only the time in the first record differs.
+        let records = |catalog: &Catalog| catalog.records().skip(1).collect::<Vec<_>>();
+        assert_eq!(records(&world.catalog), records(&before));
+
+        world.clone().must(Some(user(MANAGER)), command.clone());
+        world.must(Some(editor()), stacked(5, 4));
+        let disable = ChangeShare {
+            is_ended: Some(true),
+            ..change(1)
+        };
+        world.must(Some(user(MANAGER)), changed(disable));
+        world.must(Some(editor()), command);
+    }
+}
+
+#[test]
+fn the_proposing_node_protects_links_below_level_4() {
+    for (link, command) in changes() {
+        let mut world = studio(FormatLevel::THIRD);
+        world.must(Some(user(MANAGER)), link);
+        let propose = |by| world.catalog.proposals(Caller::Client(by), command.clone());
+        assert!(matches!(propose(editor()), Err(Rejection::Denied(_))));
+        propose(user(MANAGER)).expect("accepted");
+    }
+}
+
+#[test]
+fn adding_to_a_link_with_originals_needs_permission_to_download_them() {
+    let mut world = studio(FormatLevel::FOURTH);
+    world.people(UserCommand::ChangeProject(ChangeProject {
+        project: project(1),
+        editors_share: Some(true),
+        editors_download_originals: Some(false),
+        ..ChangeProject::default()
+    }));
+    world.must(Some(editor()), share(1, vec![ShareItem::Bin(bin_id(1))]));
+    world.must(Some(editor()), into_bin(4));
+    let originals = ChangeShare {
+        downloads: Some([Download::Original].into()),
+        ..change(1)
+    };
+    world.must(Some(user(MANAGER)), changed(originals));
+    assert!(is_denied(&world.editor(into_bin(5))));
+}
+
+#[test]
+fn audio_from_an_upload_link_waits_for_confirmation() {
+    let mut world = studio(FormatLevel::FOURTH);
+    world.add_shot(editor(), 10, "sh020_comp_v002");
+    world.add_wav(editor(), 11, "sh020.wav");
+    let guest = world.upload_link();
+    world.add_wav(guest, 12, "sh020_comp_v002.wav");
+    assert_eq!(world.audio(10), Some(video_id(11)));
+    let suggested = world.catalog.synced_sound(video_id(10), video_id(12));
+    assert_eq!(suggested.unwrap().state, SyncState::Doubtful);
+
+    let confirm = AudioSyncCommand::Settle(DecideAudioMatch {
+        video: video_id(10),
+        recording: video_id(12),
+        start_ns: None,
+        choice: Choice::Use,
+    });
+    world.must(Some(editor()), Command::SyncedSound(Only(confirm)));
+    assert_eq!(world.audio(10), Some(video_id(12)));
+}
+
+#[test]
+fn a_waveform_match_waits_only_if_it_would_change_a_link() {
+    let mut world = studio(FormatLevel::FOURTH);
+    world.must(Some(user(MANAGER)), share(1, vec![video(1)]));
+    world.add_wav(editor(), 11, "take.wav");
+    let places = [1, 3].map(|number| AudioMatch {
+        video: video_id(number),
+        start_ns: 0,
+        found_by: FoundBy::Listening,
+        is_sure: true,
+        conflict: Since(None),
+    });
+    let found = AudioSyncCommand::Found(AudioMatches {
+        recording: video_id(11),
+        until: video_id(11),
+        places: places.to_vec(),
+    });
+    world.must(None, Command::SyncedSound(Only(found)));
+    assert_eq!([1, 3].map(|it| world.audio(it)), [None, Some(video_id(11))]);
+}
+
+#[test]
+fn a_new_version_reaches_a_link_only_if_its_uploader_can_share() {
+    let mut world = studio(FormatLevel::FOURTH);
+    world.add_shot(editor(), 10, "sh020_v001");
+    let latest = ShareItem::NewestOf(video_id(10));
+    world.must(Some(user(MANAGER)), share(1, vec![latest]));
+    world.add_shot(user(MANAGER), 11, "sh020_v002");
+    world.add_shot(editor(), 12, "sh020_v003");
+    assert_eq!(world.shows(1), [video_id(11)]);
+    let suggested = world.catalog.version_candidates(video_id(12));
+    assert_eq!(suggested, [video_id(11)]);
+    let frames = crate::sequence::projects::open_pack(20, 11);
+    assert!(is_denied(&world.editor(frames)));
+}
+
+#[test]
+fn an_editors_rule_skips_shared_videos_until_a_manager_saves_it() {
+    let mut world = studio(FormatLevel::FOURTH);
+    world.must(Some(user(MANAGER)), share(1, vec![video(1)]));
+    let put = Command::Rule(Only(RuleCommand::Put(Box::new(PutRule {
+        rule: RuleId::LEAST,
+        name: "Dailies".to_owned(),
+        project: Some(project(1)),
+        filter: [].into(),
+        preset: Preset::built_in().remove(0).name,
+        is_on: true,
+        is_for_past: true,
+        priority: protocol::job::Priority::Low,
+    }))));
+    for (by, expected) in [(editor(), ([0, 1], 1)), (user(MANAGER), ([1, 1], 0))] {
+        world.must(Some(by), put.clone());
+        for due in world.catalog.due_rule_applications() {
+            world.must(None, Command::Rule(Only(RuleCommand::Apply(due))));
+        }
+        let all = &world.catalog;
+        let proxies = [1, 3].map(|it| all.proxies_of_video(video_id(it)).count());
+        let awaiting = all.awaiting_approval(all.rule(RuleId::LEAST).unwrap());
+        assert_eq!((proxies, awaiting), expected);
+    }
+}
+
+#[test]
+fn a_guest_of_a_subclip_comments_only_on_its_frames() {
+    let mut world = studio(FormatLevel::FOURTH);
+    let subclip = ShareItem::Clip(clip_id(1));
+    world.must(Some(user(MANAGER)), share(1, vec![subclip]));
+    assert!(is_denied(&world.guest(1, 1, pin(1, 1, "On frame 3"))));
+}
