@@ -64,7 +64,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its disk space left."
-          description: "Delete videos you no longer need, or add disk space. A node with a full disk cannot accept uploads or render."
+          description: "Permanently delete videos you no longer need, or add disk space. A node with a full disk cannot accept uploads or render."
       - alert: ReelmeshDiskFullSoon
         expr: |-
           predict_linear(reelmesh_node_disk_free_bytes[6h], 86400) < 0 and reelmesh_node_disk_free_bytes / reelmesh_node_disk_total_bytes < 0.4
@@ -73,7 +73,7 @@ groups:
           severity: warning
         annotations:
           summary: "The disk on {{ $labels.instance }} is predicted to fill up within a day."
-          description: "Delete videos you no longer need, or add disk space. A node with a full disk cannot accept uploads or render."
+          description: "Permanently delete videos you no longer need, or add disk space. A node with a full disk cannot accept uploads or render."
       - alert: ReelmeshOriginDown
         expr: |-
           reelmesh_origin_up == 0

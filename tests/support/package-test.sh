@@ -31,6 +31,7 @@ inside() {
   systemctl enable --now reelmesh
   until_ready
   say "The unit starts a node."
+  grep '^hls.js ' /usr/share/licenses/reelmesh/THIRD-PARTY-NOTICES >/dev/null || fail "the licence notices are missing"
   for group in render video; do
     grep '^Groups:' "/proc/$(main_pid)/status" | grep -w "$(getent group "$group" | cut -d: -f3)" >/dev/null ||
       fail "the node is not in the group $group, so it can't open a GPU"

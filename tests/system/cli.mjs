@@ -305,7 +305,9 @@ section("cards and deleted videos with the same name", () => {
   for (const verb of ["rm", "restore"]) fails(USAGE, "trash", verb, "v1.mp4");
   // Neither name may select cut_v1.mp4.
   for (const name of ["v1.mp4", "v1"]) assert.match(fails(NOT_FOUND, "show", name), /is in the trash/);
-  text("rm", "--permanently", ...ids);
+  // A failure doesn't stop the videos after it.
+  const report = fails(NOT_FOUND, "rm", "--permanently", ids[0], "nothing.mp4", ids[1]);
+  assert.match(report, /^error: "nothing\.mp4": .*^error: 1 of 3 videos failed$/ms);
   assert.match(fails(NOT_FOUND, "show", "v1.mp4"), /did you mean "cut_v1\.mp4"/);
   assert.match(local.spawn(["show", "v1"]).stderr, /^Using cut_v1\.mp4$/m);
   assert.doesNotMatch(local.spawn(["show", "v1", "--json"]).stderr, /Using/);

@@ -257,7 +257,7 @@ impl Handle {
     }
 
     /// Saves a user's request from waiting for a leader that is known to be unreachable.
-    fn check_connected(&self) -> Result<(), Error> {
+    pub(super) fn check_connected(&self) -> Result<(), Error> {
         if (self.has_local_view || self.is_in_memory()) && self.is_disconnected() {
             return Err(Error::NotLeader { leader: None });
         }
@@ -313,22 +313,18 @@ impl Handle {
     ///
     /// # Errors
     ///
-    /// [`Error::Rejected`] if the catalogue rejects the command or it exceeds 64 KiB. After
+    /// [`Error::Rejected`] if the catalogue rejects the command or it is too large. After
     /// [`Error::Timeout`], the command may or may not have taken effect.
     pub fn propose(&self, caller: Caller, command: Command) -> BoxFuture<'_, Result<Reply, Error>> {
-        Box::pin(async move {
-            self.check_connected()?;
-            let mut reply = Reply::Already;
-            let replica = self.replica();
-            for command in replica.read(|catalog| catalog.proposals(caller, command))? {
-                reply = self.commit(caller, command).await?;
-                idempotency::record_commit();
-            }
-            Ok(reply)
-        })
+        self.propose_all(caller, vec![command])
     }
 
-    fn commit(&self, caller: Caller, command: Command) -> BoxFuture<'_, Result<Reply, Error>> {
+    /// Commits `command` in one log entry.
+    pub(super) fn commit(
+        &self,
+        caller: Caller,
+        command: Command,
+    ) -> BoxFuture<'_, Result<Reply, Error>> {
         Box::pin(async move {
             // Allocate a request id. It counts as pending until the reply arrives or the caller
             // drops this future.
@@ -716,6 +712,8 @@ impl Handle {
             if let Err(error) = consensus.raft.shutdown().await {
                 error!(%error, "raft did not stop cleanly");
             }
+            // Fails only if the log is closed already, or the writer has logged an error.
+            drop(consensus.log.flush_committed().await);
             let log = consensus.log.clone();
             // Close the log on a blocking thread, because closing waits for the writer thread to
             // exit.

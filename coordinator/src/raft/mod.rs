@@ -59,7 +59,7 @@ use batcher::Batcher;
 use clock::Clocks;
 use contact::Contact;
 use handle::{Consensus, Threads};
-use network::{Links, Members};
+use network::Links;
 use read_index::ReadBatcher;
 use request_ids::RequestIds;
 use storage::writer::Writer;
@@ -132,8 +132,8 @@ pub struct RaftTiming {
 }
 
 impl Default for RaftTiming {
-    /// Elects a new leader within 1.1 to 1.5 s. A round trip must take less than the heartbeat
-    /// interval.
+    /// Elects a new leader within 1.1 to 1.5 s. A round trip must take less than two heartbeat
+    /// intervals.
     fn default() -> Self {
         Self {
             heartbeat_ms: 150,
@@ -231,7 +231,8 @@ fn load_storage(
         Arc::clone(&snapshots),
         write,
     )?;
-    let machine = Machine::new(Arc::clone(&snapshots), loaded, options.levels.newest);
+    let newest = options.levels.newest;
+    let machine = Machine::new(log.clone(), Arc::clone(&snapshots), loaded, newest);
     if let Some(purged) = log.purged()
         && machine
             .applied()
@@ -391,12 +392,10 @@ async fn start(
     let config = options.raft_config().validate().map_err(|e| failed(&e))?;
     let node = options.node;
     let replica = machine.replica();
-    let members = Members::default();
-    let links = Links::new(Arc::clone(&network), Arc::clone(&members));
+    let links = Links::new(Arc::clone(&network));
     let raft = Raft::new(node.0, Arc::new(config), links, log.clone(), machine)
         .await
         .map_err(|e| failed(&e))?;
-    members.get_or_init(|| raft.metrics());
     let alone = if raft.is_initialized().await.map_err(|e| failed(&e))? {
         let voters = raft
             .with_raft_state(|state| {

@@ -19,6 +19,7 @@ mod permissions;
 mod pool;
 mod random;
 mod replacement;
+mod restart;
 mod sites;
 mod system;
 mod work;

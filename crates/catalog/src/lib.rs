@@ -20,12 +20,14 @@ pub mod playback;
 pub mod review;
 pub mod upload;
 
+pub mod expectation;
 pub mod idempotency;
 pub mod invariant;
 pub mod limits;
 pub mod request_dedup;
 pub mod snapshot;
 pub mod sorted_set;
+pub mod transaction;
 
 pub mod access;
 pub mod cluster;
@@ -59,6 +61,7 @@ use access::api_token::{ApiToken, Charge};
 use access::audit_log::Entry;
 use access::caller::Actor;
 use access::users::{Moved, UserTables};
+use cluster::ca::CaState;
 use cluster::membership::Token;
 use cluster::node::Node;
 use cluster::pool::PoolTables;
@@ -75,7 +78,7 @@ use index::Index;
 use library::bins::Bin;
 use library::in_place::InPlaceTables;
 use library::saved_search::SavedSearch;
-use library::trash::{Bundle, TrashedThread};
+use library::trash::{Bundle, ItemTable, Protected};
 use library::video::Video;
 use notify::NotifyTables;
 use playback::{PieceRequest, SigningKey};
@@ -87,6 +90,7 @@ use review::ReviewTables;
 use review::comment::{Comment, Marker};
 use sequence::settings::DefaultsTable;
 use shared::Shared;
+use transaction::Staged;
 use upload::Upload;
 use upload::card::Card;
 use upload::offline::OfflineTables;
@@ -101,14 +105,15 @@ pub struct Catalog {
     at: Timestamp,
     // Tables that can hold millions of records are persistent maps, so clones share their
     // structure.
-    videos: OrdMap<VideoId, Arc<Video>>,
+    videos: Protected<VideoId, Arc<Video>>,
     uploads: OrdMap<UploadId, Arc<Upload>>,
     generations: OrdMap<GenerationId, Arc<Generation>>,
-    clips: OrdMap<ClipId, Arc<Clip>>,
-    stringouts: OrdMap<StringoutId, Arc<Stringout>>,
+    clips: Protected<ClipId, Arc<Clip>>,
+    stringouts: Protected<StringoutId, Arc<Stringout>>,
     jobs: OrdMap<JobId, Arc<Job>>,
     nodes: BTreeMap<NodeId, Arc<Node>>,
     pools: PoolTables,
+    ca: Shared<CaState>,
     /// Edit proxies, presets and LUTs.
     proxy_tables: Shared<ProxyTables>,
     /// Join tokens. There are few, so they have no index.
@@ -124,8 +129,8 @@ pub struct Catalog {
     synced_sound: Shared<AudioSyncTables>,
     looks: ColourTransformTable,
     sequence_defaults: DefaultsTable,
-    markers: OrdMap<MarkerId, Arc<Marker>>,
-    comments: OrdMap<CommentId, Arc<Comment>>,
+    markers: Protected<MarkerId, Arc<Marker>>,
+    comments: Protected<CommentId, Arc<Comment>>,
     /// Keys for private playback, oldest first. The last key is used for signing.
     signing_keys: Vec<SigningKey>,
     /// Pieces that viewers are waiting for, oldest first.
@@ -134,6 +139,8 @@ pub struct Catalog {
     sessions: Shared<BTreeMap<SessionId, Session>>,
     /// Client requests with an idempotency key.
     asked: Shared<BTreeMap<BlobHash, StoredReplies>>,
+    /// Chunks of transactions that are waiting for their commit.
+    staged: Staged,
     strikes: BTreeMap<(NodeId, Work), Strikes>,
     api_tokens: BTreeMap<BlobHash, ApiToken>,
     /// The token and size charged for each video.
@@ -143,8 +150,8 @@ pub struct Catalog {
     reviews: Shared<ReviewTables>,
     /// Webhooks and their messages.
     notify: Shared<NotifyTables>,
-    trash: OrdMap<VideoId, Arc<Bundle>>,
-    trashed_threads: OrdMap<(VideoId, MarkerId), Arc<TrashedThread>>,
+    trash: Protected<VideoId, Arc<Bundle>>,
+    trashed_items: ItemTable,
     /// The deletion lock and bins that a moved video had in its previous projects. Videos that had
     /// neither have no entry, except image sequences.
     moved: OrdMap<VideoId, Moved>,
@@ -178,6 +185,7 @@ impl Catalog {
     pub fn apply_by(&mut self, stamp: Stamp, by: Option<Actor>, command: Command) -> Outcome {
         self.at = self.at.max(stamp.at);
         self.proxy_tables.luts.forget_unfinished(self.at);
+        self.expire_chunks();
         let mut context = Context::new(self.at, stamp, by);
         match self.carry_out_guarded(&mut context, command) {
             Ok(reply) => Outcome::done(reply, context.into_effects()),
@@ -285,6 +293,8 @@ impl Catalog {
             Command::Sequence(Only(command)) => self.change_sequence(context, command),
             Command::ChangeFields(Only(command)) => self.change_fields(context, &command),
             Command::Stringout(Only(command)) => self.change_stringouts(context, command),
+            Command::Transaction(Only(command)) => self.change_transactions(context, command),
+            Command::Expect(Only(expected)) => self.check_expectation(&expected),
         }
     }
 

@@ -37,12 +37,13 @@ use crate::editing::subclip::Clip;
 use crate::library::bins::Bin;
 use crate::library::in_place::InPlaceRecord;
 use crate::library::saved_search::SavedSearch;
-use crate::library::trash::{ThreadRecord, TrashRecord};
+use crate::library::trash::{ItemRecord, TrashRecord};
 use crate::library::video::Video;
 use crate::render::generation::Generation;
 use crate::render::job::Job;
 use crate::render::quarantine::Strikes;
 use crate::review::comment::{Comment, Marker};
+use crate::transaction::Chunk;
 use crate::upload::card::Card;
 use crate::upload::offline::Receipt;
 
@@ -90,12 +91,14 @@ pub enum Record {
     SyncedSound(Only<2, AudioSyncRecord>) = 29,
     Look(Only<2, (TransformScope, Look)>) = 30,
     Moved(Only<3, Moved>) = 31,
-    TrashedThread(Only<3, ThreadRecord>) = 32,
+    TrashedItem(Only<3, ItemRecord>) = 32,
     Pool(Only<3, PoolRecord>) = 33,
     Receipt(Only<3, Receipt>) = 34,
     SequenceDefaults(Only<3, (ProjectId, sequence::Settings)>) = 35,
     Stringout(Only<3, Stringout>) = 36,
     Ca(Only<4, CaState>) = 37,
+    /// A chunk of a transaction, and when it was staged.
+    Staged(Only<4, (Timestamp, Chunk)>) = 38,
 }
 
 impl Catalog {
@@ -144,10 +147,7 @@ impl Catalog {
         .chain((self.synced_sound.records()).map(|r| Record::SyncedSound(Only(r))))
         .chain((self.looks.iter()).map(|(of, look)| Record::Look(Only((of.clone(), look.clone())))))
         .chain(self.moved.values().map(|m| Record::Moved(Only(m.clone()))))
-        .chain(
-            self.thread_records()
-                .map(|t| Record::TrashedThread(Only(t))),
-        )
+        .chain(self.item_records().map(|t| Record::TrashedItem(Only(t))))
         .chain(self.pools.records().map(|p| Record::Pool(Only(p))))
         .chain(self.offline.records().map(|r| Record::Receipt(Only(r))))
         .chain((self.stringouts()).map(|s| Record::Stringout(Only(s.clone()))))
@@ -155,6 +155,7 @@ impl Catalog {
             (self.sequence_defaults.clone().into_iter()).map(|d| Record::SequenceDefaults(Only(d))),
         )
         .chain(self.ca.record())
+        .chain(self.staged_chunks().map(|c| Record::Staged(Only(c))))
     }
 
     /// Builds a catalogue from `records`, with new indexes.
@@ -249,7 +250,7 @@ impl Catalog {
             Record::Moved(Only(moved)) => {
                 self.moved.insert(moved.video, moved);
             }
-            Record::TrashedThread(Only(record)) => self.load_thread(record),
+            Record::TrashedItem(Only(record)) => self.load_item_record(record),
             Record::Pool(Only(record)) => self.pools.load(record),
             Record::Receipt(Only(receipt)) => self.offline.load(receipt),
             Record::SequenceDefaults(Only((project, settings))) => {
@@ -259,6 +260,7 @@ impl Catalog {
                 self.stringouts.insert(stringout.id, Arc::new(stringout));
             }
             Record::Ca(Only(state)) => *self.ca = state,
+            Record::Staged(Only((at, chunk))) => self.load_chunk(at, chunk),
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));
             }

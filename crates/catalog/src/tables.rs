@@ -1,11 +1,12 @@
 //! Pure: inserts and removes records.
 //!
-//! This is the only code that updates the indexes and emits change notifications (effects).
+//! These functions update the indexes and emit change notifications (effects). Videos and subclips
+//! are removed only in `library::trash`.
 
 use std::sync::Arc;
 
 use protocol::cluster::format_level::FormatLevel;
-use protocol::id::{ClipId, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
+use protocol::id::{GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 
 use super::Catalog;
 use super::context::Context;
@@ -37,28 +38,6 @@ impl Catalog {
         }
     }
 
-    pub(super) fn remove_video(&mut self, context: &mut Context, id: VideoId) {
-        if let Some(old) = self.videos.remove(&id) {
-            self.index.videos.updated(Some(&old), None);
-            self.index_span(id, Some(&old), None);
-            self.index.sequences.updated(Some(&old), None);
-            self.index.places.updated(Some(&old), None);
-            self.index.texts.remove(id, TextSource::Path);
-            self.index.texts.remove(id, TextSource::Description);
-            self.ignore_file(&old);
-            if self.has_versions(id) {
-                self.index_versions(id);
-            }
-            self.release_charge(id);
-            self.forget_empty_cards(&old);
-            self.wake_videos_of_recording(context, id);
-            context.wake(Effect::VideoDeleted {
-                video: id,
-                project: *old.project,
-            });
-        }
-    }
-
     pub(super) fn put_upload(&mut self, context: &mut Context, upload: Upload) {
         context.wake(Effect::UploadChanged(upload.id));
         self.load_upload(upload);
@@ -87,17 +66,6 @@ impl Catalog {
     pub(super) fn put_clip(&mut self, context: &mut Context, clip: Clip) {
         context.wake(Effect::ClipChanged(clip.id));
         self.load_clip(clip);
-    }
-
-    pub(super) fn remove_clip(&mut self, context: &mut Context, id: ClipId) {
-        if let Some(old) = self.clips.remove(&id) {
-            self.index.texts.remove(old.video, TextSource::Clip(id));
-            self.index.clips.updated(Some(&old), None);
-            context.wake(Effect::ClipDeleted {
-                clip: id,
-                video: old.video,
-            });
-        }
     }
 
     pub(super) fn put_job(&mut self, context: &mut Context, job: Job) {

@@ -9,7 +9,7 @@ use axum::middleware::{from_fn, from_fn_with_state};
 use axum::{Extension, Router};
 use catalog::access::users::Permission;
 
-use super::route::Idempotency::{self, Ignored, Keyed, Safe};
+use super::route::Idempotency::{self, Ignored, Keyed, Safe, Steps};
 use super::route::RouteAccess::{Account, Admin, CheckedByHandler, Machine, On, Public};
 use super::route::{self, AccessTable, Declaration, Route, RouteAccess, route};
 use super::state::Api;
@@ -20,7 +20,7 @@ use crate::access::permissions::Object::{
 use crate::access::{api_token, audit_log, device_login, project, session, sign_in, sso, users};
 use crate::access::{authenticate, branding};
 use crate::cluster::{backup, format_level, health, membership, metrics, node, origin_sweep, pool};
-use crate::cluster::{connection, sites};
+use crate::cluster::{ca, connection, sites};
 use crate::editing::timeline_import::one_step;
 use crate::editing::{
     audio_sync, colour_transform, export, marker_import, preset, proxy, proxy_rule, stringout,
@@ -41,6 +41,9 @@ use crate::upload::{card, card_match, link as upload_link, quic, tus};
 /// The path of the API. The annotations of its handlers include it.
 const PREFIX: &str = "/api/v1";
 
+/// Size limit of a configuration with the maximum numbers of nodes, sites, presets and rules.
+const CONFIGURATION_MAX_BYTES: usize = 32 << 20;
+
 const NEW_SECRET: Idempotency =
     Ignored("the response contains a secret that the cluster does not store");
 /// For routes that can receive a password. They ignore idempotency keys, because the catalogue
@@ -48,7 +51,7 @@ const NEW_SECRET: Idempotency =
 const PASSWORD: Idempotency = Ignored("the request can contain a password");
 const REPEATABLE: Idempotency = Ignored("repeating the request has no further effect");
 const IMPORT: Idempotency = Ignored("an import only creates the items that are missing");
-const FORM: Idempotency = Ignored("browsers and identity providers send no key");
+const FORM: Idempotency = Steps("browsers and identity providers send no key");
 
 /// The permission for paths without a route. Pages of the web UI need an account instead.
 pub(super) const UI_FILES: RouteAccess = Public("the web UI gets its data through the API");
@@ -368,7 +371,9 @@ fn operations() -> Vec<Route> {
         route!(membership::create_token, Machine, NEW_SECRET),
         route!(membership::list_tokens, Admin, Safe),
         route!(membership::revoke_token, Admin, Keyed),
-        route!(membership::apply_file, Machine, REPEATABLE),
+        route!(membership::apply_file, Machine, REPEATABLE).body_limit(CONFIGURATION_MAX_BYTES),
+        route!(ca::ca_status, Admin, Safe),
+        route!(ca::rotate_ca, Machine, Ignored("a rotation in progress continues")),
         route!(format_level::level, Account, Safe),
         route!(format_level::raise_level, Machine, REPEATABLE),
         route!(membership::restart, Admin, Ignored("each request restarts the node")),

@@ -27,6 +27,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use protocol::api_token::Secret;
 
+use client::unknown::json;
 use command::Command;
 pub use exit::{Error, Kind};
 

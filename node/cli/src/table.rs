@@ -75,7 +75,7 @@ pub(crate) fn print_released<const N: usize>(head: [&str; N], rows: &[[String; N
 /// Prints one object: `value` as JSON, or else the `fields` that are not empty.
 pub(crate) fn details(shared: &Shared, value: &impl serde::Serialize, fields: &[(&str, String)]) {
     if shared.json {
-        print_lines(&[serde_json::json!(value).to_string()]);
+        print_lines(&[crate::json!(value).to_string()]);
         return;
     }
     let fields = fields.iter().filter(|(_, text)| !text.is_empty());
@@ -101,7 +101,7 @@ pub(crate) fn print_list<T: serde::Serialize, const N: usize>(
     row: impl Fn(&T) -> [String; N],
 ) {
     if shared.json {
-        let line = |item: &T| serde_json::json!(item).to_string();
+        let line = |item: &T| crate::json!(item).to_string();
         print_lines(&items.iter().map(line).collect::<Vec<_>>());
     } else if items.is_empty() {
         print_lines(&[empty.to_owned()]);

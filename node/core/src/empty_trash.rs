@@ -1,5 +1,5 @@
-//! Purges videos and comments from the trash when they expire, and never earlier. Held uploads don't
-//! expire.
+//! Purges videos, comments and subclips from the trash when they expire, and never earlier. Held
+//! uploads don't expire.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -52,7 +52,7 @@ impl LeaderTask for Emptier {
     }
 }
 
-/// Returns the commands that delete expired videos and comments.
+/// Returns the commands that delete expired videos, comments and subclips.
 fn expired(catalog: &Catalog, now: Timestamp) -> Vec<TrashCommand> {
     let is_over = |kept_until, video| kept_until <= now && !is_locked(catalog, video, now);
     let videos = catalog
@@ -63,7 +63,12 @@ fn expired(catalog: &Catalog, now: Timestamp) -> Vec<TrashCommand> {
         .filter(|one| is_over(one.kept_until, one.marker.video));
     let threads =
         threads.map(|one| TrashCommand::DeleteThread(Only((one.marker.video, one.marker.id))));
+    let clips = catalog
+        .trashed_clips()
+        .filter(|one| is_over(one.kept_until, one.clip.video))
+        .map(|one| TrashCommand::DeleteClip(Only((one.clip.video, one.clip.id))));
     threads
+        .chain(clips)
         .chain(videos.map(|one| TrashCommand::Delete {
             video: one.video.id,
         }))

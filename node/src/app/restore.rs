@@ -388,6 +388,7 @@ mod tests {
         fs::write(&from, &merged).unwrap();
         let path = blobs.adopt(&from, &hash).unwrap();
         let entry = Entry {
+            is_in_trash: false,
             name: "a.####.exr.00000005.tar".to_owned(),
             id: VideoId::derived(AT, 99, 2),
             project: "Library".to_owned(),

@@ -139,6 +139,11 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
         );
     }
     let origin = &restored.origin;
+    if restored.is_origin_shared {
+        println!(
+            "This is a new cluster, so it leaves the old cluster's files in the origin {origin} alone. Once the old cluster is permanently stopped, run `reelmesh origin accept` on this machine."
+        );
+    }
     match &restored.gone {
         Ok(0) => {}
         Ok(gone) => println!(

@@ -35,6 +35,14 @@ pub(crate) enum Cluster {
     /// after the last node is upgraded.
     #[command(aliases = ["finalize", "raise"], after_help = examples!("cluster finalise"))]
     Finalise,
+    /// Replace the cluster's certificate authority (CA), without downtime.
+    ///
+    /// Afterwards, the CA key on a removed voter's disk is useless. This also replaces a lost key.
+    /// The rotation waits for offline nodes unless you remove them. It revokes all join tokens, and
+    /// waits until you have replaced each pool token. If a rotation is in progress, the command
+    /// waits for that one.
+    #[command(after_help = examples!("cluster rotate-ca", "cluster rotate-ca --status"))]
+    RotateCa(super::rotate_ca::Args),
 }
 
 #[derive(Debug, clap::Args)]

@@ -1,6 +1,7 @@
 //! Tests of a real three-node cluster on loopback: set-up, uploads, playback and node loss.
 
 mod addresses;
+mod ca;
 mod download_all;
 mod pool;
 mod recovery;

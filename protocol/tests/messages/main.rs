@@ -7,7 +7,7 @@ use protocol::cluster::node_status::{
     Hold, Link, PauseReason, SiteTraffic, StatusReport, VitalsReply,
 };
 use protocol::cluster::throughput::{Processor, Product, SourceKind, Throughput};
-use protocol::cluster::{bandwidth, join, raft, rendition, result};
+use protocol::cluster::{bandwidth, ca, join, raft, rendition, result};
 use protocol::error_code::ErrorCode;
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::{GpuState, GpuStatus};
@@ -230,6 +230,13 @@ fn chunks(golden: &mut Golden) {
 }
 
 fn joining(golden: &mut Golden) {
+    let for_key = ca::Request {
+        ca_pem: "authority".to_owned(),
+        wants_key: true,
+    };
+    golden.check("ca_request", &Only::<4, _>(for_key));
+    let responses = [Ok("key".to_owned()), Err("not a voter".to_owned())].map(ca::Response);
+    golden.check("ca_responses", &Only::<4, _>(responses.to_vec()));
     let token = join::Token {
         authority: hash(),
         secret: [9; 32],

@@ -37,6 +37,7 @@ const node = (name: string, part: Partial<Node> = {}): Node => ({
   memory_used_bytes: 1e9,
   disk_total_bytes: 1e12,
   disk_free_bytes: 5e11,
+  disk_reserve_bytes: 1e9,
   encoders: ["x264enc"],
   sandbox: "full",
   watches: null,
@@ -92,6 +93,8 @@ it("warns about little disk space, and reports an error when it is almost gone",
   expect(keys(node("a", { disk_free_bytes: 1e11 }))).toEqual(["warn disk-a"]);
   expect(keys(node("a", { disk_free_bytes: 4e10 }))).toEqual(["bad disk-a"]);
   expect(keys(node("a", { disk_free_bytes: null }))).toEqual([]);
+  expect(keys(node("a", { disk_reserve_bytes: 3e11 }))).toEqual(["warn disk-a"]);
+  expect(keys(node("a", { disk_reserve_bytes: 6e11 }))).toEqual(["bad disk-a"]);
 });
 
 it("reports what keeps a node from working", () => {

@@ -56,8 +56,9 @@ export function alertsFor(nodes: readonly Node[], upgrade: Upgrade | null, nowMs
     const { disk_total_bytes: disk, disk_free_bytes: free } = node;
     if (disk && free !== null) {
       const used = Math.floor(((disk - free) * 1000) / disk);
-      if (used >= DISK_LOW_PERMILLE) {
-        const tone = used >= DISK_FULL_PERMILLE ? "bad" : "warn";
+      const reserve = node.disk_reserve_bytes ?? 0;
+      if (used >= DISK_LOW_PERMILLE || free < 2 * reserve) {
+        const tone = used >= DISK_FULL_PERMILLE || free < reserve ? "bad" : "warn";
         add(tone, `disk-${name}`, ALERTS.disk(name, bytes(free), percent(1000 - used)), ALERTS.diskAdvice);
       }
     }

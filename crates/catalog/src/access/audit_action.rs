@@ -74,6 +74,8 @@ actions! {
     BinMove "bin.move" 1 Managers "moved the bin {}",
     BinRename "bin.rename" 1 Managers "renamed the bin {}",
     BrandingChange "branding.change" 3 Admins "changed the studio's name or logo",
+    CaRetire "ca.retire" 4 Admins "finished rotating the cluster's certificate authority",
+    CaRotate "ca.rotate" 4 Admins "started rotating the cluster's certificate authority",
     CardDelete "card.delete" 1 Managers "removed the card {}",
     CardFile "card.file" 3 Managers "added the card file {}",
     CardReplace "card.replace" 3 Managers "replaced the card file {}",

@@ -26,6 +26,7 @@ impl Catalog {
     /// The local replica already shows that the command must be refused.
     pub fn proposals(&self, caller: Caller, command: Command) -> Result<Vec<Command>, Rejection> {
         self.check_guest_rules(caller, &command)?;
+        self.check_deletion(caller.by(), &command)?;
         let is_current = self.level >= FormatLevel::THIRD;
         if let Command::Add(Only(additions)) = command {
             self.dry_run_additions(caller.by(), &additions)?;

@@ -7,6 +7,7 @@ use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
+use super::ca::{CaCommand, HoldsCaKey};
 use super::node::{Node, Role};
 use super::pool::Departure;
 use crate::Catalog;
@@ -48,6 +49,10 @@ pub enum ClusterCommand {
     MarkDamaged(Only<3, MarkDamaged>) = 9,
     /// Removes the record of a surplus copy.
     RetireCopy(Only<3, RetireCopy>) = 10,
+    /// Records whether a node has the CA key.
+    HoldsCaKey(Only<4, HoldsCaKey>) = 11,
+    /// Starts or continues a rotation of the CA.
+    Ca(Only<4, CaCommand>) = 12,
 }
 
 /// Creates a single-use join token, identified by the hash of its secret.
@@ -226,6 +231,8 @@ impl Catalog {
             ClusterCommand::RemoveLostNode(Only(node)) => self.remove_node(context, node, true),
             ClusterCommand::MarkDamaged(Only(command)) => self.mark_damaged(context, &command),
             ClusterCommand::RetireCopy(Only(command)) => self.retire_copy(context, &command),
+            ClusterCommand::HoldsCaKey(Only(report)) => self.report_ca_key(report),
+            ClusterCommand::Ca(Only(command)) => self.change_ca(context, command),
             ClusterCommand::AddCopy(command) => self.add_copy(context, command),
             ClusterCommand::DropCopy(command) => self.drop_copy(context, command),
             ClusterCommand::RevokeToken(Only(token)) => self.revoke_join_token(token),

@@ -1,5 +1,6 @@
 //! Pure: nodes, membership and cluster-wide settings.
 
+pub mod ca;
 pub mod format_level;
 pub mod membership;
 pub mod node;

@@ -176,7 +176,7 @@ impl Catalog {
     }
 
     /// Whether users have added something to a video that would be lost with it.
-    pub(crate) fn has_user_work(&self, id: VideoId) -> bool {
+    pub fn has_user_work(&self, id: VideoId) -> bool {
         let is_named = |item: &ShareItem| matches!(item, ShareItem::Video(video) | ShareItem::NewestOf(video) if *video == id);
         !self.marker_ids_of_video(id).is_empty()
             || !self.clip_ids_of_video(id).is_empty()

@@ -7,10 +7,10 @@
 use std::collections::BTreeSet;
 
 use protocol::cluster::format_level::FormatLevel;
+use protocol::http::library::sequence::AppliedSettings;
 use protocol::id::{BlobHash, ClipId, ProjectId, ProxyId, ShareId, VideoId};
 use protocol::media::FrameRange;
 use protocol::review_link::Download;
-use protocol::http::library::sequence::AppliedSettings;
 use protocol::sequence::{NumberRange, Settings};
 use protocol::subclip::Mode;
 
@@ -108,11 +108,15 @@ impl Catalog {
     /// Whether a user has to approve that `new` replaces `newest` as the latest version.
     pub(crate) fn version_needs_approval(&self, new: VideoId, newest: VideoId) -> bool {
         let follows = |link: &Share| {
-            let can_follow = |it: &ShareItem| matches!(it, ShareItem::NewestOf(_) | ShareItem::Bin(_));
+            let can_follow =
+                |it: &ShareItem| matches!(it, ShareItem::NewestOf(_) | ShareItem::Bin(_));
             let timelines = self.shared_timelines(link).into_iter();
             let mut timelines = timelines.filter_map(|id| self.timeline(id));
             (link.items.iter().any(can_follow) && self.shares_video(link, newest))
-                || timelines.any(|it| it.sources().any(|it| it.follows_newest && it.video == newest))
+                || timelines.any(|it| {
+                    it.sources()
+                        .any(|it| it.follows_newest && it.video == newest)
+                })
         };
         let rights = self.added_by(new).map(|account| self.rights(&account));
         rights.is_some_and(|rights| self.links_beyond(&rights).any(follows))
@@ -126,7 +130,10 @@ impl Catalog {
         let links = self.links_beyond(&rights);
         let links = links.filter(|link| link.downloads.contains(&Download::Proxy));
         let shown = links.flat_map(|link| self.shared(link));
-        shown.filter(|(_, clip)| clip.is_none()).map(|(id, _)| id).collect()
+        shown
+            .filter(|(_, clip)| clip.is_none())
+            .map(|(id, _)| id)
+            .collect()
     }
 
     /// Whether a file came through an upload link.
@@ -137,13 +144,17 @@ impl Catalog {
     /// The account that is responsible for the automatic changes that a file causes. `None` if a
     /// node imported it, and below format level 4.
     fn added_by(&self, file: VideoId) -> Option<BlobHash> {
-        let file = self.video(file).filter(|_| self.level >= FormatLevel::FOURTH)?;
+        let file = self
+            .video(file)
+            .filter(|_| self.level >= FormatLevel::FOURTH)?;
         file.added_by.or_else(|| self.owner(file.id))
     }
 
     /// The active links that an account with these `rights` couldn't create.
     fn links_beyond(&self, rights: &Permissions) -> impl Iterator<Item = &Share> {
-        let active = self.shares().filter_map(|link| self.open_share(link.id, self.at));
+        let active = self
+            .shares()
+            .filter_map(|link| self.open_share(link.id, self.at));
         active.filter(move |link| {
             let may = |act| self.permits(rights, act, link.project);
             let has_originals = link.downloads.contains(&Download::Original);
@@ -155,11 +166,13 @@ impl Catalog {
         let videos = self.shared(link).into_iter();
         let videos = videos.filter_map(|(id, clip)| self.shared_video(link, self.video(id)?, clip));
         let timelines = self.shared_timelines(link).into_iter();
-        let timelines = timelines.filter_map(|id| self.timeline(id)).map(|timeline| {
-            let sources = timeline.sources().filter_map(|it| self.video(it.video));
-            let media = sources.map(|video| self.media(video)).collect();
-            (timeline, media)
-        });
+        let timelines = timelines
+            .filter_map(|id| self.timeline(id))
+            .map(|timeline| {
+                let sources = timeline.sources().filter_map(|it| self.video(it.video));
+                let media = sources.map(|video| self.media(video)).collect();
+                (timeline, media)
+            });
         Contents {
             videos: videos.collect(),
             timelines: timelines.collect(),
@@ -167,7 +180,12 @@ impl Catalog {
     }
 
     /// Returns `None` for a sequence without frames, which can expire during any command.
-    fn shared_video(&self, link: &Share, video: &Video, clip: Option<ClipId>) -> Option<SharedVideo> {
+    fn shared_video(
+        &self,
+        link: &Share,
+        video: &Video,
+        clip: Option<ClipId>,
+    ) -> Option<SharedVideo> {
         if video.sequence.is_some() && video.blob.is_none() {
             self.packs_of(video.id).next()?;
         }
@@ -183,7 +201,9 @@ impl Catalog {
             filename: video.filename.clone(),
             media: self.media(video),
             subclip,
-            proxies: proxies.filter(|_| offers(Download::Proxy) && clip.is_none()).collect(),
+            proxies: proxies
+                .filter(|_| offers(Download::Proxy) && clip.is_none())
+                .collect(),
         })
     }
 

@@ -255,7 +255,7 @@ impl Catalog {
             });
         }
         self.remove_upload(context, upload);
-        self.remove_video(context, video.id);
+        self.remove_unfinished(context, video.id);
         Ok(Reply::Done)
     }
 

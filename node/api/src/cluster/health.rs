@@ -259,6 +259,9 @@ fn warnings(api: &Api) -> Vec<String> {
             api.edge.origin().url(),
         ));
     }
+    let origin = api.edge.origin();
+    let shared = origin.shared_warning().filter(|_| origin.doubt().is_none());
+    warnings.extend(shared.map(|why| format!("Sweeping is paused, because {why}.")));
     let Some(trouble) = origin_problem(api) else {
         return warnings;
     };

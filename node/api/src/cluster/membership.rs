@@ -11,8 +11,10 @@ use catalog::cluster::membership::{
 use catalog::cluster::node::Role;
 use catalog::cluster::pool::TOKEN_ADDRESSES;
 use catalog::{Catalog, Command};
+use coordinator::raft::idempotency::side_step;
 use coordinator::raft::{self, Change, Handle};
 use node_base::authority;
+use node_base::config::shared::Shared;
 use node_core::cluster::settings;
 use protocol::cluster::format_level::Only;
 use protocol::cluster::join::Token;
@@ -96,7 +98,7 @@ pub(super) fn new_token(api: &Api, expires_at: Timestamp) -> Result<Token, Error
     let secret =
         authority::random_secret().map_err(|error| Error::internal("generate a token", &error))?;
     Ok(Token {
-        authority: api.membership.authority,
+        authority: api.membership.read().authority,
         secret,
         expires_at,
         addresses,
@@ -154,7 +156,7 @@ fn unused_tokens(catalog: &Catalog, now: Timestamp) -> impl Iterator<Item = &mem
 /// Addresses of up to five voters, this node first. Only voters have the CA's key.
 fn addresses(api: &Api) -> Vec<String> {
     let me = api.catalog.node();
-    let admits = api.membership.admits;
+    let admits = api.membership.read().admits;
     // Also get this node's address from Raft, because the first node may not be in the catalogue
     // yet.
     let members = api.catalog.members();
@@ -195,12 +197,9 @@ pub(crate) async fn apply_file(
             format!("The configuration file can list at most {MACHINES_MAX} nodes."),
         ));
     }
-    let mut sentences = match &file.settings {
-        Some(wanted) => {
-            let wanted = settings::with_removed_rules(&api.data_dir, wanted).await;
-            settings::apply(&api.catalog, caller, &wanted).await?
-        }
-        None => Vec::new(),
+    let shared = match &file.settings {
+        Some(wanted) => settings::with_removed_rules(&api.data_dir, wanted).await,
+        None => Shared::new(),
     };
     let wanted = file
         .nodes
@@ -214,10 +213,13 @@ pub(crate) async fn apply_file(
             })
         })
         .collect::<Result<Vec<_>, Error>>()?;
-    sentences.extend(apply(&api.catalog, caller, &wanted).await?);
+    let (roles, about_nodes) = plan(&api.catalog, &wanted).await?;
+    let mut sentences = settings::apply_with(&api.catalog, caller, &shared, roles).await?;
+    sentences.extend(about_nodes);
     Ok(axum::Json(Applied {
         sentences,
         compared_settings: true,
+        started_with: settings::started_with(&api.catalog, &api.live.vitals),
     }))
 }
 
@@ -241,12 +243,22 @@ pub async fn apply(
     caller: Caller,
     wanted: &[NodeSpec],
 ) -> Result<Vec<String>, raft::Error> {
+    let (commands, sentences) = plan(catalog, wanted).await?;
+    catalog.propose_all(caller, commands).await?;
+    Ok(sentences)
+}
+
+/// The commands and the sentences of [`apply`].
+async fn plan(
+    catalog: &Handle,
+    wanted: &[NodeSpec],
+) -> Result<(Vec<Command>, Vec<String>), raft::Error> {
     catalog.linearize().await?;
     let mut found = catalog.read(|catalog| differences(catalog, wanted));
     found.sort_by_key(|difference| {
         !matches!(difference, Difference::Place { wanted, .. } if wanted.role == Role::Voter)
     });
-    let mut sentences = Vec::new();
+    let (mut commands, mut sentences) = (Vec::new(), Vec::new());
     for difference in found {
         sentences.push(match difference {
             Difference::NotJoined { name } => format!(
@@ -269,7 +281,7 @@ pub async fn apply(
                     role,
                     address: wanted.address,
                 });
-                catalog.propose(caller, Command::Cluster(place)).await?;
+                commands.push(Command::Cluster(place));
                 if before == role {
                     format!("Node {name} was updated to match the file. Its address is {address}.")
                 } else {
@@ -282,7 +294,7 @@ pub async fn apply(
             }
         });
     }
-    Ok(sentences)
+    Ok((commands, sentences))
 }
 
 /// Drain a node, or put it back into service
@@ -413,7 +425,8 @@ async fn place(api: &Api, caller: Caller, id: NodeId, role: Role) -> Result<Opti
         role,
         address: node.address,
     });
-    api.catalog.propose(caller, Command::Cluster(place)).await?;
+    // A retry skips this step, so the idempotency key must be left for the removal itself.
+    side_step(api.catalog.propose(caller, Command::Cluster(place))).await?;
     Ok(Some(node.role))
 }
 

@@ -139,7 +139,7 @@ pub(crate) async fn change(
     shown(&api, id).map(axum::Json)
 }
 
-/// Delete a subclip and its rendered file
+/// Move a subclip to the trash, and delete its rendered file
 #[utoipa::path(delete, path = "/api/v1/clips/{id}", tag = "clips",
     params(("id" = ClipId, Path)),
     responses((status = 204), (status = 404, body = Problem)))]

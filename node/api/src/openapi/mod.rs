@@ -35,7 +35,7 @@ use super::routes;
         (name = "access", description = "Sign-in and API tokens"),
         (name = "people", description = "Users and groups"),
         (name = "projects", description = "Projects and their members"),
-        (name = "trash", description = "Deleted videos and comments that can be restored"),
+        (name = "trash", description = "Deleted videos, subclips, string-outs and comments that can be restored"),
         (name = "history", description = "Audit log"),
         (name = "webhooks", description = "Webhooks"),
         (name = "events", description = "Live updates as server-sent events"),

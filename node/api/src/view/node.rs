@@ -95,6 +95,7 @@ pub(crate) fn node(
         memory_used_bytes: vitals.map(|vitals| vitals.memory_used_bytes),
         disk_total_bytes: vitals.map(|vitals| vitals.disk_total_bytes),
         disk_free_bytes: vitals.map(|vitals| vitals.disk_free_bytes),
+        disk_reserve_bytes: vitals.map(|vitals| vitals.disk_reserve_bytes),
         watches: (node.id == observer.me).then(|| figures.watches.iter().map(watched).collect()),
         encoders: node.encoders.clone(),
         sandbox: node.sandbox.clone(),

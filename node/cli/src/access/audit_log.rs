@@ -37,7 +37,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
     for entry in &entries {
         if shared.json {
-            println!("{}", serde_json::json!(entry));
+            println!("{}", crate::json!(entry));
         } else {
             println!("{}  {}", table::time(entry.at), entry.text);
         }

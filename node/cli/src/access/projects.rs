@@ -235,7 +235,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     if shared.json {
         page.items
             .iter()
-            .for_each(|one| println!("{}", serde_json::json!(one)));
+            .for_each(|one| println!("{}", crate::json!(one)));
         return Ok(());
     }
     let row = |one: &Project| {

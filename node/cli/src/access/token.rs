@@ -234,7 +234,7 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
     };
     let made: JoinToken = client.post_json("/tokens", &wanted).await?;
     if shared.json {
-        println!("{}", serde_json::json!(made));
+        println!("{}", crate::json!(made));
     } else {
         // Print the token alone on its line for scripts.
         println!("{}", made.token);
@@ -345,7 +345,7 @@ async fn create_api(shared: &Shared, client: &Client, args: CreateArgs) -> Resul
     };
     let made: NewApiToken = client.post_json("/api-tokens", &wanted).await?;
     if shared.json {
-        println!("{}", serde_json::json!(made));
+        println!("{}", crate::json!(made));
     } else {
         println!("{}", made.token);
     }
@@ -360,7 +360,7 @@ async fn rotate(shared: &Shared, client: &Client, name: &str, previous: Span) ->
     let path = format!("{}/secret", path(name));
     let made: NewApiToken = client.post_json(&path, &wanted).await?;
     if shared.json {
-        println!("{}", serde_json::json!(made));
+        println!("{}", crate::json!(made));
     } else {
         println!("{}", made.token);
     }
@@ -372,7 +372,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let page: Page<ApiToken> = client.fetch("/api-tokens", &[]).await?;
     if shared.json {
         for token in page.items {
-            println!("{}", serde_json::json!(token));
+            println!("{}", crate::json!(token));
         }
         return Ok(());
     }
@@ -407,13 +407,13 @@ fn list_others(shared: &Shared, pools: &[Pool], join_tokens: &[UnusedJoinToken])
     let of_pools = of_pools.flat_map(|pool| pool.tokens.iter().map(move |token| (pool, token)));
     if shared.json {
         for (pool, token) in of_pools {
-            let mut line = serde_json::json!(token);
+            let mut line = crate::json!(token);
             line["kind"] = "pool".into();
             line["pool"] = pool.name.as_str().into();
             println!("{line}");
         }
         for token in join_tokens {
-            let mut line = serde_json::json!(token);
+            let mut line = crate::json!(token);
             line["kind"] = "join".into();
             println!("{line}");
         }

@@ -107,7 +107,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             if shared.json {
                 page.items
                     .iter()
-                    .for_each(|one| println!("{}", serde_json::json!(one)));
+                    .for_each(|one| println!("{}", crate::json!(one)));
                 return Ok(());
             }
             if page.items.is_empty() {
@@ -206,7 +206,7 @@ fn state(user: &Person) -> String {
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) fn print(shared: &Shared, value: &impl serde::Serialize, text: impl FnOnce() -> String) {
     if shared.json {
-        println!("{}", serde_json::json!(value));
+        println!("{}", crate::json!(value));
     } else {
         println!("{}", text());
     }
@@ -218,7 +218,7 @@ pub(crate) fn print(shared: &Shared, value: &impl serde::Serialize, text: impl F
 fn show_link(shared: &Shared, base: &str, invitation: &Invitation) {
     let url = format!("{base}{}", invitation.path);
     if shared.json {
-        let mut value = serde_json::json!(invitation);
+        let mut value = crate::json!(invitation);
         value["url"] = url.into();
         println!("{value}");
         return;

@@ -35,7 +35,7 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
         let role = project.level.as_str();
         lines.push(format!("{label:<10}{} ({role})", project.name));
     }
-    let mut value = serde_json::json!(me);
+    let mut value = crate::json!(me);
     value["server"] = server.into();
     print(shared, &value, || printable_lines(&lines));
     Ok(())

@@ -70,6 +70,7 @@ pub async fn all(client: &Client, nodes: &[Node]) -> Result<Vec<Finding>, Error>
     let trash = trash.into_iter().flat_map(|page| page.items);
     let held = trash.filter(|video| video.held_because.is_some()).count();
     findings.extend(uploads(waiting, held as u64));
+    findings.extend(nodes.iter().filter_map(low_disk));
     findings.extend(voter_layout(nodes));
     Ok(findings)
 }
@@ -213,6 +214,22 @@ fn uploads(waiting: u64, held: u64) -> Vec<Finding> {
     findings.collect()
 }
 
+/// A warning if `node` has less than twice its reserve free. Reports of offline nodes are outdated.
+fn low_disk(node: &Node) -> Option<Finding> {
+    let (free_bytes, reserve_bytes) = node.disk_free_bytes.zip(node.disk_reserve_bytes)?;
+    let is_low = free_bytes < reserve_bytes.saturating_mul(2);
+    (is_low && node.state == "up" && node.pool.is_none()).then(|| {
+        let text = format!(
+            "node {} has only {} of disk space left, and refuses uploads and renders below {}",
+            node.name,
+            table::bytes(free_bytes),
+            table::bytes(reserve_bytes)
+        );
+        let hint = "add disk space, or delete videos permanently with `reelmesh trash rm`";
+        Finding::new("disk", Severity::Warning, text, hint)
+    })
+}
+
 /// Advice for each site without whose voters the other sites have no majority.
 fn voter_layout(nodes: &[Node]) -> Vec<Finding> {
     let sites = by_site(nodes);
@@ -287,6 +304,18 @@ mod tests {
         nodes[0].last_backup_at = Some(Timestamp::default());
         let text = last_backup(&nodes, now).unwrap();
         assert_eq!(text, "lyon-1 backed up the catalogue 26 hours ago");
+    }
+
+    #[test]
+    fn an_online_node_with_less_than_twice_its_reserve_is_low_on_disk_space() {
+        let is_low = |line: &str, free_bytes| {
+            let mut node = nodes(&[line]).remove(0);
+            (node.disk_free_bytes, node.disk_reserve_bytes) = (Some(free_bytes), Some(100));
+            low_disk(&node).is_some()
+        };
+        assert!(is_low("lyon learner up", 199));
+        assert!(!is_low("lyon learner up", 200));
+        assert!(!is_low("lyon learner away", 0));
     }
 
     #[test]

@@ -114,7 +114,7 @@ async fn drain(
     let mut node: Node = client.post_json(&path, &Drain { draining }).await?;
     let say = |node: &Node, text: &str| {
         if shared.json {
-            println!("{}", serde_json::json!(node));
+            println!("{}", crate::json!(node));
         } else {
             println!("{text}");
         }
@@ -243,7 +243,7 @@ async fn remove(
         if is_lost {
             let lost = confirm_loss(shared, client, &node, is_confirmed).await?;
             client.delete(&format!("/nodes/{name}?lost=true")).await?;
-            result["lost"] = serde_json::json!(lost);
+            result["lost"] = crate::json!(lost);
         } else {
             client.delete(&format!("/nodes/{name}")).await?;
         }
@@ -320,7 +320,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let page: Page<Node> = client.fetch("/nodes", &[]).await?;
     if shared.json {
         for node in &page.items {
-            println!("{}", serde_json::json!(node));
+            println!("{}", crate::json!(node));
         }
         return Ok(());
     }

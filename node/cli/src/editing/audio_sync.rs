@@ -187,7 +187,7 @@ pub(crate) async fn run(shared: &Shared, args: SoundArgs) -> Result<(), Error> {
 fn print(shared: &Shared, pairs: &[SyncedSound]) {
     if shared.json {
         for pair in pairs {
-            println!("{}", serde_json::json!(pair));
+            println!("{}", crate::json!(pair));
         }
         return;
     }

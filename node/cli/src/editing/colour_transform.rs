@@ -154,7 +154,7 @@ pub(crate) async fn run(shared: &Shared, args: LookArgs) -> Result<(), Error> {
         part.commit()?;
     }
     if shared.json {
-        output::report(file, serde_json::json!(look));
+        output::report(file, crate::json!(look));
     } else {
         output::report(
             file,

@@ -43,7 +43,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 fn show(shared: &Shared, args: &Args, result: &MarkerList, first: i64) {
     if shared.json {
-        println!("{}", serde_json::json!(result));
+        println!("{}", crate::json!(result));
         return;
     }
     let row = |marker: &ListedMarker| {

@@ -109,7 +109,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let mut rows = Vec::new();
     for preset in &presets.items {
         if shared.json {
-            println!("{}", serde_json::json!(preset));
+            println!("{}", crate::json!(preset));
         } else if table::is_terminal() {
             let source = if preset.built_in {
                 "built-in"
@@ -167,7 +167,7 @@ async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Erro
     let path = format!("/presets/{}", args.name);
     let saved: Preset = client.send_json(Method::PUT, &path, &change).await?;
     if shared.json {
-        output::report(None, serde_json::json!(saved));
+        output::report(None, crate::json!(saved));
     } else {
         let (name, version) = (saved.name, saved.version);
         confirm(shared, &format!("Saved preset {name}, version {version}."));

@@ -136,8 +136,8 @@ async fn show(shared: &Shared, client: &Client, id: ProxyId) -> Result<(), Error
     if proxy.status == ProxyStatus::Ready {
         report = Some(client.fetch(&format!("/proxies/{id}/report"), &[]).await?);
     }
-    let mut value = serde_json::json!(proxy);
-    value["report"] = serde_json::json!(report);
+    let mut value = crate::json!(proxy);
+    value["report"] = crate::json!(report);
     let fields: Vec<_> = HEAD.into_iter().zip(row(&proxy)).collect();
     table::details(shared, &value, &fields);
     if let Some(report) = report.filter(|_| !shared.json) {
@@ -184,7 +184,7 @@ async fn download(
     let name = output::plain_name(&proxy.filename);
     let file = target.save(client, &source, &name).await?;
     if shared.json {
-        let value = serde_json::json!({ "file": file, "proxy": proxy });
+        let value = crate::json!({ "file": file, "proxy": proxy });
         output::report(Some(&file), value);
     } else {
         output::report(Some(&file), format!("Downloaded to {}.", file.display()));
@@ -238,7 +238,7 @@ async fn report(shared: &Shared, client: &Client, proxy: ProxyId) -> Result<(), 
         .fetch(&format!("/proxies/{proxy}/report"), &[])
         .await?;
     if shared.json {
-        output::report(None, serde_json::json!(report));
+        output::report(None, crate::json!(report));
     } else {
         print_report(&report);
     }
@@ -278,7 +278,7 @@ fn print_report(report: &Report) {
 /// Formats a proxy as one line of text, or as JSON.
 fn describe(shared: &Shared, proxy: &Proxy) -> String {
     if shared.json {
-        return serde_json::json!(proxy).to_string();
+        return crate::json!(proxy).to_string();
     }
     line(proxy)
 }

@@ -289,7 +289,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let page: Page<ProxyRule> = client.fetch("/rules", &[]).await?;
     if shared.json {
         for rule in &page.items {
-            println!("{}", serde_json::json!(rule));
+            println!("{}", crate::json!(rule));
         }
         return Ok(());
     }

@@ -158,7 +158,7 @@ async fn create(shared: &Shared, args: CreateArgs, is_for_script: bool) -> Resul
         None => client.mark(video.id, &new).await?,
     };
     if shared.json {
-        output::report(file, serde_json::json!(clip));
+        output::report(file, crate::json!(clip));
     } else if is_for_script {
         output::report(file, line(&clip));
         if let Some(path) = file {
@@ -192,7 +192,7 @@ pub(crate) async fn list(shared: &Shared, args: ListArgs) -> Result<(), Error> {
     for video in &videos {
         for clip in &video.clips {
             if shared.json {
-                println!("{}", serde_json::json!(clip));
+                println!("{}", crate::json!(clip));
             } else {
                 rows.push([
                     clip.name.clone(),
@@ -246,7 +246,7 @@ async fn download(shared: &Shared, id: ClipId, target: &Target) -> Result<(), Er
     let name = timeline_import::files::plain(&client.filename(&source).await?);
     let file = target.save(&client, &source, &name).await?;
     if shared.json {
-        let value = serde_json::json!({ "file": file, "clip": clip });
+        let value = crate::json!({ "file": file, "clip": clip });
         output::report(Some(&file), value);
     } else {
         output::report(Some(&file), format!("Downloaded to {}.", file.display()));

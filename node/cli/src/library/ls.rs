@@ -42,10 +42,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let others = unlisted(&client, filter, limit.saturating_sub(videos.len())).await?;
     if shared.json {
         for video in &videos {
-            println!("{}", serde_json::json!(video));
+            println!("{}", crate::json!(video));
         }
         for file in &others {
-            println!("{}", serde_json::json!(file));
+            println!("{}", crate::json!(file));
         }
         return Ok(());
     }

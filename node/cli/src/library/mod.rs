@@ -17,3 +17,4 @@ pub(crate) mod set;
 pub(crate) mod show;
 pub(crate) mod tags;
 pub(crate) mod trash;
+mod trash_items;

@@ -40,7 +40,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         return Ok(());
     }
     if shared.json {
-        println!("{}", serde_json::json!(video));
+        println!("{}", crate::json!(video));
         return Ok(());
     }
     let query = [("video", video.id.to_string())];

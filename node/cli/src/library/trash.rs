@@ -8,6 +8,7 @@ use protocol::http::review::Marker;
 use protocol::id::MarkerId;
 
 use super::outcomes::Outcomes;
+use super::trash_items;
 use crate::client::Client;
 use crate::client::matching::{self, Accept};
 use crate::editing::stringout;
@@ -39,19 +40,25 @@ enum Action {
         #[arg(required = true)]
         videos: Vec<String>,
     },
-    /// Permanently delete everything in the trash, including files moved there by
+    /// Permanently delete the videos and string-outs in the trash, including files moved there by
     /// `reelmesh cards rm`. Held uploads are kept.
     #[command(after_help = examples!("trash empty"))]
     Empty,
     /// List, restore or permanently delete string-outs in the trash.
     #[command(after_help = examples!("trash stringouts", "trash stringouts --restore Selects"))]
     Stringouts(stringout::trash::Args),
-    /// List or restore deleted comments.
+    /// List, restore or permanently delete subclips in the trash.
+    #[command(after_help = examples!("trash subclips", "trash subclips --restore 019b7a3c-5e21-7c4d-8a10-3f2b9c6d1e07"))]
+    Subclips(trash_items::SubclipArgs),
+    /// List, restore or permanently delete comments and replies in the trash.
     #[command(after_help = examples!("trash comments"))]
     Comments {
         /// Restore this comment, including its replies and drawings.
         #[arg(long, value_name = "ID")]
         restore: Option<MarkerId>,
+        /// Permanently delete this comment.
+        #[arg(long, value_name = "ID", conflicts_with = "restore")]
+        rm: Option<MarkerId>,
     },
 }
 
@@ -64,7 +71,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             trash
                 .items
                 .iter()
-                .for_each(|one| println!("{}", serde_json::json!(one)));
+                .for_each(|one| println!("{}", crate::json!(one)));
         }
         Action::Ls => {
             let stringouts = stringout::trash::list(&client).await?.len() as u64;
@@ -90,7 +97,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                     client.post_json::<Video>(&path, &()).await
                 };
                 match outcomes.check(name, restored.await)? {
-                    Some(video) if shared.json => println!("{}", serde_json::json!(video)),
+                    Some(video) if shared.json => println!("{}", crate::json!(video)),
                     Some(video) => {
                         println!("Restored {}.", video.filename);
                         super::sequence::print_warnings(&video);
@@ -111,7 +118,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             }
             outcomes.finish()?;
         }
-        Action::Comments { restore } => comments(shared, &client, restore).await?,
+        Action::Subclips(args) => trash_items::subclips(shared, &client, args).await?,
+        Action::Comments { restore, rm } => comments(shared, &client, restore, rm).await?,
         Action::Empty => {
             // Continue after a refusal, so that one locked project does not block the files of
             // others.
@@ -210,7 +218,11 @@ async fn comments(
     shared: &Shared,
     client: &Client,
     restore: Option<MarkerId>,
+    rm: Option<MarkerId>,
 ) -> Result<(), Error> {
+    if let Some(id) = rm {
+        return trash_items::purge(shared, client, "comments", "comment", id).await;
+    }
     if let Some(id) = restore {
         let comment: Marker = client
             .post_json(&format!("/trash/comments/{id}/restore"), &())
@@ -223,7 +235,7 @@ async fn comments(
         trash
             .items
             .iter()
-            .for_each(|one| println!("{}", serde_json::json!(one)));
+            .for_each(|one| println!("{}", crate::json!(one)));
     } else if trash.items.is_empty() {
         println!("There are no comments in the trash.");
     } else {

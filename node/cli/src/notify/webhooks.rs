@@ -334,7 +334,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let page: Page<Webhook> = client.fetch("/webhooks", &[]).await?;
     if shared.json {
         let items = page.items.iter();
-        items.for_each(|one| println!("{}", serde_json::json!(one)));
+        items.for_each(|one| println!("{}", crate::json!(one)));
         return Ok(());
     }
     let row = |one: &Webhook| {
@@ -357,7 +357,7 @@ async fn log(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> 
     let page: Page<WebhookDelivery> = client.fetch(&path, &[]).await?;
     if shared.json {
         let items = page.items.iter();
-        items.for_each(|one| println!("{}", serde_json::json!(one)));
+        items.for_each(|one| println!("{}", crate::json!(one)));
         return Ok(());
     }
     let row = |one: &WebhookDelivery| {

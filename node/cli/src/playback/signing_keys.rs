@@ -51,7 +51,7 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
     }
     for key in &keys {
         if shared.json {
-            println!("{}", serde_json::json!(key));
+            println!("{}", crate::json!(key));
         } else {
             let role = match key {
                 SigningKey { signs: true, .. } => "signs\tsince",

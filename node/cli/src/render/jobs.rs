@@ -149,7 +149,7 @@ async fn prioritise(
         .post_json(&format!("/jobs/{id}/priority"), &change)
         .await?;
     if shared.json {
-        println!("{}", serde_json::json!(job));
+        println!("{}", crate::json!(job));
     } else {
         println!(
             "Queued jobs for {} now have {} priority.",
@@ -165,7 +165,7 @@ async fn log(shared: &Shared, client: &Client, id: &str) -> Result<(), Error> {
     let id = parsed(id)?;
     let log: JobLog = client.fetch(&format!("/jobs/{id}/log"), &[]).await?;
     if shared.json {
-        println!("{}", serde_json::json!(log));
+        println!("{}", crate::json!(log));
         return Ok(());
     }
     if let Some(why) = &log.missing_because {
@@ -211,7 +211,7 @@ async fn list(shared: &Shared, client: &Client, args: &ListArgs) -> Result<(), E
     let jobs = newest(client, args).await?;
     if shared.json {
         for job in &jobs {
-            println!("{}", serde_json::json!(job));
+            println!("{}", crate::json!(job));
         }
         return Ok(());
     }

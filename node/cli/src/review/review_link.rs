@@ -137,7 +137,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         Action::Ls => {
             let page: Page<Share> = client.fetch("/shares", &[]).await?;
             if shared.json {
-                let lines = page.items.iter().map(|one| serde_json::json!(one));
+                let lines = page.items.iter().map(|one| crate::json!(one));
                 lines.for_each(|line| println!("{line}"));
             } else if page.items.is_empty() {
                 println!("{}", table::term(NONE_VISIBLE, NONE_YET));

@@ -198,7 +198,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let cards: Vec<Card> = all(client, "/cards").await?;
     if shared.json {
         for card in &cards {
-            println!("{}", serde_json::json!(card));
+            println!("{}", crate::json!(card));
         }
         return Ok(());
     }
@@ -243,7 +243,7 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 fn show(shared: &Shared, card: &CardContents) {
     if shared.json {
-        println!("{}", serde_json::json!(card));
+        println!("{}", crate::json!(card));
         return;
     }
     let line = |indent: &str, file: &CardFile| {

@@ -93,15 +93,33 @@ pub async fn with_removed_rules(data_dir: &Path, file: &Shared) -> Shared {
     all
 }
 
-/// Applies the settings of `file` to the cluster; settings missing in the file are kept. Returns a
-/// sentence for each change.
+/// Applies a node's own file like [`apply_with`], but its rules separately. A rule for a project
+/// that doesn't exist yet must not keep a starting node from applying its other settings.
+///
+/// # Errors
+/// As for [`apply_with`].
+pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Vec<String>, Error> {
+    let entries = file.clone().into_iter();
+    let (rules, others): (Shared, Shared) = entries.partition(|(key, _)| key.starts_with(RULES));
+    let mut sentences = apply_with(catalog, caller, &others, Vec::new()).await?;
+    sentences.extend(apply_with(catalog, caller, &rules, Vec::new()).await?);
+    Ok(sentences)
+}
+
+/// Applies the settings of `file` and then the commands `later`, in one transaction. Settings
+/// missing in the file are kept. Returns a sentence for each change.
 ///
 /// A command carries all settings. So two clients that change different settings within one round
 /// trip can revert each other's change; `/readyz` then reports the difference.
 ///
 /// # Errors
 /// A value is out of bounds, or the cluster has no leader.
-pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Vec<String>, Error> {
+pub async fn apply_with(
+    catalog: &Handle,
+    caller: Caller,
+    file: &Shared,
+    later: Vec<Command>,
+) -> Result<Vec<String>, Error> {
     catalog.linearize().await?;
     let (found, before) =
         catalog.read(|catalog| (differences(catalog, file), catalog.settings().clone()));
@@ -109,17 +127,10 @@ pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Ve
     let is_rule = |(key, _): &(String, Value)| key.starts_with(RULES);
     let (rules, changes): (Vec<_>, Vec<_>) = changes.partition(is_rule);
     let (settings, presets) = shared::change(&before, &changes.into_iter().collect())?;
+    let (lazy, has_sites) = (*settings.ladder.lazy, !settings.sites.is_empty());
+    let mut commands = Vec::new();
     if settings != before {
-        let lazy = *settings.ladder.lazy;
-        let has_sites = !settings.sites.is_empty();
-        let command = Command::SetSettings { settings };
-        // Check the format level afterwards, because a proposal waits for one that is being raised.
-        let proposed = catalog.propose(caller, command).await;
-        if let Err(raft::Error::Rejected(_)) = &proposed {
-            check_lazy(lazy, catalog.level())?;
-            check_sites(has_sites, catalog.level())?;
-        }
-        proposed?;
+        commands.push(Command::SetSettings { settings });
     }
     for mut preset in presets {
         // The file has no keys for overlays, so keep those that were saved through the API.
@@ -128,19 +139,22 @@ pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Ve
             known.filter(|known| catalog.is_preset_saved(&known.name))
         });
         preset.overlays = known.map(|known| known.overlays).unwrap_or_default();
-        let command = Command::Proxy(ProxyCommand::SavePreset { preset });
-        catalog.propose(caller, command).await?;
+        commands.push(Command::Proxy(ProxyCommand::SavePreset { preset }));
     }
     // Apply rules last, because a rule can use a preset from the same file.
     for (key, value) in rules {
         let name = key.strip_prefix(RULES).unwrap_or_default();
         let command = catalog.read(|catalog| rule::command(catalog, name, &value))?;
-        if let Some(command) = command {
-            catalog
-                .propose(caller, Command::Rule(Only(command)))
-                .await?;
-        }
+        commands.extend(command.map(|command| Command::Rule(Only(command))));
     }
+    commands.extend(later);
+    // Check the format level afterwards, because a proposal waits for one that is being raised.
+    let proposed = catalog.propose_all(caller, commands).await;
+    if let Err(raft::Error::Rejected(_)) = &proposed {
+        check_lazy(lazy, catalog.level())?;
+        check_sites(has_sites, catalog.level())?;
+    }
+    proposed?;
     Ok(found.iter().map(Difference::made).collect())
 }
 
@@ -290,6 +304,17 @@ mod tests {
                 "{refused}"
             );
         }
+    }
+
+    #[tokio::test]
+    async fn a_rejected_rule_keeps_the_settings_of_its_request_from_being_applied() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let text = FILE.replace("dnxhr-lb", "unknown");
+        let file = read(&format!("[render]\nlazy = \"in-place\"\n{text}")).shared();
+        let before = catalog.read(shared::of_cluster);
+        let refused = apply_with(&catalog, Caller::Node, &file, Vec::new()).await;
+        assert!(matches!(refused, Err(Error::Catalog(_))), "{refused:?}");
+        assert_eq!(catalog.read(shared::of_cluster), before);
     }
 
     #[tokio::test]

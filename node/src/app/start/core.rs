@@ -82,6 +82,7 @@ pub(crate) async fn start(
     .with_link(link.clone());
     let origin = Origin::from_section(&config.origin, &data_dir, &environment)
         .context("cannot open the origin")?
+        .unverified()
         .with_link(link.clone());
     let edge = Edge::open(origin.clone(), edge_options(&config, &data_dir))
         .context("cannot open the cache")?;

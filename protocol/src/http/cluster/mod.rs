@@ -1,5 +1,6 @@
 //! Pure: HTTP bodies for cluster membership.
 
+pub mod ca;
 pub mod node;
 pub mod origin;
 pub mod pool;

@@ -65,6 +65,10 @@ pub struct Node {
     /// Size of the file system that holds the data folder.
     pub disk_total_bytes: Option<u64>,
     pub disk_free_bytes: Option<u64>,
+    /// Disk space that it keeps free (`limits.disk_reserve`). With less than twice as much free, it
+    /// is low on space.
+    #[serde(default)]
+    pub disk_reserve_bytes: Option<u64>,
     /// Video encoders that passed a test, such as `x264enc`. A node without encoders renders
     /// nothing.
     pub encoders: Vec<String>,

@@ -101,7 +101,7 @@ export default {
       "Fällt ein weiterer Voter aus, können keine Änderungen gespeichert werden. Bringen Sie die ausgefallenen Voter wieder online.",
     disk: (name, free, percent) => `Auf ${name} sind noch ${free} Speicherplatz frei (${percent}).`,
     diskAdvice:
-      "Löschen Sie nicht mehr benötigte Videos oder erweitern Sie den Speicherplatz. Ein Knoten mit voller Festplatte kann weder Uploads annehmen noch rendern.",
+      "Löschen Sie nicht mehr benötigte Videos endgültig oder erweitern Sie den Speicherplatz. Ein Knoten mit voller Festplatte kann weder Uploads annehmen noch rendern.",
     publish: (name, problem) => `${name} kann nicht veröffentlichen: ${problem}.`,
     publishAdvice:
       "Der Knoten erhält keine Jobs, solange ein anderer veröffentlichen kann. Prüfen Sie auf seinem Rechner Mount, freien Platz und Zugangsdaten des Origin-Speichers.",

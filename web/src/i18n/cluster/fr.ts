@@ -101,7 +101,7 @@ export default {
       "Si un autre votant tombe en panne, les modifications ne pourront plus être enregistrées. Remettez en service les votants hors ligne.",
     disk: (name, free, percent) => `${name} n’a plus que ${free} d’espace disque (${percent}).`,
     diskAdvice:
-      "Supprimez les vidéos dont vous n’avez plus besoin ou ajoutez de l’espace disque. Un nœud dont le disque est plein ne peut ni accepter d’importations ni effectuer de rendus.",
+      "Supprimez définitivement les vidéos dont vous n’avez plus besoin ou ajoutez de l’espace disque. Un nœud dont le disque est plein ne peut ni accepter d’importations ni effectuer de rendus.",
     publish: (name, problem) => `${name} ne peut pas publier : ${problem}.`,
     publishAdvice:
       "Le nœud ne reçoit aucune tâche tant qu’un autre peut publier. Vérifiez sur sa machine le montage, l’espace libre et les identifiants du stockage d’origine.",

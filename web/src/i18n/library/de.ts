@@ -6,6 +6,7 @@ import type { Translation } from "./translation";
 
 export default {
   LIBRARY: {
+    skipped: (number) => `${videos(number)} übersprungen, da Sie keinen Zugriff mehr haben.`,
     title: "Bibliothek",
     browse: "Durchsuchen",
     waiting: "Wartet auf Ihre Freigabe",
@@ -86,6 +87,10 @@ export default {
     offline: "offline",
     safeToErase: "Karte kann gelöscht werden",
     keepCard: "Karte noch nicht löschen",
+    onlyCopies: (copies) => `Nur ${n(copies, "Kopie", "Kopien")}`,
+    tooFewNodes: (copies, configured) =>
+      `Nur ${n(copies, "Kopie", "Kopien")}: Der Cluster hat zu wenige Knoten für die konfigurierten ${configured}.`,
+    tooFewNodesHint: "Fügen Sie einen Voter oder Learner hinzu, oder verringern Sie die Zahl der Kopien.",
     counts: {
       lost: (number) =>
         `${n(number, "Original fehlt und muss", "Originale fehlen und müssen")} erneut hochgeladen werden.`,

@@ -6,6 +6,7 @@ import type { Translation } from "./translation";
 
 export default {
   LIBRARY: {
+    skipped: (number) => `Modification ignorée pour ${videos(number)}, car vous n’y avez plus accès.`,
     title: "Bibliothèque",
     browse: "Parcourir",
     waiting: "À valider par vous",
@@ -87,6 +88,10 @@ export default {
     offline: "hors ligne",
     safeToErase: "La carte peut être effacée",
     keepCard: "N’effacez pas encore la carte",
+    onlyCopies: (copies) => `${n(copies, "copie", "copies")} seulement`,
+    tooFewNodes: (copies, configured) =>
+      `${n(copies, "copie", "copies")} seulement, car le cluster a trop peu de nœuds pour les ${configured} copies configurées.`,
+    tooFewNodesHint: "Ajoutez un votant ou un observateur, ou réduisez le nombre de copies.",
     counts: {
       lost: (number) =>
         `${n(number, "original manque et doit être réimporté", "originaux manquent et doivent être réimportés")}.`,

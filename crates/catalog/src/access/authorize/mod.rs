@@ -18,6 +18,8 @@ use super::audit_log::AuditCommand;
 use super::caller::{Actor, AuthorId, Principal};
 use super::users::{Permission, Permissions};
 use crate::Catalog;
+use crate::cluster::ca::CaCommand;
+use crate::cluster::membership::ClusterCommand;
 use crate::command::Command;
 use crate::editing::audio_sync::{AudioSyncCommand, Choice, DecideAudioMatch};
 use crate::editing::colour_transform::{SetLook, TransformScope};
@@ -302,7 +304,9 @@ impl Catalog {
                     authorization
                 }
             }
-            Command::Add(_) => Authorization::needing(Requirement::Parts),
+            Command::Add(_) | Command::Transaction(_) | Command::Expect(_) => {
+                Authorization::needing(Requirement::Parts)
+            }
             Command::Card(CardCommand::File(file)) => self.on_card_file(by, file),
             Command::Trash(Only(command)) => self.on_trash(*command),
             Command::CreateClip(clip) => Authorization {
@@ -341,7 +345,7 @@ impl Catalog {
             Command::SetSettings { .. } => {
                 Authorization::admin(Action::SettingsChange, String::new())
             }
-            Command::Cluster(_) => Authorization::admin(Action::NodesChange, String::new()),
+            Command::Cluster(command) => on_cluster(command),
             Command::Pool(Only(command)) => self.on_pool(command),
             Command::Sequence(Only(command)) => self.on_sequence(by, command),
             Command::ChangeFields(Only(change)) => self.on_fields(change),
@@ -781,6 +785,9 @@ impl Catalog {
             NotifyCommand::Test { webhook } | NotifyCommand::SendAgain { webhook, .. } => {
                 of_webhook(*webhook, Action::WebhookSend)
             }
+            NotifyCommand::ChooseMail { person, .. } if self.level >= FormatLevel::FOURTH => {
+                Authorization::needing(Requirement::Own(*person))
+            }
             // Only nodes propose these.
             NotifyCommand::Answered(_)
             | NotifyCommand::SetMail { .. }
@@ -852,6 +859,16 @@ impl Catalog {
             AuditCommand::Keys => Authorization::admin(Action::KeysShow, ""),
             AuditCommand::Archived { .. } => Authorization::needing(Requirement::Node),
         }
+    }
+}
+
+fn on_cluster(command: &ClusterCommand) -> Authorization {
+    match command {
+        ClusterCommand::Ca(Only(CaCommand::Rotate)) => Authorization::admin(Action::CaRotate, ""),
+        ClusterCommand::Ca(_) | ClusterCommand::HoldsCaKey(_) => {
+            Authorization::needing(Requirement::Node)
+        }
+        _ => Authorization::admin(Action::NodesChange, ""),
     }
 }
 

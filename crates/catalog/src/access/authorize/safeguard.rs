@@ -92,13 +92,19 @@ impl Catalog {
         else {
             return Ok(());
         };
-        let thread = |id| self.marker(id).map(|it| (it.video, it.frames, *it.is_shared));
+        let thread = |id| {
+            self.marker(id)
+                .map(|it| (it.video, it.frames, *it.is_shared))
+        };
         let target = match command {
             ReviewCommand::CreateMarker(new) => Some((new.video, new.frames, true)),
             ReviewCommand::CreateComment(reply) => thread(reply.marker),
             ReviewCommand::Draw(Only(draw)) => thread(draw.marker),
-            ReviewCommand::ChangeMarker(change) => thread(change.marker)
-                .map(|(video, frames, is_shared)| (video, change.frames.unwrap_or(frames), is_shared)),
+            ReviewCommand::ChangeMarker(change) => {
+                thread(change.marker).map(|(video, frames, is_shared)| {
+                    (video, change.frames.unwrap_or(frames), is_shared)
+                })
+            }
             _ => None,
         };
         match target.zip(self.share(share)) {

@@ -447,7 +447,7 @@ impl Catalog {
 
     /// Whether `job` renders a subclip, an edit proxy, a string-out or segments on demand. Such a
     /// job fails independently of the video's other jobs.
-    pub(crate) fn is_independent(&self, job: &Job) -> bool {
+    pub fn is_independent(&self, job: &Job) -> bool {
         job.is_on_demand()
             || self.clip_of_job(job).is_some()
             || self.proxy_of_job(job).is_some()

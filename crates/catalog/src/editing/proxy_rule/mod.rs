@@ -281,7 +281,11 @@ impl Catalog {
         let preset = self.preset_or_refuse(&rule.preset)?;
         let mut reply = Reply::Already;
         let guarded = self.with_guarded_proxies(*rule.saved_by);
-        for id in command.videos.into_iter().filter(|id| !guarded.contains(id)) {
+        for id in command
+            .videos
+            .into_iter()
+            .filter(|id| !guarded.contains(id))
+        {
             // Skip a video that was deleted after the command was proposed.
             let Ok(mut video) = self.video_or_refuse(id) else {
                 continue;

@@ -328,7 +328,11 @@ impl Catalog {
         let fingerprint = hash(&(originals, view, lut, audio));
         // Below format level 4, a piece of a sequence could hold a frame from outside its item.
         let is_confined = view.is_some() && self.level >= FormatLevel::FOURTH;
-        Some(if is_confined { hash(&fingerprint) } else { fingerprint })
+        Some(if is_confined {
+            hash(&fingerprint)
+        } else {
+            fingerprint
+        })
     }
 
     fn job_of_step(&self, step: &Step) -> Option<&Job> {

@@ -138,7 +138,7 @@ impl Catalog {
     pub(super) fn has_work_on_frames(&self, id: VideoId) -> bool {
         !self.marker_ids_of_video(id).is_empty()
             || !self.clip_ids_of_video(id).is_empty()
-            || self.trashed_threads_of(id).next().is_some()
+            || self.has_trashed_items(id)
     }
 }
 

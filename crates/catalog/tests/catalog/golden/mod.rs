@@ -84,6 +84,7 @@ mod rules;
 mod safety;
 mod sequence;
 mod stringouts;
+mod transactions;
 mod upload_links;
 mod webhooks;
 
@@ -187,6 +188,8 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::Sequence(Only(command)) => sequence::name_of(command),
         Command::ChangeFields(_) => "change_fields",
         Command::Stringout(Only(command)) => stringouts::name_of(command),
+        Command::Transaction(Only(command)) => transactions::name_of(command),
+        Command::Expect(_) => "expect",
         Command::Pool(Only(command)) => pools::name_of(command),
         Command::RenewLease(_) => "renew_lease",
         Command::FinishJob(FinishJob {
@@ -253,6 +256,8 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             TrashCommand::Delete { .. } => "trash_delete",
             TrashCommand::RestoreThread(_) => "trash_restore_thread",
             TrashCommand::DeleteThread(_) => "trash_delete_thread",
+            TrashCommand::RestoreClip(_) => "trash_restore_clip",
+            TrashCommand::DeleteClip(_) => "trash_delete_clip",
         },
         Command::AuditCommand(Only(note)) => name_of_note(*note),
         Command::Share(Only(command)) => match command {
@@ -371,7 +376,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 181;
+const COMMANDS: usize = 187;
 
 fn person_id() -> PersonId {
     PersonId::derived(at_ms(0), 1, 11)
@@ -1331,6 +1336,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.push(offline::command());
     commands.extend(sequence::commands());
     commands.extend(stringouts::commands());
+    commands.extend(transactions::commands());
     let changes = [("artist", None), ("shot", Some("sh010"))];
     commands.push(crate::fields::change(1, &changes));
     commands
@@ -1385,6 +1391,7 @@ fn stored_bytes_never_change() {
         .chain(offline::records())
         .chain(sequence::records())
         .chain(stringouts::records())
+        .chain(transactions::records())
         .chain(on_demand::records());
     for (name, record) in records.chain(notes()) {
         golden.check(&format!("record_{name}"), &record);

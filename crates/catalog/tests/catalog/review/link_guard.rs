@@ -252,7 +252,10 @@ fn changes() -> Vec<(Command, Command)> {
     vec![
         (link(vec![ShareItem::Clip(clip_id(1))], restricted), widen),
         (share(1, vec![ShareItem::Bin(bin_id(1))]), into_bin(4)),
-        (share(1, vec![ShareItem::NewestOf(video_id(3))]), stacked(4, 3)),
+        (
+            share(1, vec![ShareItem::NewestOf(video_id(3))]),
+            stacked(4, 3),
+        ),
         (link(Vec::new(), stringout), stacked(4, 3)),
         (share(1, vec![video(1)]), rename),
         (share(1, vec![video(1)]), proxy),

@@ -215,7 +215,8 @@ fn a_piece_of_a_stringout_shows_the_right_frames() {
     let probe = shot.probe();
     // The second item starts on the missing frame, and must not show the one before it.
     for (item, expected) in [(1..4, [1002, 1002, 1004]), (2..5, [1004, 1004, 1005])] {
-        let task = crate::stringouts::piece(&probe, item, probe.video.display, probe.video.frame_rate);
+        let task =
+            crate::stringouts::piece(&probe, item, probe.video.display, probe.video.frame_rate);
         let result = crate::stringouts::Rendered::piece(&shot.input, &task);
         assert_eq!(numbers(&result.file), expected);
     }

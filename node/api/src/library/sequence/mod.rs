@@ -1,6 +1,7 @@
 //! Serves image sequences: creating them, and their settings.
 
 pub(crate) mod frames;
+pub(crate) mod replaced;
 pub(crate) mod status;
 
 use axum::extract::State;

@@ -424,10 +424,13 @@ async fn guests_of_a_subclip_read_and_write_only_its_comments() {
     let range = r#"{"in_frame":2,"out_frame":5}"#;
     let clip: serde_json::Value = node.by("editor", "POST", &path, range).await.json();
     let whole = node.share(json!({ "items": [{ "video": video }] })).await;
-    let part = node.share(json!({ "items": [{ "clip": clip["id"] }] })).await;
+    let part = node
+        .share(json!({ "items": [{ "clip": clip["id"] }] }))
+        .await;
     let (whole, part) = (Browser::new(&node, &whole), Browser::new(&node, &part));
     let path = format!("/videos/{video}/notes");
-    let new = |start, end| json!({ "in_frame": start, "out_frame": end, "text": "x", "name": "Ana" });
+    let new =
+        |start, end| json!({ "in_frame": start, "out_frame": end, "text": "x", "name": "Ana" });
 
     let refused = part.ask(Method::POST, &path, &new(7, 8)).await;
     assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY);

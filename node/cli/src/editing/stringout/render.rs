@@ -83,7 +83,7 @@ pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<
         video = Some(saved);
     }
     if shared.json {
-        let value = serde_json::json!({ "stringout": stringout, "file": file, "video": video });
+        let value = crate::json!({ "stringout": stringout, "file": file, "video": video });
         output::report(file, value);
     }
     Ok(())

@@ -46,7 +46,7 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 fn show(shared: &Shared, args: &ImportArgs, result: &CutList) {
     if shared.json {
-        println!("{}", serde_json::json!(result));
+        println!("{}", crate::json!(result));
         return;
     }
     let row = |cut: &Cut| {
