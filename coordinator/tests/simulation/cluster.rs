@@ -293,7 +293,7 @@ impl Cluster {
             let own = self.newest_level(has_old_versions);
             machine.newest = own.max(FormatLevel::new(machine.promised.load(Ordering::Relaxed)));
             let promised = Arc::clone(&machine.promised);
-            let options = Options {
+            let mut options = Options {
                 levels: FormatLevels {
                     oldest: FormatLevel::FIRST,
                     newest: machine.newest,
@@ -306,15 +306,9 @@ impl Cluster {
                 bootstrap: id == NodeId(1),
                 ..Options::new(dir, id, clock)
             };
-            let options = if self.is_large {
-                options
-            } else {
-                Options {
-                    snapshot_every: 60,
-                    keep_entries: 10,
-                    ..options
-                }
-            };
+            if !self.is_large {
+                (options.snapshot_every, options.keep_entries) = (60, 10);
+            }
             (options, machine.platter.open(), machine.outbox.clone())
         };
         self.log_event(&format!("start {id}"));

@@ -208,12 +208,11 @@ impl Catalog {
     }
 
     fn media(&self, video: &Video) -> Media {
-        let span = video.span();
-        let others = span.parts.iter().chain(&span.joining).copied();
+        let parts = video.span().parts.iter().copied();
         let packs = self.packs_of(video.id).map(|pack| pack.id);
         let files = [video.id].into_iter().chain(*video.shown_from);
         Media {
-            files: files.chain(others).chain(packs).collect(),
+            files: files.chain(parts).chain(packs).collect(),
             sequence: (video.sequence()).map(|it| (it.settings.clone(), it.applied(), it.expected)),
             colour_transform: self.look(video).map(|(look, _)| look),
             audio: (self.active_recording(video.id)).map(|it| (it.recording, it.start_ns)),

@@ -191,7 +191,7 @@ impl World {
             list: BlobHash::of(&list.to_bytes()),
             list_bytes: 1,
             node: NODE,
-            contents: Contents::of(&list).unwrap(),
+            contents: Contents::of(&list).expect("it has a frame"),
             dirty: changed_ranges(None, &list),
             packs: Vec::new(),
         };
