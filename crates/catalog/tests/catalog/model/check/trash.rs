@@ -1,0 +1,172 @@
+//! Data leaves only through the trash: when it expires or a manager deletes it, never under a lock,
+//! and always with an audit log entry.
+
+use catalog::library::trash::{KEPT_FOR, TrashCommand};
+use catalog::library::video::Video;
+use catalog::review::comment::WITHDRAWN_TEXT;
+use protocol::id::{ClipId, CommentId, MarkerId, StringoutId};
+
+use super::*;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::model) enum Sort {
+    Media,
+    /// A comment or a reply.
+    Comment,
+    Subclip,
+    Stringout,
+}
+
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Key<'a> {
+    Media(VideoId),
+    /// Comments and replies go by their text, because the trash can change their id and type.
+    Comment(VideoId, &'a str),
+    Subclip(ClipId),
+    Stringout(StringoutId),
+}
+
+/// Something that the catalogue must not lose.
+struct Item {
+    sort: Sort,
+    project: ProjectId,
+    /// The video that it is or belongs to.
+    video: Option<VideoId>,
+    /// The id of a comment or reply that isn't in the trash.
+    id: Option<MarkerId>,
+    /// Set if it is in the trash, on its own or with its video.
+    kept_until: Option<Timestamp>,
+}
+
+impl Step<'_> {
+    pub(super) fn check_trash(&self, rules: &mut Rules) {
+        let (now, entries) = (self.after.at(), self.entries());
+        let retention = self.before.settings().trash_kept_for.unwrap_or(KEPT_FOR);
+        let remaining = inventory(self.after);
+        for (key, old) in inventory(self.before) {
+            let new = remaining.get(&key);
+            if let Some(new) = new {
+                if let Some(until) = new.kept_until.filter(|_| old.kept_until.is_none()) {
+                    let is_logged = entries.iter().any(|it| it.project == old.project);
+                    rules.push((is_logged, Broken::DeletedWithoutEntry));
+                    rules.push((until >= now + retention, Broken::PurgedEarly));
+                }
+                continue;
+            }
+            if self.is_still_there(&key, &old) {
+                continue;
+            }
+            let is_by_manager =
+                self.by.is_some() && self.role(old.project) == Some(AccessLevel::Manager);
+            // A manager can also delete a video permanently in one step.
+            let is_direct = matches!(self.command, Some(Command::DeleteVideo { video }) if old.video == Some(*video));
+            let project = self.before.project(old.project);
+            let locks = old.video.and_then(|id| self.ledger.locks.get(&id).copied());
+            let lock = locks.max(project.and_then(|it| it.locked_until));
+            let is_logged =
+                (entries.iter()).any(|it| (it.project, it.video) == (old.project, old.video));
+            rules.push((
+                lock.is_none_or(|until| until <= now),
+                Broken::PurgedUnderLock,
+            ));
+            if old.kept_until.is_none() && !(is_direct && is_by_manager) {
+                rules.push((false, Broken::LostWithoutTrash(old.sort)));
+                continue;
+            }
+            let has_expired = self.by.is_none() && old.kept_until <= Some(now);
+            rules.push((is_by_manager || has_expired, Broken::PurgedEarly));
+            rules.push((is_logged, Broken::DeletedWithoutEntry));
+        }
+        let mut originals = self.after.originals_after(None);
+        let has_projects = originals.all(|it| self.after.project(*it.project).is_some());
+        rules.push((has_projects, Broken::OriginalWithoutProject));
+    }
+
+    /// Whether an item that has left the inventory still exists in another form.
+    fn is_still_there(&self, key: &Key<'_>, old: &Item) -> bool {
+        if let Key::Media(id) = *key {
+            // A merged pack and its sources have the same frames.
+            let is_kept = |id: &VideoId| self.after.original(*id).is_some();
+            return self.before.merged_packs().any(|merged| {
+                let sources = merged.merge_sources();
+                (merged.id == id && sources.iter().all(is_kept))
+                    || (sources.contains(&id) && is_kept(&merged.id))
+            });
+        }
+        let is_edited = old.id.is_some_and(|id| {
+            let reply = self.after.comment(CommentId::from_uuid(*id.as_uuid()));
+            reply.is_some() || (self.after.marker(id)).is_some_and(|it| it.text != WITHDRAWN_TEXT)
+        });
+        // The comments and subclips of a video in the trash can be read only by restoring it.
+        let trashed = old.video.filter(|id| self.after.trashed(*id).is_some());
+        is_edited
+            || trashed.is_some_and(|video| {
+                let mut copy = self.after.clone();
+                let restore = Command::Trash(Only(TrashCommand::Restore { video }));
+                copy.apply(next_stamp(self.after), restore);
+                inventory(&copy).contains_key(key)
+            })
+    }
+}
+
+fn inventory(catalog: &Catalog) -> BTreeMap<Key<'_>, Item> {
+    let mut items = BTreeMap::new();
+    let mut add = |key, sort, video: VideoId, id, kept_until: Option<Timestamp>| {
+        let Some(owner) = catalog.original(video) else {
+            return;
+        };
+        let item = Item {
+            sort,
+            project: *owner.project,
+            video: Some(video),
+            id,
+            kept_until: kept_until.max(catalog.trashed(video).map(|it| it.kept_until)),
+        };
+        items.insert(key, item);
+    };
+    let owner = |file: &Video| file.pack().map_or(file.id, |pack| pack.sequence);
+    for file in catalog.originals_after(None).filter(|it| it.blob.is_some()) {
+        add(Key::Media(file.id), Sort::Media, owner(file), None, None);
+    }
+    let live = catalog.clips().map(|it| (&**it, None));
+    for (clip, until) in
+        live.chain((catalog.trashed_clips()).map(|it| (&it.clip, Some(it.kept_until))))
+    {
+        add(
+            Key::Subclip(clip.id),
+            Sort::Subclip,
+            clip.video,
+            None,
+            until,
+        );
+    }
+    let trashed = catalog.trashed_threads().flat_map(|it| {
+        let texts = it
+            .replies
+            .iter()
+            .map(|it| &it.text)
+            .chain([&it.marker.text]);
+        texts.map(|text| (it.marker.video, text, None, Some(it.kept_until)))
+    });
+    let comments = (catalog.markers()).map(|it| (it.video, &it.text, Some(it.id), None));
+    let replies = catalog.comments().map(|it| {
+        let id = MarkerId::from_uuid(*it.id.as_uuid());
+        (it.video, &it.text, Some(id), None)
+    });
+    for (video, text, id, until) in trashed.chain(comments).chain(replies) {
+        if text != WITHDRAWN_TEXT {
+            add(Key::Comment(video, text), Sort::Comment, video, id, until);
+        }
+    }
+    for it in catalog.stringouts() {
+        let item = Item {
+            sort: Sort::Stringout,
+            project: it.project,
+            video: None,
+            id: None,
+            kept_until: it.trashed.map(|it| it.kept_until),
+        };
+        items.insert(Key::Stringout(it.id), item);
+    }
+    items
+}

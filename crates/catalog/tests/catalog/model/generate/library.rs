@@ -1,0 +1,374 @@
+//! Generates the commands for the contents of a project.
+
+use catalog::editing::audio_sync::{AudioSyncCommand, Choice};
+use catalog::editing::proxy::ProxyCommand;
+use catalog::editing::proxy_rule::RuleCommand;
+use catalog::editing::stringout::StringoutCommand;
+use catalog::editing::stringout::edit::{Edit, NewItem};
+use catalog::library::annotation::Annotate;
+use catalog::library::bins::{CreateBin, MoveBin, RenameBin};
+use catalog::library::saved_search::SaveSearch;
+use catalog::library::tags::SetLabels;
+use catalog::library::trash::TrashCommand;
+use catalog::review::approval::SetApproval;
+use catalog::review::carry_comments::{CarriedComment, CarryComments};
+use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment};
+use catalog::review::drawing::Draw;
+use catalog::review::inbox::{MarkRead, Reader};
+use catalog::review::pending_approval::RequestApproval;
+use catalog::review::review_link::{ChangeShare, ShareCommand};
+use catalog::review::version::AddVersion;
+use catalog::review::{OrderClips, ReviewCommand};
+use catalog::upload::card::CardCommand;
+use protocol::id::{CommentId, MarkerId, RuleId, SearchId, StackId, StringoutId, StrokeId};
+use protocol::review_link::{Decision, Point, Shape};
+use testkit::world::{bin_id, card_id, comment_id, proxy_id};
+
+use super::*;
+use crate::model::studio::{PROJECTS, place};
+
+impl Generator<'_> {
+    #[expect(clippy::too_many_lines, reason = "one arm for each command")]
+    pub(super) fn review(&mut self, sample: &ReviewCommand) -> Option<ReviewCommand> {
+        Some(match sample {
+            ReviewCommand::Label(_) => ReviewCommand::Label(SetLabels {
+                videos: self.videos()?,
+                add_tags: vec![self.rng.name()],
+                remove_tags: Vec::new(),
+                add_bins: self.bin().into_iter().collect(),
+                remove_bins: self
+                    .bin()
+                    .filter(|_| self.rng.one_in(4))
+                    .into_iter()
+                    .collect(),
+            }),
+            ReviewCommand::CreateBin(_) => ReviewCommand::CreateBin(CreateBin {
+                bin: bin_id(self.rng.fresh()),
+                name: self.rng.name(),
+                parent: Since(self.bin().filter(|_| self.rng.one_in(3))),
+            }),
+            ReviewCommand::RenameBin(_) => ReviewCommand::RenameBin(RenameBin {
+                bin: self.bin()?,
+                name: self.rng.name(),
+            }),
+            ReviewCommand::MoveBin(_) => ReviewCommand::MoveBin(Only(MoveBin {
+                bin: self.bin()?,
+                parent: self.bin().filter(|_| !self.rng.one_in(4)),
+            })),
+            ReviewCommand::DeleteBin { .. } => ReviewCommand::DeleteBin { bin: self.bin()? },
+            ReviewCommand::SaveSearch(_) => ReviewCommand::SaveSearch(Only(SaveSearch {
+                search: self.search(),
+                name: self.rng.name(),
+                query: "q=a".to_owned(),
+            })),
+            ReviewCommand::DeleteSearch { .. } => ReviewCommand::DeleteSearch {
+                search: Only(self.search()),
+            },
+            ReviewCommand::OrderClips(_) => {
+                let clip = self.rng.pick(self.catalog.clips())?;
+                ReviewCommand::OrderClips(OrderClips {
+                    video: clip.video,
+                    clips: vec![clip.id],
+                })
+            }
+            ReviewCommand::CreateMarker(_) => ReviewCommand::CreateMarker(self.new_marker()?),
+            ReviewCommand::ChangeMarker(_) => ReviewCommand::ChangeMarker(ChangeMarker {
+                marker: self.marker()?,
+                frames: self.rng.maybe(4, Rng::frames),
+                colour: None,
+                text: self.rng.maybe(2, Rng::name),
+                resolved: self.rng.flag(),
+                by: String::new(),
+                previous: Since(None),
+                is_shared: Since(self.rng.flag()),
+            }),
+            ReviewCommand::DeleteMarker { .. } => ReviewCommand::DeleteMarker {
+                marker: self.marker()?,
+            },
+            ReviewCommand::CreateComment(_) => ReviewCommand::CreateComment(CreateComment {
+                comment: comment_id(self.rng.fresh()),
+                marker: self.marker()?,
+                text: self.rng.name(),
+                author: String::new(),
+                is_shared: Since(self.rng.one_in(2)),
+            }),
+            ReviewCommand::ChangeComment(_) => ReviewCommand::ChangeComment(ChangeComment {
+                comment: self.reply()?,
+                text: self.rng.name(),
+                previous: Since(None),
+                is_shared: Since(None),
+            }),
+            ReviewCommand::DeleteComment { .. } => ReviewCommand::DeleteComment {
+                comment: self.reply()?,
+            },
+            ReviewCommand::Draw(_) => {
+                let marker = self.marker()?;
+                ReviewCommand::Draw(Only(self.drawing(marker)))
+            }
+            ReviewCommand::DeleteStroke { .. } => {
+                let strokes = self
+                    .catalog
+                    .markers()
+                    .flat_map(|one| self.catalog.strokes(one.id));
+                let stroke = self.rng.pick(strokes)?;
+                ReviewCommand::DeleteStroke {
+                    stroke: Only((stroke.marker, stroke.id)),
+                }
+            }
+            ReviewCommand::AddVersion(_) => ReviewCommand::AddVersion(Only(AddVersion {
+                video: self.new_version()?,
+                onto: self.older_version()?,
+                stack: StackId::derived(at_ms(0), self.rng.fresh(), 30),
+            })),
+            ReviewCommand::RemoveVersion { .. } => ReviewCommand::RemoveVersion {
+                video: Only(self.video()?),
+            },
+            ReviewCommand::SetApproval(_) => ReviewCommand::SetApproval(Only(SetApproval {
+                video: self.video()?,
+                name: "Sam".to_owned(),
+                decision: self.rng.maybe(2, |_| Decision::Approved),
+            })),
+            ReviewCommand::RequestApproval(Only(ask)) => {
+                ReviewCommand::RequestApproval(Only(RequestApproval {
+                    video: self.video()?,
+                    reviewer: catalog::review::approval::Reviewer::Person(self.rng.user()),
+                    ..ask.clone()
+                }))
+            }
+            ReviewCommand::Annotate(Only(sample)) => ReviewCommand::Annotate(Only(Annotate {
+                videos: vec![self.video()?, self.video()?],
+                rating: sample.rating,
+                description: self.rng.maybe(2, Rng::name),
+            })),
+            ReviewCommand::MarkRead(_) => ReviewCommand::MarkRead(Only(MarkRead {
+                reader: Reader::User(self.rng.user()),
+                until: Some(self.catalog.at()),
+                posts: Vec::new(),
+            })),
+            ReviewCommand::CarryComments(_) => {
+                ReviewCommand::CarryComments(Only(self.carried_comments()?))
+            }
+        })
+    }
+
+    pub(super) fn share(&mut self, command: &mut ShareCommand) -> Option<()> {
+        let item = match self.rng.below(4) {
+            0 => ShareItem::Bin(self.bin()?),
+            1 => ShareItem::Clip(self.clip()?),
+            2 => ShareItem::Video(self.video()?),
+            _ => ShareItem::NewestOf(self.video()?),
+        };
+        let downloads = Download::ALL.into_iter();
+        let downloads: BTreeSet<_> = downloads.filter(|_| self.rng.one_in(2)).collect();
+        let link = self.nearby(self.catalog.shares().map(|it| (it.project, it)));
+        match command {
+            ShareCommand::Create(new) => {
+                **new = new_share(self.rng.fresh(), vec![item], downloads);
+                if self.catalog.level() >= FormatLevel::THIRD && self.rng.one_in(2) {
+                    new.options.restricts_subclips = true;
+                    new.options.stringouts.extend(self.stringout_in(false));
+                }
+            }
+            ShareCommand::Change(change) => {
+                **change = ChangeShare {
+                    share: link?.id,
+                    title: None,
+                    welcome: None,
+                    items: self.rng.maybe(2, |_| vec![item]),
+                    passphrase: None,
+                    ends_at: None,
+                    is_ended: self.rng.flag(),
+                    comments: self.rng.flag(),
+                    options: Since::default(),
+                    verdicts: None,
+                    downloads: self.rng.maybe(4, |_| downloads),
+                };
+            }
+            ShareCommand::Delete { share } => *share = link?.id,
+            ShareCommand::Visited { visits } => visits.first_mut()?.share = link?.id,
+            ShareCommand::Lead(lead) => {
+                lead.share = link?.id;
+                lead.video = Some(self.catalog.shared(link?).first()?.0);
+            }
+        }
+        Some(())
+    }
+
+    pub(super) fn trash(&mut self, command: &mut TrashCommand) -> Option<()> {
+        match command {
+            TrashCommand::Put { video } => *video = self.video()?,
+            TrashCommand::Restore { video } | TrashCommand::Delete { video } => {
+                *video = self.rng.pick(self.catalog.trash())?.video.id;
+            }
+            TrashCommand::RestoreThread(Only(id)) | TrashCommand::DeleteThread(Only(id)) => {
+                let marker = &self.rng.pick(self.catalog.trashed_threads())?.marker;
+                *id = (marker.video, marker.id);
+            }
+            TrashCommand::RestoreClip(Only(id)) | TrashCommand::DeleteClip(Only(id)) => {
+                let clip = &self.rng.pick(self.catalog.trashed_clips())?.clip;
+                *id = (clip.video, clip.id);
+            }
+        }
+        Some(())
+    }
+
+    pub(super) fn stringout(&mut self, command: &mut StringoutCommand) -> Option<()> {
+        let item = NewItem {
+            video: self.video()?,
+            name: String::new(),
+            frames: self.rng.maybe(2, Rng::frames),
+            follows_newest: true,
+        };
+        let (items, before) = (vec![item], None);
+        let add = Edit::Add { items, before };
+        match command {
+            StringoutCommand::Create {
+                stringout,
+                name,
+                edits,
+            } => {
+                *stringout = StringoutId::derived(at_ms(0), self.rng.fresh(), 60);
+                (*name, *edits) = (self.rng.name(), vec![add]);
+            }
+            StringoutCommand::Edit(id, edit) => {
+                *id = self.stringout_in(false)?;
+                *edit = (self.rng.maybe(4, |_| Edit::Remove(vec![1]))).unwrap_or(add);
+            }
+            StringoutCommand::Render(id) | StringoutCommand::Trash(id) => {
+                *id = self.stringout_in(false)?;
+            }
+            StringoutCommand::Restore(id) | StringoutCommand::Purge(id) => {
+                *id = self.stringout_in(true)?;
+            }
+            StringoutCommand::Advance(id) => {
+                *id = (self.rng).pick(self.catalog.wanted_timelines(self.catalog.at()))?;
+            }
+            StringoutCommand::Prune(all) => *all = self.catalog.recipe_generations().collect(),
+        }
+        Some(())
+    }
+
+    pub(super) fn audio_sync(&mut self, command: &mut AudioSyncCommand) -> Option<()> {
+        let recording = self.file(|it| it.probe.as_ref().is_some_and(|it| it.is_audio()))?;
+        match command {
+            AudioSyncCommand::Found(it) => {
+                let video = self.file(|it| it.project == recording.project)?.id;
+                (it.recording, it.until) = (recording.id, video);
+                it.places.first_mut()?.video = video;
+            }
+            AudioSyncCommand::Settle(it) => {
+                (it.recording, it.video) = (recording.id, self.video()?);
+                it.choice = self.rng.pick([Choice::Use, Choice::Keep, Choice::Wrong])?;
+            }
+        }
+        Some(())
+    }
+
+    pub(super) fn proxy(&mut self, command: &mut ProxyCommand) -> Option<()> {
+        match command {
+            ProxyCommand::Create(it) => {
+                (it.proxy, it.video) = (proxy_id(self.rng.fresh()), self.video()?);
+            }
+            ProxyCommand::Delete { proxy } => *proxy = self.rng.pick(self.catalog.proxies())?.id,
+            ProxyCommand::SaveLut { lut } => *lut.table.first_mut()? = self.rng.pick(0..4)?,
+            ProxyCommand::DeleteLut { lut } => *lut = *self.rng.pick(self.catalog.luts())?.0,
+            ProxyCommand::SavePreset { preset } => {
+                preset.lut = self.rng.pick(self.catalog.luts()).map(|it| *it.0)
+            }
+            ProxyCommand::SavePresetWithLogo(_)
+            | ProxyCommand::DeletePreset { .. }
+            | ProxyCommand::SaveLutPart(_) => {}
+        }
+        Some(())
+    }
+
+    pub(super) fn rule(&mut self, command: &mut RuleCommand) -> Option<()> {
+        let id = RuleId::derived(at_ms(0), self.rng.below(2), 60);
+        match command {
+            RuleCommand::Put(it) => {
+                (it.rule, it.name) = (id, self.rng.name());
+                it.project = Some(self.by.project).filter(|_| !self.rng.one_in(4));
+                it.filter.clear();
+            }
+            RuleCommand::Delete { rule } => *rule = id,
+            RuleCommand::Apply(it) => *it = self.rng.pick(self.catalog.due_rule_applications())?,
+        }
+        Some(())
+    }
+
+    pub(super) fn card(&mut self, command: &mut CardCommand) -> Option<()> {
+        let number = self.rng.below(PROJECTS + 1);
+        match command {
+            CardCommand::File(it) => {
+                let path = self.rng.pick(["A001.braw", "A001.xml", "B001.mov"])?;
+                it.video = self.video().filter(|_| !self.rng.one_in(3));
+                it.place = place(number, path);
+            }
+            CardCommand::Delete { card } | CardCommand::Rename(Only((card, _))) => {
+                *card = card_id(number);
+            }
+        }
+        Some(())
+    }
+
+    /// Generates a drawing. One in five has no points, so the catalogue rejects it.
+    pub(super) fn drawing(&mut self, marker: MarkerId) -> Draw {
+        let points = usize::try_from(self.rng.below(5)).expect("small");
+        Draw {
+            stroke: StrokeId::derived(at_ms(0), self.rng.fresh(), 31),
+            marker,
+            shape: Shape::Pen,
+            colour: Colour::default(),
+            width: 1,
+            points: vec![Point(1, 2); points],
+        }
+    }
+
+    fn carried_comments(&mut self) -> Option<CarryComments> {
+        let carry = self.rng.pick(self.catalog.waiting_carries())?;
+        let notes = self.catalog.comments_to_carry(carry);
+        let notes = notes.map(|it| CarriedComment {
+            from: it.id,
+            marker: marker_id(self.rng.fresh()),
+            frames: Some(it.frames),
+            is_sure: true,
+        });
+        let (from, to, notes) = (carry.from, carry.to, notes.collect());
+        Some(CarryComments { from, to, notes })
+    }
+
+    /// Picks a video, often one that hasn't been probed yet.
+    fn new_version(&mut self) -> Option<VideoId> {
+        let new = self
+            .file(|it| it.probe.is_none() && !it.is_kept)
+            .filter(|_| !self.rng.one_in(3));
+        new.map(|it| it.id).or_else(|| self.video())
+    }
+
+    /// Picks a video, often one that a string-out shows.
+    fn older_version(&mut self) -> Option<VideoId> {
+        let items = self.catalog.stringouts().flat_map(|it| &it.items);
+        let source = self.on_video(items.map(|it| (it.video, it.video)));
+        source
+            .filter(|_| self.rng.one_in(2))
+            .or_else(|| self.video())
+    }
+
+    fn stringout_in(&mut self, is_trash: bool) -> Option<StringoutId> {
+        let all = self.catalog.stringouts();
+        let all = all.filter(|it| it.trashed.is_some() == is_trash);
+        self.nearby(all.map(|it| (it.project, it.id)))
+    }
+
+    fn search(&mut self) -> SearchId {
+        SearchId::derived(at_ms(0), self.rng.below(2), 32)
+    }
+
+    fn marker(&mut self) -> Option<MarkerId> {
+        self.on_video(self.catalog.markers().map(|it| (it.video, it.id)))
+    }
+
+    fn reply(&mut self) -> Option<CommentId> {
+        self.on_video(self.catalog.comments().map(|it| (it.video, it.id)))
+    }
+}

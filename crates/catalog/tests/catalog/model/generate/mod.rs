@@ -1,0 +1,315 @@
+//! Generates every kind of command, by pointing its golden sample at objects in the catalogue.
+//!
+//! The matches are exhaustive, so a new command doesn't compile until it is generated here.
+
+mod accounts;
+mod library;
+mod nodes;
+
+use std::collections::BTreeSet;
+
+use catalog::access::audit_log::AuditCommand;
+use catalog::access::caller::{Actor, Principal};
+use catalog::command::{AssignJob, ChangeClip, CreateClip};
+use catalog::editing::bulk_add::Addition;
+use catalog::editing::colour_transform::{Look, TransformScope};
+use catalog::expectation::Subject;
+use catalog::library::video::Video;
+use catalog::render::generation::Stage;
+use catalog::render::job::State;
+use catalog::render::priority::PriorityCommand;
+use catalog::review::comment::CreateMarker;
+use catalog::review::review_link::{CreateShare, ShareItem, ShareSecret};
+use catalog::transaction::TransactionCommand;
+use catalog::upload::OpenUpload;
+use catalog::{Catalog, Command};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::codec;
+use protocol::id::{BinId, ClipId, JobId, ProjectId, ShareId, VideoId};
+use protocol::marker::Colour;
+use protocol::media::FrameRange;
+use protocol::review_link::Download;
+use protocol::subclip::Mode;
+use protocol::time::{Span, Timestamp};
+use testkit::world::{at_ms, blob, clip_id, marker_id, upload_id, video_id};
+
+use super::pipeline::{NODE, result_for};
+use super::rng::Rng;
+pub(super) use nodes::Source;
+
+/// Generates the commands of one caller.
+pub(super) struct Generator<'a> {
+    pub(super) rng: &'a mut Rng,
+    pub(super) catalog: &'a Catalog,
+    pub(super) by: Actor,
+}
+
+impl<'a> Generator<'a> {
+    /// Generates a command of the same kind as `sample`. Returns `None` if the catalogue has no
+    /// object for it, or if the format level doesn't support it.
+    pub(super) fn like(&mut self, sample: &Command) -> Option<Command> {
+        let mut command = sample.clone();
+        self.retarget(&mut command)?;
+        let level = self.catalog.level();
+        let is_supported = match command {
+            // The proposing node splits it into older commands.
+            Command::Add(_) => true,
+            // Below format level 3, nodes propose it only if there is no trash.
+            Command::DeleteVideo { .. } => level >= FormatLevel::THIRD,
+            _ => codec::encode_at(level, &command).is_ok(),
+        };
+        is_supported.then_some(command)
+    }
+
+    #[expect(clippy::too_many_lines, reason = "one arm for each command")]
+    fn retarget(&mut self, command: &mut Command) -> Option<()> {
+        match command {
+            Command::AnnounceNode { node } => **node = testkit::world::node(2 + self.rng.below(2)),
+            Command::SetSettings { settings } => {
+                settings.clone_from(self.catalog.settings());
+                settings.copies = self.rng.pick(1..3)?;
+                *settings.trash_kept_for = Some(days(1 + self.rng.below(40)));
+            }
+            Command::OpenUpload(open) => *open = self.any_upload(),
+            Command::CompleteUpload(it) => {
+                (it.upload, it.node) = self.open_upload()?;
+                it.blob = blob(self.rng.fresh());
+            }
+            Command::AbortUpload { upload } => *upload = self.open_upload()?.0,
+            Command::AssignJob(it) => {
+                let job = self.job_in(|state| *state == State::Waiting)?;
+                *it = AssignJob::new(job, self.member()?, self.tomorrow());
+            }
+            Command::DuplicateJob(Only(it)) => {
+                (it.job, it.epoch, _) = self.attempt()?;
+                (it.node, it.lease_until) = (self.member()?, self.tomorrow());
+            }
+            Command::RenewLease(it) => {
+                (it.job, it.epoch, it.node) = self.attempt()?;
+                it.lease_until = self.tomorrow();
+            }
+            Command::FinishJob(it) => {
+                (it.job, it.epoch, it.node) = self.attempt()?;
+                it.result = result_for(self.catalog, self.catalog.job(it.job)?);
+            }
+            Command::FailJob(it) => (it.job, it.epoch, it.node) = self.attempt()?,
+            Command::ReleaseJob(it) => (it.job, it.epoch, _) = self.attempt()?,
+            Command::RetryJob { job } => {
+                *job = self.job_in(|state| matches!(state, State::Failed | State::Cancelled))?;
+            }
+            Command::CancelJob { job } => *job = self.job_in(|state| *state != State::Done)?,
+            Command::Priority(PriorityCommand::Set(it)) => {
+                it.job = self.job_in(|state| *state != State::Done)?;
+            }
+            Command::PublishUnit(it) => {
+                (it.generation, it.unit, it.epoch) = self.rendered_unit()?
+            }
+            Command::LoseUnit(it) => (it.generation, it.unit, it.epoch) = self.rendered_unit()?,
+            Command::PublishGeneration { generation } => {
+                *generation = self.generation_in(Stage::Building)?;
+            }
+            Command::ForgetGeneration { generation } => {
+                *generation = self.generation_in(Stage::Retired)?;
+            }
+            Command::RenameVideo(it) => (it.video, it.filename) = (self.video()?, self.rng.name()),
+            Command::DeleteVideo { video }
+            | Command::AuditCommand(Only(AuditCommand::Original { video })) => {
+                *video = self.video()?;
+            }
+            Command::CreateClip(it) => *it = self.new_clip()?,
+            Command::ChangeClip(it) => {
+                *it = ChangeClip {
+                    clip: self.clip()?,
+                    name: self.rng.maybe(3, Rng::name),
+                    frames: Some(self.rng.frames()),
+                    mode: None,
+                };
+            }
+            Command::DeleteClip { clip } | Command::RenderClip { clip } => *clip = self.clip()?,
+            Command::Add(Only(additions)) => {
+                let marker = self.new_marker()?;
+                let drawings = vec![self.drawing(marker.marker), self.drawing(marker.marker)];
+                let clip = Addition::Clip(self.new_clip()?);
+                *additions = vec![Addition::Marker(marker, drawings), clip];
+            }
+            Command::ChangeFields(Only(it)) => {
+                it.video = self.video()?;
+                it.changes = [("shot".to_owned(), self.rng.maybe(2, Rng::name))].into();
+            }
+            Command::SetLook(Only(it)) => {
+                it.of = if self.rng.one_in(2) {
+                    TransformScope::Video(self.video()?)
+                } else {
+                    TransformScope::Project(self.by.project)
+                };
+                it.look = self.rng.maybe(2, |_| Look::Off);
+            }
+            Command::Expect(Only(it)) => {
+                it.subject = Subject::Rating(self.video()?);
+                it.value = u8::from(self.rng.one_in(3)).to_string();
+            }
+            Command::ClipMetadata(Only(it)) => it.file = self.file(|it| !it.slots.is_empty())?.id,
+            Command::AuditCommand(Only(AuditCommand::Archived { last })) => {
+                *last = self.catalog.audit_entries_after(0).next()?.number;
+            }
+            Command::Offline(_) => *command = self.offline_upload()?,
+            Command::Access(it) => self.access(it)?,
+            Command::Card(it) => self.card(it)?,
+            Command::Cluster(it) => self.cluster(it)?,
+            Command::Delivery(it) => self.delivery(it)?,
+            Command::Ingest(it) => self.ingest(it)?,
+            Command::InPlace(Only(it)) => self.in_place(it)?,
+            Command::Notify(Only(it)) => self.notify(it)?,
+            Command::People(Only(it)) => *it = self.people(it)?,
+            Command::Pool(Only(it)) => self.pool(it)?,
+            Command::Proxy(it) => self.proxy(it)?,
+            Command::Review(it) => *it = self.review(it)?,
+            Command::Rule(Only(it)) => self.rule(it)?,
+            Command::Sequence(Only(it)) => self.sequence(it)?,
+            Command::Share(Only(it)) => self.share(it)?,
+            Command::Stringout(Only(it)) => self.stringout(it)?,
+            Command::SyncedSound(Only(it)) => self.audio_sync(it)?,
+            Command::Trash(Only(it)) => self.trash(it)?,
+            // These samples are parts of an incomplete transaction. `Run` builds complete ones.
+            Command::Transaction(Only(
+                TransactionCommand::Stage(_)
+                | TransactionCommand::Commit(_)
+                | TransactionCommand::Discard(_),
+            ))
+            | Command::AuditCommand(Only(AuditCommand::Backup | AuditCommand::Keys))
+            | Command::RaiseLevel(_) => {}
+        }
+        Some(())
+    }
+
+    pub(super) fn upload(&mut self) -> OpenUpload {
+        let number = self.rng.fresh();
+        OpenUpload {
+            upload: upload_id(number),
+            video: video_id(number),
+            filename: self.rng.name(),
+            size_bytes: 1,
+            node: NODE,
+            sequence: Since(None),
+        }
+    }
+
+    /// An upload of a video, of a shot's frames, or of a WAV file that matches a shot by name.
+    fn any_upload(&mut self) -> OpenUpload {
+        let mut open = self.upload();
+        match (self.rng.below(4), self.shot()) {
+            (0, Some((shot, _))) => *open.sequence = Some(shot),
+            (1 | 2, Some((_, name))) => open.filename = format!("{name}.wav"),
+            _ => {}
+        }
+        open
+    }
+
+    fn new_clip(&mut self) -> Option<CreateClip> {
+        Some(CreateClip {
+            clip: clip_id(self.rng.fresh()),
+            video: self.video()?,
+            name: self.rng.name(),
+            frames: self.rng.frames(),
+            mode: Mode::default(),
+        })
+    }
+
+    fn new_marker(&mut self) -> Option<CreateMarker> {
+        let (video, frames) = (self.video()?, self.rng.frames());
+        Some(CreateMarker {
+            frames,
+            ..new_marker(self.rng.fresh(), video)
+        })
+    }
+
+    /// Picks one of `items`, usually from the caller's project.
+    fn nearby<T>(&mut self, items: impl Iterator<Item = (ProjectId, T)>) -> Option<T> {
+        let (own, mut all): (Vec<_>, Vec<_>) = items.partition(|it| it.0 == self.by.project);
+        if !own.is_empty() && !self.rng.one_in(5) {
+            all.clear();
+        }
+        Some(self.rng.pick(all.into_iter().chain(own))?.1)
+    }
+
+    /// Like [`Self::nearby`], for items that belong to a video.
+    fn on_video<T>(&mut self, items: impl Iterator<Item = (VideoId, T)>) -> Option<T> {
+        let catalog = self.catalog;
+        self.nearby(items.filter_map(|(video, it)| Some((*catalog.original(video)?.project, it))))
+    }
+
+    fn file(&mut self, is_wanted: impl Fn(&Video) -> bool) -> Option<&'a Video> {
+        let files = self.catalog.videos().filter(|it| is_wanted(it));
+        self.nearby(files.map(|it| (*it.project, &**it)))
+    }
+
+    /// Picks a video. Packs are rare, because few commands accept them.
+    fn video(&mut self) -> Option<VideoId> {
+        let allows_packs = self.rng.one_in(4);
+        Some(self.file(|it| allows_packs || it.pack.is_none())?.id)
+    }
+
+    fn videos(&mut self) -> Option<Vec<VideoId>> {
+        (0..=self.rng.below(2)).map(|_| self.video()).collect()
+    }
+
+    /// Picks an image sequence, and returns its name without the version.
+    fn shot(&mut self) -> Option<(VideoId, &'a str)> {
+        let shot = self.file(|it| it.sequence.is_some())?;
+        Some((shot.id, shot.sequence()?.pattern.prefix.split('_').next()?))
+    }
+
+    fn job_in(&mut self, is_wanted: impl Fn(&State) -> bool) -> Option<JobId> {
+        let jobs = self.catalog.jobs().filter(|job| is_wanted(&job.state));
+        Some(self.rng.pick(jobs)?.id)
+    }
+
+    fn clip(&mut self) -> Option<ClipId> {
+        self.on_video(self.catalog.clips().map(|it| (it.video, it.id)))
+    }
+
+    fn bin(&mut self) -> Option<BinId> {
+        self.nearby(self.catalog.bins().map(|it| (*it.project, it.id)))
+    }
+
+    fn tomorrow(&self) -> Timestamp {
+        self.catalog.at() + days(1)
+    }
+}
+
+pub(super) const fn days(count: u64) -> Span {
+    Span::from_secs(count * 86_400)
+}
+
+pub(crate) fn new_marker(number: u64, video: VideoId) -> CreateMarker {
+    CreateMarker {
+        marker: marker_id(number),
+        video,
+        frames: FrameRange { start: 0, end: 1 },
+        colour: Colour::default(),
+        text: format!("n{number}x"),
+        author: String::new(),
+        is_shared: Since(true),
+        carried: Since(None),
+    }
+}
+
+pub(crate) fn new_share(
+    number: u64,
+    items: Vec<ShareItem>,
+    downloads: BTreeSet<Download>,
+) -> CreateShare {
+    CreateShare {
+        share: ShareId::derived(at_ms(0), number, 33),
+        secret: ShareSecret([1; 16]),
+        title: format!("n{number}x"),
+        welcome: String::new(),
+        items,
+        passphrase: None,
+        ends_at: None,
+        comments: true,
+        options: Since::default(),
+        verdicts: true,
+        downloads,
+    }
+}

@@ -1,0 +1,355 @@
+//! The cluster that the model runs in. Other tests use it too.
+
+use std::collections::BTreeSet;
+
+use catalog::access::api_token::AccessCommand;
+use catalog::access::audit_log::AuditCommand;
+use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::users::{ChangeProject, CreateProject, UserCommand, account_of};
+use catalog::command::CreateClip;
+use catalog::editing::stringout::StringoutCommand;
+use catalog::editing::stringout::edit::{Edit, NewItem};
+use catalog::library::bins::CreateBin;
+use catalog::library::tags::SetLabels;
+use catalog::review::ReviewCommand;
+use catalog::review::review_link::{ShareCommand, ShareItem, ShareOptions};
+use catalog::sequence::SequenceCommand;
+use catalog::upload::card::{AddFile, CardCommand};
+use catalog::upload::link::{CreateUploadLink, UploadLinkCommand};
+use catalog::{Catalog, Command, Rejection, Reply, Stamp};
+use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::id::{StringoutId, UploadLinkId, VideoId};
+use protocol::media::FrameRange;
+use protocol::review_link::Download;
+use protocol::role::AccessLevel;
+use protocol::subclip::Mode;
+use protocol::time::{Span, Timestamp};
+use protocol::upload::card::Place;
+use testkit::world::{at_ms, bin_id, card_id, clip_id, node};
+
+use super::generate::{Generator, days, new_marker, new_share};
+use super::pipeline::{NODE, new_shot};
+use super::rng::Rng;
+use crate::golden::{name_of_command, samples};
+use crate::users::{create, member, person, project};
+
+/// Number of users; the first is an administrator.
+pub(super) const USERS: u64 = 6;
+pub(super) const PROJECTS: u64 = 3;
+pub(super) const EDITOR: u64 = 3;
+pub(super) const MANAGER: u64 = 4;
+
+/// How commands reach `apply`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Proposer {
+    /// Through `Catalog::proposals`, as in the current version.
+    Current,
+    /// Directly, as in release `f5b1a520`.
+    Released,
+}
+
+/// A cluster with users and three projects, of which the second is locked and the third sealed. Users
+/// 1 to 4 are viewer, reviewer, editor and manager of all three; user 5 is a member of none.
+#[derive(Clone)]
+pub(crate) struct Studio {
+    pub(crate) catalog: Catalog,
+    pub(super) proposer: Proposer,
+    pub(super) index: u64,
+    pub(super) now: Timestamp,
+    pub(super) rng: Rng,
+    /// The kinds of command that have taken effect.
+    pub(super) accepted: BTreeSet<&'static str>,
+}
+
+impl Studio {
+    pub(crate) fn new(level: FormatLevel, proposer: Proposer, seed: u64) -> Self {
+        let mut studio = Self {
+            catalog: Catalog::at_level(level),
+            proposer,
+            index: 0,
+            now: at_ms(0),
+            rng: Rng::new(seed),
+            accepted: BTreeSet::new(),
+        };
+        studio.must(
+            None,
+            Command::AnnounceNode {
+                node: Box::new(node(1)),
+            },
+        );
+        for number in 0..USERS {
+            studio.people(create(number, number == 0));
+        }
+        for number in 1..=PROJECTS {
+            let (project, name) = (project(number), format!("Project {number}"));
+            studio.people(UserCommand::CreateProject(CreateProject { project, name }));
+            for (user, role) in (1..).zip(AccessLevel::ALL) {
+                studio.people(member(number, user, role));
+            }
+            studio.people(UserCommand::ChangeProject(ChangeProject {
+                project,
+                editors_download_originals: Some(number != 1),
+                locked_until: (number == 2).then(|| at_ms(0) + days(90)),
+                is_sealed: Some(number == 3),
+                ..ChangeProject::default()
+            }));
+        }
+        studio
+    }
+
+    pub(crate) fn apply(
+        &mut self,
+        by: Option<Actor>,
+        command: Command,
+    ) -> Result<Reply, Rejection> {
+        let (kind, is_read) = (
+            name_of_command(&command),
+            matches!(command, Command::Expect(_)),
+        );
+        let commands = match self.proposer {
+            Proposer::Current => self
+                .catalog
+                .proposals(by.map_or(Caller::Node, Caller::Client), command)?,
+            Proposer::Released => vec![command],
+        };
+        let mut reply = Reply::Already;
+        for command in commands {
+            self.index += 1;
+            let stamp = Stamp {
+                index: self.index,
+                sequence: 0,
+                at: self.now,
+            };
+            reply = self.catalog.apply_by(stamp, by, command).reply?;
+        }
+        self.accepted
+            .extend((is_read || reply != Reply::Already).then_some(kind));
+        Ok(reply)
+    }
+
+    #[track_caller]
+    pub(crate) fn must(&mut self, by: Option<Actor>, command: Command) {
+        self.apply(by, command).expect("accepted");
+    }
+
+    pub(crate) fn people(&mut self, command: UserCommand) {
+        self.must(None, Command::People(Only(command)));
+    }
+
+    /// Advances the catalogue's time by `span`.
+    pub(crate) fn wait(&mut self, span: Span) {
+        self.now = self.now + span;
+        self.must(
+            None,
+            Command::AuditCommand(Only(AuditCommand::Archived { last: 0 })),
+        );
+    }
+
+    /// Uploads a video, or a file of the project's card.
+    pub(crate) fn upload(&mut self, number: u64, path: Option<&str>) -> VideoId {
+        let by = machine(number);
+        let open = self.generator(by).upload();
+        let video = open.video;
+        self.must(Some(by), Command::OpenUpload(open));
+        if let Some(path) = path {
+            let (video, place) = (Some(video), place(number, path));
+            self.must(
+                Some(by),
+                Command::Card(CardCommand::File(AddFile { video, place })),
+            );
+        }
+        self.ingest();
+        video
+    }
+
+    pub(super) fn generator(&mut self, by: Actor) -> Generator<'_> {
+        let (rng, catalog) = (&mut self.rng, &self.catalog);
+        Generator { rng, catalog, by }
+    }
+
+    /// Gives each project videos, a card with camera raw, a comment and a review link that offers
+    /// originals. Editors can't download originals in the first project, or share in the second, so
+    /// these two get every kind of link.
+    pub(super) fn fill(&mut self) {
+        let node = Box::new(node(2));
+        self.must(None, Command::AnnounceNode { node });
+        self.people(UserCommand::ChangeProject(ChangeProject {
+            project: project(2),
+            editors_share: Some(false),
+            ..ChangeProject::default()
+        }));
+        for number in 1..=PROJECTS {
+            self.upload(number, Some("A001.braw"));
+            let videos = [Some("B001.mov"), None].map(|path| self.upload(number, path));
+            let marker = ReviewCommand::CreateMarker(new_marker(self.rng.fresh(), videos[0]));
+            self.must(Some(user(2, number)), Command::Review(marker));
+            self.share(number, videos.map(ShareItem::Video).into(), None);
+        }
+        for number in 1..=2 {
+            let video = self.share_selections(number);
+            if self.catalog.level() >= FormatLevel::THIRD {
+                self.share_timelines(number, video);
+                self.share_shot(number);
+            }
+        }
+        if self.catalog.level() >= FormatLevel::THIRD {
+            // This project has a string-out but no videos.
+            let (project, name) = (project(PROJECTS + 1), "Edits".to_owned());
+            self.people(UserCommand::CreateProject(CreateProject { project, name }));
+            self.add_stringout(user(0, PROJECTS + 1), Vec::new());
+        }
+        for _ in 0..6 {
+            self.advance();
+        }
+        self.add_preconditions();
+        self.accepted.clear();
+    }
+
+    /// Creates the objects that rare commands need, and that nothing else creates.
+    fn add_preconditions(&mut self) {
+        let kinds = [
+            "access_create_token",
+            "cluster_add_copy",
+            "cluster_create_token",
+            "in_place_mount",
+            "in_place_found",
+            "people_put_group",
+            "pool_create_token",
+            "proxy_save_lut",
+            "proxy_save_preset",
+            "review_create_bin",
+            "sequence_open",
+            "transaction_stage",
+            "webhook_create",
+        ];
+        let (samples, by) = (samples(), machine(1));
+        for kind in kinds {
+            let sample = samples.iter().find(|it| name_of_command(it) == kind);
+            if let Some(command) = self.generator(by).like(sample.expect(kind)) {
+                self.apply(Some(by), command).expect(kind);
+            }
+        }
+    }
+
+    /// Shares a bin, a subclip and a latest version. Returns another video, which isn't shared.
+    fn share_selections(&mut self, number: u64) -> VideoId {
+        let [video, latest] = [None; 2].map(|path| self.upload(number, path));
+        let (by, bin) = (Some(user(EDITOR, number)), bin_id(number));
+        let (name, parent) = (self.rng.name(), Since(None));
+        let label = SetLabels {
+            videos: vec![video],
+            add_tags: Vec::new(),
+            remove_tags: Vec::new(),
+            add_bins: vec![bin],
+            remove_bins: Vec::new(),
+        };
+        let clip = CreateClip {
+            clip: clip_id(number),
+            video: latest,
+            name: self.rng.name(),
+            frames: FrameRange { start: 5, end: 10 },
+            mode: Mode::default(),
+        };
+        let create = ReviewCommand::CreateBin(CreateBin { bin, name, parent });
+        self.must(by, Command::Review(create));
+        self.must(by, Command::Review(ReviewCommand::Label(label)));
+        self.must(by, Command::CreateClip(clip));
+        let subclip = ShareItem::Clip(clip_id(number));
+        for item in [ShareItem::Bin(bin), subclip, ShareItem::NewestOf(latest)] {
+            self.share(number, vec![item], None);
+        }
+        self.upload(number, None)
+    }
+
+    /// Shares a restricted subclip, and a string-out that follows the latest version of `video`.
+    fn share_timelines(&mut self, number: u64, video: VideoId) {
+        let items = vec![NewItem {
+            video,
+            name: String::new(),
+            frames: Some(FrameRange { start: 5, end: 15 }),
+            follows_newest: true,
+        }];
+        let edits = vec![Edit::Add {
+            items,
+            before: None,
+        }];
+        let options = ShareOptions {
+            stringouts: vec![self.add_stringout(user(EDITOR, number), edits)],
+            restricts_subclips: true,
+            ..ShareOptions::default()
+        };
+        self.share(
+            number,
+            vec![ShareItem::Clip(clip_id(number))],
+            Some(options),
+        );
+    }
+
+    /// Shares the latest version of an image sequence, and creates an upload link for its audio.
+    fn share_shot(&mut self, number: u64) {
+        let by = user(EDITOR, number);
+        let open = new_shot(&self.rng.name(), self.rng.fresh());
+        let shot = open.video;
+        self.must(Some(by), SequenceCommand::Open(Box::new(open)).into());
+        let mut pack = self.generator(by).upload();
+        *pack.sequence = Some(shot);
+        self.must(Some(by), Command::OpenUpload(pack));
+        self.share(number, vec![ShareItem::NewestOf(shot)], None);
+        let create = UploadLinkCommand::Create(Box::new(CreateUploadLink {
+            id: UploadLinkId::derived(at_ms(0), number, 60),
+            secret: catalog::review::review_link::ShareSecret([2; 16]),
+            project: by.project,
+            title: self.rng.name(),
+            message: String::new(),
+            expires_at: at_ms(0) + days(90),
+            limit_bytes: 1000,
+        }));
+        let create = Command::Access(AccessCommand::UploadLink(Only(create)));
+        self.must(Some(user(MANAGER, number)), create);
+    }
+
+    fn add_stringout(&mut self, by: Actor, edits: Vec<Edit>) -> StringoutId {
+        let stringout = StringoutId::derived(at_ms(0), self.rng.fresh(), 60);
+        let name = self.rng.name();
+        let create = StringoutCommand::Create {
+            stringout,
+            name,
+            edits,
+        };
+        self.must(Some(by), Command::Stringout(Only(create)));
+        stringout
+    }
+
+    /// Creates a review link that offers every download.
+    fn share(&mut self, number: u64, items: Vec<ShareItem>, options: Option<ShareOptions>) {
+        let mut link = new_share(self.rng.fresh(), items, Download::ALL.into());
+        *link.options = options.unwrap_or_default();
+        let create = Command::Share(Only(ShareCommand::Create(Box::new(link))));
+        self.must(Some(user(MANAGER, number)), create);
+    }
+}
+
+pub(crate) fn user(number: u64, in_project: u64) -> Actor {
+    Actor {
+        who: Principal::Account(account_of(person(number))),
+        project: project(in_project),
+    }
+}
+
+fn machine(in_project: u64) -> Actor {
+    Actor {
+        who: Principal::Machine(NODE),
+        project: project(in_project),
+    }
+}
+
+/// A path on the card of the project `number`.
+pub(super) fn place(number: u64, path: &str) -> Place {
+    Place {
+        files: Since(None),
+        expected: Since::default(),
+        card: card_id(number),
+        name: "card".to_owned(),
+        path: path.to_owned(),
+    }
+}
