@@ -20,6 +20,7 @@ const job = (video: string, part: Partial<Job>): Job => ({
   waiting_because: [],
   placed_because: null,
   failure: null,
+  cancellation: null,
   priority: "normal",
   on_demand: false,
   ...part,

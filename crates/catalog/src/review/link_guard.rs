@@ -20,7 +20,7 @@ use crate::access::authorize::{self, safeguard::denied};
 use crate::access::caller::Actor;
 use crate::access::users::{Permission, Permissions};
 use crate::editing::colour_transform::Look;
-use crate::editing::stringout::timeline::Timeline;
+use crate::editing::stringout::timeline::{Timeline, footage_probe};
 use crate::library::video::Video;
 use crate::outcome::Rejection;
 use crate::upload::link::is_link_account;
@@ -34,6 +34,8 @@ pub(crate) struct Guarded(Vec<(ShareId, Contents)>);
 struct Contents {
     videos: Vec<SharedVideo>,
     timelines: Vec<(Timeline, Vec<Media>)>,
+    /// The versions that its string-outs skip for now, and can show once they have been probed.
+    next_versions: Vec<VideoId>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -176,7 +178,19 @@ impl Catalog {
         Contents {
             videos: videos.collect(),
             timelines: timelines.collect(),
+            next_versions: self.next_versions(link),
         }
+    }
+
+    fn next_versions(&self, link: &Share) -> Vec<VideoId> {
+        let stringouts = link.options.stringouts.iter();
+        let stringouts = stringouts.filter_map(|id| self.stringout(*id));
+        let items = stringouts.flat_map(|it| &it.items);
+        let is_skipped = |id: &VideoId| self.video(*id).and_then(|it| footage_probe(it)).is_none();
+        let newest_first = |id| self.versions(id).into_iter().rev();
+        (items.filter(|item| item.follows_newest))
+            .flat_map(|item| newest_first(item.video).take_while(is_skipped))
+            .collect()
     }
 
     /// Returns `None` for a sequence without frames, which can expire during any command.

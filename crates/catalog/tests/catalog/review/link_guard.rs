@@ -317,6 +317,26 @@ fn adding_to_a_link_with_originals_needs_permission_to_download_them() {
 }
 
 #[test]
+fn an_unprobed_version_cannot_join_a_shared_stringout() {
+    let mut world = studio(FormatLevel::FOURTH);
+    let options = ShareOptions {
+        stringouts: vec![StringoutId::LEAST],
+        ..ShareOptions::default()
+    };
+    world.must(Some(user(MANAGER)), link(Vec::new(), options));
+    let open = OpenUpload {
+        upload: upload_id(11),
+        video: video_id(11),
+        filename: "v2.mov".to_owned(),
+        size_bytes: 1,
+        node: NODE,
+        sequence: Since(None),
+    };
+    world.must(Some(editor()), Command::OpenUpload(open));
+    assert!(is_denied(&world.editor(stacked(11, 3))));
+}
+
+#[test]
 fn audio_from_an_upload_link_waits_for_confirmation() {
     let mut world = studio(FormatLevel::FOURTH);
     world.add_shot(editor(), 10, "sh020_comp_v002");
