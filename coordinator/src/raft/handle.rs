@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bincode::Encode;
@@ -26,6 +26,7 @@ use super::batcher::{self, Proposal};
 use super::blocking::blocking;
 use super::clock::{ClockSkew, Clocks};
 use super::contact::Contact;
+use super::exclusion::Exclusion;
 use super::format_level::Promise;
 use super::idempotency;
 use super::membership::{self, Change, Member, Refusal};
@@ -63,6 +64,7 @@ struct Inner {
     wakers: Wakers,
     /// The nodes without a current status report.
     offline: Mutex<BTreeSet<NodeId>>,
+    exclusion: Mutex<Option<Exclusion>>,
     pending: Pending,
     view: View,
 }
@@ -201,6 +203,7 @@ impl Handle {
                 replica,
                 backend,
                 offline: Mutex::default(),
+                exclusion: Mutex::default(),
             }),
             has_local_view: false,
         }
@@ -238,6 +241,10 @@ impl Handle {
         assert!(self.is_in_memory(), "only for in-memory catalogues");
         let since = is_disconnected.then(|| self.time_of_day());
         self.pending().set_disconnected_since(since);
+    }
+
+    pub(super) fn reported_exclusion(&self) -> MutexGuard<'_, Option<Exclusion>> {
+        self.inner.exclusion.lock().expect("never poisoned")
     }
 
     pub(super) fn is_in_memory(&self) -> bool {

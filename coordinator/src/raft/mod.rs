@@ -9,6 +9,7 @@
 //! where it is awaited, so each of those crates would compile openraft again.
 
 pub mod error;
+mod exclusion;
 pub mod handle;
 
 pub mod scheduling;
@@ -68,6 +69,7 @@ pub use backup::Backup;
 pub use batcher::gather;
 pub use clock::ClockSkew;
 pub use error::{Error, OpenError};
+pub use exclusion::Exclusion;
 pub use format_level::{Promise, is_unused};
 pub use handle::{Eviction, Handle};
 pub use membership::{Change, Member, Refusal};

@@ -75,7 +75,7 @@ pub(super) async fn identify(
 
 /// Refuses an origin with a cluster's marker, because the data folder is then probably a bare mount
 /// point. An unreachable origin passes: the node checks it again before it changes anything there.
-async fn check_origin_is_unused(config: &Config, data_dir: &Path) -> anyhow::Result<()> {
+pub(super) async fn check_origin_is_unused(config: &Config, data_dir: &Path) -> anyhow::Result<()> {
     let origin = Origin::from_section(&config.origin, data_dir, &environment);
     let origin = origin.context("cannot open the origin")?;
     let Ok(Ok(clusters)) = tokio::time::timeout(ORIGIN_TIMEOUT, origin.clusters()).await else {
@@ -232,5 +232,11 @@ mod tests {
         assert!(refused.contains("no new cluster was created"), "{refused}");
         assert!(!dir.path().join("mount-point/tls").exists());
         assert_eq!(start("disk").await.unwrap().cluster(), cluster);
+
+        for (name, failures) in [("mount-point", 1), ("disk", 0)] {
+            let (data_dir, page) = (dir.path().join(name), "https://player.example");
+            let report = crate::app::check_origin(&config, &data_dir, &environment, page).await;
+            assert_eq!(report.failures(), failures, "{report:?}");
+        }
     }
 }

@@ -42,7 +42,7 @@ use identity::identify;
 use services::Services;
 
 pub(crate) use data_folder::TooNew;
-pub(crate) use doctor::{GpuReport, examine};
+pub(crate) use doctor::{GpuReport, check_origin, examine};
 pub(crate) use identity::{JoinToken, found, join_only};
 pub(crate) use restore::restore;
 

@@ -25,6 +25,8 @@ use tracing::{info, warn};
 /// Interval between reads of the file. An edit that was applied to the cluster must be recorded
 /// before the file is edited again.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
+/// Minimum time between two comparisons of the cluster's settings, however often it commits.
+const COMPARE_PAUSE: Duration = Duration::from_millis(100);
 /// Pause before another attempt if there is no leader.
 const RETRY: Duration = Duration::from_secs(1);
 
@@ -140,9 +142,11 @@ impl Service {
     /// have changed, which is often because of an edit of the file.
     async fn wait(&self) {
         let before = self.catalog.read(shared::of_cluster);
+        let mut commits = self.catalog.changes();
         let changed = async {
             while self.catalog.read(shared::of_cluster) == before {
-                tokio::time::sleep(RETRY).await;
+                tokio::time::sleep(COMPARE_PAUSE).await;
+                drop(tokio::time::timeout(RETRY, commits.changed()).await);
             }
         };
         drop(tokio::time::timeout(POLL_INTERVAL, changed).await);

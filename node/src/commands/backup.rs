@@ -132,6 +132,9 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
         "Restored the catalogue to {data_dir}: {}. Start the node with `reelmesh serve`. Every other machine needs a new join token.",
         in_words(restored.holds)
     );
+    println!(
+        "API tokens that were revoked after the backup work again, so revoke them again. Pool tokens no longer work; create new ones with `reelmesh tokens create --pool NAME`."
+    );
     if restored.missing > 0 {
         println!(
             "{} of {} originals are missing from this node. Copy `blobs` from the data folders of the old nodes to this or another machine before you start its node.",

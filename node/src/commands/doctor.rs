@@ -189,11 +189,15 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
         return vec![step("node", Outcome::Skipped, seen, None)];
     };
     let mut steps: Vec<Step> = Vec::new();
+    let is_rejected = (readiness.reasons.iter()).any(|reason| findings::is_rejection(reason));
     for reason in readiness.reasons {
         steps.push(step("node", Outcome::Failed, reason, None));
     }
     for warning in readiness.warnings {
         steps.push(step("node", Outcome::Warning, warning, None));
+    }
+    if is_rejected {
+        return steps;
     }
     if steps.is_empty() {
         steps.push(step(

@@ -6,12 +6,12 @@ use clap::Subcommand;
 use node_base::authority::Identity;
 use node_cli::client::Client;
 use node_cli::{Error, Kind, Shared, examples};
-use node_core::origin::check;
 use node_core::origin::check::{Outcome, Report, Step};
 use node_core::origin::{Class, Origin as Store};
 use protocol::http::cluster::origin::{BeginSweep, Sweep, Sweeps};
 
 use super::machine;
+use crate::app;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Origin {
@@ -70,13 +70,15 @@ pub(crate) async fn run(shared: &Shared, action: Origin) -> Result<(), Error> {
 
 async fn check(shared: &Shared, args: &CheckArgs) -> Result<(), Error> {
     let (config, node) = args.machine.load_any()?;
-    let report = check::run(
-        &config.origin,
-        &node.data_dir,
-        &node_cli::environment,
-        &args.page,
-    )
-    .await;
+    let mut report =
+        app::check_origin(&config, &node.data_dir, &node_cli::environment, &args.page).await;
+    // The default data folder depends on the current folder, so it may not be the node's.
+    if node.data_dir == node_base::config::Node::default().data_dir
+        && let Some(step) = (report.steps.iter_mut()).find(|step| step.name == "data_folder")
+    {
+        step.outcome = Outcome::Warning;
+        step.mend = Some("if the node has another data folder, pass it with --data-dir".to_owned());
+    }
     print(shared, &report);
     let failures = report.failures();
     if failures == 0 {

@@ -10,6 +10,8 @@ use protocol::http::cluster::ca::CaStatus;
 use tokio::time::Instant;
 
 const POLL_EVERY: Duration = Duration::from_millis(250);
+/// The command names the nodes that it is waiting for if nothing changes for this long.
+const EXPLAIN_AFTER: Duration = Duration::from_secs(3);
 /// The command gives up if nothing changes for this long.
 const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -32,6 +34,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     };
     let waits = !args.status && !args.no_wait;
     let (mut shown, mut changed) = (String::new(), Instant::now());
+    let mut explained: Vec<String> = Vec::new();
     while waits && ca.stage != "idle" {
         if !shared.json && ca.stage != shown {
             println!("{}", describe_stage(&ca.stage));
@@ -43,6 +46,12 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             return Err(obstacles(&ca).into_iter().fold(error, Error::hint).hint(
                 "the rotation continues in the background; follow it with `reelmesh cluster rotate-ca --status`",
             ));
+        }
+        if !shared.json && changed.elapsed() > EXPLAIN_AFTER && explained != ca.waiting_for_nodes {
+            explained.clone_from(&ca.waiting_for_nodes);
+            for obstacle in obstacles(&ca) {
+                println!("  {obstacle}");
+            }
         }
         tokio::time::sleep(POLL_EVERY).await;
         let now: CaStatus = client.fetch("/cluster/ca", &[]).await?;

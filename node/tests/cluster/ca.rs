@@ -125,4 +125,15 @@ fn promoted_voters_admit_nodes_and_a_rotation_locks_out_the_removed_voter() {
     cluster.machines[2].kill();
     cluster.start(2, None);
     eventually("it rejoins after a restart", || cluster.fetch(2, "/readyz"));
+
+    // The removed machine returns with its old data folder.
+    cluster.machines[0].kill();
+    fs::rename(cluster.path("a"), cluster.path("replacement")).expect("moved");
+    fs::rename(cluster.path("removed"), cluster.path("a")).expect("moved");
+    cluster.start(0, None);
+    eventually("it reports its removal", || {
+        let status = reelmesh(&["status", "--to", &cluster.machines[0].url]);
+        let text = String::from_utf8_lossy(&status.stdout);
+        text.contains("will not sync").then_some(())
+    });
 }

@@ -87,8 +87,13 @@ function RemoveDialog({ node, nodes, onClose, onDone }: RemoveDialogProps) {
       const before = (await fetchNode(node.name)).removal;
       await removeNode(node.name, isLost);
       if (before?.is_safe) notify(`${A.removed(node.name)} ${A.deleteFolder}`);
-      else
-        notify([A.removed(node.name), ...(before?.warnings ?? []), A.keepFolder].join(" "), { tone: "warn" });
+      else {
+        const warnings = before?.warnings ?? [];
+        // The data folder is no help with an outdated pool token.
+        const affectsOnlyPools = warnings.length > 0 && warnings.length === before?.affected_pools.length;
+        const advice = affectsOnlyPools ? A.deleteFolder : A.keepFolder;
+        notify([A.removed(node.name), ...warnings, advice].join(" "), { tone: "warn" });
+      }
       onDone();
       onClose();
     } catch (error) {

@@ -195,6 +195,10 @@ pub const REMOVED_USER: &str = "a removed user";
 impl Action {
     /// Formats the action as a sentence about `who` and `subject`.
     pub fn sentence(self, who: &str, subject: &str) -> String {
+        // Older entries of this action have no subject.
+        if matches!(self, Self::NodesChange) && !subject.is_empty() {
+            return format!("{who} {}: {subject}", self.text());
+        }
         format!("{who} {}", self.text().replace("{}", subject))
     }
 

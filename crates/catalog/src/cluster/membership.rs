@@ -55,6 +55,33 @@ pub enum ClusterCommand {
     Ca(Only<4, CaCommand>) = 12,
 }
 
+impl ClusterCommand {
+    /// Describes the change for the audit log, before it is applied. Empty below format level 4.
+    pub(crate) fn subject(&self, catalog: &Catalog) -> String {
+        if catalog.level() < FormatLevel::FOURTH {
+            return String::new();
+        }
+        let name = |id: NodeId| (catalog.node(id)).map_or("", |node| node.name.as_str());
+        match self {
+            Self::CreateToken(token) => {
+                format!("created a join token for a {}", token.role.as_str())
+            }
+            Self::RevokeToken(_) => "revoked a join token".to_owned(),
+            Self::PlaceNode(place) => match catalog.node(place.node) {
+                Some(node) if node.role != place.role => {
+                    format!("made {} a {}", node.name, place.role.as_str())
+                }
+                _ => format!("changed the site or address of {}", name(place.node)),
+            },
+            Self::DrainNode(drain) if drain.draining => format!("drained {}", name(drain.node)),
+            Self::DrainNode(drain) => format!("put {} back into service", name(drain.node)),
+            Self::RemoveNode { node } => format!("removed {}", name(*node)),
+            Self::RemoveLostNode(Only(node)) => format!("removed {} as lost", name(*node)),
+            _ => String::new(),
+        }
+    }
+}
+
 /// Creates a single-use join token, identified by the hash of its secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
 pub struct CreateToken {
@@ -533,6 +560,18 @@ mod tests {
 
     fn text(reply: Result<Reply, Rejection>) -> String {
         reply.expect_err("refused").to_string()
+    }
+
+    #[test]
+    fn the_audit_log_names_the_node_from_format_level_4() {
+        for (level, subject) in [(FormatLevel::THIRD, ""), (FormatLevel::FOURTH, "removed a")] {
+            let mut catalog = Catalog::at_level(level);
+            let mut node = Node::admitted(NodeId(1), Role::Voter, Timestamp::default());
+            node.name = "a".to_owned();
+            catalog.load_node(node);
+            let remove = ClusterCommand::RemoveNode { node: NodeId(1) };
+            assert_eq!(remove.subject(&catalog), subject);
+        }
     }
 
     #[test]

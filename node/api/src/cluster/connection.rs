@@ -8,6 +8,7 @@ use axum::response::{IntoResponse, Response};
 use catalog::Catalog;
 use catalog::access::users::Permissions;
 use catalog::cluster::node::Role;
+use coordinator::raft::Exclusion;
 use node_base::runtime::now;
 use node_core::node_status::Table;
 use protocol::http::cluster::site::{Connection, UnreachableSite};
@@ -114,7 +115,14 @@ pub(crate) fn is_normal(connection: &Connection) -> bool {
 pub(crate) fn works_offline(api: &Api) -> bool {
     let is_stale =
         || api.catalog.read(Catalog::has_people) && api.out_of_contact.read() > api.stale_for;
-    api.catalog.is_disconnected() && api.catalog.accepts_offline() && !is_stale()
+    api.catalog.is_disconnected()
+        && api.catalog.accepts_offline()
+        && !is_stale()
+        && !is_excluded(api)
+}
+
+fn is_excluded(api: &Api) -> bool {
+    (api.catalog.exclusion()).is_some_and(Exclusion::refuses_uploads)
 }
 
 /// Whether a readiness check with this query accepts the node although it has no majority.
@@ -128,6 +136,7 @@ fn accepts_uploads(api: &Api) -> bool {
     let own = reports.get(&api.catalog.node());
     let has_space = own.is_none_or(|report| report.disk_free_bytes >= api.disk_floor_bytes);
     has_space
+        && !is_excluded(api)
         && !api.catalog.is_disk_full()
         && (!api.catalog.is_disconnected() || works_offline(api))
 }

@@ -89,11 +89,13 @@ fn reasons(api: &Api) -> Vec<String> {
 /// Like [`reasons`], but `is_ready_offline` leaves out those that follow from a lost majority.
 fn reasons_unless(api: &Api, is_ready_offline: bool) -> Vec<String> {
     let mut reasons = Vec::new();
+    let exclusion = api.catalog.exclusion().map(|why| why.to_string());
+    let rejection = exclusion.or_else(|| api.trouble.borrow().clone());
     // Don't report a missing leader if the cluster rejects this node. A removed node sees no leader
     // either, but its operator must not be advised to recover the cluster.
     if api.catalog.is_disk_full() {
         reasons.push(format!("No changes can be made because {DISK_FULL}."));
-    } else if !is_ready_offline && !api.catalog.has_majority() && api.trouble.borrow().is_none() {
+    } else if !is_ready_offline && !api.catalog.has_majority() && rejection.is_none() {
         reasons.push(no_leader(api));
     }
     // If all nodes are affected, they stay ready, because uploads and cached playback still work.
@@ -115,7 +117,8 @@ fn reasons_unless(api: &Api, is_ready_offline: bool) -> Vec<String> {
             api.disk_floor_bytes / 1_000_000,
         ));
     }
-    if let Some(why) = &*api.trouble.borrow() {
+    if let Some(why) = rejection {
+        // The CLI recognises this reason by its beginning.
         reasons.push(format!("The cluster has rejected this node: {why}."));
     }
     if let Some(why) = &*api.unannounced.borrow() {

@@ -12,7 +12,7 @@ use catalog::cluster::node::Role;
 use catalog::cluster::pool::TOKEN_ADDRESSES;
 use catalog::{Catalog, Command};
 use coordinator::raft::idempotency::side_step;
-use coordinator::raft::{self, Change, Handle};
+use coordinator::raft::{self, Change, Handle, Refusal};
 use node_base::authority;
 use node_base::config::shared::Shared;
 use node_core::cluster::settings;
@@ -371,7 +371,7 @@ pub(crate) async fn remove(
             if let Some(before) = before {
                 place(&api, caller, node, before).await?;
             }
-            return Err(error.into());
+            return Err(name_voters(&api, &name, error));
         }
     }
     let remove = if is_lost {
@@ -389,6 +389,25 @@ pub(crate) async fn remove(
         debug!(%node, %error, "a removed node is still a Raft member");
     }
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Explains a refused removal with the names of the nodes, which Raft doesn't know.
+fn name_voters(api: &Api, name: &str, error: raft::Error) -> Error {
+    let raft::Error::Membership(Refusal::LosesQuorum { alive, needed, .. }) = error else {
+        return error.into();
+    };
+    let nodes = super::node::all(api).into_iter();
+    let offline = nodes.filter(|it| it.role == "voter" && it.state != "up" && it.name != name);
+    let names: Vec<String> = offline.map(|node| node.name).collect();
+    let names = if names.is_empty() {
+        String::new()
+    } else {
+        format!(" ({})", names.join(", "))
+    };
+    let detail = format!(
+        "Without node {name}, too few voters would be reachable ({alive} of the {needed} required). Bring the offline voters{names} back, or add new ones first."
+    );
+    Error::conflict("members_unchanged", detail)
 }
 
 /// Refuses to give up the originals of a node that still responds.

@@ -92,7 +92,26 @@ pub(crate) fn shown(api: &Api, access: &Access, name: &str) -> Result<Node, Erro
         node.sole_originals = Some(catalog.sole_copies(node.id) as u64);
         node.removal = Some(catalog.removal(node.id, &|id| online.contains(&id)));
     });
+    if let Some(removal) = &mut node.removal
+        && removal.originals_to_copy > 0
+    {
+        let others = all(api).into_iter().filter(|other| other.name != name);
+        (removal.warnings).extend(others.filter_map(|other| copy_obstacle(&other)));
+    }
     Ok(FileNames::of(api).shown(node, &access.0))
+}
+
+/// Why `node` may be unable to take the originals of a draining node, as a sentence.
+fn copy_obstacle(node: &Node) -> Option<String> {
+    if node.role == "worker" || node.draining {
+        return None;
+    }
+    if node.state != "up" {
+        return Some(format!("Node {} is offline.", node.name));
+    }
+    let (free_bytes, reserve_bytes) = node.disk_free_bytes.zip(node.disk_reserve_bytes)?;
+    (free_bytes < reserve_bytes.saturating_mul(2))
+        .then(|| format!("Node {} is low on disk space.", node.name))
 }
 
 /// All nodes except pool workers, without the [`FileNames`] of damaged originals. Not paginated: a

@@ -129,7 +129,10 @@ fn changed_keys(one: &Fingerprints, other: &Fingerprints) -> String {
     let changed: Vec<&str> = keys
         .filter(|key| one.get(*key) != other.get(*key))
         .collect();
-    changed.join(", ")
+    match changed.as_slice() {
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        _ => changed.concat(),
+    }
 }
 
 #[cfg(test)]
@@ -187,7 +190,7 @@ mod tests {
         assert_eq!(file("").restarts(&started), [both]);
         let own =
             "slots = 1\n[render]\nkeep_location = true\n[[watch]]\nnode = \"b\"\npath = \"/in\"";
-        let one = restart("[[watch]], node.slots", "b");
+        let one = restart("[[watch]] and node.slots", "b");
         assert_eq!(file(own).restarts(&started), [one]);
     }
 }

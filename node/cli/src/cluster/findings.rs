@@ -12,6 +12,7 @@ use protocol::time::Timestamp;
 use serde::de::DeserializeOwned;
 
 use super::pools;
+use super::status::Readiness;
 use crate::client::Client;
 use crate::{Error, Kind, table};
 
@@ -55,6 +56,18 @@ impl Finding {
         };
         [&self.text, &self.hint].map(sentence).join(" ")
     }
+}
+
+/// Whether a reason in `/readyz` says that the node is no longer a member. Its view of the other
+/// nodes is then outdated.
+pub fn is_rejection(reason: &str) -> bool {
+    reason.starts_with("The cluster has rejected this node:")
+}
+
+/// The node's explanation, if it is no longer a member.
+pub(crate) async fn rejection(client: &Client) -> Option<String> {
+    let readiness: Readiness = Box::pin(client.readiness()).await?;
+    readiness.reasons.into_iter().find(|it| is_rejection(it))
 }
 
 /// Runs all checks. `nodes` is the list from the same `client`.

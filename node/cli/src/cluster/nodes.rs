@@ -12,8 +12,8 @@ use protocol::http::library::original::OriginalFile;
 use protocol::time::Timestamp;
 use reqwest::Method;
 
-use super::pools;
 use super::status::Readiness;
+use super::{findings, pools};
 use crate::client::Client;
 use crate::library::originals;
 use crate::{Error, Kind, Shared, examples, prompt, table};
@@ -155,6 +155,8 @@ fn drain_progress(node: &Node) -> (bool, String) {
         format!(
             "Node {name} is drained: it has no jobs, and all its originals have their required copies on other nodes."
         )
+    } else if is_done && affects_only_pools(&removal) {
+        format!("Node {name} has no jobs, and the cluster doesn't need its data. {warnings}")
     } else if is_done {
         format!("Node {name} has no jobs, but the cluster still depends on it. {warnings}")
     } else if sole > 0 && node.state != "up" {
@@ -163,13 +165,19 @@ fn drain_progress(node: &Node) -> (bool, String) {
             table::count(sole, "original")
         )
     } else {
-        format!(
-            "Node {name} is draining: {} still running, {} with no other copy. {warnings}",
-            table::count(node.slots_busy.into(), "job"),
-            table::count(sole, "original")
-        )
+        let jobs = table::count(node.slots_busy.into(), "job");
+        let originals = match sole {
+            0 => String::new(),
+            _ => format!(", {} with no other copy", table::count(sole, "original")),
+        };
+        format!("Node {name} is draining: {jobs} still running{originals}. {warnings}")
     };
     (is_done, text.trim_end().to_owned())
+}
+
+/// Whether all warnings are about pool tokens, for which the node's data folder is no help.
+fn affects_only_pools(removal: &NodeRemoval) -> bool {
+    !removal.warnings.is_empty() && removal.warnings.len() == removal.affected_pools.len()
 }
 
 /// What the cluster would lose with `node`. Older nodes count only the originals with no other copy.
@@ -197,10 +205,12 @@ fn describe_removal(node: &Node) -> String {
             "Removed worker {name} from pool {pool}. If it is still running, it joins again as a new worker. To prevent that, stop it or revoke its token."
         );
     }
+    let warnings = table::printable(&removal.warnings.join(" "));
     let advice = if removal.is_safe {
         "You can now stop it and delete its data folder.".to_owned()
+    } else if affects_only_pools(&removal) {
+        format!("{warnings} You can now stop the node and delete its data folder.")
     } else {
-        let warnings = table::printable(&removal.warnings.join(" "));
         format!("{warnings} Stop the node, but keep its data folder until that is resolved.")
     };
     format!(
@@ -358,10 +368,10 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
 /// Why a node sees no leader, given the `reasons` from its `/readyz`.
 fn why_read_only(reasons: &[String]) -> &str {
     const NO_LEADER: &str = "This node sees no leader, so it is read-only. That is normal for a few seconds after it starts, and during an election. If it lasts, check that a majority of the voters are running and can reach each other; the node's /readyz has more advice.";
-    let full_disk = reasons
-        .iter()
-        .find(|reason| reason.contains("data disk of this node is full"));
-    full_disk.map_or(NO_LEADER, String::as_str)
+    let known = reasons.iter().find(|reason| {
+        reason.contains("data disk of this node is full") || findings::is_rejection(reason)
+    });
+    known.map_or(NO_LEADER, String::as_str)
 }
 
 /// The manual's term for a kind of work in the API.
@@ -641,6 +651,19 @@ mod tests {
     }
 
     #[test]
+    fn an_outdated_pool_token_does_not_need_the_data_folder() {
+        let removal = NodeRemoval {
+            affected_pools: vec!["night".to_owned()],
+            warnings: vec!["Replace the token.".to_owned()],
+            ..NodeRemoval::default()
+        };
+        let node = worker(&json!({ "removal": removal }));
+        let (_, text) = drain_progress(&node);
+        assert!(text.ends_with("doesn't need its data. Replace the token."));
+        assert!(describe_removal(&node).contains("delete its data folder"));
+    }
+
+    #[test]
     fn a_pool_is_one_row() {
         let row = pool_row(&pools::sample("night", &[]));
         assert_eq!(row[..3], ["night", "studio", "pool"]);
@@ -664,6 +687,8 @@ mod tests {
             ["No changes can be made because the data disk of this node is full.".to_owned()];
         assert_eq!(why_read_only(&full), full[0]);
         assert!(why_read_only(&[]).contains("no leader"));
+        let removed = ["The cluster has rejected this node: it was removed.".to_owned()];
+        assert_eq!(why_read_only(&removed), removed[0]);
     }
 
     #[test]

@@ -74,13 +74,17 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
     let responding = responding.or_else(|| nodes.iter().find(|node| node.leader));
     let mut all_alerts = alerts(&client).await;
     let pools = pools::all(&client).await?;
-    let (advice, problems): (Vec<_>, Vec<_>) = (findings::all(&client, &nodes).await?.into_iter())
-        .partition(|finding| finding.severity == Severity::Advice);
-    all_alerts.extend(problems.iter().map(Finding::sentences));
-    all_alerts.extend(offline_alerts(&nodes));
-    all_alerts.extend(paused_alert(&nodes, &pools));
-    all_alerts.extend(gpu_alerts(&nodes));
-    all_alerts.extend(publish_alerts(&nodes));
+    let mut advice = Vec::new();
+    if !all_alerts.iter().any(|it| findings::is_rejection(it)) {
+        let problems: Vec<_>;
+        (advice, problems) = (findings::all(&client, &nodes).await?.into_iter())
+            .partition(|finding| finding.severity == Severity::Advice);
+        all_alerts.extend(problems.iter().map(Finding::sentences));
+        all_alerts.extend(offline_alerts(&nodes));
+        all_alerts.extend(paused_alert(&nodes, &pools));
+        all_alerts.extend(gpu_alerts(&nodes));
+        all_alerts.extend(publish_alerts(&nodes));
+    }
     let status = Status {
         server: client.shown().to_owned(),
         version: responding.map(|node| node.version.clone()),

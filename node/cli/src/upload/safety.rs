@@ -10,6 +10,7 @@ use serde_json::json;
 
 use super::RetryTimer;
 use crate::client::Client;
+use crate::cluster::findings;
 use crate::progress::Bars;
 use crate::{Error, Kind, table};
 
@@ -87,6 +88,13 @@ pub(super) async fn wait(
                 }
                 Err(_) => return Err(not_found(path, video)),
             };
+            if began.elapsed() > POLL_EVERY.1
+                && let Some(why) = findings::rejection(clients[0]).await
+            {
+                let message = format!("{} can't get its required copies", path.display());
+                let error = Error::new(Kind::Refused, message).hint(table::printable(&why));
+                return Err(error.hint("keep the files, and upload them to another node"));
+            }
             if reported.as_ref() != Some(&reason) {
                 let (left, name) = (files.len() - done, path.to_string_lossy());
                 let fields =

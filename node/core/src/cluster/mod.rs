@@ -2,6 +2,7 @@
 
 pub mod ca;
 pub mod ca_server;
+pub mod exclusion;
 pub mod format_level;
 pub mod join;
 pub mod members;

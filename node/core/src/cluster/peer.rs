@@ -14,6 +14,9 @@ use transport::router::peer_certificates;
 /// must not change.
 pub const REMOVED_FROM_POOL: &str = "this worker was removed from its pool";
 
+/// Part of the close reason for a removed node. Nodes search for it, so it must not change.
+pub(super) const REMOVED: &str = "was removed from the cluster";
+
 /// Interval between checks that a connected pool worker is still in its pool.
 const RECHECK: Duration = Duration::from_millis(500);
 
@@ -87,7 +90,7 @@ impl Peers {
         match removed {
             None => Ok(node),
             Some((name, at)) => Err(format!(
-                "node {node} ({name}) was removed from the cluster at {at}; move its data folder aside and join again as a new node, with a new join token"
+                "node {node} ({name}) {REMOVED} at {at}; move its data folder aside and join again as a new node, with a new join token"
             )),
         }
     }

@@ -25,6 +25,9 @@ pub type RefusalReason = watch::Receiver<Option<String>>;
 /// Wildcard id that matches any node of the cluster at the given address.
 pub const ANY: NodeId = NodeId(0);
 
+/// In TLS 1.3, a peer rejects a client's certificate only after the client's handshake has ended.
+const REJECTED_WITHIN: Duration = Duration::from_millis(500);
+
 /// Client for all peers. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Client {
@@ -74,6 +77,24 @@ impl Client {
             Either::Left((Err(error), configured)) => configured.await.or(Err(error)),
             Either::Right((Err(_), recorded)) => recorded.await,
         }
+    }
+
+    /// Whether this node and `peer` can't connect because one doesn't trust the other's CA.
+    pub(super) async fn has_other_ca(&self, peer: &Peer) -> bool {
+        let name = peer_name(peer.node, self.cluster);
+        let connection = match self.connect(peer, &name).await {
+            Ok(connection) => connection,
+            Err(DialError::Foreign { why, .. }) => return is_about_ca(&why),
+            Err(_) => return false,
+        };
+        let Ok(closed) = timeout(REJECTED_WITHIN, connection.closed()).await else {
+            return false;
+        };
+        if let Some(refused) = refusal(&closed) {
+            self.unreachable(&refused);
+            return false;
+        }
+        is_about_ca(&closed.to_string())
     }
 
     async fn exchange(
@@ -130,6 +151,12 @@ impl Client {
     }
 }
 
+/// Whether a TLS error is about a certificate's issuer. A wrong clock or a swapped address is not.
+fn is_about_ca(why: &str) -> bool {
+    let why = why.to_lowercase().replace(' ', "");
+    why.contains("invalidpeercertificate") && !why.contains("expired") && !why.contains("notvalid")
+}
+
 impl Network for Client {
     fn call(
         &self,
@@ -151,5 +178,18 @@ impl Network for Client {
                 ))),
             }
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wrong_clock_or_address_is_not_another_ca() {
+        let check = |why| is_about_ca(&format!("invalid peer certificate: {why}"));
+        assert_eq!(["UnknownIssuer", "BadSignature"].map(check), [true; 2]);
+        let others = ["Expired", "NotValidYet", "certificate not valid for name"];
+        assert_eq!(others.map(check), [false; 3]);
     }
 }

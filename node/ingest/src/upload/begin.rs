@@ -94,6 +94,7 @@ impl Handle {
 
     async fn begin_file(&self, caller: Caller, begin: Begin<'_>) -> Result<Opened, Error> {
         let filename = display_name(begin.filename, self.filename_chars())?;
+        self.check_member()?;
         self.check_begin(&begin)?;
         if !begin.is_trusted {
             self.check_quota(begin.owner, begin.size_bytes)?;

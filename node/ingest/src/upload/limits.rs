@@ -78,6 +78,14 @@ impl Handle {
         })
     }
 
+    /// Refuses uploads on a removed node, because they would never reach the cluster.
+    pub(super) fn check_member(&self) -> Result<(), Error> {
+        match self.inner().catalogue.exclusion() {
+            Some(exclusion) if exclusion.refuses_uploads() => Err(Error::Excluded(exclusion)),
+            _ => Ok(()),
+        }
+    }
+
     /// Refuses new uploads on a draining node, since their files would have to be copied to other
     /// nodes before this one can be removed. Uploads that were begun before, and files made of
     /// parts that are stored here, are still finished.
@@ -165,6 +173,7 @@ impl Handle {
         project: Option<ProjectId>,
     ) -> Result<Caller, Error> {
         let catalogue = &self.inner().catalogue;
+        self.check_member()?;
         let trusted_for = Duration::from(self.options().access_while_disconnected);
         if catalogue.out_of_contact_for() > trusted_for && catalogue.read(Catalog::has_people) {
             return Err(Error::OutOfContact);

@@ -94,6 +94,8 @@ pub enum Error {
         /// Name of a node that accepts the upload.
         elsewhere: Option<String>,
     },
+    #[error("this node isn't accepting uploads, because {0}")]
+    Excluded(coordinator::raft::Exclusion),
     #[error("checksum mismatch: the received data does not match the checksum sent with it")]
     ChecksumMismatch,
     #[error("partial upload {upload} can't be concatenated: {problem}")]
@@ -221,6 +223,7 @@ impl Error {
             | Self::Blob(_)
             | Self::Pending(coordinator::offline::Error::Io(_)) => ErrorCode::Storage,
             Self::Draining { .. }
+            | Self::Excluded(_)
             | Self::OutOfContact
             | Self::Pending(coordinator::offline::Error::Full)
             | Self::Catalogue(coordinator::raft::Error::Rejected(_)) => ErrorCode::Refused,
@@ -243,6 +246,9 @@ impl Error {
             // The reason is sufficient, so no advice is appended.
             (Self::Archived { .. } | Self::Pending(coordinator::offline::Error::Syncing), _)
             | (_, ErrorCode::Refused) => format!("{said}."),
+            (Self::TooLarge { .. }, _) => format!(
+                "{said}. An administrator can raise `limits.upload_size` in cluster.toml and run `reelmesh apply`."
+            ),
             (_, code) => format!("{said}. {}", code.advice()),
         }
     }

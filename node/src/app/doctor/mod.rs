@@ -121,7 +121,7 @@ pub(crate) async fn examine(
         timed("gpu", Instant::now(), gpu);
     }
     let page = "https://player.example";
-    let report = check::run(&config.origin, &node.data_dir, environment, page).await;
+    let report = check_origin(config, &node.data_dir, environment, page).await;
     for mut step in report.steps {
         // Skip the CORS checks, which matter only if browsers read the store directly.
         // `origin check` reports them.
@@ -138,6 +138,32 @@ pub(crate) async fn examine(
         // Fails if the folder is not empty, which means that the node was started in the meantime.
         drop(on_mount(&folder, |path| std::fs::remove_dir(path)).await);
     }
+}
+
+/// Tests the origin. Adds the failed step `data_folder` if a first start would refuse that origin.
+pub(crate) async fn check_origin(
+    config: &Config,
+    data_dir: &Path,
+    environment: node_core::origin::Environment<'_>,
+    page: &str,
+) -> check::Report {
+    let mut report = Box::pin(check::run(&config.origin, data_dir, environment, page)).await;
+    let has_keys = on_mount(data_dir, |path| path.join("tls").try_exists()).await;
+    if report.failures() == 0
+        && config.nodes.len() == 1
+        && matches!(has_keys, Ok(Ok(false)))
+        && let Err(error) =
+            Box::pin(super::identity::check_origin_is_unused(config, data_dir)).await
+    {
+        report.steps.push(Step {
+            name: "data_folder",
+            outcome: Outcome::Failed,
+            seen: format!("`reelmesh serve` refuses to start: {error:#}"),
+            mend: None,
+            took_ms: 0,
+        });
+    }
+    report
 }
 
 /// Runs `work` on a path whose mount may hang. The error is the result of a check that timed out.

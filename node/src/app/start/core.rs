@@ -169,9 +169,12 @@ async fn start_catalogue(
             contacts: contacts::find(folder.path(), config, node),
             remember: contacts::remember(folder.path()),
         };
-        raft::open_remote(options, client)
+        raft::open_remote(options, client.clone())
     };
     services.add("catalogue", |stop| service.run(stop));
+    let exclusion =
+        cluster::exclusion::Service::new(catalog.clone(), client, refusal.clone(), folder.path());
+    services.add("removal check", |stop| exclusion.run(stop));
     Ok((catalog, refusal))
 }
 

@@ -345,7 +345,7 @@ impl Catalog {
             Command::SetSettings { .. } => {
                 Authorization::admin(Action::SettingsChange, String::new())
             }
-            Command::Cluster(command) => on_cluster(command),
+            Command::Cluster(command) => on_cluster(self, command),
             Command::Pool(Only(command)) => self.on_pool(command),
             Command::Sequence(Only(command)) => self.on_sequence(by, command),
             Command::ChangeFields(Only(change)) => self.on_fields(change),
@@ -862,13 +862,13 @@ impl Catalog {
     }
 }
 
-fn on_cluster(command: &ClusterCommand) -> Authorization {
+fn on_cluster(catalog: &Catalog, command: &ClusterCommand) -> Authorization {
     match command {
         ClusterCommand::Ca(Only(CaCommand::Rotate)) => Authorization::admin(Action::CaRotate, ""),
         ClusterCommand::Ca(_) | ClusterCommand::HoldsCaKey(_) => {
             Authorization::needing(Requirement::Node)
         }
-        _ => Authorization::admin(Action::NodesChange, ""),
+        _ => Authorization::admin(Action::NodesChange, command.subject(catalog)),
     }
 }
 

@@ -119,3 +119,27 @@ async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
         .unwrap();
     node.stop().await;
 }
+
+#[tokio::test]
+async fn a_removed_node_refuses_uploads_with_that_reason() {
+    let world = World::new();
+    let node = world.start();
+    let removed = Some(coordinator::raft::Exclusion::Removed);
+    world.catalogue.set_exclusion(removed);
+    let begin = Begin {
+        filename: "a.mov",
+        size_bytes: 5,
+        ..Begin::default()
+    };
+    let refused = node.handle.begin(Caller::Node, begin).await.unwrap_err();
+    assert!(refused.sentence().contains("was removed from the cluster"));
+}
+
+#[test]
+fn an_oversized_upload_names_the_setting() {
+    let error = Error::TooLarge {
+        size_bytes: 2,
+        max_bytes: 1,
+    };
+    assert!(error.sentence().contains("`limits.upload_size`"));
+}
