@@ -83,6 +83,7 @@ fn video(number: u64, filename: String) -> Video {
         fields: Since::default(),
         annotation: Since::default(),
         added_by: Since::default(),
+        edited: Since::default(),
     }
 }
 

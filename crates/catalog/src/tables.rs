@@ -5,7 +5,6 @@
 
 use std::sync::Arc;
 
-use protocol::cluster::format_level::FormatLevel;
 use protocol::id::{GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 
 use super::Catalog;
@@ -13,7 +12,6 @@ use super::context::Context;
 use super::index::{TextSource, Unsorted};
 use super::outcome::Effect;
 use super::upload::Upload;
-use crate::access::authorize;
 use crate::cluster::node::{Node, Role};
 use crate::editing::subclip::Clip;
 use crate::library::video::Video;
@@ -24,12 +22,7 @@ impl Catalog {
     /// Stores `video` with its status recomputed.
     pub(super) fn put_video(&mut self, context: &mut Context, mut video: Video) {
         video.status = video.status_now();
-        if self.level >= FormatLevel::FOURTH
-            && let Some(account) = context.by.as_ref().and_then(authorize::account)
-            && (self.video(video.id)).is_none_or(|old| old.project != video.project)
-        {
-            *video.added_by = Some(account);
-        }
+        self.attribute(context, &mut video);
         context.wake(Effect::VideoChanged(video.id));
         let (id, old) = (video.id, self.video(video.id).map(|old| old.status));
         self.load_video(video);

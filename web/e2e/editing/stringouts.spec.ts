@@ -268,6 +268,14 @@ test("undo returns to the earlier version, and waits for a deleted source", asyn
   await press(page, "Control+Shift+Z");
   await sources.toEqual([second]);
   await expectReady(page);
+
+  // Another user's change is never overwritten.
+  errors.allow(/status of 409/);
+  const [item] = (await api.get(`/stringouts/${id}`)).items;
+  await api.patch(`/stringouts/${id}/items/${item.id}`, { in_frame: 2 });
+  await press(page, "Control+z");
+  await expectText(page, "another user has changed the item");
+  await sources.toEqual([second]);
 });
 
 test("an imported timeline keeps its repeated events", async ({ page, api }) => {
@@ -287,10 +295,12 @@ test.describe("in a project whose editors can't share", () => {
   test.use({ seed: "team" });
 
   test("an editor can render a shared string-out, but not change it", async ({
+    page,
     newPage,
     node,
     api,
     videos,
+    errors,
   }) => {
     const items = [{ video: videos.main.id, out_frame: 5 }];
     const { id, project } = await api.post("/stringouts", { name: "Selects", items });
@@ -303,14 +313,29 @@ test.describe("in a project whose editors can't share", () => {
     await expect(button(editor, "Undo")).toBeHidden();
     await chooseFromMenu(editor, "More actions", "Save as video");
     await expectText(editor, "Added Selects.mp4 to the library.");
-    await chooseFromMenu(editor, "More actions", "Delete");
-    await expectText(editor, "Delete this shared string-out?");
-    await screenshot(editor, "stringout-delete-shared");
 
     await openVideo(editor, videos.main);
     await press(editor, "r");
     await expect(editor.getByRole("dialog").getByRole("textbox", { name: "Name" })).toBeVisible();
     await expect(editor.getByRole("dialog").getByRole("radio")).toHaveCount(0);
+
+    // Its source can't be deleted either, and the editor learns that at once.
+    errors.allow(/status of 403/);
+    await openVideo(editor, videos.main);
+    await chooseFromMenu(editor, "More actions", /trash|Delete/);
+    await expectText(editor, 'the review link "Selects"');
+    await expect(editor.getByText("moved to the trash.")).toBeHidden();
+    await screenshot(editor, "shared-video-delete-refused");
+    await openVideo(editor, videos.second);
+    await chooseFromMenu(editor, "More actions", /trash|Delete/);
+    await expectText(editor, "moved to the trash.");
+    expect(await api.list("/trash")).toHaveLength(1);
+    await button(editor, "Undo").click();
+    await poll(() => api.list("/trash")).toHaveLength(0);
+
+    await page.goto(`/stringouts/${id}`);
+    await chooseFromMenu(page, "More actions", "Delete");
+    await expectText(page, "Delete this shared string-out?");
   });
 });
 

@@ -44,7 +44,7 @@ interface DeleteOptions extends Deletion {
   undo: string;
   /** Shown before the reason if the node rejects the request. */
   failed: string;
-  onUndo?: () => void;
+  onUndo?: (() => void) | undefined;
 }
 
 export function deleteWithUndo({ ids, send, text, undo, failed, onUndo }: DeleteOptions) {

@@ -17,6 +17,7 @@ import { Grid, useTileSize } from "./video-list/Grid";
 import { Filters } from "./search/Filters";
 import { titleOf } from "./search/title";
 import { useFacets } from "./tags/queries";
+import { usePermissions } from "../access/permissions";
 import { hasRole } from "../access/projectRole";
 import { uploadTarget } from "../upload/project";
 import { inPlayOrder } from "./playOrder";
@@ -87,12 +88,13 @@ export function Library() {
     setLoadingAll(false);
     setChosen((old) => step(restrictedTo(old, ids)));
   };
+  const can = usePermissions(items.map(({ project }) => project));
   const remove = (ids: readonly string[]) => {
     const wanted = new Set(ids);
     const chosen = items.filter(({ id }) => wanted.has(id));
     if (isLoadingAll || !chosen.every(({ project }) => hasRole(me, "editor", project))) return;
     const name = chosen[0]?.filename ?? "";
-    deleteVideos(ids, name);
+    deleteVideos(ids, name, can);
   };
   const selectAll = async () => {
     if (isLoadingAll) return;

@@ -79,6 +79,8 @@ pub struct Video {
     /// The account that uploaded, moved or restored it into its project. Its permissions decide
     /// which automatic changes the file can cause.
     pub added_by: Since<4, Option<BlobHash>>,
+    /// The account that last changed what proxy rules match on, and when.
+    pub edited: Since<4, Option<Box<(BlobHash, Timestamp)>>>,
 }
 
 /// Status of a video. Append only.
@@ -146,6 +148,7 @@ impl Video {
             fields: Since::default(),
             annotation: Since::default(),
             added_by: Since::default(),
+            edited: Since::default(),
         }
     }
 

@@ -19,7 +19,9 @@ use crate::Catalog;
 use crate::access::authorize::{self, safeguard::denied};
 use crate::access::caller::Actor;
 use crate::access::users::{Permission, Permissions};
+use crate::context::Context;
 use crate::editing::colour_transform::Look;
+use crate::editing::proxy_rule::Rule;
 use crate::editing::stringout::timeline::{Timeline, footage_probe};
 use crate::library::video::Video;
 use crate::outcome::Rejection;
@@ -124,18 +126,54 @@ impl Catalog {
         rights.is_some_and(|rights| self.links_beyond(&rights).any(follows))
     }
 
-    /// The videos whose proxies are offered by an active link that `account` couldn't create.
-    pub(crate) fn with_guarded_proxies(&self, account: Option<BlobHash>) -> BTreeSet<VideoId> {
-        let Some(rights) = account.map(|account| self.rights(&account)) else {
-            return BTreeSet::new();
+    /// The video that an image sequence would be the next version of, if that needs approval.
+    pub fn pending_version(&self, video: &Video) -> Option<VideoId> {
+        let project = self.project(*video.project)?;
+        let is_restricted = !project.editors_share || !project.editors_download_originals;
+        if !is_restricted || video.sequence.is_none() || self.has_versions(video.id) {
+            return None;
+        }
+        let previous = self.version_candidates(video.id).first().copied();
+        previous.filter(|previous| self.version_needs_approval(video.id, *previous))
+    }
+
+    /// The videos that `rule` must skip, because an active link offers their proxies, and an account
+    /// that couldn't create it has saved the rule, or has edited the video since.
+    pub(crate) fn with_guarded_proxies(&self, rule: &Rule) -> BTreeSet<VideoId> {
+        let links = self.active_links();
+        let mut guarded = BTreeSet::new();
+        for link in links.filter(|link| link.downloads.contains(&Download::Proxy)) {
+            let is_beyond = |account: BlobHash| !self.can_create(&self.rights(&account), link);
+            let is_edited = |id: &VideoId| {
+                let edit = self.video(*id).and_then(|video| video.edited.as_deref());
+                edit.is_some_and(|(by, at)| {
+                    *at > link.created_at.max(*rule.saved_at) && is_beyond(*by)
+                })
+            };
+            let is_rule_beyond = rule.saved_by.is_some_and(is_beyond);
+            let whole = self.shared(link).into_iter();
+            let whole = whole.filter_map(|(id, clip)| clip.is_none().then_some(id));
+            guarded.extend(whole.filter(|id| is_rule_beyond || is_edited(id)));
+        }
+        guarded
+    }
+
+    /// Records the caller in a video that is about to be stored, if it is new to its project or can
+    /// now match other proxy rules.
+    pub(crate) fn attribute(&self, context: &Context, new: &mut Video) {
+        let by = context.by.filter(|_| self.level >= FormatLevel::FOURTH);
+        let Some(account) = by.as_ref().and_then(authorize::account) else {
+            return;
         };
-        let links = self.links_beyond(&rights);
-        let links = links.filter(|link| link.downloads.contains(&Download::Proxy));
-        let shown = links.flat_map(|link| self.shared(link));
-        shown
-            .filter(|(_, clip)| clip.is_none())
-            .map(|(id, _)| id)
-            .collect()
+        let Some(old) = self.video(new.id).filter(|old| old.project == new.project) else {
+            *new.added_by = Some(account);
+            return;
+        };
+        if (&old.filename, &old.labels, &old.fields, &old.annotation)
+            != (&new.filename, &new.labels, &new.fields, &new.annotation)
+        {
+            *new.edited = Some(Box::new((account, context.at)));
+        }
     }
 
     /// Whether a file came through an upload link.
@@ -154,14 +192,17 @@ impl Catalog {
 
     /// The active links that an account with these `rights` couldn't create.
     fn links_beyond(&self, rights: &Permissions) -> impl Iterator<Item = &Share> {
-        let active = self
-            .shares()
-            .filter_map(|link| self.open_share(link.id, self.at));
-        active.filter(move |link| {
-            let may = |act| self.permits(rights, act, link.project);
-            let has_originals = link.downloads.contains(&Download::Original);
-            !may(Permission::Share) || (has_originals && !may(Permission::DownloadOriginal))
-        })
+        (self.active_links()).filter(move |link| !self.can_create(rights, link))
+    }
+
+    fn active_links(&self) -> impl Iterator<Item = &Share> {
+        (self.shares()).filter_map(|link| self.open_share(link.id, self.at))
+    }
+
+    fn can_create(&self, rights: &Permissions, link: &Share) -> bool {
+        let may = |act| self.permits(rights, act, link.project);
+        let has_originals = link.downloads.contains(&Download::Original);
+        may(Permission::Share) && (!has_originals || may(Permission::DownloadOriginal))
     }
 
     fn contents(&self, link: &Share) -> Contents {

@@ -291,6 +291,7 @@ impl Catalog {
                 fields: Since::default(),
                 annotation: Since::default(),
                 added_by: Since::default(),
+                edited: Since::default(),
             },
         );
         let job = context.job_id();

@@ -47,7 +47,7 @@ fn shown(catalog: &Catalog, rule: &Rule, made: &BTreeMap<RuleId, ProxyCounts>) -
 fn approval(catalog: &Catalog, rule: &Rule) -> Option<String> {
     let videos = catalog.awaiting_approval(rule);
     (rule.is_on && videos > 0).then(|| {
-        format!("Review links would offer {videos} of its proxies to guests. These are created once a manager saves the rule.")
+        format!("Review links would offer {videos} of its proxies to guests. To approve that, a manager saves the rule or runs `reelmesh rules enable`.")
     })
 }
 

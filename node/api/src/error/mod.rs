@@ -361,7 +361,7 @@ impl Error {
     }
 
     /// The account can see the project, but lacks `permission` in it.
-    pub(super) fn lacks(permission: Permission) -> Self {
+    pub(crate) fn lacks(permission: Permission) -> Self {
         // Project settings decide which role can download and share, so those name no role.
         Self::not_allowed(match permission {
             Permission::Watch => "You don't have permission to view this project.",

@@ -1,5 +1,6 @@
 //! Serves `/api/v1/trash`: deleted videos, which can be restored.
 
+use axum::Extension;
 use axum::extract::State;
 use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::Response;
@@ -20,6 +21,7 @@ use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::{Id, Query};
+use crate::server::idempotency::Repeated;
 use crate::state::Api;
 use crate::view::{Format, WIDTH_CLASSES};
 
@@ -100,14 +102,29 @@ pub(crate) async fn restore(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    repeated: Option<Extension<Repeated>>,
     Id(id): Id<VideoId>,
 ) -> Result<axum::Json<Video>, Error> {
-    check(&api, &access, Permission::Edit, id)?;
-    let restore = TrashCommand::Restore { video: id };
-    api.catalog
-        .propose(caller, Command::Trash(Only(restore)))
-        .await?;
+    if repeated.is_none() || !can_see(&api, &access, |_| Some(id)) {
+        check(&api, &access, Permission::Edit, id)?;
+        let restore = TrashCommand::Restore { video: id };
+        api.catalog
+            .propose(caller, Command::Trash(Only(restore)))
+            .await?;
+    }
     video::shown(&api, id).map(axum::Json)
+}
+
+/// Whether the caller can see the video that `find` returns, which must be outside the trash.
+pub(super) fn can_see(
+    api: &Api,
+    access: &Access,
+    find: impl FnOnce(&Catalog) -> Option<VideoId>,
+) -> bool {
+    api.catalog.read(|catalog| {
+        let video = find(catalog).and_then(|id| catalog.video(id));
+        video.is_some_and(|video| access.0.sees(*video.project))
+    })
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

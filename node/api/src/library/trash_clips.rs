@@ -1,5 +1,6 @@
 //! Serves `/api/v1/trash/clips`: deleted subclips, which can be restored.
 
+use axum::Extension;
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
@@ -13,11 +14,13 @@ use protocol::http::library::trash::TrashedClip;
 use protocol::http::problem::Problem;
 use protocol::id::{ClipId, VideoId};
 
+use super::trash::can_see;
 use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::editing::subclip;
 use crate::error::Error;
 use crate::server::extract::Id;
+use crate::server::idempotency::Repeated;
 use crate::state::Api;
 
 /// List deleted subclips that can be restored, newest first
@@ -52,12 +55,15 @@ pub(crate) async fn restore_subclip(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    repeated: Option<Extension<Repeated>>,
     Id(id): Id<ClipId>,
 ) -> Result<axum::Json<Clip>, Error> {
-    let restore = TrashCommand::RestoreClip(Only((video_of(&api, &access, id)?, id)));
-    api.catalog
-        .propose(caller, Command::Trash(Only(restore)))
-        .await?;
+    if repeated.is_none() || !can_see(&api, &access, |all| Some(all.clip(id)?.video)) {
+        let restore = TrashCommand::RestoreClip(Only((video_of(&api, &access, id)?, id)));
+        api.catalog
+            .propose(caller, Command::Trash(Only(restore)))
+            .await?;
+    }
     subclip::shown(&api, id).map(axum::Json)
 }
 

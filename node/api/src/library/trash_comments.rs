@@ -1,5 +1,6 @@
 //! Serves `/api/v1/trash/comments`: deleted comment threads, which can be restored.
 
+use axum::Extension;
 use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
@@ -12,11 +13,13 @@ use protocol::http::problem::Problem;
 use protocol::http::review::Marker;
 use protocol::id::{CommentId, MarkerId, VideoId};
 
+use super::trash::can_see;
 use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::review::comment;
 use crate::server::extract::Id;
+use crate::server::idempotency::Repeated;
 use crate::state::Api;
 
 /// List deleted comments that can be restored, newest first
@@ -53,13 +56,19 @@ pub(crate) async fn restore_comment(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
+    repeated: Option<Extension<Repeated>>,
     Id(id): Id<MarkerId>,
 ) -> Result<axum::Json<Marker>, Error> {
-    let restore = TrashCommand::RestoreThread(Only((video_of(&api, &access, id)?, id)));
-    api.catalog
-        .propose(caller, Command::Trash(Only(restore)))
-        .await?;
     let reply = CommentId::from_uuid(*id.as_uuid());
+    let video = |all: &catalog::Catalog| {
+        (all.marker(id).map(|it| it.video)).or_else(|| Some(all.comment(reply)?.video))
+    };
+    if repeated.is_none() || !can_see(&api, &access, video) {
+        let restore = TrashCommand::RestoreThread(Only((video_of(&api, &access, id)?, id)));
+        api.catalog
+            .propose(caller, Command::Trash(Only(restore)))
+            .await?;
+    }
     let parent = (api.catalog).read(|catalog| catalog.comment(reply).map(|it| it.marker));
     comment::shown(&api, parent.unwrap_or(id)).map(axum::Json)
 }

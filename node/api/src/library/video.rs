@@ -17,11 +17,12 @@ use catalog::library::annotation::{Annotate, RATING_MAX};
 use catalog::library::in_place::InPlaceCommand;
 use catalog::library::query::{VideoOrder, VideoQuery};
 use catalog::library::tags::TAGS_PER_VIDEO_MAX;
+use catalog::library::trash::TrashCommand;
 use catalog::library::video::Status;
 use catalog::placement::SafetyFilter;
 use catalog::review::pending_approval::ReviewerFilter;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::http::Page;
 use protocol::http::library::video::{Video, VideoChange, VideoStatus};
 use protocol::http::problem::Problem;
@@ -38,7 +39,7 @@ use crate::access::permissions::Access;
 use crate::cluster::format_level::require_third;
 use crate::error::Error;
 use crate::render::stalled;
-use crate::server::extract::{Id, Json};
+use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
 use crate::view;
 
@@ -379,21 +380,36 @@ pub(crate) async fn change(
     shown(&api, id).map(axum::Json)
 }
 
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct RemoveQuery {
+    /// Skips the trash, from format level 4. If that isn't permitted, nothing changes.
+    #[serde(default)]
+    permanently: bool,
+}
+
 /// Delete a video and everything made from it
 ///
 /// The video moves to the trash, where it can be restored for a limited time.
 #[utoipa::path(delete, path = "/api/v1/videos/{id}", tag = "videos",
-    params(("id" = VideoId, Path)),
-    responses((status = 204), (status = 404, body = Problem)))]
+    params(("id" = VideoId, Path), RemoveQuery),
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn remove(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<VideoId>,
+    Query(query): Query<RemoveQuery>,
 ) -> Result<StatusCode, Error> {
     shown(&api, id)?;
-    api.catalog
-        .propose(caller, api.catalog.read(|catalog| catalog.deletion(id)))
-        .await?;
+    let commands = api.catalog.read(|catalog| {
+        // An unfinished upload skips the trash anyway.
+        let is_stored = catalog.video(id).is_some_and(|video| video.blob.is_some());
+        let purges = query.permanently && is_stored && catalog.level() >= FormatLevel::FOURTH;
+        let purge = Command::Trash(Only(TrashCommand::Delete { video: id }));
+        let put = std::iter::once(catalog.deletion(id));
+        put.chain(purges.then_some(purge)).collect()
+    });
+    api.catalog.propose_all(caller, commands).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -3,6 +3,7 @@
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
 use catalog::access::caller::Caller;
+use catalog::access::users::Permission;
 use catalog::review::review_link::{
     self, ChangeShare, ChangeShareOptions, CreateShare, PassphraseHash, ShareCommand, ShareItem,
     ShareOptions, ShareSecret,
@@ -13,6 +14,7 @@ use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{self as body, NewShare, Share, ShareChange};
 use protocol::id::{ClipId, ProjectId, ShareId, StringoutId, VideoId};
+use protocol::review_link::Download;
 use protocol::time::Timestamp;
 
 use super::guest::link;
@@ -73,6 +75,13 @@ pub(crate) async fn create(
     let (project, name) = api
         .catalog
         .read(|catalog| place(catalog, &access, &items, &new.stringouts))?;
+    let originals = new.download.contains(&Download::Original);
+    let needed = [Permission::Share].into_iter();
+    let mut needed = needed.chain(originals.then_some(Permission::DownloadOriginal));
+    let lacking = (api.catalog).read(|all| needed.find(|it| !all.permits(&access.0, *it, project)));
+    if let Some(permission) = lacking {
+        return Err(Error::lacks(permission));
+    }
     let options = ShareOptions {
         stringouts: new.stringouts,
         restricts_subclips: new.restrict_subclips,

@@ -23,6 +23,11 @@ const CONSISTENCY: &str = "reelmesh-consistency";
 /// Maximum key length in bytes.
 const KEY_MAX: usize = 255;
 
+/// Marks a request that has already been applied. A handler needs it if its own change makes its
+/// checks fail, as an item that was restored is no longer in the trash.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Repeated;
+
 /// Middleware: applies a change with an `Idempotency-Key` at most once.
 pub(crate) async fn once(
     Extension(catalog): Extension<Handle>,
@@ -63,17 +68,16 @@ async fn serve(catalog: Handle, request: Request, next: Next) -> Result<Response
     }
     let fingerprint = BlobHash::from(hasher.finalize());
     let removes = parts.method == Method::DELETE;
-    let request = Request::from_parts(parts, Body::from(body));
+    let was_done =
+        || catalog.read(|all| (all.asked(&key)).is_some_and(|asked| asked.request == fingerprint));
+    let mut request = Request::from_parts(parts, Body::from(body));
+    if was_done() {
+        request.extensions_mut().insert(Repeated);
+    }
     let response = idempotency::served(key, fingerprint, next.run(request)).await;
     // A repeated DELETE finds nothing, but its first attempt succeeded.
-    if removes && response.status() == StatusCode::NOT_FOUND {
-        let was_done = catalog.read(|catalog| {
-            let asked = catalog.asked(&key);
-            asked.is_some_and(|asked| asked.request == fingerprint)
-        });
-        if was_done {
-            return Ok(StatusCode::NO_CONTENT.into_response());
-        }
+    if removes && response.status() == StatusCode::NOT_FOUND && was_done() {
+        return Ok(StatusCode::NO_CONTENT.into_response());
     }
     Ok(response)
 }

@@ -140,3 +140,44 @@ async fn requests_at_the_stated_limits_are_not_too_large() {
     let group = json!({ "name": "All", "members": vec![person("editor"); 2000] });
     node.succeed("admin", "POST", "/groups", group).await;
 }
+
+#[tokio::test]
+async fn a_refused_permanent_deletion_changes_nothing() {
+    let (node, video) = Node::studio().await;
+    let path = format!("/api/v1/videos/{video}?permanently=true");
+    let state = |all: &Catalog| (all.video(video).is_some(), all.audit_log_len());
+    let before = node.catalog.read(state);
+    let refused = node.by("editor", "DELETE", &path, "").await;
+    assert_eq!(refused.status, StatusCode::FORBIDDEN);
+    assert_eq!(node.catalog.read(state), before);
+    let deleted = node.by("manager", "DELETE", &path, "").await;
+    assert_eq!(deleted.status, StatusCode::NO_CONTENT);
+    assert!(node.catalog.read(|all| all.original(video).is_none()));
+}
+
+#[tokio::test]
+async fn a_repeated_restore_succeeds() {
+    let node = Node::new().await;
+    let (video, _) = fixture::probed(&node.catalog, 1, "a.mov", ORIGINAL).await;
+    let video = format!("/api/v1/videos/{video}");
+    let mut paths = vec![(video.clone(), format!("{video}/restore"))];
+    for (list, trash, new) in [
+        ("clips", "clips", r#"{"in_frame":1,"out_frame":3}"#),
+        ("markers", "comments", r#"{"in_frame":1,"text":"x"}"#),
+    ] {
+        let created = node
+            .json(Method::POST, &format!("{video}/{list}"), new)
+            .await;
+        let id = created.json::<Value>()["id"].as_str().unwrap().to_owned();
+        let restore = format!("/api/v1/trash/{trash}/{id}/restore");
+        paths.push((format!("/api/v1/{list}/{id}"), restore));
+    }
+    for (item, restore) in paths {
+        node.call(Method::DELETE, &item, &[], "").await;
+        for _ in 0..2 {
+            let key = [("idempotency-key", item.as_str())];
+            let restored = node.call(Method::POST, &restore, &key, "").await;
+            assert_eq!(restored.status, StatusCode::OK, "{restore}");
+        }
+    }
+}

@@ -90,7 +90,17 @@ pub(super) fn warnings(catalog: &Catalog, video: &Video) -> Vec<String> {
     let replaced = catalog.has_newer_sequence(video).then(|| {
         "New frames go to a newer video with the same folder and pattern. To continue this video instead, move the newer one to the trash.".to_owned()
     });
-    let all = [missing.filter(|_| has_frames), bad, refused, replaced];
+    let previous = catalog.pending_version(video);
+    let pending = previous.and_then(|id| catalog.video(id)).map(|previous| {
+        format!("A review link would show this as the next version of {}, so a manager has to stack the versions.", previous.filename)
+    });
+    let all = [
+        missing.filter(|_| has_frames),
+        bad,
+        refused,
+        replaced,
+        pending,
+    ];
     all.into_iter().flatten().collect()
 }
 

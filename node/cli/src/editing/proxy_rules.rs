@@ -366,6 +366,6 @@ fn line(rule: &ProxyRule) -> String {
         rule.preset,
         table::term("conditions", "filter"),
         which(rule),
-        state(rule)
+        state(rule).trim_end_matches('.')
     )
 }

@@ -16,6 +16,7 @@ use crate::access::users::print;
 use crate::client::Client;
 use crate::library::ls;
 use crate::output::{self, Interrupt, Part, interruptible};
+use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, examples, position, table};
 
 /// Time between two polls while a subclip renders.
@@ -134,6 +135,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             print(shared, &serde_json::json!({ "deleted": subclip }), || {
                 format!("Deleted subclip {subclip}.")
             });
+            if table::is_terminal() && !shared.json {
+                print_notice(&format!(
+                    "To undo, run `reelmesh trash subclips --restore {subclip}`."
+                ));
+            }
             Ok(())
         }
         Action::Import(args) => Box::pin(timeline_import::run(shared, *args)).await,

@@ -77,7 +77,8 @@ async fn delete(
     // Older nodes have no string-outs.
     let query = [("video", id.to_string())];
     let affected: Option<Page<Stringout>> = client.fetch("/stringouts", &query).await.ok();
-    client.delete(&format!("/videos/{id}")).await?;
+    let query = if permanently { "?permanently=true" } else { "" };
+    client.delete(&format!("/videos/{id}{query}")).await?;
     if permanently {
         purge(client, id).await?;
     }
@@ -123,8 +124,7 @@ async fn find(client: &Client, name: &str, searches_trash: bool) -> Result<Targe
 /// Permanently deletes a video that was just moved to the trash.
 async fn purge(client: &Client, id: VideoId) -> Result<(), Error> {
     match client.delete(&format!("/trash/{id}")).await {
-        // The video is already gone: unfinished uploads skip the trash, as do all videos below
-        // format level 2.
+        // The video is already gone. It goes to the trash first only at format levels 2 and 3.
         Err(error) if error.kind() == Kind::NotFound => Ok(()),
         Err(error) if error.kind() == Kind::Refused => {
             // Restore the video from the trash, so that the failed command changes nothing.

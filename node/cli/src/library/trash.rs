@@ -74,17 +74,14 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 .for_each(|one| println!("{}", crate::json!(one)));
         }
         Action::Ls => {
-            let stringouts = stringout::trash::list(&client).await?.len() as u64;
+            let others = trash_items::notices(&client).await?;
             if !trash.items.is_empty() {
                 list(&trash.items);
-            } else if stringouts == 0 {
+            } else if others.is_empty() {
                 println!("The trash is empty.");
             }
-            if stringouts > 0 {
-                let count = table::count(stringouts, "string-out");
-                print_notice(&format!(
-                    "The trash has {count}; see `reelmesh trash stringouts`."
-                ));
+            for notice in &others {
+                print_notice(notice);
             }
         }
         Action::Stringouts(args) => stringout::trash::run(shared, &client, args).await?,
@@ -144,6 +141,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             if !held.is_empty() && !shared.json {
                 let held = table::count(held.len() as u64, "held upload");
                 println!("Kept {held}. To delete one, run `reelmesh trash rm NAME`.");
+            }
+            if !shared.json {
+                for notice in trash_items::notices(&client).await? {
+                    print_notice(&notice);
+                }
             }
             let names: Vec<&str> = refused.iter().map(|(name, _)| name.as_str()).collect();
             let hint = format!("still in the trash: {}", names.join(", "));

@@ -1,4 +1,4 @@
-//! `reelmesh trash subclips`, and the permanent deletion of a subclip or comment in the trash.
+//! The items in the trash that aren't videos: `reelmesh trash subclips`, counts and deletion.
 
 use std::fmt::Display;
 
@@ -9,7 +9,7 @@ use protocol::id::ClipId;
 
 use crate::access::users::print;
 use crate::client::Client;
-use crate::{Error, Shared, table};
+use crate::{Error, Kind, Shared, table};
 
 #[derive(Debug, clap::Args)]
 pub(super) struct SubclipArgs {
@@ -51,6 +51,30 @@ pub(super) async fn subclips(
         ]
     });
     Ok(())
+}
+
+/// A sentence for each kind of item, other than videos, that the trash has.
+pub(super) async fn notices(client: &Client) -> Result<Vec<String>, Error> {
+    let mut notices = Vec::new();
+    for (path, noun, command) in [
+        ("/stringouts?trashed=true", "string-out", "stringouts"),
+        ("/trash/clips", "subclip", "subclips"),
+        ("/trash/comments", "comment", "comments"),
+    ] {
+        let page: Page<serde_json::Value> = match client.fetch(path, &[]).await {
+            Err(error) if error.kind() == Kind::Unreachable => return Err(error),
+            // Older nodes lack the list.
+            Err(_) => continue,
+            Ok(page) => page,
+        };
+        if page.total > 0 {
+            let count = table::count(page.total, noun);
+            notices.push(format!(
+                "The trash has {count}; see `reelmesh trash {command}`."
+            ));
+        }
+    }
+    Ok(notices)
 }
 
 /// Permanently deletes the item at `/trash/{list}/{id}`.

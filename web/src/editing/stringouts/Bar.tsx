@@ -60,13 +60,14 @@ export function Bar({ workspace, heading }: BarProps) {
       action: { name: SHELL.undo, run: () => void run(() => restoreStringout(id)) },
     });
   };
+  const askOrTrash = () => (stringout.is_shared ? setDialog("trash") : void run(trash));
   const opener = (key: DialogName, label: string) => ({ key, name: label, run: () => setDialog(key) });
   const menu = [
     ...(can.edit
       ? [{ key: "rename", name: VIDEO.rename, run: () => setRenaming(true) }, opener("format", S.format)]
       : []),
     ...(canSave ? [opener("saveAsVideo", S.saveAsVideo)] : []),
-    { key: "trash", name: S.trash, run: () => (stringout.is_shared ? setDialog("trash") : void run(trash)) },
+    ...(can.edit ? [{ key: "trash", name: S.trash, run: askOrTrash }] : []),
   ];
   useCommands(
     [
@@ -126,7 +127,9 @@ export function Bar({ workspace, heading }: BarProps) {
             <div className="menu">{button("share", "link", LINKS.share)}</div>
           </div>
         )}
-        {isEditor && <ActionMenu label={VIDEO.more} text="" icon="dots" down items={menu} />}
+        {isEditor && menu.length > 0 && (
+          <ActionMenu label={VIDEO.more} text="" icon="dots" down items={menu} />
+        )}
       </PageBar>
       {dialog === "share" && <LazyShareDialog name={name} items={[]} stringouts={[id]} onClose={close} />}
       {dialog === "trash" && (

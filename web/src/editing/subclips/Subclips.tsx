@@ -8,13 +8,12 @@ import { orderClips, clipUrl, deleteClip, renameClip, renderClip } from "./api";
 import type { Clip, ClipStatus, Video } from "../../api/types";
 import { Chip, type Tone } from "../../ui/StateChip";
 import { bytes, percent } from "../../lib/format";
-import { deleteWithUndo } from "../../lib/undoableDelete";
+import { moveToTrash } from "../../library/trash/moveToTrash";
 import { notify } from "../../ui/notify";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
 import { SUBCLIPS } from "./strings";
 import { MARKS, PLAYER } from "../../playback/strings";
 import { addToStringout } from "../stringouts/add";
-import { SHELL } from "../../app/strings";
 import { LINKS } from "../../playback/video-page/strings";
 import { Icon, type IconName } from "../../ui/Icon";
 import { NameField } from "../../ui/NameField";
@@ -186,12 +185,11 @@ function ClipRow({ clip, can, label, chosen, drag, onPlay, onAdd }: ClipRowProps
     setBusy(false);
   };
   const remove = () =>
-    deleteWithUndo({
-      ids: [clip.id],
+    moveToTrash("subclip", [clip.id], {
+      can,
       send: deleteClip,
-      text: SUBCLIPS.deleted(clip.name),
-      undo: SHELL.undo,
-      failed: SUBCLIPS.deleteFailed,
+      text: () => SUBCLIPS.deleted(clip.name),
+      failed: () => SUBCLIPS.deleteFailed,
     });
   const onKeyDown = (event: KeyboardEvent) => {
     if (!can.edit || (event.target as HTMLElement).closest("input")) return;

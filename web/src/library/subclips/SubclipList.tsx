@@ -10,7 +10,7 @@ import { addToStringout } from "../../editing/stringouts/add";
 import { inPlayOrder } from "../playOrder";
 import { deleteClip } from "../../editing/subclips/api";
 import { plural } from "../../lib/format";
-import { deleteWithUndo } from "../../lib/undoableDelete";
+import { moveToTrash } from "../trash/moveToTrash";
 import { MARKS } from "../../playback/strings";
 import { copyLink } from "../../playback/video-page/copyLink";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
@@ -83,12 +83,11 @@ export function SubclipList({ query, items, total, projects }: SubclipListProps)
   const remove = (clips: readonly Subclip[]) => {
     const name = nameOf(clips);
     if (canEdit(clips))
-      deleteWithUndo({
-        ids: idsOf(clips),
+      moveToTrash("subclip", idsOf(clips), {
+        can: can(clips),
         send: deleteClip,
-        text: S.deleted(name),
-        undo: SHELL.undo,
-        failed: S.deleteFailed(name),
+        text: () => S.deleted(name),
+        failed: () => S.deleteFailed(name),
       });
   };
   const actionsFor = (clips: readonly Subclip[]): Action[] => {

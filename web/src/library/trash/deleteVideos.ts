@@ -1,21 +1,16 @@
 // Moves videos to the trash, with undo.
 
+import type { Permissions } from "../../access/permissions";
 import { deleteVideo } from "../../api/client";
 import { loadChunk } from "../../app/chunks";
-import { SHELL } from "../../app/strings";
-import { deleteWithUndo } from "../../lib/undoableDelete";
 import { LIBRARY } from "../strings";
+import { moveToTrash } from "./moveToTrash";
 
 /** `name` is that of the first video. */
-export function deleteVideos(ids: readonly string[], name: string, onUndo?: () => void): void {
-  deleteWithUndo({
-    ids,
-    send: deleteVideo,
-    text: LIBRARY.deleted(ids.length, name),
-    undo: SHELL.undo,
-    failed: LIBRARY.deleteFailed(ids.length, name),
-    ...(onUndo && { onUndo }),
-  });
+export function deleteVideos(ids: readonly string[], name: string, can: Permissions, onUndo?: () => void) {
+  const text = (count: number) => LIBRARY.deleted(count, name);
+  const failed = (count: number) => LIBRARY.deleteFailed(count, name);
+  if (!moveToTrash("video", ids, { can, send: deleteVideo, text, failed, onUndo })) return;
   loadChunk(() => import("../../editing/stringouts/warnOfGaps"))
     .then(({ warnOfGaps }) => warnOfGaps(ids))
     .catch(() => undefined);

@@ -149,7 +149,7 @@ function Actions({ video, mayEdit, onRename, onDialog, onUpload }: ActionsProps)
       },
     );
   const remove = () => {
-    deleteVideos([video.id], video.filename, () => navigate(`/videos/${video.id}`));
+    deleteVideos([video.id], video.filename, editor.can, () => navigate(`/videos/${video.id}`));
     navigate("/");
   };
   const me = useMe().data;

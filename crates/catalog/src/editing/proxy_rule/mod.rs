@@ -62,6 +62,8 @@ pub struct Rule {
     pub priority: Priority,
     /// The account that last saved the rule. The rule can't change review links that it can't.
     pub saved_by: Since<4, Option<BlobHash>>,
+    /// When a client last saved the rule, which approves the edits of videos until then.
+    pub saved_at: Since<4, Timestamp>,
 }
 
 /// Changes to rules. Append only.
@@ -176,8 +178,10 @@ impl Catalog {
         if let Some(done) = index.with(&Facet::Rule(rule.id, rule.revision)) {
             found -= done;
         }
-        let saved_by = rule.saved_by.filter(|_| !found.is_empty());
-        let guarded = self.with_guarded_proxies(saved_by).into_iter();
+        if found.is_empty() {
+            return (found, RoaringBitmap::new());
+        }
+        let guarded = self.with_guarded_proxies(rule).into_iter();
         let guarded = index.set_of(guarded.filter_map(|id| Some((self.video(id)?.created_at, id))));
         (&found - &guarded, found & guarded)
     }
@@ -249,6 +253,7 @@ impl Catalog {
             preset,
             priority,
             saved_by: Since(by.as_ref().and_then(authorize::account)),
+            saved_at: Since(by.map(|_| context.at).unwrap_or_default()),
         };
         if known == Some(&rule) {
             return Ok(Reply::Already);
@@ -280,7 +285,7 @@ impl Catalog {
         )?;
         let preset = self.preset_or_refuse(&rule.preset)?;
         let mut reply = Reply::Already;
-        let guarded = self.with_guarded_proxies(*rule.saved_by);
+        let guarded = self.with_guarded_proxies(&rule);
         for id in command
             .videos
             .into_iter()

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::cluster::format_level::Since;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, GenerationId, StringoutId, VideoId};
 use protocol::job::{Priority, Unit};
@@ -325,14 +325,7 @@ impl Catalog {
         let view = video.sequence().and(video.published);
         let lut = self.look(video).map(|(lut, _)| lut);
         let audio = (self.active_recording(id)).map(|it| (it.recording, it.start_ns));
-        let fingerprint = hash(&(originals, view, lut, audio));
-        // Below format level 4, a piece of a sequence could hold a frame from outside its item.
-        let is_confined = view.is_some() && self.level >= FormatLevel::FOURTH;
-        Some(if is_confined {
-            hash(&fingerprint)
-        } else {
-            fingerprint
-        })
+        Some(hash(&(originals, view, lut, audio)))
     }
 
     fn job_of_step(&self, step: &Step) -> Option<&Job> {

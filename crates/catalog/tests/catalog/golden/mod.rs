@@ -1071,6 +1071,7 @@ fn video() -> Video {
         fields: Since::default(),
         annotation: Since::default(),
         added_by: Since::default(),
+        edited: Since::default(),
     }
 }
 

@@ -69,14 +69,17 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         revision: 300,
         priority: Priority::Low,
         saved_by: Since(None),
+        saved_at: Since::default(),
     };
     let account = Some(testkit::world::blob(7));
     let saved = Rule {
         saved_by: Since(account),
+        saved_at: Since(at_ms(2)),
         ..rule.clone()
     };
     let added = Video {
         added_by: Since(account),
+        edited: Since(account.map(|it| Box::new((it, at_ms(3))))),
         ..super::video()
     };
     let video = Video {

@@ -387,36 +387,56 @@ fn a_new_version_reaches_a_link_only_if_its_uploader_can_share() {
     world.add_shot(user(MANAGER), 11, "sh020_v002");
     world.add_shot(editor(), 12, "sh020_v003");
     assert_eq!(world.shows(1), [video_id(11)]);
-    let suggested = world.catalog.version_candidates(video_id(12));
-    assert_eq!(suggested, [video_id(11)]);
+    let new = world.catalog.video(video_id(12)).unwrap();
+    assert_eq!(world.catalog.pending_version(new), Some(video_id(11)));
     let frames = crate::sequence::projects::open_pack(20, 11);
     assert!(is_denied(&world.editor(frames)));
+}
+
+fn rule(filter: &[(&str, &str)]) -> Command {
+    let filter = filter.iter().map(|it| (it.0.to_owned(), it.1.to_owned()));
+    Command::Rule(Only(RuleCommand::Put(Box::new(PutRule {
+        rule: RuleId::LEAST,
+        name: "Dailies".to_owned(),
+        project: Some(project(1)),
+        filter: filter.collect(),
+        preset: Preset::built_in().remove(0).name,
+        is_on: true,
+        is_for_past: true,
+        priority: protocol::job::Priority::Low,
+    }))))
+}
+
+/// Applies the rule. Returns the numbers of proxies of the videos 1 and 3, and of skipped videos.
+fn apply_rule(world: &mut World) -> ([usize; 2], u64) {
+    for due in world.catalog.due_rule_applications() {
+        world.must(None, Command::Rule(Only(RuleCommand::Apply(due))));
+    }
+    let all = &world.catalog;
+    let proxies = [1, 3].map(|it| all.proxies_of_video(video_id(it)).count());
+    let rule = all.rule(RuleId::LEAST).expect("saved");
+    (proxies, all.awaiting_approval(rule))
 }
 
 #[test]
 fn an_editors_rule_skips_shared_videos_until_a_manager_saves_it() {
     let mut world = studio(FormatLevel::FOURTH);
     world.must(Some(user(MANAGER)), share(1, vec![video(1)]));
-    let put = Command::Rule(Only(RuleCommand::Put(Box::new(PutRule {
-        rule: RuleId::LEAST,
-        name: "Dailies".to_owned(),
-        project: Some(project(1)),
-        filter: [].into(),
-        preset: Preset::built_in().remove(0).name,
-        is_on: true,
-        is_for_past: true,
-        priority: protocol::job::Priority::Low,
-    }))));
     for (by, expected) in [(editor(), ([0, 1], 1)), (user(MANAGER), ([1, 1], 0))] {
-        world.must(Some(by), put.clone());
-        for due in world.catalog.due_rule_applications() {
-            world.must(None, Command::Rule(Only(RuleCommand::Apply(due))));
-        }
-        let all = &world.catalog;
-        let proxies = [1, 3].map(|it| all.proxies_of_video(video_id(it)).count());
-        let awaiting = all.awaiting_approval(all.rule(RuleId::LEAST).unwrap());
-        assert_eq!((proxies, awaiting), expected);
+        world.must(Some(by), rule(&[]));
+        assert_eq!(apply_rule(&mut world), expected);
     }
+}
+
+#[test]
+fn an_editor_cannot_publish_a_proxy_through_a_managers_rule() {
+    let mut world = studio(FormatLevel::FOURTH);
+    world.must(Some(user(MANAGER)), share(1, vec![video(1)]));
+    world.must(Some(user(MANAGER)), rule(&[("bin", "Client")]));
+    world.must(Some(editor()), into_bin(1));
+    assert_eq!(apply_rule(&mut world), ([0, 1], 1));
+    world.must(Some(user(MANAGER)), rule(&[("bin", "Client")]));
+    assert_eq!(apply_rule(&mut world), ([1, 1], 0));
 }
 
 #[test]
