@@ -60,7 +60,7 @@ pub(crate) async fn restore_comment(
     Id(id): Id<MarkerId>,
 ) -> Result<axum::Json<Marker>, Error> {
     let reply = CommentId::from_uuid(*id.as_uuid());
-    let video = |all: &catalog::Catalog| {
+    let video = |all: &Catalog| {
         (all.marker(id).map(|it| it.video)).or_else(|| Some(all.comment(reply)?.video))
     };
     if repeated.is_none() || !can_see(&api, &access, video) {

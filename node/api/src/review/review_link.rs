@@ -42,13 +42,8 @@ pub(crate) async fn list(
     let site = LinkContext::of(&api, &access, &headers);
     let mut items: Vec<Share> = api.catalog.read(|catalog| {
         let shares = catalog.shares();
-        let own = shares.filter(|share| {
-            catalog.permits(
-                &access.0,
-                catalog::access::users::Permission::Share,
-                share.project,
-            )
-        });
+        let own =
+            shares.filter(|share| catalog.permits(&access.0, Permission::Share, share.project));
         own.map(|share| site.shown(catalog, share)).collect()
     });
     items.reverse();
@@ -325,14 +320,8 @@ impl LinkContext {
         let created_by = share.created_by.and_then(|id| catalog.person(id));
         // Hide the URL from users who cannot download originals. Otherwise an editor could add any
         // video to a shared bin and download its original through the link.
-        let can_use = !share
-            .downloads
-            .contains(&protocol::review_link::Download::Original)
-            || catalog.permits(
-                &self.access.0,
-                catalog::access::users::Permission::DownloadOriginal,
-                share.project,
-            );
+        let can_use = !share.downloads.contains(&Download::Original)
+            || catalog.permits(&self.access.0, Permission::DownloadOriginal, share.project);
         let url = can_use.then(|| format!("{}{}", self.origin, link::path(share)));
         let (timelines, videos) = (catalog.shared_timelines(share), catalog.shared(share));
         let first = (timelines.first())

@@ -2,6 +2,7 @@
 
 import { lazy, Suspense, useState, type RefObject } from "react";
 import { deleteVideos } from "../../library/trash/deleteVideos";
+import type { Permissions } from "../../access/permissions";
 import { useMe } from "../../access/api";
 import type { Video } from "../../api/types";
 import { useRenderVideo } from "../../render/queries";
@@ -72,7 +73,7 @@ export function Bar({ video, editor, heading, player }: BarProps) {
       <Share video={video} editor={editor} />
       <Actions
         video={video}
-        mayEdit={editor.can.edit}
+        can={editor.can}
         onRename={() => setRenaming(true)}
         onDialog={setDialog}
         onUpload={newVersion.choose}
@@ -124,12 +125,12 @@ function Share({ video: { id: video, filename, sequence }, editor }: { video: Vi
 interface ActionsProps {
   video: Video;
   onRename: () => void;
-  mayEdit: boolean;
+  can: Permissions;
   onDialog: (name: DialogName) => void;
   onUpload: (() => void) | null;
 }
 
-function Actions({ video, mayEdit, onRename, onDialog, onUpload }: ActionsProps) {
+function Actions({ video, can, onRename, onDialog, onUpload }: ActionsProps) {
   const render = useRenderVideo();
   const renderAgain = (missing: boolean) =>
     render.mutate(
@@ -149,13 +150,13 @@ function Actions({ video, mayEdit, onRename, onDialog, onUpload }: ActionsProps)
       },
     );
   const remove = () => {
-    deleteVideos([video.id], video.filename, editor.can, () => navigate(`/videos/${video.id}`));
+    deleteVideos([video.id], video.filename, can, () => navigate(`/videos/${video.id}`));
     navigate("/");
   };
   const me = useMe().data;
   const canRepair = me?.is_admin || me?.has_people === false;
   const { missing, missingNote, all, allNote, lazyNote } = RENDER_AGAIN;
-  if (!mayEdit) return null;
+  if (!can.edit) return null;
   const hasProxies = video.duration_frames !== null && !video.is_still && hasOriginal(video);
   return (
     <ActionMenu

@@ -153,7 +153,7 @@ impl Generator<'_> {
                 it.project = self.rng.maybe(2, Rng::project);
             }
             NotifyCommand::ChangeWebhook(it) => {
-                (it.webhook, it.url, it.is_on) = (id, Some(url), None)
+                (it.webhook, it.url, it.is_on) = (id, Some(url), None);
             }
             NotifyCommand::DeleteWebhook { webhook }
             | NotifyCommand::ReplaceSecret { webhook, .. }

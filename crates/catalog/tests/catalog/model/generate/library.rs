@@ -273,7 +273,7 @@ impl Generator<'_> {
             ProxyCommand::SaveLut { lut } => *lut.table.first_mut()? = self.rng.pick(0..4)?,
             ProxyCommand::DeleteLut { lut } => *lut = *self.rng.pick(self.catalog.luts())?.0,
             ProxyCommand::SavePreset { preset } => {
-                preset.lut = self.rng.pick(self.catalog.luts()).map(|it| *it.0)
+                preset.lut = self.rng.pick(self.catalog.luts()).map(|it| *it.0);
             }
             ProxyCommand::SavePresetWithLogo(_)
             | ProxyCommand::DeletePreset { .. }

@@ -102,7 +102,7 @@ impl<'a> Generator<'a> {
                 it.job = self.job_in(|state| *state != State::Done)?;
             }
             Command::PublishUnit(it) => {
-                (it.generation, it.unit, it.epoch) = self.rendered_unit()?
+                (it.generation, it.unit, it.epoch) = self.rendered_unit()?;
             }
             Command::LoseUnit(it) => (it.generation, it.unit, it.epoch) = self.rendered_unit()?,
             Command::PublishGeneration { generation } => {

@@ -126,7 +126,7 @@ impl Generator<'_> {
         match command {
             ClusterCommand::CreateToken(it) => (it.token, it.expires_at) = (hash, self.tomorrow()),
             ClusterCommand::RevokeToken(Only(it)) => {
-                *it = self.rng.pick(self.catalog.tokens())?.hash
+                *it = self.rng.pick(self.catalog.tokens())?.hash;
             }
             ClusterCommand::AdmitNode(it) => {
                 it.token = self.rng.pick(self.catalog.tokens())?.hash;
