@@ -908,7 +908,8 @@ fn a_seed_gives_the_same_run_every_time() {
 /// passing runs would mean nothing.
 #[test]
 fn a_disk_that_acknowledges_too_early_is_found_out() {
-    let found = (0..40).find(|&seed| !run(seed, Scenario::DisksThatLie).violations.is_empty());
+    // Any seeds would do. Starting at one that is known to lose data saves time.
+    let found = (3..43).find(|&seed| !run(seed, Scenario::DisksThatLie).violations.is_empty());
     assert!(
         found.is_some(),
         "40 runs on disks that lie, and nobody noticed"

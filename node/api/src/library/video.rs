@@ -397,18 +397,24 @@ pub(crate) struct RemoveQuery {
 pub(crate) async fn remove(
     State(api): State<Api>,
     caller: Caller,
+    access: Access,
     Id(id): Id<VideoId>,
     Query(query): Query<RemoveQuery>,
 ) -> Result<StatusCode, Error> {
-    shown(&api, id)?;
+    let project = shown(&api, id)?.project;
     let commands = api.catalog.read(|catalog| {
+        let put = catalog.deletion(id);
         // An unfinished upload skips the trash anyway.
         let is_stored = catalog.video(id).is_some_and(|video| video.blob.is_some());
-        let purges = query.permanently && is_stored && catalog.level() >= FormatLevel::FOURTH;
-        let purge = Command::Trash(Only(TrashCommand::Delete { video: id }));
-        let put = std::iter::once(catalog.deletion(id));
-        put.chain(purges.then_some(purge)).collect()
-    });
+        if !query.permanently || !is_stored || catalog.level() < FormatLevel::FOURTH {
+            return Ok(vec![put]);
+        }
+        if !catalog.permits(&access.0, Permission::Manage, project) {
+            return Err(Error::lacks(Permission::Manage));
+        }
+        let purge = TrashCommand::Delete { video: id };
+        Ok(vec![put, Command::Trash(Only(purge))])
+    })?;
     api.catalog.propose_all(caller, commands).await?;
     Ok(StatusCode::NO_CONTENT)
 }
