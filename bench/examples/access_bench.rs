@@ -23,10 +23,10 @@ use hyper::Request;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use node_api::{Api, Live, router};
-use node_core::edge::Edge;
-use node_core::origin::Origin;
+use node_storage::edge::Edge;
+use node_storage::origin::Origin;
 use protocol::api_token::Secret;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, NodeId, PersonId, ProjectId, UploadId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -138,7 +138,7 @@ async fn main() -> anyhow::Result<()> {
         began.elapsed()
     );
 
-    let blobs = node_core::blob::Store::open(data.path().join("blobs"))?;
+    let blobs = node_storage::blob::Store::open(data.path().join("blobs"))?;
     let edge = Edge::in_memory(Origin::in_memory(), 1 << 20);
     let api = Api::for_tests(
         catalog,

@@ -13,7 +13,7 @@ use std::time::Instant;
 
 use anyhow::{Context as _, bail};
 use media::verify;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{LadderTask, Output, Request, StillsTask, Task, Urgency};

@@ -3,6 +3,8 @@
 #[cfg(feature = "server")]
 mod app;
 #[cfg(feature = "server")]
+mod backups;
+#[cfg(feature = "server")]
 mod commands;
 
 use std::process::ExitCode;

@@ -7,7 +7,7 @@
 use bincode::{Decode, Encode};
 
 use crate::cluster::bandwidth::Class;
-use crate::cluster::format_level::{Only, Since};
+use crate::format_level::{Only, Since};
 use crate::id::{BlobHash, VideoId};
 use crate::sequence::FrameNumber;
 

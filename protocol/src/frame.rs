@@ -5,8 +5,8 @@
 
 use bincode::{Decode, Encode};
 
-use crate::cluster::format_level::FormatLevel;
 use crate::codec;
+use crate::format_level::FormatLevel;
 
 /// Size of the length prefix in bytes.
 pub const HEADER: usize = 4;

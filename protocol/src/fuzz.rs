@@ -7,8 +7,8 @@ use bincode::{Decode, Encode};
 use proptest::prelude::*;
 
 use crate::api_token::Secret;
-use crate::cluster::format_level::Since;
 use crate::cluster::{bandwidth, join, node_status, raft, rendition};
+use crate::format_level::Since;
 use crate::id::{BlobHash, NodeId, UploadId, VideoId};
 use crate::media::FrameRate;
 use crate::media::manifest;

@@ -1,7 +1,7 @@
 //! Pure: types shared between processes, and the rules for changing them.
 //!
 //! Everything here is plain data: no clock, disk, network or random numbers. [`codec`] encodes
-//! records for the wire and the disk at a given format [`level`]. Stored enums are append-only, and
+//! records for the wire and the disk at a given [`format_level`]. Stored enums are append-only, and
 //! their variants have explicit numbers.
 
 #![deny(
@@ -36,6 +36,7 @@ pub mod blob;
 pub mod chunk_hashes;
 pub mod codec;
 pub mod error_code;
+pub mod format_level;
 pub mod frame;
 pub mod upload;
 

@@ -6,7 +6,7 @@ use bincode::error::{DecodeError, EncodeError};
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::format_level::Only;
+use crate::format_level::Only;
 
 /// A type of event that a webhook can receive.
 // Append only.
@@ -120,8 +120,8 @@ impl Format {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::format_level::FormatLevel;
     use crate::codec::{decode, encode_at};
+    use crate::format_level::FormatLevel;
 
     #[test]
     fn the_teams_format_requires_format_level_3() {

@@ -635,7 +635,7 @@ fn size_up_to(header: [u8; 4], max: usize) -> Result<usize, Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::format_level::Since;
+    use crate::format_level::Since;
     use crate::preset::LUT_SIZE_MAX;
 
     #[test]

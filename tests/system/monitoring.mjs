@@ -293,7 +293,7 @@ const testMetrics = async () => {
   await node.stop();
   promtool("the metrics of a node are well-formed", ["check", "metrics"], answer);
   // A node leaves out what has not happened yet, such as an upload.
-  const source = readFileSync(join(root, "node/core/src/telemetry/metrics.rs"), "utf8");
+  const source = readFileSync(join(root, "node/telemetry/src/metrics.rs"), "utf8");
   const known = metricsIn(answer + source);
   const expressions = [
     ...Object.values(alerts).map(({ expr }) => expr),

@@ -13,7 +13,6 @@ use catalog::request_dedup::{RequestId, SessionId};
 use catalog::{Rejection, Reply, Request};
 use coordinator::raft::{Network, Peer, gather};
 use node_base::authority::Identity;
-use node_core::cluster;
 use protocol::cluster::alpn::RAFT;
 use protocol::cluster::raft::{Answer, Kind};
 use protocol::codec;
@@ -43,7 +42,7 @@ type PendingWrite = (Request, oneshot::Sender<()>);
 
 /// Sends queued writes to the leader, one batch at a time.
 struct Batcher {
-    network: cluster::Client,
+    network: node_cluster::Client,
     leader: Peer,
 }
 
@@ -90,7 +89,7 @@ pub(crate) async fn run(dir: &Path, leader: &str) -> anyhow::Result<()> {
     let secret = identity.reset_secret();
     let endpoint = endpoint::bind_on(&threads, "127.0.0.1:0".parse()?, tls, secret)?;
     let pool = Pool::new(endpoint, identity.peer_config(RAFT.names())?)?;
-    let (network, _trouble) = cluster::Client::new(pool, identity.cluster());
+    let (network, _trouble) = node_cluster::Client::new(pool, identity.cluster());
     let way = Batcher {
         network,
         leader: Peer {
@@ -154,7 +153,7 @@ async fn load(
                     answered_below: number,
                 };
                 let request = Request {
-                    by: protocol::cluster::format_level::Since(None),
+                    by: protocol::format_level::Since(None),
                     id: Some(id),
                     once: None,
                     command: story::change(client, number),

@@ -12,7 +12,6 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, bail};
 use coordinator::raft::{self, Change, Handle};
 use node_base::authority::{self, Identity};
-use node_core::cluster;
 use protocol::cluster::alpn::RAFT;
 use protocol::cluster::join::Admission;
 use protocol::id::NodeId;
@@ -36,7 +35,7 @@ pub(crate) fn prepare(dir: &Path) -> anyhow::Result<()> {
             certificate_pem: founder.certify(NodeId(node), &public_key)?,
             authority_pem: founder.authority_pem(),
             authority_key_pem: None,
-            level: protocol::cluster::format_level::Since::default(),
+            level: protocol::format_level::Since::default(),
         };
         Identity::keep(&tls, &admission)?;
     }
@@ -55,7 +54,7 @@ pub(crate) async fn run(dir: &Path) -> anyhow::Result<()> {
     let threads = Threads::start()?;
     let endpoint = endpoint::bind_on(&threads, address.parse()?, tls, identity.reset_secret())?;
     let pool = Pool::new(endpoint.clone(), identity.peer_config(RAFT.names())?)?;
-    let (client, _trouble) = cluster::Client::new(pool, identity.cluster());
+    let (client, _trouble) = node_cluster::Client::new(pool, identity.cluster());
     let options = raft::Options {
         cluster: Some(identity.cluster()),
         address,
@@ -64,11 +63,15 @@ pub(crate) async fn run(dir: &Path) -> anyhow::Result<()> {
         ..raft::Options::new(dir, identity.node(), Arc::new(story::now))
     };
     let (catalog, service) = raft::open(options, client).await?;
-    let peers = cluster::Peers {
+    let peers = node_cluster::Peers {
         cluster: identity.cluster(),
         catalog: catalog.clone(),
     };
-    let router = Router::default().route(RAFT.names(), Arc::new(cluster::Server::new(peers)), 1000);
+    let router = Router::default().route(
+        RAFT.names(),
+        Arc::new(node_cluster::Server::new(peers)),
+        1000,
+    );
     let stop = CancellationToken::new();
     tokio::spawn(router.run(endpoint, stop.clone()));
     tokio::spawn(service.run(stop));

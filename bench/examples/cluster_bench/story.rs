@@ -12,7 +12,7 @@ use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeMarker, CreateMarker};
 use catalog::upload::OpenUpload;
 use coordinator::raft::Handle;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, MarkerId, NodeId, UploadId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;

@@ -11,8 +11,8 @@ use std::sync::{Arc, Mutex};
 
 use bincode::{Decode, Encode};
 use catalog::upload::offline::{Item, ItemId};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::time::Timestamp;
 use tracing::{error, warn};
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use catalog::Catalog;
 use catalog::cluster::node::Role;
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::time::{Span, Timestamp};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};

@@ -17,9 +17,9 @@ use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::node::Role;
 use catalog::{Catalog, Command, Rejection};
 use futures::future::{BoxFuture, try_join_all};
-use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only};
 use protocol::cluster::raft::Kind;
 use protocol::codec;
+use protocol::format_level::{FormatLevel, FormatLevels, Only};
 use protocol::id::NodeId;
 use tokio::time::timeout;
 

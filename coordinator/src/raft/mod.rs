@@ -48,7 +48,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use openraft::{BasicNode, Config, SnapshotPolicy};
-use protocol::cluster::format_level::FormatLevels;
+use protocol::format_level::FormatLevels;
 use protocol::id::{ClusterId, NodeId};
 use protocol::time::Timestamp;
 use tokio::sync::{mpsc, watch};

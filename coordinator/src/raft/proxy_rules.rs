@@ -9,7 +9,7 @@ use catalog::access::caller::Caller;
 use catalog::editing::proxy_rule::RuleCommand;
 use catalog::{Catalog, Command};
 use futures::future::BoxFuture;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};

@@ -250,7 +250,7 @@ async fn propose(catalog: &Handle, decision: Decision) -> Result<(), Error> {
 mod tests {
     use std::sync::atomic::{AtomicI64, Ordering};
 
-    use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only};
+    use protocol::format_level::{FormatLevel, FormatLevels, Only};
     use protocol::id::{BlobHash, UploadId, VideoId};
     use tokio::time::sleep;
 
@@ -332,7 +332,7 @@ mod tests {
                 filename: "a.mov".to_owned(),
                 size_bytes: 10,
                 node: NODE,
-                sequence: protocol::cluster::format_level::Since(None),
+                sequence: protocol::format_level::Since(None),
             }))
             .await;
             self.propose(Command::CompleteUpload(CompleteUpload {

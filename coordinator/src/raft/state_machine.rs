@@ -8,8 +8,8 @@ use std::sync::{Arc, RwLock};
 use futures::{Stream, TryStreamExt};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use tokio::sync::{broadcast, watch};
 
 use catalog::{Catalog, Effect, Rejection, Reply, Request, Stamp};

@@ -9,7 +9,7 @@ use catalog::access::caller::Caller;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::timeline::TimelineId;
 use futures::future::BoxFuture;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::GenerationId;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;

@@ -6,8 +6,8 @@ use catalog::access::caller::Caller;
 use catalog::transaction::{Transaction, TransactionCommand};
 use catalog::{Command, Rejection, Reply};
 use futures::future::BoxFuture;
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
+use protocol::format_level::{FormatLevel, Only};
 use tracing::debug;
 
 use super::handle::{Error, Handle};

@@ -5,8 +5,8 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::time::Timestamp;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 

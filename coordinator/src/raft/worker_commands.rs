@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use catalog::cluster::node::Role;
 use catalog::{Catalog, Rejection};
-use protocol::cluster::format_level::Only;
 use protocol::cluster::raft::Kind;
 use protocol::codec;
+use protocol::format_level::Only;
 use protocol::id::NodeId;
 
 use super::handle::{Consensus, Handle};

@@ -16,9 +16,9 @@ use coordinator::raft::scheduling;
 use coordinator::raft::{
     Change, Clock, Error, Handle, Options, Peer, RemoteOptions, Service, open_here, open_remote,
 };
-use protocol::cluster::format_level::{FormatLevel, FormatLevels, Since, Version};
 use protocol::cluster::node_status::StatusReport;
 use protocol::codec;
+use protocol::format_level::{FormatLevel, FormatLevels, Since, Version};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 use tempfile::TempDir;

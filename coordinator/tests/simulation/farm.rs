@@ -107,7 +107,7 @@ pub async fn upload(cluster: &Cluster, number: u64) {
         filename: format!("{number}.mov"),
         size_bytes: 100,
         node,
-        sequence: protocol::cluster::format_level::Since(None),
+        sequence: protocol::format_level::Since(None),
     };
     let complete = CompleteUpload {
         upload,

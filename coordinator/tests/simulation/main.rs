@@ -36,7 +36,7 @@ use catalog::cluster::settings::Settings;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Error};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
 use testkit::world;
@@ -614,7 +614,7 @@ async fn prepare(cluster: &Cluster) {
             filename: "0.mp4".to_owned(),
             size_bytes: 1,
             node: NodeId(1),
-            sequence: protocol::cluster::format_level::Since(None),
+            sequence: protocol::format_level::Since(None),
         });
         propose_with_retry(cluster, open).await;
     }
@@ -757,7 +757,7 @@ impl Client {
             filename: format!("{number}.mov"),
             size_bytes: 100,
             node,
-            sequence: protocol::cluster::format_level::Since(None),
+            sequence: protocol::format_level::Since(None),
         });
         let complete = Command::CompleteUpload(CompleteUpload {
             upload,

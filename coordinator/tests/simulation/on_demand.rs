@@ -8,7 +8,7 @@ use catalog::playback::DeliveryCommand;
 use catalog::render::generation::Stage;
 use catalog::render::on_demand::{RequestSegment, Stream, Viewer};
 use catalog::{Catalog, Command, invariant};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::job::Unit;
 use tokio::time::{Instant, sleep, timeout};
 

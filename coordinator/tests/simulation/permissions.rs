@@ -13,7 +13,7 @@ use catalog::command::RenameVideo;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Rejection};
 use coordinator::raft::Error;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{NodeId, PersonId, ProjectId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -76,7 +76,7 @@ pub async fn prepare(cluster: &Cluster) {
         filename: "first.mov".to_owned(),
         size_bytes: 1,
         node: NodeId(1),
-        sequence: protocol::cluster::format_level::Since(None),
+        sequence: protocol::format_level::Since(None),
     };
     let new = CreateProject {
         project: project(),

@@ -19,7 +19,7 @@ use catalog::placement::{Holding, Presence, RetireCopy};
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Handle};
-use protocol::cluster::format_level::{FormatLevels, Only, Since};
+use protocol::format_level::{FormatLevels, Only, Since};
 use protocol::http::cluster::node::NodeRemoval;
 use protocol::http::library::original::SafetyState;
 use protocol::id::{BlobHash, NodeId, VideoId};

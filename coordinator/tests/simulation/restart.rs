@@ -5,7 +5,7 @@ use std::time::Duration;
 use catalog::access::api_token::{AccessCommand, CreateApiToken};
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Handle};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, NodeId};
 use tokio::time::sleep;
 

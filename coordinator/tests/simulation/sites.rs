@@ -18,7 +18,7 @@ use catalog::{Catalog, Command};
 use coordinator::offline::{Hooks, Service};
 use coordinator::raft::{Error, Handle};
 use futures::future::{BoxFuture, join_all};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::role::AccessLevel;
@@ -293,7 +293,7 @@ impl Sites {
             filename: file.filename.clone(),
             size_bytes: file.size_bytes,
             node: file.node,
-            sequence: protocol::cluster::format_level::Since(None),
+            sequence: protocol::format_level::Since(None),
         };
         self.edit(Command::OpenUpload(open)).await;
         if self.happens(500) {

@@ -4,8 +4,8 @@
 //! an [`Only`], so that it can't enter the log until all nodes can read it.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Only, Since};
 use protocol::failure::Failure;
+use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, UploadId, VideoId};
 use protocol::job::{Progress, Unit};
 use protocol::media::FrameRange;

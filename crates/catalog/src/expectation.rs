@@ -1,8 +1,8 @@
 //! Pure: expected values, which make a transaction fail if another user's change came first.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, BlobHash, ClipId, ProjectId, StringoutId, VideoId};
 
 use crate::Catalog;

@@ -114,7 +114,7 @@ mod tests {
         Command::Review(ReviewCommand::CreateBin(CreateBin {
             bin: BinId::derived(Timestamp::default(), number, 0),
             name: name.to_owned(),
-            parent: protocol::cluster::format_level::Since(None),
+            parent: protocol::format_level::Since(None),
         }))
     }
 
@@ -135,7 +135,7 @@ mod tests {
             number: 0,
         });
         let id = None;
-        let by = protocol::cluster::format_level::Since(None);
+        let by = protocol::format_level::Since(None);
         let request = Request {
             id,
             once,

@@ -46,7 +46,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use imbl::OrdMap;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{
     BinId, BlobHash, CardId, ClipId, CommentId, GenerationId, JobId, MarkerId, NodeId, RuleId,
     SearchId, StringoutId, UploadId, VideoId,

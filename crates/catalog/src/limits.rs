@@ -1,8 +1,8 @@
 //! Pure: fixed limits on the content of the catalogue; configurable ones are in the settings.
 
-use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::FormatLevel;
 use protocol::media::probe::{AudioTrack, Probe, Seeking};
 
 use super::outcome::Rejection;

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{
     ClipId, GenerationId, JobId, MarkerId, NodeId, ProjectId, ProxyId, UploadId, VideoId,
 };

@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};

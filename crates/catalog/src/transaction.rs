@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::BlobHash;
 use protocol::time::{Span, Timestamp};
 

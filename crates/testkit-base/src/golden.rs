@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::{Debug, Write as _};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 
 /// The expected bytes of all samples at all format levels.

@@ -1,6 +1,6 @@
 //! Builds probe results.
 
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::media::probe::{AudioTrack, Colour, Found, Probe, VideoTrack, Web};
 use protocol::media::{FrameRate, Resolution};
 

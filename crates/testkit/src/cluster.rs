@@ -1,8 +1,8 @@
 //! Node records and status reports. Change their fields with struct update syntax.
 
 use catalog::cluster::node::{Node, Role};
-use protocol::cluster::format_level::Since;
 use protocol::cluster::node_status::StatusReport;
+use protocol::format_level::Since;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 

@@ -30,10 +30,10 @@ use catalog::upload::resume::{
     AdoptOriginal, Gathered, IngestCommand, Mirror, MirrorUpload, MoveUpload, OpenWithKey,
 };
 use catalog::{Catalog, Command, Outcome, Stamp};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::cluster::node_status::StatusReport;
 use protocol::codec;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{
     BinId, BlobHash, CardId, ClipId, CommentId, MarkerId, NodeId, ProxyId, UploadId, VideoId,
 };

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::frame;
 use quinn::{ReadExactError, RecvStream, SendStream, WriteError};
 use tokio::time::timeout;

@@ -68,7 +68,7 @@ mod tests {
     fn violations_are_reported() {
         let tree = Tree::from_files([
             (
-                "node/core/src/edge.rs",
+                "node/storage/src/edge.rs",
                 "//! Pure: chooses the segments to keep.\n",
             ),
             ("node/render/src/lib.rs", "mod runner;\n"),

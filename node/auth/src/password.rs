@@ -274,7 +274,7 @@ fn verify(password: &str, stored: Option<&str>) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use protocol::cluster::format_level::Since;
+    use protocol::format_level::Since;
     use protocol::time::Timestamp;
 
     use super::*;

@@ -20,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use super::certificate_check::{Complaint, Validity};
-use crate::telemetry::metrics;
+use node_telemetry::metrics;
 
 /// ALPN name of HTTP/3.
 pub const HTTP3: &[u8] = b"h3";

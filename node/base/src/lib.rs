@@ -10,5 +10,6 @@ pub mod listing;
 pub mod local_socket;
 pub mod platform;
 pub mod runtime;
+pub mod test_overrides;
 pub mod text_file;
 pub mod upload_client;

@@ -6,7 +6,7 @@ use std::process::ExitCode;
 
 use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 
 use crate::{Error, Kind, Shared};
 

@@ -13,7 +13,7 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use node_base::authority::{self, Identity};
 use node_base::runtime::blocking;
 use protocol::cluster::ca::{Request, Response};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{BlobHash, NodeId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use catalog::Catalog;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use coordinator::raft::{Error, Handle, is_unused};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::time::{Span, Timestamp};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info};
@@ -104,7 +104,7 @@ mod tests {
     use catalog::access::users::{CreateUser, UserCommand};
     use catalog::cluster::node::Node;
     use catalog::snapshot::Record;
-    use protocol::cluster::format_level::Only;
+    use protocol::format_level::Only;
     use protocol::id::{NodeId, PersonId};
     use testkit::cluster::voter;
 

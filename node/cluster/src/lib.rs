@@ -1,16 +1,14 @@
-//! Raft over QUIC between nodes, and joining the cluster.
+//! A node among its peers: Raft over QUIC, membership, the CA, status reports and upgrades.
 
 pub mod ca;
 pub mod ca_server;
-pub mod exclusion;
 pub mod format_level;
-pub mod join;
-pub mod members;
+pub mod membership;
+pub mod node_status;
 mod peer;
-pub mod pool_join;
 mod raft_client;
 mod raft_server;
-pub mod restart;
+pub mod rolling_upgrade;
 pub mod rpc;
 pub mod settings;
 

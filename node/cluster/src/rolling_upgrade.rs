@@ -114,8 +114,8 @@ fn is_busy(catalog: &Catalog, node: NodeId) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use protocol::cluster::format_level::Since;
     use protocol::cluster::node_status::StatusReport;
+    use protocol::format_level::Since;
 
     use super::*;
 

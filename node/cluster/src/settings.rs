@@ -10,7 +10,7 @@ use node_base::config::shared::{self, RULES, SITES, Shared};
 use node_base::config::startup::StartedWith;
 use node_base::config::{self, rule};
 use node_base::runtime::now;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::media::Lazy;
 use protocol::name::folded;
 use serde_json::Value;

@@ -30,7 +30,7 @@ use futures::stream::FuturesUnordered;
 pub use http::Proxy;
 pub use mailer::Mailer;
 use node_base::config::PublicUrl;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{MessageId, WebhookId};
 use protocol::time::Timestamp;
 use tokio::sync::broadcast;

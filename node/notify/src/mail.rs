@@ -14,7 +14,7 @@ use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use lettre::Address;
 use node_base::authority;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{MessageId, PersonId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;

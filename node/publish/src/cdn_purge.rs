@@ -8,7 +8,7 @@ use std::time::Duration;
 use catalog::render::generation::Stage;
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
-use node_core::playlists::is_replaced;
+use node_storage::playlists::is_replaced;
 use protocol::id::{GenerationId, VideoId};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;

@@ -15,7 +15,7 @@ use catalog::upload::OpenUpload;
 use catalog::{Command, Reply};
 use coordinator::raft;
 use coordinator::raft::Handle;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{BlobHash, ClusterId, GenerationId, JobId, NodeId, UploadId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::{
@@ -90,7 +90,7 @@ pub async fn open(
         filename: filename.to_owned(),
         size_bytes,
         node: ME,
-        sequence: protocol::cluster::format_level::Since(None),
+        sequence: protocol::format_level::Since(None),
     });
     catalog.propose(Caller::Node, command).await.unwrap();
     (video, upload)
@@ -258,7 +258,7 @@ async fn render_where(
             objects: u32::try_from(manifest.objects().count()).unwrap(),
             size_bytes: manifest.size_bytes(),
             frames: range.map_or(0, FrameRange::len),
-            bad_frames: protocol::cluster::format_level::Since(0),
+            bad_frames: protocol::format_level::Since(0),
         };
         finish(catalog, job, JobResult::Unit(totals)).await;
     }

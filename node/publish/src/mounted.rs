@@ -7,8 +7,8 @@
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft::Handle;
 use media::hls::names;
-use node_core::origin::{self, Origin};
-use node_core::playlists;
+use node_storage::origin::{self, Origin};
+use node_storage::playlists;
 use protocol::id::{ClusterId, NodeId};
 use uuid::Uuid;
 

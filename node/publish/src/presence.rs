@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use coordinator::raft::Handle;
-use node_core::origin::{self, Headers, Origin};
+use node_storage::origin::{self, Headers, Origin};
 use protocol::id::{ClusterId, NodeId};
 use tokio::sync::watch;
 use tokio::time::Instant;

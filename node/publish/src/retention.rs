@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-use node_core::origin::{self, Origin};
+use node_storage::origin::{self, Origin};
 use protocol::id::GenerationId;
 use tokio::time::Instant;
 

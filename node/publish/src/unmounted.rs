@@ -6,7 +6,7 @@ use std::time::Duration;
 use catalog::library::video::Status;
 use coordinator::raft::Handle;
 use media::hls::names;
-use node_core::origin::Origin;
+use node_storage::origin::Origin;
 use protocol::id::{ClusterId, GenerationId, VideoId};
 
 use super::{Service, fixture, missing, sweep};

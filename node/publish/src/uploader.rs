@@ -14,7 +14,7 @@ use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use media::hls::names::Kind;
 use media::hls::{manifest, names};
 use node_base::runtime::blocking;
-use node_core::origin::{self, Headers, ObjectInfo, Origin, PutReceipt};
+use node_storage::origin::{self, Headers, ObjectInfo, Origin, PutReceipt};
 use protocol::id::BlobHash;
 use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Object};

@@ -12,8 +12,8 @@ use coordinator::raft;
 use futures::future::{BoxFuture, join_all};
 use node_base::runtime::now;
 use protocol::cluster::alpn::peer_name;
-use protocol::cluster::format_level::Since;
 use protocol::cluster::result::LogQuery;
+use protocol::format_level::Since;
 use protocol::http::job::LogLine;
 use protocol::id::{ClusterId, JobId, NodeId};
 use protocol::time::Timestamp;
@@ -314,7 +314,7 @@ mod tests {
             job: job(1),
             worker: Since(None),
         };
-        let level = protocol::cluster::format_level::FormatLevel::SECOND;
+        let level = protocol::format_level::FormatLevel::SECOND;
         assert_eq!(
             protocol::frame::encode(level, &query).unwrap(),
             protocol::frame::encode(level, &job(1)).unwrap()

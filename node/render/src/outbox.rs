@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 
 use catalog::command::UnitTotals;
 use media::verify;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{GenerationId, JobId, NodeId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;

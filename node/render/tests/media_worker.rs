@@ -28,16 +28,16 @@ use futures::future::BoxFuture;
 use libtest_mimic::{Arguments, Trial};
 use media::verify;
 use node_base::config::YieldPolicy;
-use node_core::blob;
 use node_render::gpu::pool::Sizing;
 use node_render::process::{
     End, Frames, Launcher, Options, PREPARE_FLAG, Parts, SPARE_FLAG, SUBCOMMAND, Supplier,
     TimeLimits,
 };
 use node_render::sandbox::{self, Enforcement, Limits};
-use protocol::cluster::format_level::Since;
+use node_storage::blob;
 use protocol::cluster::node_status::{Hold, PauseReason};
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::Since;
 use protocol::gpu::{Api, Filters, Gpu};
 use protocol::id::{BlobHash, JobId, NodeId, UploadId, VideoId};
 use protocol::job::{Progress, Unit};
@@ -665,7 +665,7 @@ impl Site {
                 slots: None,
                 slots_by_memory: 1,
             },
-            status: node_core::node_status::Rendering::default(),
+            status: node_cluster::node_status::Rendering::default(),
             keep_location: false,
             early: node_render::preview::uploading::Handle::none(),
             so_far: node_render::preview::rendering::Handle::default(),

@@ -6,7 +6,7 @@ use catalog::cluster::node::{Node, Role};
 use coordinator::raft::{Error, Eviction, Handle};
 use node_base::config;
 use node_render::Capabilities;
-use protocol::cluster::format_level::{FormatLevels, Since, Version};
+use protocol::format_level::{FormatLevels, Since, Version};
 use protocol::time::Timestamp;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use catalog::Catalog;
 use coordinator::raft::{Peer, SaveContacts};
 use node_base::config::{self, Config};
-use node_core::cluster::ANY;
+use node_cluster::ANY;
 use protocol::id::NodeId;
 use tracing::warn;
 

@@ -4,11 +4,11 @@ use std::path::{Path, PathBuf};
 
 use coordinator::raft::Handle;
 use node_base::config::{self, Config, DeliveryFolder};
-use node_core::blob;
-use node_core::node_status::Table;
-use node_core::origin::Origin;
+use node_cluster::node_status::Table;
 use node_publish::folder_delivery::folder::Location;
 use node_publish::folder_delivery::{Options, Service};
+use node_storage::blob;
+use node_storage::origin::Origin;
 use protocol::id::{BlobHash, ClusterId};
 use tokio::sync::watch;
 

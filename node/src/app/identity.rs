@@ -13,8 +13,7 @@ use coordinator::raft;
 use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::now;
-use node_core::cluster;
-use node_core::origin::Origin;
+use node_storage::origin::Origin;
 use protocol::cluster::join::Token;
 use protocol::id::{ClusterId, NodeId};
 use tracing::warn;
@@ -140,12 +139,13 @@ async fn join(node: &config::Node, folder: &DataFolder, token: &Token) -> anyhow
     let address = node.peer_address().context(
         "node.quic listens on all addresses; set node.peer to the address that other nodes use to reach this one",
     )?;
-    let machine = cluster::join::Machine {
+    let machine = node_cluster::membership::join::Machine {
         name: node.name.clone(),
         site: node.site.clone(),
         address,
     };
-    let joined = cluster::join::join(&data_dir.join("tls"), token, &machine, now()).await;
+    let joined =
+        node_cluster::membership::join::join(&data_dir.join("tls"), token, &machine, now()).await;
     let (identity, level) = joined.context("cannot join the cluster")?;
     contacts::begin(data_dir, &token.addresses)
         .with_context(|| format!("cannot write to {}", data_dir.display()))?;
@@ -176,7 +176,7 @@ pub(super) fn raft_options(
     }
     let promising = folder.clone();
     let mut pace = raft::RaftTiming::default();
-    if node_core::test_overrides::shares_machine() {
+    if node_base::test_overrides::shares_machine() {
         pace.heartbeat_ms = 400;
         (pace.election_min_ms, pace.election_max_ms) = (900, 1300);
     }

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use coordinator::raft::Handle;
 use node_base::config::{self, Config, Role};
-use node_core::blob::Fetcher;
-use node_core::blob::in_place::InPlace;
-use node_core::node_status::Table;
-use node_core::origin::{self, Origin};
+use node_cluster::node_status::Table;
 use node_ingest::in_place::{Bucket, Folder, Options, Service, Source, unregister_other_folders};
+use node_storage::blob::Fetcher;
+use node_storage::blob::in_place::InPlace;
+use node_storage::origin::{self, Origin};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;

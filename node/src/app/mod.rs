@@ -4,7 +4,7 @@
 mod announce;
 pub(crate) mod binary_upgrade;
 mod contacts;
-mod data_folder;
+pub(crate) mod data_folder;
 mod deliveries;
 mod doctor;
 mod identity;
@@ -15,7 +15,6 @@ pub(crate) mod pool_worker;
 mod preview;
 pub(crate) mod recover;
 mod reload;
-pub(crate) mod restore;
 mod services;
 mod settings;
 mod slots;
@@ -31,7 +30,7 @@ use std::time::Duration;
 use anyhow::Context;
 use coordinator::raft;
 use node_base::config::{self, Config};
-use node_core::telemetry::metrics;
+use node_telemetry::metrics;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::signal::unix::{SignalKind, signal};
 use tracing::{info, warn};
@@ -41,10 +40,11 @@ use data_folder::DataFolder;
 use identity::identify;
 use services::Services;
 
+use crate::backups::restore;
+
 pub(crate) use data_folder::TooNew;
 pub(crate) use doctor::{GpuReport, check_origin, examine};
 pub(crate) use identity::{JoinToken, found, join_only};
-pub(crate) use restore::restore;
 
 /// Longest wait for a service that may be stuck in a hung mount. Their work resumes after a restart.
 const FEATURE_STOP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -65,7 +65,7 @@ pub(crate) struct App {
     /// The address of the web UI; `None` on a worker without the catalogue.
     pub(crate) url: Option<String>,
     catalog: raft::Handle,
-    statuses: node_core::node_status::Handle,
+    statuses: node_cluster::node_status::Handle,
     file: Option<PathBuf>,
     /// Declared after the endpoint to outlive it: the catalogue is closed on these threads.
     _threads: Threads,

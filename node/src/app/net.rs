@@ -3,16 +3,15 @@
 use std::sync::Arc;
 
 use anyhow::Context;
+use node_auth::public_certificate::{Certificate, HTTP3};
 use node_base::authority::Identity;
 use node_base::config;
 use node_base::runtime::Reading;
-use node_core::auth::public_certificate::{Certificate, HTTP3};
-use node_core::blob;
-use node_core::cluster;
-use node_core::link::Link;
-use node_core::node_status;
-use node_core::origin::Origin;
+use node_cluster::node_status;
 use node_ingest::upload;
+use node_storage::bandwidth::Link;
+use node_storage::blob;
+use node_storage::origin::Origin;
 use protocol::cluster::alpn::{BANDWIDTH, CA, OFFLINE, Protocol, RENDITION, VERIFY};
 use protocol::http::upload::quic::Quic;
 use transport::Threads;
@@ -37,12 +36,12 @@ pub(crate) struct Net {
 /// Adds the exchange of the items that are waiting to sync.
 pub(crate) fn route_offline(
     router: transport::Router,
-    peers: &cluster::Peers,
-    exchange: node_core::offline::Exchange,
+    peers: &node_cluster::Peers,
+    exchange: node_storage::offline::Exchange,
 ) -> transport::Router {
     let peers = peers.clone();
     let admit = Box::new(move |connection: &quinn::Connection| peers.admit(connection));
-    let server = cluster::rpc::Server::new(exchange, admit);
+    let server = node_cluster::rpc::Server::new(exchange, admit);
     router.route(OFFLINE.names(), server, PEERS_MAX)
 }
 
@@ -104,7 +103,7 @@ impl Net {
     /// Maps each protocol to the service that handles it.
     pub(crate) fn router(
         &self,
-        peers: &cluster::Peers,
+        peers: &node_cluster::Peers,
         uploads: &upload::Handle,
         vitals: &node_status::Handle,
         (blobs, link): (&blob::Store, &Link),
@@ -122,7 +121,7 @@ impl Net {
                 peers.admit_with_pool_workers(connection)
             })
         };
-        let ca = Arc::new(cluster::ca_server::Server {
+        let ca = Arc::new(node_cluster::ca_server::Server {
             identity: Arc::clone(&self.identity),
             peers: peers.clone(),
         });
@@ -130,7 +129,7 @@ impl Net {
             .closing_on(self.identity.distrusted())
             .route(CA.names(), ca, PEERS_MAX);
         if !peers.catalog.has_no_replica() {
-            let arbiter = cluster::rpc::Server::new(link.clone(), admit_with_pool_workers());
+            let arbiter = node_cluster::rpc::Server::new(link.clone(), admit_with_pool_workers());
             router = router.route(BANDWIDTH.names(), arbiter, PEERS_MAX);
             let origin = origin.clone();
             let can_publish = Reading::new(move || origin.publish_problem().is_none());
@@ -146,7 +145,7 @@ impl Net {
             )
             .route(
                 RAFT.names(),
-                Arc::new(cluster::Server::new(peers.clone())),
+                Arc::new(node_cluster::Server::new(peers.clone())),
                 PEERS_MAX,
             )
             .route(
@@ -186,7 +185,7 @@ impl Net {
             )
             .route(
                 JOIN.names(),
-                Arc::new(cluster::join::Server {
+                Arc::new(node_cluster::membership::join::Server {
                     identity: Arc::clone(&self.identity),
                     catalog: peers.catalog.clone(),
                 }),
@@ -213,12 +212,12 @@ impl Net {
 /// Adds the service that verifies this node's originals for other nodes.
 pub(crate) fn route_verifier(
     router: transport::Router,
-    peers: &cluster::Peers,
+    peers: &node_cluster::Peers,
     blobs: &blob::Store,
 ) -> transport::Router {
     let verifier = blob::replicate::verify::Verifier::new(peers.catalog.clone(), blobs.clone());
     let peers = peers.clone();
     let admit = Box::new(move |connection: &quinn::Connection| peers.admit(connection));
-    let server = cluster::rpc::Server::new(verifier, admit);
+    let server = node_cluster::rpc::Server::new(verifier, admit);
     router.route(VERIFY.names(), server, PEERS_MAX)
 }

@@ -13,7 +13,7 @@ use futures::future::join_all;
 use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::now;
-use node_core::blob;
+use node_storage::blob;
 use protocol::cluster::alpn::{RAFT, peer_name};
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::Timestamp;
@@ -21,7 +21,7 @@ use transport::{DialError, Pool, bind_client};
 
 use super::contacts;
 use super::data_folder::DataFolder;
-use super::restore::{self, ItemCounts, Restored, restore};
+use crate::backups::restore::{self, ItemCounts, Restored, restore};
 
 /// Largest number of missing items to list by name.
 const NAMED_MAX: usize = 20;

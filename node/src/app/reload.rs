@@ -7,8 +7,8 @@ use catalog::access::caller::Caller;
 use catalog::cluster::membership::NodeSpec;
 use coordinator::raft;
 use node_base::config::Config;
-use node_core::cluster::settings;
-use node_core::node_status::Table;
+use node_cluster::node_status::Table;
+use node_cluster::settings;
 use tokio::sync::watch;
 use tracing::{info, warn};
 

@@ -14,7 +14,7 @@ use catalog::Catalog;
 use coordinator::raft::{self, Handle};
 use node_base::config::Config;
 use node_base::config::shared::{self, RULES, Shared};
-use node_core::cluster::settings::{self, RECORD};
+use node_cluster::settings::{self, RECORD};
 use protocol::id::ClusterId;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

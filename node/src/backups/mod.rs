@@ -3,6 +3,7 @@
 //! They need no leader. The files themselves record the schedule, so it survives a restart.
 
 mod plan;
+pub(crate) mod restore;
 #[cfg(test)]
 mod tests;
 
@@ -23,8 +24,8 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use crate::telemetry::metrics;
-pub use plan::Stored;
+use node_telemetry::metrics;
+pub(crate) use plan::Stored;
 
 /// Minimum time between the node's start and a backup, so that the replica can catch up.
 const START_DELAY: Duration = Duration::from_mins(1);
@@ -38,7 +39,7 @@ const STALLED_AFTER: Duration = Duration::from_mins(30);
 const BYTES_PER_FILE: u64 = 4096;
 
 #[derive(Debug, thiserror::Error)]
-pub enum Error {
+pub(crate) enum Error {
     #[error(transparent)]
     Folder(#[from] config::Error),
     #[error(
@@ -67,7 +68,7 @@ impl Error {
     }
 }
 
-pub struct Options {
+pub(crate) struct Options {
     /// The replica, without the uploads that are waiting to sync.
     pub catalog: Handle,
     pub cluster: ClusterId,
@@ -87,7 +88,7 @@ impl std::fmt::Debug for Options {
 }
 
 /// Takes backups until `shutdown`. `warnings` reports a failure until a backup succeeds.
-pub async fn run(
+pub(crate) async fn run(
     options: Options,
     warnings: watch::Sender<Vec<String>>,
     shutdown: CancellationToken,
@@ -241,7 +242,7 @@ impl Options {
 ///
 /// # Errors
 /// The folder is not allowed, or cannot be read.
-pub fn list(config: &Config, node: &config::Node) -> Result<(PathBuf, Vec<Stored>), Error> {
+pub(crate) fn list(config: &Config, node: &config::Node) -> Result<(PathBuf, Vec<Stored>), Error> {
     let folder = config::Backup::folder_on(config, node)?;
     let mut stored = Vec::new();
     match fs::read_dir(&folder) {
@@ -264,7 +265,7 @@ pub fn list(config: &Config, node: &config::Node) -> Result<(PathBuf, Vec<Stored
 ///
 /// # Errors
 /// The path is inside an origin, or does not exist.
-pub fn check_outside_origin(path: &Path) -> Result<(), Error> {
+pub(crate) fn check_outside_origin(path: &Path) -> Result<(), Error> {
     let path = fs::canonicalize(path).map_err(Error::io("cannot open", path))?;
     let is_origin = |folder: &&Path| {
         let mut clusters = fs::read_dir(folder.join("nodes"))

@@ -16,7 +16,7 @@ const DELETIONS_MAX: usize = 2;
 
 /// A scheduled backup, as its file name describes it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Stored {
+pub(crate) struct Stored {
     pub cluster: ClusterId,
     /// Sequence number. It orders a node's backups even if its clock is wrong.
     pub number: u64,
@@ -26,7 +26,7 @@ pub struct Stored {
 }
 
 impl Stored {
-    pub fn name(&self, node: &str) -> String {
+    pub(crate) fn name(&self, node: &str) -> String {
         let at = jiff::Timestamp::from_millisecond(self.at.as_millis()).unwrap_or_default();
         format!(
             "catalogue_{}_{node}_{:06}_{}_{}-files.backup",

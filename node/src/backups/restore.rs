@@ -22,12 +22,12 @@ use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::now;
-use node_core::blob;
-use node_core::origin::{self, Origin};
 use node_publish::mounted::last_written;
+use node_storage::blob;
+use node_storage::origin::{self, Origin};
 use protocol::id::{BlobHash, ClusterId, GenerationId};
 
-use super::data_folder::DataFolder;
+use crate::app::data_folder::DataFolder;
 
 /// Folder in which the new node is prepared.
 const STAGING: &str = "restoring";
@@ -153,7 +153,7 @@ async fn mark_origin(
     cluster: ClusterId,
     replaced: Option<ClusterId>,
 ) -> Result<bool, origin::Error> {
-    let origin = Origin::from_section(&config.origin, data_dir, &super::environment)?;
+    let origin = Origin::from_section(&config.origin, data_dir, &crate::app::environment)?;
     let clusters = origin.clusters().await?;
     if replaced.is_some_and(|replaced| clusters.contains(&replaced)) {
         origin.write_mark(cluster).await?;
@@ -318,9 +318,9 @@ mod tests {
     use catalog::sequence::command::OpenSequence;
     use catalog::upload::OpenUpload;
     use node_base::config::Config;
-    use node_core::blob::labels::{Entry, Label, SequencePart};
     use node_publish::fixture;
-    use protocol::cluster::format_level::Since;
+    use node_storage::blob::labels::{Entry, Label, SequencePart};
+    use protocol::format_level::Since;
     use protocol::id::{UploadId, VideoId};
     use protocol::sequence::{Settings, pack};
     use protocol::time::Timestamp;

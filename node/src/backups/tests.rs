@@ -76,7 +76,8 @@ async fn an_origin_is_recognised_by_its_mark() {
     let dir = tempfile::tempdir().unwrap();
     let mut options = options(dir.path());
     options.config.origin.url = "file://./public".to_owned();
-    let origin = crate::origin::Origin::from_section(&options.config.origin, dir.path(), &|_| None);
+    let origin =
+        node_storage::origin::Origin::from_section(&options.config.origin, dir.path(), &|_| None);
     origin.unwrap().write_mark(options.cluster).await.unwrap();
     options.config.origin = config::Origin::default();
     options.config.backup.folder = "public/backups".into();

@@ -3,16 +3,16 @@
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use crate::backups;
 use coordinator::raft::Backup;
 use node_base::config;
 use node_cli::client::Client;
 use node_cli::output::Part;
 use node_cli::{Error, Kind, Shared, table};
-use node_core::backups;
 
 use super::machine;
 use crate::app;
-use crate::app::restore::{ItemCounts, Restored};
+use crate::backups::restore::{ItemCounts, Restored};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct BackupArgs {
@@ -99,14 +99,14 @@ pub(crate) async fn backup(shared: &Shared, args: BackupArgs) -> Result<(), Erro
 pub(crate) async fn restore(shared: &Shared, args: RestoreArgs) -> Result<(), Error> {
     let (config, node) = args.machine.load()?;
     let backup = Backup::read(&args.file).map_err(|error| unreadable(&args.file, &error))?;
-    let restored = match app::restore(&config, &node, backup, args.replace).await {
+    let restored = match backups::restore::restore(&config, &node, backup, args.replace).await {
         Ok(restored) => restored,
-        Err(error @ app::restore::Error::InUse { .. }) => {
+        Err(error @ backups::restore::Error::InUse { .. }) => {
             return Err(Error::new(Kind::Refused, error.to_string()).hint(
                 "choose an empty folder with --data-dir, or add --replace, which keeps the old catalogue in `replaced`",
             ));
         }
-        Err(app::restore::Error::Failed(error)) => return Err(super::failure(error)),
+        Err(backups::restore::Error::Failed(error)) => return Err(super::failure(error)),
     };
     print_restored(shared, &node, &restored);
     Ok(())

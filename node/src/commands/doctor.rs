@@ -11,7 +11,7 @@ use node_cli::client::Client;
 use node_cli::cluster::findings::{self, Finding, Severity};
 use node_cli::cluster::nodes::describe_level;
 use node_cli::{Error, Kind, Shared};
-use node_core::origin::check::{Outcome, Step};
+use node_storage::origin::check::{Outcome, Step};
 use protocol::http::Page;
 use protocol::http::cluster::ClusterLevel;
 use protocol::http::cluster::node::Node;

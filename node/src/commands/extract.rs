@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use node_cli::{Error, Kind, Shared, table};
-use node_core::blob::labels::named_folder::{self, Method};
-use node_core::blob::labels::sequences;
+use node_storage::blob::labels::named_folder::{self, Method};
+use node_storage::blob::labels::sequences;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

@@ -6,8 +6,8 @@ use clap::Subcommand;
 use node_base::authority::Identity;
 use node_cli::client::Client;
 use node_cli::{Error, Kind, Shared, examples};
-use node_core::origin::check::{Outcome, Report, Step};
-use node_core::origin::{Class, Origin as Store};
+use node_storage::origin::check::{Outcome, Report, Step};
+use node_storage::origin::{Class, Origin as Store};
 use protocol::http::cluster::origin::{BeginSweep, Sweep, Sweeps};
 
 use super::machine;

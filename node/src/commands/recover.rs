@@ -5,7 +5,7 @@ use node_cli::{Error, Kind, Shared, table};
 use super::backup::{count, in_words, print_restored};
 use super::machine;
 use crate::app::recover::{Named, Remaining};
-use crate::app::restore;
+use crate::backups::restore;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {

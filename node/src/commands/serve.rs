@@ -6,8 +6,8 @@ use std::process::{Command, ExitCode};
 use std::time::Duration;
 
 use node_cli::{Error, Kind, secret};
-use node_core::telemetry::logging;
 use node_render::cpu_policy::CpuPolicy;
+use node_telemetry::logging;
 use tokio::runtime::Runtime;
 
 use super::machine;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use node_base::config::{self, ByteSize, Config, Span, Work};
 use node_cli::{Error, Kind, secret};
-use node_core::cluster::pool_join;
+use node_cluster::membership::pool_join;
 use protocol::cluster::join::Token;
 
 use super::serve;

@@ -9,7 +9,7 @@ use catalog::library::trash::TrashCommand;
 use catalog::{Catalog, Command};
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use coordinator::raft::{self, Handle};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;

@@ -11,8 +11,8 @@ use metrics::{
     Counter, Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram,
 };
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::node_status::StatusReport;
+use protocol::format_level::FormatLevel;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::pool::Pool;
 use protocol::http::library::original::SafetySummary;

@@ -4,7 +4,7 @@
 //! in `reelmesh-blob/2`. Both sides offer one name per supported level, so a connection uses the
 //! newest level that both support, regardless of the cluster's level.
 
-use crate::cluster::format_level::FormatLevel;
+use crate::format_level::FormatLevel;
 use crate::id::{ClusterId, NodeId};
 
 /// A protocol between nodes, or between a client and a node.

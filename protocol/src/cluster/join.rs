@@ -5,8 +5,8 @@ use std::str::FromStr;
 
 use bincode::{Decode, Encode};
 
-use crate::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
 use crate::codec;
+use crate::format_level::{FormatLevel, FormatLevels, Only, Since};
 use crate::id::{BlobHash, NodeId};
 use crate::time::Timestamp;
 

@@ -3,7 +3,6 @@
 pub mod alpn;
 pub mod bandwidth;
 pub mod ca;
-pub mod format_level;
 pub mod join;
 pub mod node_status;
 pub mod raft;

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::format_level::Since;
 use crate::cluster::throughput::Throughput;
+use crate::format_level::Since;
 use crate::gpu::GpuStatus;
 use crate::id::NodeId;
 use crate::time::Timestamp;

@@ -7,8 +7,8 @@
 
 use bincode::{Decode, Encode};
 
-use crate::cluster::format_level::Since;
 use crate::failure::Failure;
+use crate::format_level::Since;
 use crate::http::job::LogLine;
 use crate::id::{JobId, NodeId};
 

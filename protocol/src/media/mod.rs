@@ -16,7 +16,7 @@ use std::fmt;
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::format_level::Since;
+use crate::format_level::Since;
 
 /// Frames per second as the fraction `num` / `den` in lowest terms, such as 30000/1001. Never zero.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Encode, Decode, Serialize, Deserialize)]

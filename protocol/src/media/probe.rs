@@ -3,7 +3,7 @@
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::format_level::{FormatLevel, Since};
+use crate::format_level::{FormatLevel, Since};
 use crate::media::lead_in::LeadIn;
 use crate::media::programme::Programme;
 use crate::media::{FrameRate, Resolution};

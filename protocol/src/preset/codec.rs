@@ -8,7 +8,7 @@ use bincode::error::{DecodeError, EncodeError};
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::format_level::Only;
+use crate::format_level::Only;
 use crate::media::Resolution;
 
 /// Video codec of a proxy. `h264_intra` is H.264 in which every frame is a keyframe. `h264` is a
@@ -107,8 +107,8 @@ bincode::impl_borrow_decode!(EditCodec);
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cluster::format_level::FormatLevel;
     use crate::codec::{decode, encode_at};
+    use crate::format_level::FormatLevel;
 
     #[test]
     fn only_h264_needs_format_level_3() {

@@ -8,7 +8,7 @@ pub mod template;
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::format_level::Since;
+use crate::format_level::Since;
 use crate::id::BlobHash;
 use crate::media::Resolution;
 use crate::media::probe::{Probe, VideoTrack};

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bincode::{Decode, Encode};
 
 pub use super::card_rules::Rules;
-use crate::cluster::format_level::Since;
+use crate::format_level::Since;
 use crate::id::{BlobHash, CardId, ProjectId};
 
 /// Maximum length of a path on a card in bytes.

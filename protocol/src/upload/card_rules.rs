@@ -5,7 +5,7 @@
 use super::card::{
     AUDIO_EXTENSIONS, RAW, VIDEO_EXTENSIONS, has_extension, is_sidecar_path, shortened, split, stem,
 };
-use crate::cluster::format_level::FormatLevel;
+use crate::format_level::FormatLevel;
 
 /// File extensions that are imported as videos from format level 3.
 const LEVEL_3_VIDEO_EXTENSIONS: [&str; 12] = [

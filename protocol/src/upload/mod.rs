@@ -20,8 +20,8 @@ mod storage;
 use bincode::{Decode, Encode};
 
 use crate::api_token::Secret;
-use crate::cluster::format_level::Since;
 use crate::error_code::ErrorCode;
+use crate::format_level::Since;
 use crate::id::{BlobHash, ProjectId, UploadId, VideoId};
 use crate::time::Timestamp;
 use crate::upload::card::Place;

@@ -2,7 +2,6 @@
 
 use protocol::api_token::Secret;
 use protocol::blob::{Credit, Pacing, RangeResponse, ReadRange};
-use protocol::cluster::format_level::{Only, Since};
 use protocol::cluster::node_status::{
     Hold, Link, PauseReason, SiteTraffic, StatusReport, VitalsReply,
 };
@@ -10,6 +9,7 @@ use protocol::cluster::throughput::{Processor, Product, SourceKind, Throughput};
 use protocol::cluster::{bandwidth, ca, join, raft, rendition, result};
 use protocol::error_code::ErrorCode;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::{Only, Since};
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::http::job::LogLine;
 use protocol::id::{BlobHash, CardId, JobId, NodeId, UploadId, VideoId};

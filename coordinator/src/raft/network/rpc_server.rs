@@ -5,9 +5,9 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use openraft::Instant as _;
 use openraft::raft::{AppendEntriesRequest, VoteRequest, VoteResponse};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::raft::{Answer, Kind, Request};
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use tracing::{error, warn};
 

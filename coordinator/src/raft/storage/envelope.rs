@@ -12,7 +12,7 @@ use std::path::Path;
 use catalog::Catalog;
 use catalog::cluster::settings::Settings;
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{ProjectId, SearchId};
 use protocol::time::Timestamp;
 

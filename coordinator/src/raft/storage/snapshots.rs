@@ -13,8 +13,8 @@ use std::sync::Mutex;
 use std::sync::mpsc::sync_channel;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use tracing::{info, warn};
 

@@ -12,7 +12,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::node::{Instance, Node};
 use futures::future::BoxFuture;
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::NodeId;
 use tokio::time::sleep;
 use tracing::{debug, warn};

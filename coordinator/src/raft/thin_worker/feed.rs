@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::Timestamp;
 use tokio::sync::watch;

@@ -128,7 +128,7 @@ impl Attempt {
                 objects,
                 size_bytes,
                 frames,
-                bad_frames: protocol::cluster::format_level::Since(0),
+                bad_frames: protocol::format_level::Since(0),
             })
         };
         match unit {

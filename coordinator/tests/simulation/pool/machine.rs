@@ -6,9 +6,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use protocol::cluster::format_level::Since;
 use protocol::cluster::node_status::StatusReport;
 use protocol::cluster::throughput::Throughput;
+use protocol::format_level::Since;
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Timestamp;
 use testkit::cluster::status_report;

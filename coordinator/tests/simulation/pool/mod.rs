@@ -23,7 +23,7 @@ use catalog::library::video::Status;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Reply};
 use coordinator::raft::Error;
-use protocol::cluster::format_level::{FormatLevels, Only};
+use protocol::format_level::{FormatLevels, Only};
 use protocol::id::{BlobHash, NodeId};
 use tokio::time::{Instant, sleep};
 
@@ -148,7 +148,7 @@ impl Farm {
             filename: format!("{number}.mp4"),
             size_bytes: attempt::bytes_of(costs::SOURCE_KBPS, seconds * 1000),
             node: HOLDERS[0],
-            sequence: protocol::cluster::format_level::Since(None),
+            sequence: protocol::format_level::Since(None),
         };
         let complete = CompleteUpload {
             upload,

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, PersonId, ProjectId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -429,7 +429,7 @@ impl Catalog {
         // token's name can be reused.
         let id = format!("{} {}", token.created_at.as_millis(), token.name);
         let writer = AuthorId::Token(Only(BlobHash::of(id.as_bytes())));
-        (self.level >= protocol::cluster::format_level::FormatLevel::THIRD).then_some(writer)
+        (self.level >= protocol::format_level::FormatLevel::THIRD).then_some(writer)
     }
 
     pub fn api_tokens(&self) -> impl Iterator<Item = &ApiToken> {

@@ -1,6 +1,6 @@
 //! Pure: audit log actions, each with its stored name, audience and text.
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::{PersonId, ProjectId};
 
 use super::audit_log::Entry;

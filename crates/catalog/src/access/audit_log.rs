@@ -8,7 +8,7 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::time::Timestamp;
 

@@ -1,7 +1,7 @@
 //! Pure: identifies the caller on whose behalf a command runs.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{BlobHash, GuestId, NodeId, PersonId, ProjectId, ShareId};
 
 /// The caller on whose behalf a command is proposed. There is deliberately no default: the node has

@@ -4,7 +4,7 @@
 //! data. In that case the proposing node checks the newer, safer rules itself. Where possible, it
 //! also replaces the command with a sequence of older commands that has the safer effect.
 
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 
 use super::caller::Caller;
 use super::users::{MoveVideos, UserCommand};

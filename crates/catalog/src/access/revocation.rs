@@ -1,6 +1,6 @@
 //! Pure: identifies the commands that can revoke access.
 
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 
 use super::api_token::AccessCommand;
 use crate::Command;

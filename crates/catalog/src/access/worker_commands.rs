@@ -3,7 +3,7 @@
 //! A worker can be a laptop that its owner takes home, or a machine of a shared render farm. Access
 //! to that machine must not allow anyone to act on behalf of users or other nodes.
 
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{GenerationId, NodeId};
 use protocol::job::Unit;
 use protocol::media::probe_check;

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, FormatLevels};
+use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
@@ -116,7 +116,7 @@ impl Catalog {
 
 #[cfg(test)]
 mod tests {
-    use protocol::cluster::format_level::Only;
+    use protocol::format_level::Only;
 
     use super::*;
     use crate::{Command, Stamp};

@@ -1,7 +1,7 @@
 //! Pure: node records as announced by the nodes.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since, Version};
+use protocol::format_level::{FormatLevel, Since, Version};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::http::cluster::node::NodeRemoval;
 use protocol::http::library::original::CopyShortfall;
 use protocol::id::NodeId;

@@ -8,7 +8,7 @@ use crate::render::generation::{Stage, UnitState};
 use crate::render::job::State;
 use crate::snapshot::Record;
 use crate::{Catalog, Command, Stamp};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 
 use crate::command::{LoseUnit, ReleaseJob};
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::media::Ladder;
 use protocol::time::Span;
 use protocol::upload::card::is_raw;

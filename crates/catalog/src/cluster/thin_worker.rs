@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, ProxyId, VideoId};
 use protocol::job::Unit;
 use protocol::preset::Lut;

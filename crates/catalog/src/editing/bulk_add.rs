@@ -4,8 +4,8 @@
 //! run performs the usual checks, at a cost that doesn't depend on the size of the library.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::VideoId;
 
 use crate::Catalog;

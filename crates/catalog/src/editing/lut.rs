@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::BlobHash;
 use protocol::preset::{Lut, LutPart};
 use protocol::time::{Span, Timestamp};

@@ -1,7 +1,7 @@
 //! Pure: the star rating and the description of a video.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::VideoId;
 
 use super::tags::LABELLED_MAX;

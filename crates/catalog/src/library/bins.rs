@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BinId, ProjectId};
 use protocol::time::Timestamp;
 use roaring::{MultiOps as _, RoaringBitmap};

@@ -1,8 +1,8 @@
 //! Pure: changes the free-form fields of a video.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
 use protocol::fields::{self, Changes};
+use protocol::format_level::Only;
 use protocol::id::VideoId;
 
 use crate::context::Context;

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, NodeId, ProjectId, VideoId};
 use protocol::job::Priority;
 use protocol::time::Timestamp;

@@ -6,7 +6,7 @@
 //! and share the file: one owns the path, and the other follows it.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::upload::card::check_path;
 

@@ -3,7 +3,7 @@
 //! The video keeps playing and keeps its frame numbers. Only the timecode, reel, recording metadata,
 //! colour tags and byte offsets are taken from the new probe.
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::job::Priority;
 use protocol::media::probe::Probe;
 

@@ -4,9 +4,9 @@ use crate::command::RenameVideo;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
 use protocol::fields::Fields;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, GenerationId, NodeId, ProjectId, RuleId, UploadId, VideoId};
 use protocol::media::probe::Probe;
 use protocol::time::Timestamp;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{BlobHash, JobId, NodeId, VideoId};
 
 use crate::Catalog;

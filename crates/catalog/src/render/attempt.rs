@@ -3,8 +3,8 @@
 use crate::command::{FailJob, FinishJob, ReleaseJob};
 use std::sync::Arc;
 
-use protocol::cluster::format_level::FormatLevel;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId};
 use protocol::job::{Priority, Unit};
 use protocol::media::probe::Probe;

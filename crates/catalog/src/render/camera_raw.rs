@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::failure::Failure;
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::VideoId;
 use protocol::upload::card;
 

@@ -4,8 +4,8 @@
 
 use std::mem;
 
-use protocol::cluster::format_level::Since;
 use protocol::cluster::throughput::Processor;
+use protocol::format_level::Since;
 use protocol::id::NodeId;
 use protocol::job::Progress;
 use protocol::time::Timestamp;

@@ -2,7 +2,7 @@
 //!
 //! Without pruning, finished jobs would make up more than half of the catalogue.
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::JobId;
 
 use super::generation::Stage;

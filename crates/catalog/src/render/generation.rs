@@ -4,7 +4,7 @@
 use crate::command::{LoseUnit, PublishUnit};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;

@@ -2,9 +2,9 @@
 
 use crate::command::{AssignJob, RenewLease};
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::cluster::throughput::Processor;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{GenerationId, JobId, NodeId, VideoId};
 use protocol::job::{Priority, Progress, Unit};
 use protocol::time::Timestamp;

@@ -2,7 +2,7 @@
 
 use std::slice;
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::job::Priority;
 use protocol::media::probe::Probe;

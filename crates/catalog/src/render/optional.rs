@@ -2,8 +2,8 @@
 //!
 //! The failed unit is removed from its generation, so publishing and playback need no special case.
 
-use protocol::cluster::format_level::FormatLevel;
 use protocol::failure::Failure;
+use protocol::format_level::FormatLevel;
 use protocol::job::Unit;
 
 use super::generation::Generation;

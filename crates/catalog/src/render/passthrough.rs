@@ -111,7 +111,7 @@ pub(crate) fn keys(entries: &[u32], cuts: &[u64], end: u64, apart: u64) -> Vec<u
 
 #[cfg(test)]
 mod tests {
-    use protocol::cluster::format_level::Since;
+    use protocol::format_level::Since;
     use protocol::media::Resolution;
 
     use super::*;

@@ -3,7 +3,7 @@
 //! A top-level comment is stored as a `Marker`, and a reply as a `Comment`.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::http::library::sequence::AppliedSettings;
 use protocol::id::{BlobHash, ClipId, ProjectId, ProxyId, ShareId, VideoId};
 use protocol::media::FrameRange;

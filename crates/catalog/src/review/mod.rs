@@ -15,7 +15,7 @@ pub mod comment;
 mod tables;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{BinId, ClipId, CommentId, MarkerId, SearchId, StrokeId, VideoId};
 
 use super::Catalog;

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{BinId, ClipId, GuestId, PersonId, ProjectId, ShareId, StringoutId, VideoId};
 use protocol::review_link::Download;
 use protocol::time::Timestamp;

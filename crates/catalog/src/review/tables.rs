@@ -1,7 +1,7 @@
 //! Pure: the records of review links, versions, approvals, drawings and inboxes.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 
 use super::approval::{ApprovalTable, Verdict};
 use super::carry_comments::{Carry, CarryTable};

@@ -1,7 +1,7 @@
 //! Pure: the commands that change image sequences.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{BlobHash, GenerationId, NodeId, ProjectId, VideoId};
 use protocol::job::Unit;
 use protocol::sequence::name::Pattern;

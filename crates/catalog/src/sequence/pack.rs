@@ -3,7 +3,7 @@
 //! A pack stays in the library while its sequence is in the trash, and is deleted with it.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::http::library::original::SafetyState;
 use protocol::id::{ProjectId, VideoId};
 

@@ -9,7 +9,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::{self, Place, Rules};

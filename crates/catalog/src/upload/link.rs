@@ -4,7 +4,7 @@
 //! that account, and the only command that it can issue opens an upload.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, PersonId, ProjectId, UploadId, UploadLinkId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;

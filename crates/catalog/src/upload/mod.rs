@@ -8,7 +8,7 @@ pub mod resume;
 pub mod span;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;

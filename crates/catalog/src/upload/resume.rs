@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::upload::FileKey;
 

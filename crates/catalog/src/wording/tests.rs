@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::preset;
 
 use super::{Rejection, capture, fill, reword, size, split, table};

@@ -15,7 +15,7 @@ use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::{Job, Kind, State};
 use catalog::{Catalog, Rejection, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{NodeId, VideoId};
 use protocol::media::FrameRate;
 use protocol::media::probe::{Probe, VideoTrack};

@@ -6,8 +6,8 @@ use catalog::command::{AssignJob, FailJob};
 use catalog::library::video::Status;
 use catalog::render::job::State;
 use catalog::upload::card::{AddFile, CardCommand};
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::NodeId;
 use protocol::upload::card::Place;
 use testkit::world::{World, add, at_ms, card_id, complete, finish_probe, node, probe, video_id};
@@ -32,8 +32,8 @@ impl Card {
         let name = path.rsplit('/').next().expect("a name");
         add(&mut self.0, number, name, 1000);
         let place = Place {
-            files: protocol::cluster::format_level::Since(None),
-            expected: protocol::cluster::format_level::Since::default(),
+            files: protocol::format_level::Since(None),
+            expected: protocol::format_level::Since::default(),
             card: card_id(1),
             name: "A001".to_owned(),
             path: path.to_owned(),

@@ -4,7 +4,7 @@ use catalog::cluster::format_level::RaiseLevel;
 use catalog::library::fields::ChangeFields;
 use catalog::library::query::VideoQuery;
 use catalog::{Command, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{NodeId, VideoId};
 use testkit::world::{node, video_id};
 

@@ -6,7 +6,7 @@ use catalog::render::finished_jobs::KEPT;
 use catalog::render::job::{Job, Kind, Phase};
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{GenerationId, JobId};
 use testkit::world::{World, add, at_ms, complete, finish_probe, node, probe, rendered, video_id};
 

@@ -9,7 +9,7 @@ use catalog::library::video::{Status, Video};
 use catalog::render::job::Phase;
 use catalog::render::scheduler::{Forecast, View, waiting_because};
 use catalog::{Command, Rejection, Reply};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{NodeId, VideoId};
 use protocol::job::Priority;
 use testkit::world::{World, at_ms, blob, finish_probe, fresh_reports, node, probe, video_id};

@@ -6,7 +6,7 @@ use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::video::Video;
 use catalog::render::job::{Job, Kind, State};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::NodeId;
 use protocol::media::probe::Probe;
 use testkit::world::{World, at_ms, blob, node, probe, video_id};

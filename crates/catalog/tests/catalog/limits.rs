@@ -3,8 +3,8 @@
 use catalog::command::{FinishJob, JobResult};
 use catalog::limits::fit_into_command;
 use catalog::{Command, Request};
-use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::codec;
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{JobId, NodeId};
 use protocol::media::probe::{Keyframes, Probe, Recording, Seeking, SubtitleTrack};
 use protocol::media::probe_check;

@@ -12,7 +12,7 @@ use catalog::render::job::Phase;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{CreateComment, CreateMarker};
 use proptest::prelude::*;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{ProjectId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::probe::SourceTimecode;

@@ -9,7 +9,7 @@ use catalog::review::approval::Reviewer;
 use catalog::review::comment::CreateComment;
 use catalog::review::pending_approval::RequestApproval;
 use catalog::{Catalog, Command, Reply};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::PersonId;
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};

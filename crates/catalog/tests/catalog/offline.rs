@@ -16,8 +16,8 @@ use catalog::upload::offline::{
     ADOPT_WITHIN, CardReport, EmptyFile, File, HoldReason, Item, SignIn,
 };
 use catalog::{Catalog, Command, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::codec;
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{GenerationId, NodeId, ProjectId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;

@@ -14,7 +14,7 @@ use catalog::placement::{MarkDamaged, RetireCopy, SafetyFilter, SiteRulesChange}
 use catalog::render::job::Phase;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Catalog, Command, Rejection, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::http::cluster::node::NodeRemoval;
 use protocol::http::library::original::{CopyShortfall, OriginalSafety, SafetyState};
 use protocol::id::{NodeId, ProjectId};

@@ -6,8 +6,8 @@ use catalog::snapshot::Record;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Stamp};
 use proptest::prelude::*;
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
+use protocol::format_level::{FormatLevel, Only};
 use protocol::time::Span;
 use testkit::world::{World, at_ms, bytes_of, some_command};
 
@@ -162,7 +162,7 @@ fn a_broken_catalogue_is_noticed() {
         filename: "a.mp4".to_owned(),
         size_bytes: 1,
         node: protocol::id::NodeId(1),
-        sequence: protocol::cluster::format_level::Since(None),
+        sequence: protocol::format_level::Since(None),
     });
     world.apply(at_ms(0), open);
     world.assert_invariants();

@@ -20,7 +20,7 @@ use catalog::review::review_link::{ShareCommand, ShareItem};
 use catalog::review::version::AddVersion;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Command, Rejection, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{GuestId, ProjectId, StackId, StrokeId, VideoId};
 use protocol::preset::Lut;
 use protocol::review_link::{Point, Shape};

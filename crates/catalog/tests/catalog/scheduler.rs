@@ -20,10 +20,10 @@ use catalog::render::scheduler::{Decision, Forecast, View, plan};
 use catalog::snapshot::Record;
 use catalog::upload::OpenUpload;
 use proptest::prelude::*;
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::cluster::node_status::PauseReason;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::FailureClass;
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{BinId, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::time::{Span, Timestamp};
@@ -616,7 +616,7 @@ fn whatever_nodes_do_all_videos_become_ready() {
             filename: format!("{number}.mp4"),
             size_bytes: 1000,
             node: NodeId(1),
-            sequence: protocol::cluster::format_level::Since(None),
+            sequence: protocol::format_level::Since(None),
         });
         world.apply(at_ms(0), open).reply.unwrap();
         let complete = Command::CompleteUpload(CompleteUpload {
@@ -708,7 +708,7 @@ fn a_flood_of_renders_does_not_hide_a_probe() {
             filename: "a.mp4".to_owned(),
             size_bytes: 1,
             node: NodeId(1),
-            sequence: protocol::cluster::format_level::Since(None),
+            sequence: protocol::format_level::Since(None),
         });
         world.apply(at_ms(0), open).reply.unwrap();
         let complete = Command::CompleteUpload(CompleteUpload {

@@ -30,8 +30,8 @@ use catalog::upload::resume::{
     AdoptOriginal, Gathered, IngestCommand, Mirror, MirrorUpload, MoveUpload, OpenWithKey,
 };
 use catalog::{Outcome, Rejection, Reply};
-use protocol::cluster::format_level::Since;
 use protocol::failure::FailureClass;
+use protocol::format_level::Since;
 use protocol::id::{ClipId, GenerationId, JobId, NodeId, ProxyId, VideoId};
 use protocol::job::{Priority, Progress, Unit};
 use protocol::marker::Colour;

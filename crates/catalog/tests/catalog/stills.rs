@@ -7,7 +7,7 @@ use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::library::video::Status;
 use catalog::limits::check_supported;
 use catalog::upload::card::{AddFile, CardCommand};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::NodeId;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;

@@ -3,7 +3,7 @@
 use catalog::command::CreateClip;
 use catalog::transaction::{Chunk, Transaction, TransactionCommand};
 use catalog::{Catalog, Command, Rejection, Reply};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
 use testkit::world::{

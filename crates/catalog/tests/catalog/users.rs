@@ -23,7 +23,7 @@ use catalog::review::comment::CreateMarker;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Rejection, Reply, Stamp, invariant};
 use proptest::prelude::*;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, GroupId, NodeId, PersonId, ProjectId, SearchId, VideoId};
 use protocol::role::AccessLevel;
 use testkit::world::{at_ms, bin_id, blob, bytes_of, marker_id, upload_id, video_id};

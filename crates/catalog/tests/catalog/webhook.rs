@@ -12,7 +12,7 @@ use catalog::notify::webhook::{
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeMarker, CreateMarker};
 use catalog::{Catalog, Command, Rejection, Reply, Stamp};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{MessageId, NodeId, WebhookId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;

@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use protocol::cluster::format_level::Since;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::Since;
 use protocol::id::BlobHash;
 use protocol::media::manifest::{
     Cell, KeyframeRange, Manifest, Object, PeakLevel, Peaks, Segment, Sheet, Still, Track,

@@ -2,8 +2,8 @@
 
 use std::time::Instant;
 
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
+use protocol::format_level::Since;
 use protocol::gpu::{Comparison, Gpu, Stages};
 use protocol::media::manifest::Track;
 use protocol::media::{FrameRange, Rendition, Resolution};

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use proptest::sample::select;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::gpu::{Api, Decoder, Filters, Gpu, GpuEncoder, Stages};
 use protocol::media::probe::{Colour, Probe, VideoTrack};
 use protocol::media::{FrameRange, Rendition, Resolution, VideoCodec};

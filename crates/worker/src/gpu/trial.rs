@@ -8,8 +8,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use gst::prelude::*;
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
+use protocol::format_level::Since;
 use protocol::gpu::{Api, Decoder, Filters, Gpu, GpuEncoder};
 use protocol::media::{Rendition, Resolution, VideoCodec};
 use protocol::worker::{Encoder, Output};

@@ -434,7 +434,7 @@ pub(crate) fn scale(rendition: &Rendition, is_8_bit: bool) -> String {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use protocol::cluster::format_level::Since;
+    use protocol::format_level::Since;
     use protocol::media::{FrameRange, Resolution};
     use testkit_base::probe::ProbeBuilder;
 

@@ -5,8 +5,8 @@
 
 use std::path::Path;
 
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
+use protocol::format_level::Since;
 use protocol::media::FrameRate;
 use protocol::media::probe::{
     AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack,

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use gst::prelude::*;
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
+use protocol::format_level::Since;
 use protocol::media::Resolution;
 use protocol::media::probe::{
     AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack, Web, display_size,

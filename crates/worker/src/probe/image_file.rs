@@ -4,8 +4,8 @@
 
 use std::io::Read as _;
 
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
+use protocol::format_level::Since;
 use protocol::media::probe::{Colour, Found, Keyframes, Probe, VideoTrack, Web};
 use protocol::worker::Request;
 

@@ -30,8 +30,8 @@ mod web;
 
 use std::path::Path;
 
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
+use protocol::format_level::Since;
 use protocol::media::probe::{
     AudioTrack, Found, Keyframes, Probe, Seeking, SubtitleTrack, VideoTrack,
 };

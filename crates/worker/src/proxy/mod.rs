@@ -1,6 +1,5 @@
 //! Creates an edit proxy or a review file, and verifies it by decoding every frame.
 
-mod effects;
 mod encoder;
 mod file;
 pub mod pipeline;

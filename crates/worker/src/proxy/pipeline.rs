@@ -13,7 +13,7 @@
 use std::fmt::Write as _;
 
 use gst_video::VideoFormat;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::gpu::Gpu;
 use protocol::media::probe::{AudioTrack, Colour, Probe, VideoTrack};
 use protocol::media::{Rendition, Resolution};

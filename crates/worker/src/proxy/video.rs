@@ -15,7 +15,6 @@ use protocol::media::{FrameRange, FrameRate, VideoCodec};
 use protocol::preset::{EditCodec, Lut};
 use protocol::subclip::Clock;
 
-use super::effects::{self, Painter};
 use super::encoder;
 use super::prores::Prores;
 use super::verify::{self, Comparison, Feed, Readback};
@@ -28,6 +27,7 @@ use crate::verify::fingerprint::Fingerprint;
 use crate::verify::frame_check::FrameCheck;
 use crate::video::constant_rate;
 use crate::video::frame_range::{self, FrameNumbering, Timing};
+use crate::video::overlays::{self, Painter};
 
 /// The output of the encoders.
 #[derive(Debug)]
@@ -191,8 +191,8 @@ fn check_not_black(source: &[Fingerprint], encoded: &[Fingerprint]) -> Result<()
 fn install_lut_and_name(task: &Plan, filename: &str, running: &Running) -> Result<(), Failure> {
     if task.preset.burn_in.name {
         let caption = running.element(Pipeline::NAME_OVERLAY)?;
-        let area = effects::TextArea::of(&task.format);
-        caption.set_property("data", effects::text_overlay(area, task.size, filename));
+        let area = overlays::TextArea::of(&task.format);
+        caption.set_property("data", overlays::text_overlay(area, task.size, filename));
     }
     if task.preset.lut.is_none() {
         return Ok(());
@@ -213,7 +213,7 @@ pub(crate) fn install_lut(lut: Lut, running: &Running) -> Result<(), Failure> {
         if let (Some(gst::PadProbeData::Buffer(buffer)), Some(of)) = (&mut info.data, video_info) {
             let buffer = buffer.make_mut();
             if let Ok(mut frame) = gst_video::VideoFrameRef::from_buffer_ref_writable(buffer, &of) {
-                effects::apply_lut(&lut, &mut frame);
+                overlays::apply_lut(&lut, &mut frame);
             }
         }
         gst::PadProbeReturn::Ok
@@ -234,7 +234,7 @@ fn install_overlays(
     let pad = pad.ok_or_else(|| internal("the timecode element has no source pad"))?;
     let with_timecode = task.preset.burn_in.timecode;
     let clock = Clock::of(&task.probe);
-    let area = effects::TextArea::of(&task.format);
+    let area = overlays::TextArea::of(&task.format);
     let rate = task.probe.video.frame_rate;
     let painter = task.preset.overlays.as_deref();
     let painter = painter.map(|it| Painter::new(task, it)).transpose()?;
@@ -282,7 +282,7 @@ fn install_overlays(
         }
         if with_timecode {
             draw(buffer, &of, |frame| {
-                effects::burn_timecode(area, clock.as_ref(), index, frame);
+                overlays::burn_timecode(area, clock.as_ref(), index, frame);
             });
         }
         record(buffer);

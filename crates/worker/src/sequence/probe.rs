@@ -3,8 +3,8 @@
 //! The catalogue replaces the frame rate, the length and the transform according to the settings.
 
 use frames::{Frame, Metadata};
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
+use protocol::format_level::Since;
 use protocol::media::probe::{Colour, Found, Keyframes, Probe, VideoTrack, Web, display_size};
 use protocol::media::{FrameRate, Resolution};
 use protocol::sequence::colour::{ColourSpace, Transform, View};

@@ -1,6 +1,6 @@
 //! Adds to a probe result whether its file is joined with others, or could be.
 
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::media::probe::{Ends, Probe};
 use protocol::worker::Request;
 

@@ -6,7 +6,7 @@
     clippy::iter_over_hash_type
 )]
 
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::gpu::Gpu;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};

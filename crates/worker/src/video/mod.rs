@@ -10,6 +10,7 @@ pub(crate) mod frame_range;
 pub(crate) mod full_range;
 pub(crate) mod half_prores;
 pub mod hdr_to_sdr;
+pub(crate) mod overlays;
 pub(crate) mod placeholder;
 pub(crate) mod raw_rows;
 pub(crate) mod rgb_to_yuv;

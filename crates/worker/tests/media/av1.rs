@@ -9,7 +9,7 @@ use gst::glib;
 use gst::prelude::*;
 use gst::subclass::ElementMetadata;
 use gst::subclass::prelude::*;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::media::{FrameRange, VideoCodec};
 use protocol::worker::{Encoder, Output, Task};
 

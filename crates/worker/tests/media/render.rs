@@ -6,7 +6,7 @@ use std::path::Path;
 
 use gst::prelude::*;
 use media::verify;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::media::manifest::{Manifest, Segment, Track};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution, SHORTEST_SEGMENT_MS};

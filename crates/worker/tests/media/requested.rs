@@ -4,7 +4,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::media::manifest::Track;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{LadderTask, Task, Urgency};

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use media::verify;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::BlobHash;
 use protocol::media::manifest::Proxy;
 use protocol::preset::overlays::{Logo, Mask, Position};

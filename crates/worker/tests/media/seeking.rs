@@ -5,7 +5,7 @@ use std::fs;
 use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::worker::{LadderTask, Task, Urgency};

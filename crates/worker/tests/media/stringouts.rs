@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, FrameRate, Rendition, Resolution};

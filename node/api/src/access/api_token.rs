@@ -6,7 +6,7 @@ use catalog::access::api_token::{self, AccessCommand, SetQuota};
 use catalog::access::caller::Caller;
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, idempotency::side_step};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::access::api_token::{
     ApiToken, ChangeApiToken, CreateApiToken, NewApiToken, ReplaceSecret, TokenAccess,

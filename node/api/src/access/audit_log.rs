@@ -8,7 +8,7 @@ use catalog::access::caller::Principal;
 use catalog::upload::link::is_link_account;
 use catalog::{Catalog, Command};
 use node_publish::audit_archive::page::{self, Filter, Start};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::library::trash::HistoryEntry;
 use protocol::http::problem::Problem;

@@ -9,7 +9,7 @@ use catalog::access::api_token::AccessCommand;
 use catalog::access::branding::{LOGO_MAX_BYTES, SetBranding, logo_type};
 use catalog::access::caller::Caller;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::access::branding::{Branding, BrandingChange};
 use protocol::http::problem::Problem;
 use protocol::id::BlobHash;

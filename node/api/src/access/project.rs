@@ -11,7 +11,7 @@ use catalog::access::users::{
 use catalog::expectation::Subject;
 use catalog::placement::SiteRulesChange;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::access::users::{
     LosingVideo, Member as MemberBody, MemberLevel, MovePreview, Moved, MovingVideo, NewProject,

@@ -37,7 +37,7 @@ pub(crate) fn path(wanted: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use node_core::auth::oidc::form_encoded;
+    use node_auth::oidc::form_encoded;
 
     #[test]
     fn only_paths_of_this_site_are_followed() {

@@ -5,7 +5,7 @@ use axum::http::StatusCode;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeUser, CreateUser, Invite, UserCommand};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::http::Page;
 use protocol::http::access::users::{
     Group, GroupContent, Invitation, NewPerson, Person, PersonChange,

@@ -5,7 +5,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::ca::CaCommand;
 use catalog::cluster::membership::ClusterCommand;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::http::cluster::ca::{CaStatus, OldPoolToken};
 use protocol::http::problem::Problem;
 

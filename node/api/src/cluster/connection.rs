@@ -10,7 +10,7 @@ use catalog::access::users::Permissions;
 use catalog::cluster::node::Role;
 use coordinator::raft::Exclusion;
 use node_base::runtime::now;
-use node_core::node_status::Table;
+use node_cluster::node_status::Table;
 use protocol::http::cluster::site::{Connection, UnreachableSite};
 use protocol::id::{NodeId, ProjectId};
 use protocol::time::{Span, Timestamp};

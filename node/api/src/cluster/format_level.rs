@@ -1,8 +1,8 @@
 //! Serves `/api/v1/cluster/level`: the cluster's format level, and obstacles to raising it.
 
 use axum::extract::State;
-use node_core::cluster::format_level::begins_at;
-use protocol::cluster::format_level::FormatLevel;
+use node_cluster::format_level::begins_at;
+use protocol::format_level::FormatLevel;
 use protocol::http::cluster::{ClusterLevel, Obstacle};
 use protocol::http::problem::Problem;
 

@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use axum::response::Response;
-use node_core::telemetry::metrics;
+use node_telemetry::metrics;
 
 use super::{health, node, pool};
 use crate::state::Api;

@@ -8,7 +8,7 @@ use catalog::access::caller::Caller;
 use catalog::cluster::pool::{self, PoolCommand};
 use catalog::{Catalog, Command};
 use node_base::runtime::now;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::pool::{ChangePool, CreatePoolToken, NewPoolToken, Pool};

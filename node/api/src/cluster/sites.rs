@@ -6,8 +6,8 @@ use axum::extract::State;
 use catalog::Catalog;
 use catalog::cluster::node::{Node, Role};
 use node_base::runtime::now;
-use node_core::link;
-use node_core::node_status::Table;
+use node_cluster::node_status::Table;
+use node_storage::bandwidth;
 use protocol::cluster::node_status::{SiteTraffic, StatusReport};
 use protocol::http::Page;
 use protocol::http::cluster::site::{Backlog, Site};
@@ -77,7 +77,7 @@ impl Observer<'_> {
             unreachable_since: (reports().map(|report| report.at).max()).filter(|_| !reachable),
             rtt_us: self.rtt_us(name).filter(|_| reachable && !is_local),
             time_zone: settings.map_or_else(|| "UTC".to_owned(), |site| site.time_zone.clone()),
-            limit_bytes_per_s: settings.and_then(|site| link::limit_at(site, self.now)),
+            limit_bytes_per_s: settings.and_then(|site| bandwidth::limit_at(site, self.now)),
             sent_bytes_per_s: sum(&current, |traffic| traffic.sent_bytes_per_s),
             received_bytes_per_s: sum(&current, |traffic| traffic.received_bytes_per_s),
             to_send: Backlog {
@@ -112,7 +112,7 @@ impl Observer<'_> {
             let bytes = (backlog.originals_bytes).saturating_add(backlog.renditions_bytes);
             if bytes > 0 {
                 let settings = self.catalog.site(&site.name);
-                let time = link::time_to_transfer(settings, self.now, bytes, bytes_per_s)?;
+                let time = bandwidth::time_to_transfer(settings, self.now, bytes, bytes_per_s)?;
                 longest = longest.max(Some(time.as_millis().div_ceil(1000)));
             }
         }

@@ -9,7 +9,7 @@ use catalog::editing::audio_sync::{
 };
 use catalog::expectation::Subject;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::audio_sync::{FoundBy, NamedVideo, SoundChoice, SyncedSound};
 use protocol::http::problem::Problem;

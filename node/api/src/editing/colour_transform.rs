@@ -11,7 +11,7 @@ use media::colour_transforms::curves;
 use media::interchange::cube;
 use node_base::runtime::blocking;
 use node_render::colour_transform;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::editing::colour_transform::{self as body, ChosenFor, LookChange};
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;

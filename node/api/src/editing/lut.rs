@@ -4,8 +4,8 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::editing::proxy::ProxyCommand;
 use coordinator::raft::{self, Handle};
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
+use protocol::format_level::{FormatLevel, Only};
 use protocol::preset::{LUT_SIZE_MAX, Lut};
 
 /// Bytes reserved in a Raft log entry for the data around the LUT.

@@ -10,7 +10,7 @@ use catalog::review::comment::{
 use media::interchange;
 use media::interchange::read::markers::{self, Video};
 use node_base::runtime::blocking;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::http::editing::marker_import::{ListedMarker, MarkerList, MarkerOutcome};
 use protocol::http::problem::Problem;
 use protocol::id::{MarkerId, VideoId};

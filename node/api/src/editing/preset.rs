@@ -9,7 +9,7 @@ use catalog::editing::proxy::ProxyCommand;
 use catalog::{Catalog, Command};
 use media::interchange::cube;
 use node_base::runtime::blocking;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::http::editing::proxy::{Lut, Preset, PresetChange, Presets};
 use protocol::http::problem::Problem;
 use protocol::id::BlobHash;

@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::editing::proxy_rule::{ProxyCounts, PutRule, Rule, RuleCommand, RuleSelector};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::proxy_rule::{
     NewProxyRule, ProxyRule, ProxyRuleChange, ProxyRuleEstimate,

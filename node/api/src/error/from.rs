@@ -4,9 +4,9 @@ use axum::http::{HeaderValue, StatusCode, header};
 use catalog::Rejection;
 use coordinator::raft;
 use media::interchange;
-use node_core::auth::password;
-use node_core::edge;
-use node_core::origin;
+use node_auth::password;
+use node_storage::edge;
+use node_storage::origin;
 
 use super::{Blocked, Error, sentence};
 

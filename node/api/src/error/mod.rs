@@ -8,8 +8,8 @@ pub(crate) mod plain;
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use catalog::access::users::Permission;
-use node_core::auth::grant;
-use node_core::blob;
+use node_auth::signed_url::grant;
+use node_storage::blob;
 use protocol::http::problem::Problem;
 use protocol::id::{
     BinId, CardId, ClipId, CommentId, JobId, MarkerId, ProxyId, RuleId, SearchId, ShareId,

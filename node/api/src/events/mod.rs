@@ -21,7 +21,7 @@ use catalog::Effect;
 use catalog::access::users::Permissions;
 use changed::Changed;
 use futures::Stream;
-use node_core::telemetry::metrics;
+use node_telemetry::metrics;
 use pace::Pauses;
 use protocol::http::cluster::site::Connection;
 use protocol::http::event::Event;

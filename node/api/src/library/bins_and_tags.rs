@@ -12,7 +12,7 @@ use catalog::library::tags::SetLabels;
 use catalog::review::{OrderClips, ReviewCommand};
 use catalog::{Command, Rejection};
 use coordinator::raft::{self};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::editing::subclip::Clip;
 use protocol::http::problem::Problem;

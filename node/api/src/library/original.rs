@@ -14,7 +14,7 @@ use catalog::access::caller::{Caller, Principal};
 use catalog::library::in_place::Loss;
 use futures::stream::BoxStream;
 use media::checksum::Algorithm;
-use node_core::blob;
+use node_storage::blob;
 use protocol::http::library::original::SafetyState;
 use protocol::http::problem::Problem;
 use protocol::id::{BlobHash, VideoId};

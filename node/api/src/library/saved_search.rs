@@ -6,7 +6,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::library::saved_search::SaveSearch;
 use catalog::review::ReviewCommand;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::{NewSearch, SavedSearch};

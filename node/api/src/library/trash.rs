@@ -8,7 +8,7 @@ use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::library::trash::{TrashCommand, Trashed};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::library::trash::TrashedVideo;
 use protocol::http::library::video::Video;

@@ -7,7 +7,7 @@ use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::library::trash::{self, TrashCommand};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::subclip::Clip;
 use protocol::http::library::trash::TrashedClip;

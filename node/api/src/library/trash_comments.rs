@@ -6,7 +6,7 @@ use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::library::trash::{TrashCommand, TrashedThread};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::library::trash::TrashedComment;
 use protocol::http::problem::Problem;

@@ -22,7 +22,7 @@ use catalog::library::video::Status;
 use catalog::placement::SafetyFilter;
 use catalog::review::pending_approval::ReviewerFilter;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::http::Page;
 use protocol::http::library::video::{Video, VideoChange, VideoStatus};
 use protocol::http::problem::Problem;

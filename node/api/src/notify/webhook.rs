@@ -10,7 +10,7 @@ use catalog::notify::webhook::{
 use catalog::playback::Secret;
 use catalog::{Catalog, Command};
 use node_base::authority;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::webhook::{

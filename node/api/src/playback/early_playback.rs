@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use catalog::render::generation::Generation;
 use coordinator::raft::Handle;
 use media::hls::names;
-use node_core::playlists;
-use node_core::renditions::with_adopted_units;
+use node_storage::playlists;
+use node_storage::renditions::with_adopted_units;
 
 /// How long a request waits for the first segment of a rendition. Shorter than player timeouts.
 const TIMEOUT: Duration = Duration::from_secs(8);

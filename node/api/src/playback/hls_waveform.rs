@@ -7,7 +7,7 @@ use catalog::render::generation::{Generation, Stage};
 use media::hls::manifest::OBJECT_MAX_BYTES;
 use media::hls::names::{self, Kind};
 use media::hls::waveform;
-use node_core::playlists;
+use node_storage::playlists;
 
 use super::hls::{is_finished, manifests, whole};
 use super::hls_audio_sync::answer;

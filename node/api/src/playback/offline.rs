@@ -2,7 +2,7 @@
 
 use catalog::Catalog;
 use catalog::render::generation::{Generation, Stage};
-use node_core::renditions::{is_offline_render, with_adopted_units};
+use node_storage::renditions::{is_offline_render, with_adopted_units};
 use protocol::id::{NodeId, VideoId};
 
 /// The node that answers a request, which decides whether its players bypass the CDN.

@@ -8,8 +8,8 @@ use axum::response::Response;
 use catalog::render::generation::Generation;
 use media::hls::names::Kind;
 use node_base::runtime::blocking;
-use node_core::playlists::{self, Building, is_published, published_audio};
 use node_render::preview::rendering;
+use node_storage::playlists::{self, Building, is_published, published_audio};
 use protocol::job::Unit;
 
 use super::early_playback::Preview;

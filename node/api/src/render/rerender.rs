@@ -14,7 +14,7 @@ use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
 use catalog::{Command, Reply};
 use node_publish::{missing, mounted};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::job::{RenderAgain, RenderedAgain};
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;

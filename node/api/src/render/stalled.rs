@@ -9,7 +9,7 @@ use catalog::render::job::{Job, Kind};
 use catalog::render::scheduler::{self, Forecast, View};
 use coordinator::raft::scheduling::date;
 use node_base::runtime::now;
-use node_core::link::limit_at;
+use node_storage::bandwidth::limit_at;
 use protocol::http::library::video::Video;
 use protocol::id::{NodeId, VideoId};
 

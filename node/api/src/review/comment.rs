@@ -6,7 +6,7 @@ use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::{CommentChange, Marker, MarkerChange, NewComment, NewMarker};

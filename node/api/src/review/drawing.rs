@@ -8,7 +8,7 @@ use catalog::editing::bulk_add::Addition;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::CreateMarker;
 use catalog::review::drawing::Draw;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::problem::Problem;
 use protocol::http::review::Marker;
 use protocol::http::review::review_link::NewStroke;

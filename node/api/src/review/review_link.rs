@@ -9,7 +9,7 @@ use catalog::review::review_link::{
     ShareOptions, ShareSecret,
 };
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{self as body, NewShare, Share, ShareChange};

@@ -10,7 +10,7 @@ use catalog::review::approval::SetApproval;
 use catalog::review::pending_approval::RequestApproval;
 use catalog::review::version::AddVersion;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{

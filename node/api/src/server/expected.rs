@@ -2,7 +2,7 @@
 
 use catalog::Command;
 use catalog::expectation::{Expectation, Subject};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use serde::Deserialize;
 
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]

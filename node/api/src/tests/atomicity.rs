@@ -7,7 +7,7 @@ use catalog::command::RenameVideo;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::edit::{Edit, NewItem};
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::editing::stringout::Stringout;
 use serde_json::{Value, json};
 

@@ -3,8 +3,8 @@
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::library::in_place::{FileState, FoundFile, FoundFiles, InPlaceCommand, Mount};
-use protocol::cluster::format_level::{Only, Since};
 use protocol::cluster::node_status::StatusReport;
+use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::job::{Job, JobState, RenderedAgain};
 use protocol::http::library::video::Video;

@@ -3,8 +3,8 @@
 use std::net::SocketAddr;
 
 use bytes::Buf as _;
+use node_auth::public_certificate::{Certificate, HTTP3};
 use node_base::authority::Identity;
-use node_core::auth::public_certificate::{Certificate, HTTP3};
 use quinn::crypto::rustls::QuicClientConfig;
 use rustls::RootCertStore;
 use rustls::pki_types::CertificateDer;

@@ -15,7 +15,7 @@ use catalog::upload::link::{
 };
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::upload::link::{NewUploadLink, ReceivedFile, UploadLink, UploadLinkChange};
 use protocol::id::{BlobHash, UploadLinkId, VideoId};

@@ -9,7 +9,7 @@ use catalog::library::video::Video;
 use catalog::placement::Holding;
 use catalog::upload::card::Card;
 use node_ingest::upload::card_identity::successor;
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::http as body;
 use protocol::http::library::original::{CopyShortfall, SafetyState};
 use protocol::id::NodeId;

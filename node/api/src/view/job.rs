@@ -10,7 +10,7 @@ use catalog::render::job::{Job, Kind, Phase, State};
 use catalog::render::scheduler::{self, Forecast, View};
 use catalog::wording::reword;
 use coordinator::raft::scheduling::date;
-use node_core::link::limit_at;
+use node_storage::bandwidth::limit_at;
 use protocol::failure::Failure;
 use protocol::http as body;
 use protocol::id::{JobId, NodeId};

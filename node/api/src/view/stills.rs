@@ -2,8 +2,8 @@
 
 use catalog::Catalog;
 use catalog::library::video::Video;
-use node_core::playlists::is_published;
-use node_core::renditions::is_adopted;
+use node_storage::playlists::is_published;
+use node_storage::renditions::is_adopted;
 use protocol::http as body;
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use catalog::cluster::settings::RETRY_BACKOFF_MS;
 use catalog::limits::PRESETS_MAX;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::media::{KeepTop, Ladder, Lazy, Rung};
 use protocol::preset::{self, BurnIn, EditCodec};
 use protocol::upload::card::is_raw;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use catalog::Catalog;
 use catalog::cluster::settings::Settings;
 use catalog::library::trash::KEPT_FOR;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::preset::Preset;
 use serde_json::{Value, json};
 

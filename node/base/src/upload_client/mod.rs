@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use protocol::api_token::Secret;
-use protocol::cluster::format_level::Since;
 use protocol::error_code::ErrorCode;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::upload::Storage;
 use protocol::upload::card::Place;

@@ -9,7 +9,7 @@ use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::FileStamp;
 use node_base::listing::{self, Listing};
 use node_base::platform::slash_path;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::sequence::name::Arrival;
 use protocol::upload::card::{self, Clips, Place, check_path};

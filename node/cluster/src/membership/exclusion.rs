@@ -9,7 +9,7 @@ use futures::future::join_all;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
-use super::{Client, RefusalReason};
+use crate::{Client, RefusalReason};
 
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 
@@ -50,7 +50,7 @@ impl Service {
     async fn check(&self) -> std::io::Result<()> {
         let refusal = self.refusal.borrow().clone();
         let known = self.catalog.exclusion();
-        if refusal.is_some_and(|why| why.contains(super::peer::REMOVED)) {
+        if refusal.is_some_and(|why| why.contains(crate::peer::REMOVED)) {
             self.catalog.set_exclusion(Some(Exclusion::Removed));
             if !self.marker.exists() {
                 std::fs::File::create(&self.marker)?;

@@ -6,8 +6,8 @@ use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use node_base::authority::{self, Identity, MemoryKey};
 use node_base::runtime::now;
-use protocol::cluster::format_level::{FormatLevels, Only, Since};
 use protocol::cluster::join::{Answer, Request, Token};
+use protocol::format_level::{FormatLevels, Only, Since};
 use transport::DialError;
 
 use super::join::{Failures, OTHER_CLUSTER, connect, exchange};

@@ -26,11 +26,11 @@ use links::Links;
 pub use links::Speeds;
 use node_base::config::{Work, Zone};
 use node_base::runtime::{Reading, blocking, now};
-use protocol::cluster::format_level::Since;
 use protocol::cluster::node_status::{
     Fingerprints, Hold, PauseReason, SiteTraffic, StatusReport, VitalsReply, WrongPasswords,
 };
 use protocol::cluster::throughput::Throughput;
+use protocol::format_level::Since;
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{ClusterId, NodeId};
 use protocol::time::{Span, Timestamp};

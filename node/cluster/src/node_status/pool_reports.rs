@@ -6,8 +6,8 @@
     clippy::iter_over_hash_type
 )]
 
-use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::cluster::node_status::StatusReport;
+use protocol::format_level::{FormatLevel, Since};
 use protocol::frame;
 
 /// Clears the fields that a pool worker has no reason to set. Through them, it could lock users out

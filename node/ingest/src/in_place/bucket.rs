@@ -7,8 +7,8 @@ use futures::StreamExt;
 use node_base::config::ByteSize;
 use node_base::listing::filter::Filter;
 use node_base::listing::stable_files::is_unfinished;
-use node_core::blob::Fetcher;
-use node_core::origin::{Entry, Error, Origin};
+use node_storage::blob::Fetcher;
+use node_storage::origin::{Entry, Error, Origin};
 use protocol::id::VideoId;
 use protocol::upload::card::{Clips, is_audio, is_video};
 

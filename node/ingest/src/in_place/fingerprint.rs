@@ -9,7 +9,7 @@
 use std::ops::Range;
 
 use catalog::library::relink::Fingerprint;
-use node_core::blob::file_hash::FileHasher;
+use node_storage::blob::file_hash::FileHasher;
 use protocol::id::BlobHash;
 
 use super::essence::EssenceHasher;

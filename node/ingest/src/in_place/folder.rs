@@ -11,7 +11,7 @@ use node_base::listing::deliveries::Deliveries;
 use node_base::listing::filter::Filter;
 use node_base::listing::stable_files::{self, StabilityTracker};
 use node_base::runtime::blocking;
-use node_core::blob::in_place::{self, clamped};
+use node_storage::blob::in_place::{self, clamped};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::Clips;
 

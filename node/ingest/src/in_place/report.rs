@@ -8,7 +8,7 @@ use catalog::library::in_place::{AT_ONCE, FileState, FoundFile, FoundFiles, InPl
 use catalog::library::relink::{NewFile, NewFiles};
 use catalog::{Catalog, Command};
 use coordinator::raft;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{ProjectId, VideoId};
 use protocol::name::is_same;
 use protocol::upload::card::is_image;

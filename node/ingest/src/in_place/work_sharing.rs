@@ -2,7 +2,7 @@
 
 use catalog::cluster::node::Role;
 use coordinator::raft::Handle;
-use node_core::node_status::Table;
+use node_cluster::node_status::Table;
 use protocol::id::{NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;

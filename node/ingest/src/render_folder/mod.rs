@@ -22,7 +22,7 @@ use coordinator::raft;
 use node_base::listing::filter::Filter;
 use node_base::listing::frames::join;
 use node_base::runtime::blocking;
-use node_core::blob::in_place::state;
+use node_storage::blob::in_place::state;
 use protocol::id::VideoId;
 use protocol::sequence::complete::{self, Completeness};
 use protocol::sequence::name::Pattern;

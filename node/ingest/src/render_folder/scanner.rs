@@ -16,7 +16,7 @@ use node_base::listing::filter::Filter;
 use node_base::listing::frames::{FolderListing, list_folder, split};
 use node_base::listing::look;
 use node_base::listing::stable_files::FileStamp;
-use node_core::blob::in_place::clamped;
+use node_storage::blob::in_place::clamped;
 use protocol::sequence::name::Pattern;
 use protocol::time::{Span, Timestamp};
 use rustix::fs::inotify;

@@ -11,7 +11,7 @@ use catalog::sequence::command::PACKS_AT_ONCE;
 use catalog::sequence::pack::PackState;
 use catalog::sequence::{SequenceCommand, changed_ranges};
 use node_base::runtime::blocking;
-use node_core::sequence::ListChange;
+use node_storage::sequence::ListChange;
 use protocol::id::{BlobHash, VideoId};
 use protocol::sequence::list::FrameList;
 use protocol::sequence::name::Pattern;

@@ -2,7 +2,7 @@
 //!
 //! A merged pack is the concatenation of its sources, so it loses nothing. It replaces them in the
 //! frame list only when it has its required copies. After a restore,
-//! `node_core::blob::unmerge` relies on this layout to get the sources back.
+//! `node_storage::blob::unmerge` relies on this layout to get the sources back.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -16,7 +16,7 @@ use catalog::sequence::SequenceCommand;
 use catalog::sequence::command::MergePacks;
 use futures::StreamExt;
 use node_base::runtime::blocking;
-use node_core::sequence::ListChange;
+use node_storage::sequence::ListChange;
 use protocol::http::library::original::SafetyState;
 use protocol::id::{BlobHash, VideoId};
 use protocol::sequence::list::{Frame, FrameList, Location};

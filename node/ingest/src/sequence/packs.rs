@@ -7,7 +7,7 @@ use catalog::library::video::Video;
 use futures::StreamExt;
 use futures::stream::BoxStream;
 use node_base::runtime::blocking;
-use node_core::blob::{Fetcher, reading};
+use node_storage::blob::{Fetcher, reading};
 use protocol::id::{BlobHash, VideoId};
 use protocol::sequence::name::Pattern;
 use protocol::sequence::pack::{self, Index};

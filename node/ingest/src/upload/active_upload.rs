@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use node_base::runtime::{blocking, now};
-use node_core::blob::Store;
+use node_storage::blob::Store;
 use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::{ChunkHash, Layout};
 use tokio::sync::{OwnedRwLockReadGuard, RwLock, mpsc, oneshot, watch};

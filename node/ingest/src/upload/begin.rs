@@ -6,7 +6,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::upload::Upload;
 use node_base::runtime::{blocking, now};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name;
 use protocol::time::Timestamp;

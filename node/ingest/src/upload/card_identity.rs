@@ -14,7 +14,7 @@ use coordinator::raft;
 use node_base::card_manifest::{
     CardManifest, CardMatch, ID_PREFIX, ManifestFile, is_recording, sample_ranges,
 };
-use node_core::blob;
+use node_storage::blob;
 use protocol::id::{BlobHash, CardId, NodeId, ProjectId, VideoId};
 use protocol::name::is_same;
 use protocol::upload::card::Place;

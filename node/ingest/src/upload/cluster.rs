@@ -3,9 +3,9 @@
 use catalog::cluster::node::Role;
 use catalog::upload::Upload;
 use node_base::runtime::{blocking, now};
-use node_core::blob::Fetcher;
-use node_core::node_status;
-use protocol::cluster::format_level::Since;
+use node_cluster::node_status;
+use node_storage::blob::Fetcher;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, ClusterId, NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::{FileKey, Layout, NodeUploadStatus, PEERS_MAX, PeerAddress};

@@ -11,7 +11,7 @@ use catalog::{Command, Rejection, Reply};
 use coordinator::raft;
 use futures::{StreamExt, TryStreamExt};
 use node_base::runtime::blocking;
-use node_core::blob;
+use node_storage::blob;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name::is_same;
 use protocol::upload::card::Place;
@@ -174,7 +174,7 @@ impl Handle {
             filename: adopt.filename,
             size_bytes: adopt.size_bytes,
             node: catalogue.node(),
-            sequence: protocol::cluster::format_level::Since(None),
+            sequence: protocol::format_level::Since(None),
         };
         let is_stored =
             store_duplicate(catalogue, &self.inner().blobs, caller, open, blob, None).await?;

@@ -8,7 +8,7 @@ use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::Permissions;
 use catalog::cluster::node::{Node, Role};
 use node_base::runtime::now;
-use node_core::node_status;
+use node_cluster::node_status;
 use protocol::api_token::Secret;
 use protocol::id::{BlobHash, ProjectId};
 use protocol::time::Span;

@@ -148,7 +148,7 @@ pub enum Error {
     #[error(transparent)]
     Spool(#[from] spool::Error),
     #[error(transparent)]
-    Blob(#[from] node_core::blob::Error),
+    Blob(#[from] node_storage::blob::Error),
     #[error("the cluster could not accept the upload: {0}")]
     Catalogue(#[from] coordinator::raft::Error),
     #[error(transparent)]
@@ -172,7 +172,7 @@ impl Error {
         match self {
             Self::DiskFull => true,
             Self::Spool(spool::Error::Io { source, .. })
-            | Self::Blob(node_core::blob::Error::Io { source, .. })
+            | Self::Blob(node_storage::blob::Error::Io { source, .. })
             | Self::Pending(coordinator::offline::Error::Io(source)) => {
                 matches!(source.kind(), StorageFull | QuotaExceeded)
             }

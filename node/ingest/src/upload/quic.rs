@@ -8,8 +8,8 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{Stream, TryStreamExt};
-use protocol::cluster::format_level::Since;
 use protocol::error_code::ErrorCode;
+use protocol::format_level::Since;
 use protocol::id::UploadId;
 use protocol::upload::{
     Answer, CHUNK_SIZE, Finish, Known, Open, Opened, PROOF_LABEL, Put, REQUEST_MAX, Refused,

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
 use catalog::upload::OpenUpload;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::Place;

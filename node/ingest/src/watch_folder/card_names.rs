@@ -6,7 +6,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::upload::card::CardCommand;
 use node_base::listing::stable_files;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{CardId, ProjectId};
 use tracing::warn;
 

@@ -10,7 +10,7 @@ use catalog::library::in_place::FileState;
 use futures::Stream;
 use node_base::runtime::blocking;
 use node_base::upload_client::pack::Pack;
-use node_core::blob::in_place::state;
+use node_storage::blob::in_place::state;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use protocol::upload::{ChunkHash, FileKey, Layout};

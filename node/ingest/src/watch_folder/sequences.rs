@@ -14,7 +14,7 @@ use catalog::sequence::Origin;
 use catalog::sequence::pack::PackState;
 use node_base::listing::frames::FrameFilter;
 use node_base::runtime::{blocking, now};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::sequence::{FILE_MAX_BYTES, FrameNumber};
 use protocol::time::Timestamp;

@@ -14,8 +14,8 @@ use catalog::review::ReviewCommand;
 use coordinator::raft;
 use globset::GlobBuilder;
 use node_base::listing::filter::Filter;
-use node_core::blob::Store;
-use protocol::cluster::format_level::Only;
+use node_storage::blob::Store;
+use protocol::format_level::Only;
 use protocol::id::{BlobHash, NodeId, PersonId, ProjectId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
@@ -611,7 +611,7 @@ async fn a_file_that_is_imported_offline_is_tagged_and_moved_only_after_its_sync
     assert!(world.path("a.mov").exists(), "it is still waiting to sync");
     let items = world.catalogue.pending().own_items();
     assert_eq!(items.len(), 1);
-    let announce = node_core::blob::fixture::announce(NodeId(1), "");
+    let announce = node_storage::blob::fixture::announce(NodeId(1), "");
     world
         .catalogue
         .propose(Caller::Node, announce)
@@ -654,7 +654,7 @@ async fn a_held_file_is_moved_once_it_is_restored() {
     let name = "Coast".to_owned();
     let create = UserCommand::CreateProject(CreateProject { project, name });
     propose(Command::People(Only(create))).await.unwrap();
-    let announce = node_core::blob::fixture::announce(NodeId(1), "");
+    let announce = node_storage::blob::fixture::announce(NodeId(1), "");
     propose(announce).await.unwrap();
     let mut node = world.start(|options| {
         options.put_away = true;

@@ -6,7 +6,7 @@ use catalog::Catalog;
 use catalog::access::audit_log::Entry;
 use catalog::access::users::Permissions;
 use coordinator::raft::Handle;
-use node_core::origin::{Error, Origin};
+use node_storage::origin::{Error, Origin};
 use protocol::id::{ProjectId, VideoId};
 
 /// Maximum number of archive files that one request reads.

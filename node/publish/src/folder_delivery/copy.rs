@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures::StreamExt as _;
 use media::hls::{manifest, names};
 use node_base::runtime::blocking;
-use node_core::origin::{self, Origin};
+use node_storage::origin::{self, Origin};
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::Object;

@@ -18,9 +18,9 @@ use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Command, Reply};
 use coordinator::raft::Handle;
 use media::hls::names;
-use node_core::blob;
-use node_core::origin::Origin;
-use protocol::cluster::format_level::Only;
+use node_storage::blob;
+use node_storage::origin::Origin;
+use protocol::format_level::Only;
 use protocol::id::{BlobHash, CardId, ClipId, NodeId, ProxyId, UploadId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
@@ -89,13 +89,13 @@ impl Cluster {
             filename: path.rsplit('/').next().unwrap().to_owned(),
             size_bytes: path.len() as u64,
             node: ME,
-            sequence: protocol::cluster::format_level::Since(None),
+            sequence: protocol::format_level::Since(None),
         });
         self.propose(open).await;
         if let Some((card, name)) = card {
             let place = Place {
-                files: protocol::cluster::format_level::Since(None),
-                expected: protocol::cluster::format_level::Since::default(),
+                files: protocol::format_level::Since(None),
+                expected: protocol::format_level::Since::default(),
                 card: CardId::from_uuid(Uuid::from_u128(card)),
                 name: name.to_owned(),
                 path: path.to_owned(),

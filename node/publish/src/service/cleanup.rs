@@ -10,7 +10,7 @@ use catalog::access::caller::Caller;
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft;
 use media::hls::names;
-use node_core::playlists::is_replaced;
+use node_storage::playlists::is_replaced;
 use protocol::id::GenerationId;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};

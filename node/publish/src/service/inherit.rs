@@ -10,7 +10,7 @@ use coordinator::raft;
 use futures::future::try_join_all;
 use futures::stream::{self, FuturesUnordered, StreamExt as _, TryStreamExt as _};
 use media::hls::{manifest, names};
-use node_core::origin::Origin;
+use node_storage::origin::Origin;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Object};

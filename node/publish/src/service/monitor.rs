@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use node_core::origin::Problem;
+use node_storage::origin::Problem;
 use protocol::id::NodeId;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};

@@ -13,7 +13,7 @@ use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
 use catalog::{Catalog, Command};
 use coordinator::raft;
-use node_core::origin::{self, Origin};
+use node_storage::origin::{self, Origin};
 use protocol::id::{GenerationId, VideoId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};

@@ -13,7 +13,7 @@ use coordinator::raft;
 use coordinator::raft::Handle;
 use futures::stream::StreamExt as _;
 use media::hls::names;
-use node_core::origin::{self, Found, Origin, UnfinishedList};
+use node_storage::origin::{self, Found, Origin, UnfinishedList};
 use protocol::id::{BlobHash, GenerationId};
 
 pub use self::sweeper::{State, SweepOutcome, Sweeper, regularly};

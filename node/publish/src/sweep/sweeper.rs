@@ -8,7 +8,7 @@ use std::time::Duration;
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::now;
-use node_core::origin::Origin;
+use node_storage::origin::Origin;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 

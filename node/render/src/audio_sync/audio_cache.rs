@@ -14,7 +14,7 @@ use audio_sync::{BandAnalyser, Bands};
 use catalog::render::generation::Generation;
 use media::hls::{manifest, names, playlist};
 use node_base::runtime::blocking;
-use node_core::origin::Origin;
+use node_storage::origin::Origin;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;

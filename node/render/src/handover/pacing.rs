@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use catalog::Catalog;
-use node_core::link::{Class, Direction, Meter};
+use node_storage::bandwidth::{Class, Direction, Meter};
 use protocol::id::JobId;
 use tokio::sync::Mutex;
 

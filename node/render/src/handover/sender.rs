@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use coordinator::raft;
-use node_core::link::{Class, Direction, Link, Meter, Meters};
+use node_storage::bandwidth::{Class, Direction, Link, Meter, Meters};
 use protocol::cluster::alpn::peer_name;
 use protocol::cluster::result::{Offer, Reply, Request};
 use protocol::failure::Failure;

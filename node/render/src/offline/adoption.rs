@@ -4,7 +4,7 @@ use std::io;
 
 use catalog::upload::offline::File;
 use node_base::runtime::blocking;
-use node_core::renditions;
+use node_storage::renditions;
 
 use crate::outbox::{self, Durability, Outbox};
 

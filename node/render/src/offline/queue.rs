@@ -141,7 +141,7 @@ fn ordered_units(generation: &Generation) -> Vec<(Phase, Unit)> {
 pub(super) mod tests {
     use catalog::Catalog;
     use catalog::command::UnitTotals;
-    use protocol::cluster::format_level::FormatLevel;
+    use protocol::format_level::FormatLevel;
     use protocol::id::NodeId;
     use testkit::world::{at_ms, blob, probe, upload_id, video_id};
 

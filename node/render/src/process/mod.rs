@@ -28,7 +28,7 @@ use std::time::Duration;
 
 use ::worker::cpu_wait::SAMPLE_EVERY;
 use node_base::runtime::blocking;
-use node_core::test_overrides::shares_machine;
+use node_base::test_overrides::shares_machine;
 use protocol::failure::{Failure, FailureClass};
 use protocol::job::Progress;
 use protocol::worker::{self, Event, Output, Request, Urgency};

@@ -6,7 +6,7 @@
 use std::sync::{LazyLock, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use node_core::test_overrides::shares_machine;
+use node_base::test_overrides::shares_machine;
 use worker::cpu_wait::{CORES, Meter, Usage};
 
 /// The highest niceness while the priority is raised. A thread then gets a third as much CPU time

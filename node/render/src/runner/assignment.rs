@@ -12,7 +12,7 @@ use catalog::render::generation::UnitState;
 use catalog::render::job::Work;
 use catalog::{Catalog, Command};
 use coordinator::raft;
-use node_core::telemetry::metrics::{self, AttemptEnd};
+use node_telemetry::metrics::{self, AttemptEnd};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, JobId};
 use protocol::job::Unit;
@@ -218,7 +218,7 @@ async fn report(catalogue: &raft::Handle, mut command: Command) {
 mod tests {
     use catalog::command::{AssignJob, UnitTotals};
     use catalog::render::job::Phase;
-    use node_core::blob::fixture;
+    use node_storage::blob::fixture;
     use protocol::id::{BlobHash, NodeId};
     use protocol::time::Timestamp;
 
@@ -246,7 +246,7 @@ mod tests {
             objects: 0,
             size_bytes: 0,
             frames: 0,
-            bad_frames: protocol::cluster::format_level::Since(0),
+            bad_frames: protocol::format_level::Since(0),
         };
         let finish = Command::FinishJob(FinishJob {
             job,

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use bytes::Bytes;
 use catalog::sequence::unavailable::FramePolicy;
 use futures::future::BoxFuture;
-use node_core::sequence::{Error, Reader};
+use node_storage::sequence::{Error, Reader};
 use protocol::id::{BlobHash, VideoId};
 use protocol::preset::Lut;
 use protocol::sequence::FrameNumber;

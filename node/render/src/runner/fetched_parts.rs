@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use node_core::blob::{self, transfer};
+use node_storage::blob::{self, transfer};
 use protocol::id::BlobHash;
 use protocol::upload::CHUNK_SIZE;
 use protocol::worker::AvailableChunks;

@@ -14,7 +14,7 @@ use catalog::playback::DeliveryCommand;
 use coordinator::raft;
 use futures::stream::{self, StreamExt as _};
 use media::hls::{manifest, names};
-use node_core::origin::{self, Origin};
+use node_storage::origin::{self, Origin};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::BlobHash;
 use protocol::job::Unit;

@@ -1,9 +1,9 @@
 //! Checks the folder of the scheduled backups, and the age of the newest one.
 
+use crate::backups;
 use node_base::config::{self, Config};
 use node_base::runtime::now;
-use node_core::backups;
-use node_core::origin::check::Outcome;
+use node_storage::origin::check::Outcome;
 
 use super::{CheckResult, check_mount};
 

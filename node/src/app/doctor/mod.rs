@@ -10,14 +10,14 @@ use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use node_auth::oidc;
 use node_base::config;
 use node_base::config::Config;
-use node_core::auth::oidc;
-use node_core::mount::Mount;
-use node_core::origin::check;
-use node_core::origin::check::{Outcome, Step};
 use node_ingest::in_place;
 use node_publish::folder_delivery;
+use node_storage::mount::Mount;
+use node_storage::origin::check;
+use node_storage::origin::check::{Outcome, Step};
 
 pub(crate) use self::gpu_report::GpuReport;
 
@@ -36,7 +36,7 @@ const SYNCS: u32 = 8;
 pub(crate) async fn examine(
     config: &Config,
     node: &config::Node,
-    environment: node_core::origin::Environment<'_>,
+    environment: node_storage::origin::Environment<'_>,
     node_warnings: Option<&[String]>,
     mut tell: impl FnMut(Step),
 ) {
@@ -144,7 +144,7 @@ pub(crate) async fn examine(
 pub(crate) async fn check_origin(
     config: &Config,
     data_dir: &Path,
-    environment: node_core::origin::Environment<'_>,
+    environment: node_storage::origin::Environment<'_>,
     page: &str,
 ) -> check::Report {
     let mut report = Box::pin(check::run(&config.origin, data_dir, environment, page)).await;
@@ -349,7 +349,7 @@ fn place(path: &Path) -> CheckResult {
 async fn storage(
     section: &config::InPlace,
     data_dir: &Path,
-    environment: node_core::origin::Environment<'_>,
+    environment: node_storage::origin::Environment<'_>,
 ) -> Option<CheckResult> {
     if let Some(path) = &section.path {
         return Some(check_mount(path, place).await);
@@ -364,7 +364,7 @@ async fn bucket(
     section: &config::Bucket,
     filter: &node_base::listing::filter::Filter,
     data_dir: &Path,
-    environment: node_core::origin::Environment<'_>,
+    environment: node_storage::origin::Environment<'_>,
 ) -> CheckResult {
     let list = async {
         let bucket = super::in_place::open_bucket(section, data_dir, environment)?;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use node_base::config::{self, Config};
-use node_core::node_status::sample::Share;
+use node_cluster::node_status::sample::Share;
 use node_render::Hardware;
 use node_render::gpu::status;
 use node_render::process::{End, Launcher, TimeLimits};

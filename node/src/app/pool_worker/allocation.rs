@@ -10,7 +10,7 @@
 
 use std::path::PathBuf;
 
-use node_core::node_status::sample::Share;
+use node_cluster::node_status::sample::Share;
 
 /// Numbers of cores in the variables of common farm managers. The first valid one counts.
 const CORES: [&str; 6] = [

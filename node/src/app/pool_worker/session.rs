@@ -10,12 +10,13 @@ use catalog::access::caller::Caller;
 use catalog::cluster::pool::{Departure, PoolCommand};
 use coordinator::raft;
 use node_base::runtime::{Reading, now};
-use node_core::cluster::pool_join::Joined;
-use node_core::link::Link;
-use node_core::{blob, cluster, node_status};
+use node_cluster::membership::pool_join::Joined;
+use node_cluster::node_status;
 use node_render::{Preflight, handover};
+use node_storage::bandwidth::Link;
+use node_storage::blob;
 use protocol::cluster::alpn::{self, Protocol};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};
@@ -51,7 +52,7 @@ pub(super) struct Session {
     services: JoinSet<anyhow::Result<()>>,
     endpoint: quinn::Endpoint,
     catalog: raft::Handle,
-    refusal: cluster::RefusalReason,
+    refusal: node_cluster::RefusalReason,
     runner: node_render::Handle,
     /// The services that take jobs, which stop before the worker leaves.
     intake: [AbortHandle; 2],
@@ -71,7 +72,7 @@ impl Session {
             let tls = identity.peer_config(protocol.names())?;
             Ok(transport::Pool::new(endpoint.clone(), tls)?)
         };
-        let (client, refusal) = cluster::Client::new(pool(alpn::RAFT)?, cluster);
+        let (client, refusal) = node_cluster::Client::new(pool(alpn::RAFT)?, cluster);
         let voters = worker.voters.clone();
         let remote = raft::RemoteOptions {
             node: identity.node(),
@@ -79,7 +80,7 @@ impl Session {
             clock: Arc::new(now),
             // This node is up and has seen the admission. Its first response lists the others.
             contacts: vec![raft::Peer {
-                node: cluster::ANY,
+                node: node_cluster::ANY,
                 address: joined.address.clone(),
             }],
             remember: Arc::new(move |peers: &[raft::Peer]| {
@@ -97,7 +98,7 @@ impl Session {
             pool(alpn::BLOB)?,
             reserve_bytes,
         )?;
-        let bandwidth = cluster::rpc::Client {
+        let bandwidth = node_cluster::rpc::Client {
             catalog: catalog.clone(),
             cluster,
             pool: pool(alpn::BANDWIDTH)?,
@@ -205,9 +206,9 @@ fn is_member(catalog: &raft::Handle) -> bool {
 }
 
 /// Returns once the cluster has removed this worker. Other refusals are temporary.
-async fn removal(catalog: &raft::Handle, refusal: cluster::RefusalReason) {
+async fn removal(catalog: &raft::Handle, refusal: node_cluster::RefusalReason) {
     let (me, began) = (catalog.node(), Instant::now());
-    while refusal.borrow().as_deref() != Some(cluster::REMOVED_FROM_POOL)
+    while refusal.borrow().as_deref() != Some(node_cluster::REMOVED_FROM_POOL)
         && !catalog.read(|catalog| catalog.was_removed_from_pool(me))
         && (is_member(catalog) || began.elapsed() < FIRST_CONTACT_WITHIN)
     {
@@ -251,7 +252,7 @@ async fn idle_timeout(
 }
 
 /// Removes this worker from its pool, which requeues its jobs.
-async fn leave(catalog: &raft::Handle, mut refusal: cluster::RefusalReason) {
+async fn leave(catalog: &raft::Handle, mut refusal: node_cluster::RefusalReason) {
     let command = Command::Pool(Only(PoolCommand::RemoveWorker {
         node: catalog.node(),
         why: Departure::Left,
@@ -260,7 +261,7 @@ async fn leave(catalog: &raft::Handle, mut refusal: cluster::RefusalReason) {
         tokio::select! {
             reply = catalog.propose(Caller::Node, command) => reply.is_ok(),
             // The cluster may close the connection before it confirms the removal.
-            Ok(_) = refusal.wait_for(|why| why.as_deref() == Some(cluster::REMOVED_FROM_POOL)) => true,
+            Ok(_) = refusal.wait_for(|why| why.as_deref() == Some(node_cluster::REMOVED_FROM_POOL)) => true,
         }
     };
     if !timeout(LEAVE_WITHIN, removed).await.unwrap_or(false) {

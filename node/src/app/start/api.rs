@@ -10,11 +10,11 @@ use node_api::cluster::origin_sweep::SweepSettings;
 use node_api::server::{h3, thin_worker};
 use node_api::upload::{quic, tus};
 use node_api::{Acceptor, Api, Live, Pages, Transient};
+use node_auth::oidc;
+use node_auth::public_certificate::HTTP3;
 use node_base::config::Node;
 use node_base::local_socket::Socket;
 use node_base::runtime::{Reading, now};
-use node_core::auth::oidc;
-use node_core::auth::public_certificate::HTTP3;
 use protocol::cluster::alpn;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -70,7 +70,7 @@ pub(crate) fn start(
     services: &mut Services,
 ) -> anyhow::Result<()> {
     let Listeners { acceptor, socket } = listeners;
-    let peers = node_core::cluster::Peers {
+    let peers = node_cluster::Peers {
         cluster: core.identity.cluster(),
         catalog: core.catalog.clone(),
     };
@@ -219,9 +219,9 @@ fn membership(core: &Core) -> Reading<Membership> {
 /// Starts the service that keeps this node's certificates and CA key up to date.
 fn start_ca(core: &Core, services: &mut Services) -> anyhow::Result<Warnings> {
     let (sender, warnings) = watch::channel(Vec::new());
-    let service = node_core::cluster::ca::Service {
+    let service = node_cluster::ca::Service {
         identity: Arc::clone(&core.identity),
-        client: node_core::cluster::rpc::Client {
+        client: node_cluster::rpc::Client {
             catalog: core.catalog.clone(),
             cluster: core.identity.cluster(),
             pool: core.net.pool(alpn::CA)?,
@@ -235,9 +235,9 @@ fn start_ca(core: &Core, services: &mut Services) -> anyhow::Result<Warnings> {
 fn route_renditions(
     router: transport::Router,
     core: &Core,
-    peers: node_core::cluster::Peers,
+    peers: node_cluster::Peers,
 ) -> transport::Router {
-    let server = node_core::renditions::Server {
+    let server = node_storage::renditions::Server {
         store: core.renditions.store().clone(),
         link: core.link.clone(),
         admit: Box::new(move |connection| peers.admit(connection)),

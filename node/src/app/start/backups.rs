@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::time::UNIX_EPOCH;
 
+use crate::backups;
 use node_base::config;
 use node_base::runtime::now;
-use node_core::backups;
 use protocol::time::Timestamp;
 use tokio::sync::watch;
 

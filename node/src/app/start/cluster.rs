@@ -6,7 +6,9 @@ use std::sync::Arc;
 use coordinator::raft;
 use node_base::config::shared::Shared;
 use node_base::runtime::now;
-use node_core::cluster::{format_level, members, restart};
+use node_cluster::format_level;
+use node_cluster::membership::members;
+use node_cluster::rolling_upgrade;
 use tokio::sync::watch;
 
 use super::core::Core;
@@ -39,7 +41,7 @@ pub(crate) fn start(
     });
     if config.cluster.restart_after_upgrade {
         services.add_on_replica("restarts", |stop| {
-            restart::run(catalog.clone(), statuses.watch(), stop)
+            rolling_upgrade::run(catalog.clone(), statuses.watch(), stop)
         });
     }
 
@@ -70,7 +72,7 @@ pub(crate) fn start(
         statuses: statuses.watch(),
         clock: Arc::new(now),
     });
-    let scheduler = scheduler.with_site_limit(node_core::link::limit_at);
+    let scheduler = scheduler.with_site_limit(node_storage::bandwidth::limit_at);
     services.add_on_replica("scheduler", |stop| scheduler.run(stop));
     services.add_on_replica("proxy rules", |stop| {
         raft::proxy_rules::run(catalog.clone(), stop)

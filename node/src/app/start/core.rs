@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use anyhow::Context;
 use coordinator::raft;
+use node_auth::password::Passwords;
 use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::{Reading, now};
-use node_core::auth::password::Passwords;
-use node_core::edge::{self, Edge};
-use node_core::link::Link;
-use node_core::node_status::{self, sample::Share};
-use node_core::origin::Origin;
-use node_core::renditions::{self, Renditions};
-use node_core::{blob, cluster};
+use node_cluster::node_status::{self, sample::Share};
+use node_storage::bandwidth::Link;
+use node_storage::blob;
+use node_storage::edge::{self, Edge};
+use node_storage::origin::Origin;
+use node_storage::renditions::{self, Renditions};
 use protocol::cluster::alpn;
 use protocol::time::Timestamp;
 use tokio::sync::watch;
@@ -38,7 +38,7 @@ pub(crate) struct Core {
     pub(crate) catalog: raft::Handle,
     /// The replica plus the items that are waiting to sync. Only the API and ingest use it.
     pub(crate) view: raft::Handle,
-    pub(crate) refusal: cluster::RefusalReason,
+    pub(crate) refusal: node_cluster::RefusalReason,
     pub(crate) originals: blob::Fetcher,
     pub(crate) link: Link,
     pub(crate) origin: Origin,
@@ -63,7 +63,7 @@ pub(crate) async fn start(
     let (catalog, refusal) =
         start_catalogue(&config, &node, folder, &identity, &net, services).await?;
 
-    let bandwidth = cluster::rpc::Client {
+    let bandwidth = node_cluster::rpc::Client {
         catalog: catalog.clone(),
         cluster: identity.cluster(),
         pool: net.pool(alpn::BANDWIDTH)?,
@@ -155,8 +155,8 @@ async fn start_catalogue(
     identity: &Identity,
     net: &Net,
     services: &mut Services,
-) -> anyhow::Result<(raft::Handle, cluster::RefusalReason)> {
-    let (client, refusal) = cluster::Client::new(net.pool(alpn::RAFT)?, identity.cluster());
+) -> anyhow::Result<(raft::Handle, node_cluster::RefusalReason)> {
+    let (client, refusal) = node_cluster::Client::new(net.pool(alpn::RAFT)?, identity.cluster());
     let (catalog, service) = if node.has_catalogue() {
         let opened = open_replica(node, folder, identity, net, client.clone()).await?;
         client.set_configured_addresses(opened.0.read(|it| contacts::configured(config, it)));
@@ -172,8 +172,12 @@ async fn start_catalogue(
         raft::open_remote(options, client.clone())
     };
     services.add("catalogue", |stop| service.run(stop));
-    let exclusion =
-        cluster::exclusion::Service::new(catalog.clone(), client, refusal.clone(), folder.path());
+    let exclusion = node_cluster::membership::exclusion::Service::new(
+        catalog.clone(),
+        client,
+        refusal.clone(),
+        folder.path(),
+    );
     services.add("removal check", |stop| exclusion.run(stop));
     Ok((catalog, refusal))
 }
@@ -205,7 +209,7 @@ fn open_renditions(
     statuses: &node_status::Handle,
 ) -> anyhow::Result<Renditions> {
     let store = renditions::Store::open(data_dir).context("cannot open the local renditions")?;
-    let client = cluster::rpc::Client {
+    let client = node_cluster::rpc::Client {
         catalog: catalog.clone(),
         cluster: identity.cluster(),
         pool: net.pool(alpn::RENDITION)?,
@@ -224,7 +228,7 @@ async fn open_replica(
     folder: &DataFolder,
     identity: &Identity,
     net: &Net,
-    client: cluster::Client,
+    client: node_cluster::Client,
 ) -> anyhow::Result<(raft::Handle, raft::Service)> {
     loop {
         let options = raft_options(node, folder, identity, &net.threads)?;

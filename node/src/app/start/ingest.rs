@@ -17,7 +17,7 @@ use crate::app::{environment, in_place, watches};
 
 pub(crate) struct Ingest {
     pub(crate) uploads: upload::Handle,
-    pub(crate) exchange: node_core::offline::Exchange,
+    pub(crate) exchange: node_storage::offline::Exchange,
     pub(crate) received_bytes: watch::Receiver<Arc<BTreeMap<UploadId, u64>>>,
     pub(crate) watches: Vec<watch::Receiver<watch_folder::Status>>,
     pub(crate) warnings: Vec<Warnings>,
@@ -58,18 +58,19 @@ pub(crate) fn start(
         upload::Service::new(uploads.clone()).run(stop)
     });
 
-    let client = node_core::cluster::rpc::Client {
+    let client = node_cluster::rpc::Client {
         catalog: core.catalog.clone(),
         cluster: core.identity.cluster(),
         pool: core.net.pool(alpn::OFFLINE)?,
     };
-    originals.copy_lists_with(node_core::offline::ListPeers {
+    originals.copy_lists_with(node_storage::offline::ListPeers {
         client: client.clone(),
         statuses: statuses.watch(),
     });
     let sequences = sequence::Service::new(originals.clone(), statuses.watch());
     services.add_on_replica("image sequences", |stop| sequences.run(stop));
-    let exchange = node_core::offline::Exchange::new(client, statuses.watch(), originals.clone());
+    let exchange =
+        node_storage::offline::Exchange::new(client, statuses.watch(), originals.clone());
     services.add_on_replica("pending items", |stop| exchange.clone().run(stop));
 
     let mut watches = Vec::new();

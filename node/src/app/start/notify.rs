@@ -1,8 +1,8 @@
 //! Starts webhooks and email.
 
 use node_base::config::Config;
-use node_core::origin::Environment;
 use node_notify::{Mailer, Proxy};
+use node_storage::origin::Environment;
 use tracing::warn;
 
 use super::Warnings;

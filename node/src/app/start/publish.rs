@@ -1,8 +1,9 @@
 //! Starts publishing to the origin and to delivery folders, and the services that look after the CDN.
 
+use node_auth::signed_url::cdn_check;
+use node_auth::signed_url::key_derivation::{self, Seed};
+use node_auth::signed_url::key_rotation;
 use node_base::runtime::{Reading, now};
-use node_core::auth::key_derivation::{self, Seed};
-use node_core::auth::{cdn_check, key_rotation};
 use node_publish::sweep::{self, Sweeper};
 use node_publish::{audit_archive, cdn_purge};
 use protocol::id::NodeId;
@@ -39,7 +40,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
         origin,
         ..
     } = core;
-    let origin = &origin.as_class(node_core::link::Class::Proxy);
+    let origin = &origin.as_class(node_storage::bandwidth::Class::Proxy);
     let parts = deliveries::Parts {
         data_dir: &core.data_dir,
         cluster: core.identity.cluster(),
@@ -67,7 +68,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
     let strangers = publish.strangers();
     services.add("publish", |stop| publish.run(stop));
 
-    let keeper = node_core::renditions::keeper::Service::new(
+    let keeper = node_storage::renditions::keeper::Service::new(
         core.renditions.clone(),
         origin,
         core.link.clone(),

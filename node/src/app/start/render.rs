@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use coordinator::raft::leader_task;
 use node_base::config::{self, Config};
-use node_core::node_status::{self, sample::Share};
+use node_cluster::node_status::{self, sample::Share};
 use node_render::gpu::pool::Sizing;
 use node_render::preview::{rendering, uploading};
 use node_render::{audio_sync, carry_comments, clip_metadata, offline};
@@ -45,7 +45,7 @@ pub(crate) fn start(
     if core.node.has_catalogue() {
         options.early = uploading.clone();
     }
-    let origin = &origin.as_class(node_core::link::Class::Proxy);
+    let origin = &origin.as_class(node_storage::bandwidth::Class::Proxy);
     options.origin = Some(origin.clone());
     let comments = carry_comments::Service::new(&options, catalog.clone(), origin.clone())
         .context("cannot initialise version comparison")?;
@@ -113,7 +113,7 @@ pub(crate) fn options(
         address_space_bytes: config.render.worker_memory.as_bytes(),
         ..node_render::sandbox::Limits::default()
     };
-    if node_core::test_overrides::shares_machine() {
+    if node_base::test_overrides::shares_machine() {
         // Outweighs the niceness that any task adds.
         limits.nice = -20;
     }

@@ -3,7 +3,8 @@
 use std::time::SystemTime;
 
 use node_base::runtime::now;
-use node_core::{blob, empty_trash};
+use node_storage::blob;
+use node_storage::empty_trash;
 
 use super::core::Core;
 use crate::app::identity;
@@ -56,7 +57,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
         fetcher: originals.clone(),
         statuses: statuses.watch(),
         link: core.link.clone(),
-        verifier: node_core::cluster::rpc::Client {
+        verifier: node_cluster::rpc::Client {
             catalog: catalog.clone(),
             cluster: core.identity.cluster(),
             pool: core.net.pool(protocol::cluster::alpn::VERIFY)?,

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use catalog::upload::offline::{File, Item};
 use coordinator::offline::{Hooks, Service};
 use futures::future::BoxFuture;
-use node_core::blob;
 use node_render::offline::Adoption;
+use node_storage::blob;
 
 use super::core::Core;
 use super::render::Render;

@@ -27,7 +27,7 @@ pub use schedule::{limit_at, time_to_transfer};
 use sharing::{Members, Sharing};
 use tokio::time::{Instant, sleep};
 
-use crate::cluster::rpc;
+use node_cluster::rpc;
 
 /// Interval at which the limit is looked up and the throughput is measured.
 const REFRESH_EVERY: Duration = Duration::from_secs(1);

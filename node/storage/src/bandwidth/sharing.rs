@@ -19,7 +19,7 @@ use tracing::debug;
 use super::Link;
 use super::bucket::cost;
 use super::gate::Gate;
-use crate::cluster::rpc;
+use node_cluster::rpc;
 
 /// Time after which the arbiter answers a queued request with [`Response::Busy`].
 const QUEUED_FOR: Duration = Duration::from_secs(2);

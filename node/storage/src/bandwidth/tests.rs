@@ -13,7 +13,7 @@ use coordinator::raft::Handle;
 use futures::future::join_all;
 use node_base::authority::Identity;
 use protocol::cluster::alpn::{BANDWIDTH, BLOB, Protocol};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, NodeId};
 use quinn::Endpoint;
 use testkit::cluster::voter;
@@ -23,9 +23,9 @@ use transport::{Pool, Router, bind};
 
 use super::{Class, Direction, Link, REFRESH_EVERY};
 use crate::blob::{self, Fetcher, Store, fixture};
-use crate::cluster::rpc;
 use crate::origin::fake_store::{Behaviour, FakeStore};
 use crate::origin::{Headers, Origin};
+use node_cluster::rpc;
 
 const MB: u64 = 1_000_000;
 

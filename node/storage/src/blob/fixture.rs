@@ -34,7 +34,7 @@ pub fn upload(
         filename: "a.mov".to_owned(),
         size_bytes,
         node,
-        sequence: protocol::cluster::format_level::Since(None),
+        sequence: protocol::format_level::Since(None),
     });
     let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
     (video, [open, complete])

@@ -19,7 +19,7 @@ use node_base::runtime::blocking;
 use protocol::blob::{
     Credit, InPlaceFrame, MESSAGE_MAX, PART_BYTES, Pacing, RangeResponse, ReadRange,
 };
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{BlobHash, NodeId};
 use quinn::{Connection, RecvStream, SendStream};
 use tokio::sync::{Semaphore, watch};
@@ -27,8 +27,8 @@ use tokio::time::{Instant, MissedTickBehavior};
 use transport::{stream as frames, window};
 
 use super::transfer::{Error, PeerError, io};
-use crate::link::{Class, Direction, Link, Meter};
-use crate::telemetry::metrics;
+use crate::bandwidth::{Class, Direction, Link, Meter};
+use node_telemetry::metrics;
 
 /// Ranges requested at once on a short or slow path.
 const PARTS_AT_ONCE: usize = 4;

@@ -22,7 +22,7 @@ use tracing::{error, info, warn};
 use super::Store;
 use super::replicate::reachable_nodes;
 use super::unmerge::recover_packs;
-use crate::node_status::Table;
+use node_cluster::node_status::Table;
 
 /// Interval between two checks for originals that have become unreachable or lost.
 const POLL_EVERY: Duration = Duration::from_secs(1);

@@ -10,7 +10,7 @@ use node_base::runtime::blocking;
 use protocol::blob::{
     Credit, InPlaceFrame, MESSAGE_MAX, PART_BYTES, Pacing, RangeResponse, ReadRange,
 };
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{BlobHash, NodeId};
 use quinn::{Connection, RecvStream, SendStream, VarInt};
 use tokio_util::sync::CancellationToken;
@@ -20,7 +20,7 @@ use transport::{Admit, Handler, stream as frames};
 
 use super::ranges::{FRAME_TIMEOUT, STALL_TIMEOUT};
 use super::{Store, reading};
-use crate::link::{Direction, Link, Meter};
+use crate::bandwidth::{Direction, Link, Meter};
 use crate::sequence;
 
 /// Bytes written to a stream at once.

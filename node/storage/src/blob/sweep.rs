@@ -15,7 +15,7 @@ use tracing::warn;
 
 use super::Store;
 use super::gc::{self, LocalStatus, UnknownOriginals};
-use crate::node_status::{Table, is_online};
+use node_cluster::node_status::{Table, is_online};
 
 /// Time between two sweeps.
 const EVERY: Duration = Duration::from_mins(10);

@@ -21,7 +21,7 @@ use transport::{Pool, Router, bind};
 
 use super::transfer::{Error, Fetcher};
 use super::{Server, Store, fixture};
-use crate::link::Link;
+use crate::bandwidth::Link;
 
 const HOLDER: NodeId = NodeId(1);
 const ME: NodeId = NodeId(2);

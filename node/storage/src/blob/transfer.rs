@@ -30,7 +30,7 @@ use super::partial::{self, Partials};
 use super::ranges::Peer;
 use super::reading::{self, lost_chunks};
 use super::{Store, store};
-use crate::link::{Class, Link};
+use crate::bandwidth::{Class, Link};
 use crate::offline::ListPeers;
 
 /// Time for which a node that could not be reached is asked after the others.

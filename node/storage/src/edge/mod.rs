@@ -31,11 +31,11 @@ use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
-use crate::link;
+use crate::bandwidth;
 use crate::origin::{self, Origin};
 use crate::renditions::Renditions;
-use crate::telemetry::metrics::{self, EdgeSource};
 use disk_cache::DiskCache;
+use node_telemetry::metrics::{self, EdgeSource};
 use sources::{Caching, Sources};
 
 /// Objects larger than this fraction of the memory budget are not cached.
@@ -388,7 +388,7 @@ impl Edge {
 /// Starts a read that completes even if all its viewers disconnect.
 fn begin(edge: Edge, key: String) -> Read {
     let task = tokio::spawn(async move {
-        let read = link::timeout(READ_DEADLINE, edge.fill(&key)).await;
+        let read = bandwidth::timeout(READ_DEADLINE, edge.fill(&key)).await;
         let read =
             read.unwrap_or_else(|_| Err(Error::Unavailable("it did not respond in time".into())));
         // Remove the entry only after the object is cached, or a request in between would start a

@@ -14,7 +14,7 @@ use futures::stream::{BoxStream, StreamExt as _, TryStreamExt as _};
 use super::{Error, Inner};
 use crate::origin;
 use crate::renditions::{Lookup, OpenFile, Order, Renditions, WHOLE};
-use crate::telemetry::metrics::{self, EdgeSource};
+use node_telemetry::metrics::{self, EdgeSource};
 
 /// If the origin takes longer than this, the rendering node at another site is asked too. That
 /// leaves the node most of the edge's deadline.

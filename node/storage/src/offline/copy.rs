@@ -17,7 +17,7 @@ use tracing::debug;
 use super::Exchange;
 use super::wire::{Request, Response};
 use crate::blob::replicate::reachable;
-use crate::node_status::Table;
+use node_cluster::node_status::Table;
 
 /// Number of files that are copied concurrently, so that small files don't wait for a large one.
 const AT_ONCE: usize = 4;

@@ -93,7 +93,7 @@ mod tests {
     use std::sync::Arc;
 
     use catalog::upload::offline::EmptyFile;
-    use protocol::cluster::format_level::Since;
+    use protocol::format_level::Since;
     use protocol::id::{BlobHash, CardId, NodeId};
     use protocol::time::Timestamp;
     use protocol::upload::card::Place;

@@ -11,8 +11,8 @@ use tokio::sync::watch;
 
 use super::wire::{Request, Response};
 use crate::blob::replicate::reachable;
-use crate::cluster::rpc;
-use crate::node_status::Table;
+use node_cluster::node_status::Table;
+use node_cluster::rpc;
 
 /// New frames wait for the copy for at most this long.
 const COPY_WITHIN: Duration = Duration::from_secs(1);

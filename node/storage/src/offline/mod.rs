@@ -34,8 +34,8 @@ use self::inbox::Inbox;
 use self::wire::{Request, Response};
 use crate::blob::Fetcher;
 use crate::blob::replicate::reachable;
-use crate::cluster::rpc;
-use crate::node_status::Table;
+use node_cluster::node_status::Table;
+use node_cluster::rpc;
 
 /// Minimum time between two updates, so that frequent changes share a request.
 const TICK: Duration = Duration::from_millis(250);

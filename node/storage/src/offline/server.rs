@@ -9,7 +9,7 @@ use tracing::{info, warn};
 use super::Exchange;
 use super::inbox::Inbox;
 use super::wire::{Request, Response, Update};
-use crate::cluster::rpc::Responder;
+use node_cluster::rpc::Responder;
 
 impl Responder for Exchange {
     type Request = Request;

@@ -54,8 +54,8 @@ pub enum Response {
 mod tests {
     use std::fmt::Debug;
 
-    use protocol::cluster::format_level::{FormatLevel, Only};
     use protocol::codec;
+    use protocol::format_level::{FormatLevel, Only};
     use testkit::golden::Golden;
     use testkit::world::{offline_file, video_id};
 

@@ -26,7 +26,7 @@ use tokio::time::Sleep;
 use super::Error;
 use super::flow::{ConcurrencyLimit, CountedBody, SentCounter};
 use super::pacing::SharedLink;
-use crate::link::Class;
+use crate::bandwidth::Class;
 
 /// Time limit for establishing a connection.
 pub(super) const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);

@@ -45,9 +45,9 @@ use tokio::sync::{Semaphore, SemaphorePermit, watch};
 pub use unfinished::{Unfinished, UnfinishedList};
 pub use write::{Headers, PutReceipt};
 
-use crate::link::{self, Link};
+use crate::bandwidth::{self, Link};
 use crate::mount::Mount;
-use crate::telemetry::metrics;
+use node_telemetry::metrics;
 
 /// Ratio of the read concurrency limit to the write limit. Reads get more because there are many
 /// viewers, and they mostly wait for the store.
@@ -63,7 +63,7 @@ pub struct Origin {
     /// See [`Self::urgent`].
     is_urgent: bool,
     /// See [`Self::as_class`].
-    class: Option<link::Class>,
+    class: Option<bandwidth::Class>,
     scope: Scope,
 }
 
@@ -211,7 +211,7 @@ impl Origin {
     pub fn urgent(&self) -> Self {
         Self {
             is_urgent: true,
-            class: Some(link::Class::Viewer),
+            class: Some(bandwidth::Class::Viewer),
             ..self.clone()
         }
     }
@@ -219,7 +219,7 @@ impl Origin {
     /// A handle whose traffic has this priority on a limited link. By default, reads are for
     /// viewers and writes are proxies.
     #[must_use]
-    pub fn as_class(&self, class: link::Class) -> Self {
+    pub fn as_class(&self, class: bandwidth::Class) -> Self {
         Self {
             class: Some(class),
             ..self.clone()
@@ -233,12 +233,12 @@ impl Origin {
         self
     }
 
-    fn read_class(&self) -> link::Class {
-        self.class.unwrap_or(link::Class::Viewer)
+    fn read_class(&self) -> bandwidth::Class {
+        self.class.unwrap_or(bandwidth::Class::Viewer)
     }
 
-    fn write_class(&self) -> link::Class {
-        self.class.unwrap_or(link::Class::Proxy)
+    fn write_class(&self) -> bandwidth::Class {
+        self.class.unwrap_or(bandwidth::Class::Proxy)
     }
 
     /// Waits for a slot for a change, and then checks that the change is allowed.

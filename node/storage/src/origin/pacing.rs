@@ -15,7 +15,7 @@ use tokio::io::{AsyncRead, AsyncReadExt as _};
 
 use super::folder::{TIMEOUT, generic};
 use super::{Change, Error, Origin, PutReceipt, adopt};
-use crate::link::{Class, Direction, Link};
+use crate::bandwidth::{Class, Direction, Link};
 use crate::mount::Mount;
 
 /// A queued request body sends one byte at this interval, so that neither the store nor this node

@@ -1,7 +1,7 @@
 //! Tests the playlists of one video, piece by piece and when it is complete.
 
 use catalog::render::units::Units;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::media::manifest::{Object, Segment, Subtitles, TextSegment, Track, TrackKind};
 use protocol::media::{FrameRange, Rendition as Rung, Resolution};

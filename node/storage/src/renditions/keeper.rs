@@ -25,7 +25,7 @@ use tracing::{debug, info, warn};
 use super::Renditions;
 use super::fetch::{self, Fetch};
 use super::placement::{self, Rule};
-use crate::link::{Class, Link, Queue};
+use crate::bandwidth::{Class, Link, Queue};
 use crate::origin::Origin;
 
 /// Interval between checks, and the delay after a failed fetch.

@@ -35,9 +35,9 @@ pub use store::{Folder, Store};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::sync::watch;
 
-use crate::cluster::rpc;
-use crate::link::Link;
-use crate::node_status::{Table, is_online};
+use crate::bandwidth::Link;
+use node_cluster::node_status::{Table, is_online};
+use node_cluster::rpc;
 
 /// Maximum size of one chunk of a stream.
 const CHUNK_BYTES: u64 = 256 << 10;

@@ -10,8 +10,8 @@ use protocol::id::NodeId;
 use transport::stream;
 
 use super::{OpenFile, chunks};
-use crate::cluster::rpc;
-use crate::link::{Class, Direction, Link, Meter, Meters};
+use crate::bandwidth::{Class, Direction, Link, Meter, Meters};
+use node_cluster::rpc;
 
 /// Timeout for the response of a node at the same site. It is short, because the origin is next.
 const LOCAL_TIMEOUT: Duration = Duration::from_secs(2);

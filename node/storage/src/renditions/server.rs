@@ -13,7 +13,7 @@ use tracing::debug;
 use transport::{Admit, Handler, stream};
 
 use super::{STALL_TIMEOUT, Store, open_local};
-use crate::link::{Class, Direction, Link, Meter};
+use crate::bandwidth::{Class, Direction, Link, Meter};
 
 /// The handler of the `RENDITION` protocol.
 pub struct Server {

@@ -10,7 +10,7 @@ use catalog::sequence::{Origin, SequenceCommand};
 use coordinator::raft::Handle;
 use node_base::authority::Identity;
 use protocol::cluster::alpn::BLOB;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{BlobHash, NodeId};
 use protocol::sequence::Settings;
 use protocol::sequence::list::{Frame, FrameList, Location};
@@ -20,9 +20,9 @@ use tokio_util::sync::CancellationToken;
 use transport::{Pool, Router, bind};
 
 use super::*;
+use crate::bandwidth::Link;
 use crate::blob::in_place::{InPlace, state};
 use crate::blob::{Server, Store, fixture};
-use crate::link::Link;
 
 const MOUNTER: NodeId = NodeId(1);
 const ME: NodeId = NodeId(2);

@@ -12,7 +12,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::cluster::format_level::FormatLevel;
+use crate::format_level::FormatLevel;
 use crate::time::Timestamp;
 
 /// The join token to create.

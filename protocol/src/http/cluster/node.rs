@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::format_level::FormatLevels;
+use crate::format_level::FormatLevels;
 use crate::gpu::{GpuState, GpuStatus};
 use crate::http::library::original::CopyShortfall;
 use crate::id::NodeId;

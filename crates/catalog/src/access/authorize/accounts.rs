@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{PersonId, ProjectId};
 
 use super::{Authorization, Requirement};

@@ -38,7 +38,7 @@ use crate::review::inbox::Reader;
 use crate::review::review_link::ShareCommand;
 use crate::upload::card::{AddFile, CardCommand, Slot};
 use crate::upload::resume::IngestCommand;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 
 /// The permission that a command needs, and its audit log entry.
 #[derive(Debug)]

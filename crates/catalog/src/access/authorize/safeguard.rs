@@ -4,7 +4,7 @@
 //! same result. Below that, the proposing node runs them against its own replica, in
 //! [`Catalog::proposals`].
 
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{BinId, ProjectId, VideoId};
 use protocol::review_link::Download;
 use protocol::upload::card;

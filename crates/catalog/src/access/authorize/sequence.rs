@@ -1,6 +1,6 @@
 //! Pure: the permissions and audit log entries of image sequences.
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::time::Span;
 
 use super::{Authorization, Requirement};

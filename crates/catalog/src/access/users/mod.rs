@@ -14,7 +14,7 @@ mod user;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{BlobHash, GroupId, PersonId, ProjectId};
 use protocol::role::AccessLevel;
 

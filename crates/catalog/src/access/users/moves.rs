@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{BinId, ProjectId, ShareId, VideoId};
 use protocol::time::Timestamp;
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{GroupId, PersonId, ProjectId};
 use protocol::name::folded;
 use protocol::role::AccessLevel;

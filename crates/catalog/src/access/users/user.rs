@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, GroupId, PersonId, UploadId};
 use protocol::name::folded;
 use protocol::time::{Span, Timestamp};

@@ -2,7 +2,7 @@
 //!
 //! A token's text lists the voters from when it was created, and can't be changed afterwards.
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 
 use super::PoolToken;

@@ -11,7 +11,7 @@ mod worker;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevels, Since};
+use protocol::format_level::{FormatLevels, Since};
 use protocol::id::{BlobHash, JobId, NodeId, ProjectId};
 use protocol::time::Timestamp;
 

@@ -1,6 +1,6 @@
 //! Pure: admits and removes pool workers, and stores their announcements.
 
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 

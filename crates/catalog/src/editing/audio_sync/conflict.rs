@@ -1,7 +1,7 @@
 //! Pure: finds metadata that contradicts a match between an audio recording and a video.
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::media::probe::Probe;
 use protocol::time::Timestamp;
 

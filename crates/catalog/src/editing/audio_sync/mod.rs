@@ -14,7 +14,7 @@ mod take;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
 

@@ -1,6 +1,6 @@
 //! Pure: the audio of an image sequence, which is paired by its name and starts at the first frame.
 
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
 

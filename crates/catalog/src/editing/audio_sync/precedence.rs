@@ -1,6 +1,6 @@
 //! Pure: decides which of a video's automatic matches it plays with (format level 3).
 
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::VideoId;
 
 use super::conflict::Conflict;

@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 use bincode::{Decode, Encode};
 use imbl::OrdMap;
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::failure::Failure;
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{BlobHash, GenerationId, ProxyId, RuleId, VideoId};
 use protocol::job::Unit;
 use protocol::preset::template::Values;

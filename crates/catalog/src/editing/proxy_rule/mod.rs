@@ -10,7 +10,7 @@ mod forecast;
 use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{BlobHash, ProjectId, ProxyId, RuleId, VideoId};
 use protocol::job::Priority;
 use protocol::name::folded;

@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, GenerationId, StringoutId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::media::FrameRange;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{ClipId, MarkerId, VideoId};
 use protocol::media::FrameRange;
 use protocol::time::Timestamp;

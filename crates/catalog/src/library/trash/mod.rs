@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{CardId, ClipId, GenerationId, MarkerId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 
 use super::item::Item;
 use crate::Catalog;

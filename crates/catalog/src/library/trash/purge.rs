@@ -5,7 +5,7 @@
 //! writes the audit log entry. The other functions here remove only records without data of their
 //! own, or reproduce what earlier format levels did.
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, StringoutId, VideoId};
 use protocol::time::Timestamp;
 

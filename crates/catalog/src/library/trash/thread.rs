@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::time::Timestamp;
 

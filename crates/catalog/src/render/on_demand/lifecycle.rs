@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use protocol::cluster::format_level::Since;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::Since;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 use protocol::media::FrameRange;

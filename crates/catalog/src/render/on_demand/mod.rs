@@ -11,9 +11,9 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::Failure;
+use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId};
 use protocol::time::Timestamp;
 

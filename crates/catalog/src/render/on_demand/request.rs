@@ -8,7 +8,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};

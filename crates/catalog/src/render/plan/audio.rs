@@ -125,7 +125,7 @@ fn ranges(starts: &[u64], frames: u64) -> Vec<FrameRange> {
 
 #[cfg(test)]
 mod tests {
-    use protocol::cluster::format_level::FormatLevel;
+    use protocol::format_level::FormatLevel;
 
     use super::*;
     use crate::render::plan::Renderers;

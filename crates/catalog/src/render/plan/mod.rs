@@ -6,8 +6,8 @@ mod renditions;
 mod sequence;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;

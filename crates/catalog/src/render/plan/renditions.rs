@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::media::{FrameRate, Ladder, Rendition, Resolution, Rung, VideoCodec};
 use protocol::stringout::Format;
 

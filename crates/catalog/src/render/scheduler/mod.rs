@@ -35,7 +35,7 @@ pub mod view;
 use crate::command::{AssignJob, DuplicateJob, LoseUnit, ReleaseJob};
 use std::collections::BTreeMap;
 
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{GenerationId, JobId, NodeId, UploadId};
 use protocol::job::Unit;
 use protocol::time::Timestamp;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::node_status::StatusReport;
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 

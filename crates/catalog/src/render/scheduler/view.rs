@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::node_status::{Hold, PauseReason, StatusReport};
 use protocol::cluster::throughput::{Processor, Throughput};
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::FormatLevel;
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{BinId, BlobHash, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 use protocol::job::{Priority, Unit};

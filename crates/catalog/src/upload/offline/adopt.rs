@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::failure::Failure;
+use protocol::format_level::{FormatLevel, Since};
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::media::probe::Probe;

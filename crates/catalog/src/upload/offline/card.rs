@@ -1,6 +1,6 @@
 //! Pure: adds a pending file to its card, which may have changed at another site.
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::{self, Place};

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{BlobHash, GenerationId, NodeId};
 use protocol::job::Unit;
 

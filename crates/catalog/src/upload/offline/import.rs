@@ -132,7 +132,7 @@ impl Catalog {
             filename: file.filename.clone(),
             size_bytes,
             node: file.node,
-            sequence: protocol::cluster::format_level::Since(None),
+            sequence: protocol::format_level::Since(None),
         };
         let at = file.at.min(context.at);
         self.create_upload(context, open, key, file.project(), at);

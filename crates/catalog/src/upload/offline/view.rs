@@ -2,7 +2,7 @@
 //! ordinary records. It is never stored or replicated.
 
 use imbl::OrdSet;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::VideoId;
 
 use super::{File, Item, Render};

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use protocol::cluster::format_level::Since;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::Since;
 use protocol::id::VideoId;
 use protocol::job::Priority;
 use protocol::media::probe::Probe;

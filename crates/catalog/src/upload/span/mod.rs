@@ -15,8 +15,8 @@ mod sources;
 use std::collections::BTreeSet;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::failure::Failure;
+use protocol::format_level::FormatLevel;
 use protocol::id::{CardId, VideoId};
 use protocol::time::Span;
 use protocol::upload::span::{self, ClipMetadata, Edges};

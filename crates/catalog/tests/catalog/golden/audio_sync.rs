@@ -6,7 +6,7 @@ use catalog::editing::audio_sync::{
     SyncState, SyncedSound,
 };
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use testkit::world::video_id;
 
 pub(super) fn commands() -> Vec<Command> {

@@ -4,7 +4,7 @@ use catalog::Command;
 use catalog::cluster::ca::{CaCommand, CaState, Confirm, HoldsCaKey, NewCa, Stage};
 use catalog::cluster::membership::ClusterCommand;
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::NodeId;
 use testkit::world::{at_ms, blob};
 

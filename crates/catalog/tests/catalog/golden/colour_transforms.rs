@@ -3,7 +3,7 @@
 use catalog::Command;
 use catalog::editing::colour_transform::{Camera, Look, SetLook, TransformScope};
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use testkit::world::{blob, video_id};
 
 use super::project_id;

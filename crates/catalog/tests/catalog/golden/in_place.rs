@@ -8,7 +8,7 @@ use catalog::library::in_place::{
 use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::video::Video;
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::NodeId;
 use testkit::world::{at_ms, blob, video_id};
 

@@ -52,8 +52,8 @@ use catalog::upload::resume::{
 };
 use catalog::upload::{OpenUpload, Upload};
 use catalog::{Catalog, Rejection, Reply, Stamp};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::failure::FailureClass;
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{
     ClipId, GenerationId, GroupId, JobId, NodeId, PersonId, ProjectId, SearchId, VideoId,
 };

@@ -5,7 +5,7 @@ use catalog::access::users;
 use catalog::snapshot::Record;
 use catalog::upload::offline::{EmptyFile, File, Item, Receipt, SignIn};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::NodeId;
 use protocol::job::Unit;
 use protocol::upload::card::Place;

@@ -3,8 +3,8 @@
 use catalog::Command;
 use catalog::command::AssignJob;
 use catalog::render::job::{Estimate, Placement, SpeedBasis};
-use protocol::cluster::format_level::Since;
 use protocol::cluster::throughput::Processor;
+use protocol::format_level::Since;
 use protocol::id::NodeId;
 use testkit::world::at_ms;
 

@@ -12,7 +12,7 @@ use catalog::command::{DuplicateJob, ReleaseJob};
 use catalog::placement::{MarkDamaged, RetireCopy, SiteRulesChange};
 use catalog::render::job::{Duplicate, Job};
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
+use protocol::format_level::{FormatLevel, FormatLevels, Only, Since};
 use protocol::id::NodeId;
 use protocol::job::Progress;
 use testkit::world::{at_ms, blob, node};

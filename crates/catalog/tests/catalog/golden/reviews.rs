@@ -17,7 +17,7 @@ use catalog::review::review_link::{
 use catalog::review::version::{AddVersion, Stack};
 use catalog::review::{ReviewCommand, ReviewRecord};
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{GuestId, ShareId, StackId, StrokeId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;

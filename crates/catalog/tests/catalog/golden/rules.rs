@@ -7,7 +7,7 @@ use catalog::editing::proxy::{Proxy, ProxyRecord};
 use catalog::editing::proxy_rule::{ApplyRule, PutRule, Rule, RuleCommand};
 use catalog::library::video::Video;
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::RuleId;
 use protocol::job::Priority;
 use testkit::world::{at_ms, video_id};

@@ -9,7 +9,7 @@ use catalog::editing::bulk_add::Addition;
 use catalog::library::trash::{ItemRecord, TrashCommand, TrashedClip, TrashedThread};
 use catalog::review::comment::{Comment, Marker};
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;

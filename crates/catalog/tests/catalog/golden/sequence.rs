@@ -7,7 +7,7 @@ use catalog::sequence::pack::{Pack, PackState};
 use catalog::sequence::update::Update;
 use catalog::sequence::{Contents, Origin, SequenceCommand};
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{NodeId, ProjectId};
 use protocol::job::Unit;
 use protocol::media::FrameRate;

@@ -6,7 +6,7 @@ use catalog::editing::stringout::render::{Audio, AudioInput, Content, Recipe};
 use catalog::editing::stringout::timeline::TimelineId;
 use catalog::editing::stringout::{Item, Stringout, StringoutCommand, Trashed};
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{ProjectId, StringoutId};
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::stringout::{Conform, Format, Piece};

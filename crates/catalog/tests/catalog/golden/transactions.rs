@@ -4,7 +4,7 @@ use catalog::Command;
 use catalog::expectation::{Expectation, Subject};
 use catalog::snapshot::Record;
 use catalog::transaction::{Chunk, TransactionCommand};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use testkit::world::{at_ms, blob, clip_id};
 
 fn chunk() -> Chunk {

@@ -9,7 +9,7 @@ use catalog::snapshot::Record;
 use catalog::upload::link::{
     ChangeUploadLink, CreateUploadLink, UploadLink, UploadLinkCommand, link_account,
 };
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::UploadLinkId;
 use testkit::world::at_ms;
 

@@ -10,7 +10,7 @@ use catalog::notify::webhook::{
 use catalog::notify::{NotifyCommand, NotifyRecord};
 use catalog::playback::Secret;
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{MessageId, ShareId, WebhookId};
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};

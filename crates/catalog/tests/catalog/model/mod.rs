@@ -11,7 +11,7 @@ mod run;
 mod studio;
 
 use catalog::{Command, invariant};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 
 use crate::golden::{name_of_command, samples};
 use check::{Broken, Sort};

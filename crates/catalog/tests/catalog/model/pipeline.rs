@@ -7,7 +7,7 @@ use catalog::render::job::{Job, Kind, State};
 use catalog::sequence::command::{OpenSequence, SetFrames};
 use catalog::sequence::{Contents, Origin, SequenceCommand};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{NodeId, VideoId};
 use protocol::media::probe::VideoTrack;
 use protocol::sequence::Settings;

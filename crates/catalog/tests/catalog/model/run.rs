@@ -15,7 +15,7 @@ use catalog::sequence::SequenceCommand;
 use catalog::transaction::Transaction;
 use catalog::upload::link::{is_link_account, link_account};
 use catalog::{Catalog, Command, Rejection, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{GuestId, ProjectId};
 use protocol::time::Span;
 use testkit::world::{at_ms, clip_id};

@@ -17,7 +17,7 @@ use catalog::sequence::SequenceCommand;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::link::{CreateUploadLink, UploadLinkCommand};
 use catalog::{Catalog, Command, Rejection, Reply, Stamp};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{StringoutId, UploadLinkId, VideoId};
 use protocol::media::FrameRange;
 use protocol::review_link::Download;

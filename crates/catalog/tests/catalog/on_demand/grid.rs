@@ -3,7 +3,7 @@
 use catalog::Catalog;
 use catalog::render::generation::Generation;
 use catalog::render::on_demand::{Stream, keyframes, segments};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::GenerationId;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;

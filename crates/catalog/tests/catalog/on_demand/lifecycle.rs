@@ -9,8 +9,8 @@ use catalog::render::on_demand::{ATTEMPTS_MAX, CACHED_MAX, RequestSegment, Strea
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command, Rejection, Reply, invariant};
 use proptest::prelude::*;
-use protocol::cluster::format_level::Only;
 use protocol::failure::FailureClass;
+use protocol::format_level::Only;
 use protocol::id::{GenerationId, NodeId};
 use protocol::media::Lazy;
 use testkit::world::{at_ms, probe, some_command, video_id};

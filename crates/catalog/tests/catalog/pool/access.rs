@@ -11,7 +11,7 @@ use catalog::render::job::Work;
 use catalog::review::ReviewCommand;
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::NodeId;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;

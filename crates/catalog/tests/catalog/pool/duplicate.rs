@@ -4,8 +4,8 @@ use catalog::cluster::pool::Departure;
 use catalog::command::DuplicateJob;
 use catalog::render::job::{Placement, SpeedBasis, State};
 use catalog::{Command, Reply};
-use protocol::cluster::format_level::Only;
 use protocol::cluster::throughput::Processor;
+use protocol::format_level::Only;
 use protocol::id::{JobId, NodeId};
 use testkit::world::at_ms;
 

@@ -8,7 +8,7 @@ use catalog::render::job::Work;
 use catalog::sequence::command::{OpenSequence, SetFrames};
 use catalog::sequence::{Contents, Origin, SequenceCommand};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{NodeId, VideoId};
 use protocol::sequence::Settings;
 use testkit::world::{blob, video_id};

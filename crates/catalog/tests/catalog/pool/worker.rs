@@ -7,7 +7,7 @@ use catalog::command::AssignJob;
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::State;
 use catalog::{Command, Reply, invariant};
-use protocol::cluster::format_level::{FormatLevels, Only, Since};
+use protocol::format_level::{FormatLevels, Only, Since};
 use protocol::id::NodeId;
 use protocol::time::Span;
 use testkit::world::{at_ms, blob, bytes_of, node, video_id};

@@ -2,7 +2,7 @@
 
 use catalog::editing::colour_transform::{Look, SetLook, TransformScope};
 use catalog::{Command, Rejection, Reply};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::ProjectId;
 use protocol::media::probe::Probe;
 use testkit::world::{World, add, at_ms, blob, complete, finish_probe, node, probe, video_id};

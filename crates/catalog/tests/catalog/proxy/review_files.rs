@@ -4,7 +4,7 @@ use catalog::cluster::format_level::RaiseLevel;
 use catalog::command::{Command, RenameVideo};
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::{Rejection, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{BlobHash, NodeId};
 use protocol::preset::overlays::{Logo, Position};
 use protocol::preset::{EditCodec, Overlays, Preset};

@@ -9,7 +9,7 @@ use catalog::library::tags::SetLabels;
 use catalog::render::job::{Job, Kind};
 use catalog::review::ReviewCommand;
 use catalog::{Rejection, Reply};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::RuleId;
 use protocol::job::{Priority, Unit};
 use testkit::world::{

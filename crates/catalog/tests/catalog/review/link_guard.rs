@@ -19,7 +19,7 @@ use catalog::sequence::command::{OpenSequence, SetFrames};
 use catalog::sequence::{Contents, Origin, SequenceCommand, changed_ranges};
 use catalog::upload::OpenUpload;
 use catalog::upload::link::{CreateUploadLink, UploadLinkCommand, link_account};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, RuleId, StringoutId, UploadLinkId};
 use protocol::media::probe::{Probe, VideoTrack};
 use protocol::preset::Preset;

@@ -18,7 +18,7 @@ use catalog::review::review_link::{
 };
 use catalog::review::version::AddVersion;
 use catalog::{Catalog, Command, Rejection, Reply, Stamp};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{BinId, GuestId, NodeId, ShareId, StackId, StrokeId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;

@@ -7,7 +7,7 @@ use catalog::command::UnitTotals;
 use catalog::render::scheduler::{Decision, View, plan};
 use catalog::upload::offline::{File, Item};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId};
 use protocol::job::Unit;
 use testkit::cluster::status_report;
@@ -26,7 +26,7 @@ fn adopted_units_are_lost_only_after_a_grace_period_and_if_they_can_be_rendered_
         objects: 3,
         size_bytes: 1000,
         frames: 0,
-        bad_frames: protocol::cluster::format_level::Since(0),
+        bad_frames: protocol::format_level::Since(0),
     };
     render.finished.insert(Unit::Stills, totals);
     let item = Item::File(File {

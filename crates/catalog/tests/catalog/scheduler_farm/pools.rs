@@ -14,9 +14,9 @@ use catalog::render::scheduler::{
 };
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command, Reply};
-use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
 use protocol::cluster::node_status::{Hold, PauseReason, StatusReport};
 use protocol::failure::FailureClass;
+use protocol::format_level::{FormatLevel, FormatLevels, Only, Since};
 use protocol::id::{BlobHash, NodeId};
 use protocol::job::Priority;
 use testkit::world::{self, World, at_ms, failure, fresh_reports, video_id};

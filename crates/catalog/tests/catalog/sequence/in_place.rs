@@ -5,7 +5,7 @@ use catalog::access::caller::Caller;
 use catalog::library::in_place::{InPlaceCommand, Mount};
 use catalog::library::trash::TrashCommand;
 use catalog::sequence::{Origin, SequenceCommand};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::ProjectId;
 use protocol::media::FrameRate;
 use protocol::sequence::Settings;

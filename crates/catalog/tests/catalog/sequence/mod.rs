@@ -17,7 +17,7 @@ use catalog::sequence::command::{OpenSequence, SetFrames};
 use catalog::sequence::{Contents, Origin, SequenceCommand, changed_ranges};
 use catalog::upload::OpenUpload;
 use catalog::{Command, Rejection, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::{FormatLevel, Only, Since};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;

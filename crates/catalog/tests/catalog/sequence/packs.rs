@@ -5,7 +5,7 @@ use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::sequence::SequenceCommand;
 use catalog::sequence::command::MergePacks;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{NodeId, VideoId};
 use testkit::world::{blob, node, video_id};
 

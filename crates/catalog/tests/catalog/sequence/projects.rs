@@ -7,7 +7,7 @@ use catalog::sequence::command::OpenSequence;
 use catalog::sequence::{Origin, SequenceCommand};
 use catalog::upload::OpenUpload;
 use catalog::{Command, Reply};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::ProjectId;
 use protocol::sequence::Settings;
 use testkit::world::{blob, upload_id, video_id};

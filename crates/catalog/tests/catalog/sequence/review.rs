@@ -9,7 +9,7 @@ use catalog::review::ReviewCommand;
 use catalog::review::approval::SetApproval;
 use catalog::review::comment::CreateMarker;
 use catalog::sequence::Origin;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::VideoId;
 use protocol::job::Unit;
 use protocol::marker::Colour;

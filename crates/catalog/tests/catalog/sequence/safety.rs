@@ -7,7 +7,7 @@ use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use catalog::library::query::VideoQuery;
 use catalog::library::trash::TrashCommand;
 use catalog::placement::SafetyFilter;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::library::original::{SafetyState, SafetySummary};
 use protocol::id::{NodeId, VideoId};
 use testkit::world::node;

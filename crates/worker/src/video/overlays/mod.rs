@@ -3,7 +3,7 @@
 mod burn_in;
 mod canvas;
 mod logo;
-mod overlays;
+mod painter;
 mod placeholders;
 mod slate;
 mod text;
@@ -14,10 +14,10 @@ use protocol::media::probe::{Geometry, VideoTrack};
 use protocol::preset::Lut;
 use protocol::subclip::Clock;
 
-pub(super) use self::overlays::Painter;
+pub(crate) use self::painter::Painter;
 
 /// Applies `lut` with trilinear interpolation to `frame`, which is 16-bit ARGB.
-pub(super) fn apply_lut(lut: &Lut, frame: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>) {
+pub(crate) fn apply_lut(lut: &Lut, frame: &mut gst_video::VideoFrameRef<&mut gst::BufferRef>) {
     let (width, height) = (frame.width() as usize, frame.height() as usize);
     let Some(stride) = frame
         .plane_stride()
@@ -83,7 +83,7 @@ fn interpolate(lut: &Lut, rgb: [u16; 3]) -> [u16; 3] {
 /// The part of a proxy's frames that players show. A proxy keeps the source's crop and mirroring as
 /// metadata, so burned-in text must be inside the crop, and mirrored in advance.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct TextArea {
+pub(crate) struct TextArea {
     coded: Resolution,
     geometry: Geometry,
     rotation: u16,
@@ -91,7 +91,7 @@ pub(super) struct TextArea {
 }
 
 impl TextArea {
-    pub(super) fn of(video: &VideoTrack) -> Self {
+    pub(crate) fn of(video: &VideoTrack) -> Self {
         Self {
             coded: video.coded,
             geometry: *video.geometry,
@@ -116,7 +116,7 @@ impl TextArea {
 }
 
 /// Burns the timecode of `frame_number` into the lower edge of `area` in a planar frame.
-pub(super) fn burn_timecode(
+pub(crate) fn burn_timecode(
     area: TextArea,
     clock: Option<&Clock>,
     frame_number: u64,
@@ -213,7 +213,7 @@ const fn glyph(byte: u8) -> [u8; ROWS] {
 }
 
 /// SVG with a line of text at the upper edge of `area`, for frames of `size`.
-pub(super) fn text_overlay(area: TextArea, size: Resolution, text: &str) -> String {
+pub(crate) fn text_overlay(area: TextArea, size: Resolution, text: &str) -> String {
     let letters = text.chars().filter(|letter| !letter.is_control());
     let plain = text::escaped(&letters.take(200).collect::<String>());
     let [left, top, width, height] = area.rectangle(size.width, size.height);

@@ -16,7 +16,7 @@ type Frame<'a> = gst_video::VideoFrameRef<&'a mut gst::BufferRef>;
 
 /// Overlays that are ready to be blended.
 #[derive(Debug)]
-pub(in crate::proxy) struct Painter {
+pub(crate) struct Painter {
     viewport: Viewport,
     mask: Option<Mask>,
     /// The logo, its place, and its opacity in percent.
@@ -26,10 +26,7 @@ pub(in crate::proxy) struct Painter {
 }
 
 impl Painter {
-    pub(in crate::proxy) fn new(
-        task: &Plan,
-        overlays: &overlays::Overlays,
-    ) -> Result<Self, Failure> {
+    pub(crate) fn new(task: &Plan, overlays: &overlays::Overlays) -> Result<Self, Failure> {
         let view = Viewport::new(TextArea::of(&task.format), task.size);
         let values = placeholders::complete(task.values.clone(), &task.probe);
         let text = BurnIns::new(&overlays.text, &values, Counters::of(&task.probe), &view)?;
@@ -57,7 +54,7 @@ impl Painter {
     }
 
     /// Draws the mask, the logo and the text on the frame at `index`.
-    pub(in crate::proxy) fn draw(&self, frame: &mut Frame<'_>, index: u64) {
+    pub(crate) fn draw(&self, frame: &mut Frame<'_>, index: u64) {
         let mut canvas = Canvas::new(self.viewport, frame);
         if let Some(mask) = self.mask {
             for bar in bars(mask, self.viewport.whole()) {
@@ -71,7 +68,7 @@ impl Painter {
     }
 
     /// Turns a copy of the first frame into the slate.
-    pub(in crate::proxy) fn draw_slate(&self, frame: &mut Frame<'_>) {
+    pub(crate) fn draw_slate(&self, frame: &mut Frame<'_>) {
         if let Some(slate) = &self.slate {
             slate.draw(&mut Canvas::new(self.viewport, frame));
         }

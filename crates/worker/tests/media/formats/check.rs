@@ -4,7 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use media::verify;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::media::manifest::{Manifest, Track};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};

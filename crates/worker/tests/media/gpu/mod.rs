@@ -6,7 +6,7 @@ mod machine;
 
 use std::path::{Path, PathBuf};
 
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::gpu::{Filters, Gpu};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Resolution};

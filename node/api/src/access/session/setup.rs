@@ -9,7 +9,7 @@ use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::{CreateUser, Invitation, UserCommand, account_of};
 use catalog::{Catalog, Command};
 use protocol::api_token::Secret;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{BlobHash, PersonId, ProjectId};
 use protocol::time::Span;
 use serde::Deserialize;

@@ -14,7 +14,7 @@ use catalog::editing::stringout::edit::Edit;
 use catalog::editing::stringout::timeline::{Timeline, TimelineId};
 use catalog::editing::stringout::{self as record, StringoutCommand};
 use catalog::expectation::Subject;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::stringout::{NewStringout, Stringout, StringoutChange};
 use protocol::http::problem::Problem;

@@ -7,7 +7,7 @@ use catalog::command::ChangeClip;
 use catalog::editing::bulk_add::Addition;
 use catalog::{Catalog, Command, Stamp};
 use node_base::runtime::blocking;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::editing::timeline_import::{
     ImportCut, ImportCuts, ImportOutcome, ImportedClip, ImportedClips,
 };

@@ -14,7 +14,7 @@ use catalog::review::comment::CreateMarker;
 use catalog::{Catalog, Command};
 use media::interchange::Marker;
 use media::interchange::read::markers::KnownComments;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::http::editing::timeline_import::{ImportCut, ImportMarker, ImportOutcome};
 use protocol::id::{ClipId, MarkerId, VideoId};
 use protocol::media::FrameRange;

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::Caller;
 use node_base::runtime::blocking;
-use node_core::sequence::Reader;
+use node_storage::sequence::Reader;
 use protocol::http::Page;
 use protocol::http::library::sequence::FrameFile;
 use protocol::http::problem::Problem;

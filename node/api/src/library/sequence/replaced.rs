@@ -17,7 +17,7 @@ use catalog::access::caller::Caller;
 use catalog::library::video::Video;
 use catalog::sequence::pack::PackState;
 use futures::{Stream, StreamExt as _, TryStreamExt as _, stream};
-use node_core::blob::Fetcher;
+use node_storage::blob::Fetcher;
 use protocol::http::problem::Problem;
 use protocol::id::{BlobHash, VideoId};
 use protocol::sequence::list::{FrameList, Location};

@@ -6,7 +6,7 @@ use axum::response::{Html, IntoResponse, Response};
 use catalog::Command;
 use catalog::notify::NotifyCommand;
 use node_notify::unsubscribe;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::PersonId;
 use protocol::role::MailChoice;
 use serde::Deserialize;

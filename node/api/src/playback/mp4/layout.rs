@@ -14,7 +14,7 @@ use media::hls::concat::{Concat, StoredSegment};
 use media::hls::cut;
 use media::hls::manifest::OBJECT_MAX_BYTES;
 use node_base::runtime::{blocking, join};
-use node_core::edge::{self, Edge};
+use node_storage::edge::{self, Edge};
 use protocol::id::BlobHash;
 use quick_cache::sync::{Cache, DefaultLifecycle};
 use quick_cache::{OptionsBuilder, Weighter};

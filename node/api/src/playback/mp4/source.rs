@@ -8,7 +8,7 @@ use catalog::render::generation::Generation;
 use media::hls::audio_sync::RecordingOffset;
 use media::hls::concat::Concat;
 use media::hls::names;
-use node_core::renditions::with_adopted_units;
+use node_storage::renditions::with_adopted_units;
 use protocol::id::{BlobHash, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;

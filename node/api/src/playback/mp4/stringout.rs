@@ -13,7 +13,7 @@ use catalog::editing::stringout::render::Rendered;
 use catalog::editing::stringout::timeline::Timeline;
 use node_base::runtime::join;
 use node_ingest::upload::generated::GeneratedFile;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::library::video::Video;
 use protocol::http::problem::Problem;
 use protocol::id::StringoutId;
@@ -100,7 +100,7 @@ pub(crate) async fn save_stringout_as_video(
             }
             // The sender is this node, which has failed to read a segment.
             Err(node_ingest::upload::Error::Gone(why)) => {
-                return Err(node_core::edge::Error::Unavailable(why.into()).into());
+                return Err(node_storage::edge::Error::Unavailable(why.into()).into());
             }
             Err(error) => tus::error_response(error),
         })

@@ -71,7 +71,8 @@ pub(crate) fn is_active(catalog: &Catalog, generation: &Generation) -> bool {
 /// them only during its first render, but players that started then keep using them.
 fn has_full_playlists(catalog: &Catalog, generation: &Generation) -> bool {
     catalog.renders_on_demand(generation)
-        || (generation.update.is_some() && node_core::playlists::is_finished(catalog, generation))
+        || (generation.update.is_some()
+            && node_storage::playlists::is_finished(catalog, generation))
 }
 
 /// Whether `name` is a rendition that is rendered only on demand.

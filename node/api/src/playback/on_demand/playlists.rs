@@ -7,7 +7,7 @@ use catalog::render::generation::{Generation, Stage};
 use media::hls::full::{File, Plan, Progress};
 use media::hls::names::{self, Kind};
 use media::hls::subclip;
-use node_core::playlists::is_published;
+use node_storage::playlists::is_published;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 

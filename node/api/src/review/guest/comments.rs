@@ -6,7 +6,7 @@ use catalog::Command;
 use catalog::editing::stringout::timeline::Timeline;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker, Marker};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{NewNote, NewReply, NewStroke, NoteChange, ReviewNote};
 use protocol::id::{CommentId, MarkerId, StrokeId, VideoId};

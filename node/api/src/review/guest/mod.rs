@@ -25,7 +25,7 @@ use catalog::access::caller::Caller;
 use catalog::review::ReviewCommand;
 use catalog::review::approval::SetApproval;
 use catalog::review::review_link::{Lead, ShareCommand};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{
     self as body, NewVerdict, Progress, Review, ReviewVerdict,

@@ -5,7 +5,7 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use catalog::Command;
 use catalog::access::audit_log::AuditCommand;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::library::sequence::FrameStatus;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;

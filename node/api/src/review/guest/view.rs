@@ -9,7 +9,7 @@ use catalog::review::approval::Reviewer;
 use catalog::review::comment::Marker;
 use catalog::review::review_link::Leading;
 use media::hls::names;
-use node_core::playlists::has_waveform;
+use node_storage::playlists::has_waveform;
 use protocol::http::library::sequence::Sequence;
 use protocol::http::library::video::Thumbnail;
 use protocol::http::review::review_link as body;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::review::review_link::{ShareCommand, Visit};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{GuestId, ShareId, VideoId};
 use protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;

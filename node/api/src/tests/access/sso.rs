@@ -7,8 +7,8 @@ use axum::routing::{get, post};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use catalog::access::users::{ChangeUser, Group, Person, SignIn, UserCommand};
+use node_auth::oidc::Provider;
 use node_base::config::Oidc;
-use node_core::auth::oidc::Provider;
 use protocol::id::{BlobHash, GroupId};
 use protocol::time::{Span, Timestamp};
 use ring::signature::{Ed25519KeyPair, KeyPair as _};
@@ -232,7 +232,7 @@ async fn the_last_administrator_keeps_the_role_and_password_sessions() {
         label: "browser".to_owned(),
         valid_until: fixture.node.catalog.now() + Span::from_secs(3600),
         is_by_directory: false,
-        sso_session: protocol::cluster::format_level::Since(None),
+        sso_session: protocol::format_level::Since(None),
     };
     fixture.node.people(UserCommand::SignIn(session)).await;
     fixture.sign_in(json!({})).await.unwrap_err();

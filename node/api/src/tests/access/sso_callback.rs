@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use catalog::access::users::{Identity, SignIn, SsoSignIn, UserCommand};
+use node_auth::oidc::{Account, Flow, Groups, Provider};
 use node_base::config::{Oidc, PublicUrl};
-use node_core::auth::oidc::{Account, Flow, Groups, Provider};
 use protocol::api_token::Secret;
 use protocol::id::PersonId;
 use protocol::time::{Span, Timestamp};
@@ -230,7 +230,7 @@ async fn a_cli_token_ends_with_its_sso_session() {
         label: "browser".to_owned(),
         valid_until,
         is_by_directory: true,
-        sso_session: protocol::cluster::format_level::Since(None),
+        sso_session: protocol::format_level::Since(None),
     }))
     .await;
     let token = format!("Bearer {browser}");

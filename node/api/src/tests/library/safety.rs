@@ -6,7 +6,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::ClusterCommand;
 use catalog::placement::MarkDamaged;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::library::original::{OriginalFile, SafetyState, SafetySummary};
 use protocol::http::library::video::{ArchiveSummary, Video};

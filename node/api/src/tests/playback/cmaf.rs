@@ -8,7 +8,7 @@ use catalog::command::{AssignJob, FinishJob, JobResult, UnitTotals};
 use catalog::render::generation::{Generation, Stage};
 use catalog::render::job::Kind;
 use catalog::{Command, Reply};
-use node_core::playlists::is_published;
+use node_storage::playlists::is_published;
 use protocol::id::{BlobHash, JobId, NodeId};
 use protocol::job::Unit;
 use protocol::media::isobmff::Boxes;
@@ -137,7 +137,7 @@ pub(crate) async fn render(
             objects: u32::try_from(manifest.objects().count()).unwrap(),
             size_bytes: manifest.size_bytes(),
             frames: manifest.frames.map_or(0, FrameRange::len),
-            bad_frames: protocol::cluster::format_level::Since(0),
+            bad_frames: protocol::format_level::Since(0),
         };
         let command = Command::FinishJob(FinishJob {
             job,

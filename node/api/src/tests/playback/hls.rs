@@ -3,8 +3,8 @@
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::render::generation::UnitState;
-use node_core::playlists::is_published;
 use node_render::preview::rendering;
+use node_storage::playlists::is_published;
 use protocol::http::library::video::{Video, VideoStatus};
 use protocol::job::Unit;
 

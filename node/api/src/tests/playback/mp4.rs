@@ -9,7 +9,7 @@ use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::render::Rendered;
 use catalog::editing::stringout::timeline::TimelineId;
 use node_ingest::upload::{self, spool::Spool};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::http::editing::stringout::Stringout;
 use protocol::http::library::video::Video;
 use protocol::id::{BlobHash, StringoutId};

@@ -4,7 +4,7 @@ use catalog::access::caller::Caller;
 use catalog::command::UnitTotals;
 use catalog::render::generation::Generation;
 use catalog::upload::offline::{File, Item};
-use node_core::renditions::{Renditions, Store};
+use node_storage::renditions::{Renditions, Store};
 use protocol::http::library::video::Video;
 use protocol::id::BlobHash;
 use protocol::job::Unit;
@@ -71,7 +71,7 @@ async fn disconnected() -> (Node, Item, Generation) {
             objects: u32::try_from(manifest.objects().count()).unwrap(),
             size_bytes: manifest.size_bytes(),
             frames: manifest.frames.map_or(0, FrameRange::len),
-            bad_frames: protocol::cluster::format_level::Since(0),
+            bad_frames: protocol::format_level::Since(0),
         };
         render.finished.insert(unit, totals);
     }

@@ -487,7 +487,7 @@ async fn spanned_recording(node: &Node) -> [VideoId; 2] {
     use catalog::render::job::{Kind, State};
     use catalog::upload::OpenUpload;
     use catalog::upload::card::{AddFile, CardCommand};
-    use protocol::cluster::format_level::Since;
+    use protocol::format_level::Since;
     use protocol::id::{BlobHash, NodeId};
     use testkit::world::{at_ms, card_id, probe, upload_id, video_id};
 

@@ -4,7 +4,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::review::ReviewCommand;
 use catalog::review::carry_comments::{CarriedComment, CarryComments};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::stringout::Stringout;
 use protocol::http::review::inbox::InboxItem;

@@ -13,7 +13,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use media::checksum::Algorithm;
 use node_ingest::upload::shape::PARTS_MAX;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::Place;

@@ -3,9 +3,9 @@
 use axum::Router;
 use axum::body::Body;
 use axum::http::{Request, StatusCode};
-use node_core::blob::Store;
 use node_ingest::upload::spool::Spool;
 use node_ingest::upload::{Handle, Options};
+use node_storage::blob::Store;
 use tower::ServiceExt;
 
 use super::tests::{CHUNK, Fixture};

@@ -14,7 +14,7 @@ use catalog::Catalog;
 use catalog::upload::link::is_link_account;
 use coordinator::raft::Handle as Catalogue;
 use node_base::runtime::now;
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, UploadId};
 use protocol::time::{Span, Timestamp};
 use ring::hmac;
@@ -120,7 +120,7 @@ mod tests {
     use catalog::access::users::{CreateUser, UserCommand, account_of};
     use catalog::playback::{AddKey, DeliveryCommand, Secret};
     use catalog::{Command, Stamp};
-    use protocol::cluster::format_level::Only;
+    use protocol::format_level::Only;
     use protocol::id::PersonId;
 
     use super::*;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use node_base::runtime::blocking;
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::http::cluster::ClusterLevel;
 use protocol::http::cluster::site::Connection;
 

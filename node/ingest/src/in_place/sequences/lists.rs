@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use catalog::sequence::changed_ranges;
 use coordinator::raft::Handle;
-use node_core::sequence::{ListChange, Reader};
+use node_storage::sequence::{ListChange, Reader};
 use protocol::id::{BlobHash, VideoId};
 use protocol::sequence::list::FrameList;
 

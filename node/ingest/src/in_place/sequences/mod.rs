@@ -20,9 +20,9 @@ use coordinator::raft;
 use node_base::listing::filter::Filter;
 use node_base::listing::frames::FrameFilter;
 use node_base::runtime::now;
-use node_core::blob::Fetcher;
-use node_core::sequence::{ProposeError, Reader};
-use protocol::cluster::format_level::FormatLevel;
+use node_storage::blob::Fetcher;
+use node_storage::sequence::{ProposeError, Reader};
+use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use protocol::time::{Span, Timestamp};
 use tokio::time::Instant;
@@ -47,7 +47,7 @@ enum Error {
     #[error("It can't be synced with the library: {0}.")]
     Catalog(#[from] raft::Error),
     #[error("Its frame list is unavailable: {0}.")]
-    Load(#[from] node_core::sequence::Error),
+    Load(#[from] node_storage::sequence::Error),
     #[error("Its frame list can't be replaced: {0}.")]
     Save(#[from] ProposeError),
     #[error("{0}")]

@@ -7,7 +7,7 @@ use futures::StreamExt;
 use node_base::listing::filter::Filter;
 use node_base::listing::frames::{join, split};
 use node_base::listing::stable_files::is_unfinished;
-use node_core::origin::{Entry, Error, Origin};
+use node_storage::origin::{Entry, Error, Origin};
 use protocol::sequence::name::{Group, format_of};
 
 use crate::render_folder::Listed;

@@ -4,8 +4,8 @@ use std::fs;
 
 use catalog::access::caller::Caller;
 use catalog::library::video::Video;
-use node_core::blob::Store;
-use node_core::node_status::Table;
+use node_cluster::node_status::Table;
+use node_storage::blob::Store;
 use protocol::id::NodeId;
 use protocol::sequence::list::{FrameList, Location};
 use tokio::sync::watch;
@@ -26,7 +26,7 @@ impl Farm {
         let root = dir.path().join("san");
         fs::create_dir(&root).expect("a folder");
         let catalog = raft::Handle::in_memory(NodeId(1));
-        let announced = node_core::blob::fixture::announce(NodeId(1), "");
+        let announced = node_storage::blob::fixture::announce(NodeId(1), "");
         catalog
             .propose(Caller::Node, announced)
             .await

@@ -14,9 +14,9 @@ use catalog::library::video::Video;
 use catalog::upload::OpenUpload;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
-use node_core::blob::Fetcher;
-use node_core::origin::Origin;
-use protocol::cluster::format_level::Since;
+use node_storage::blob::Fetcher;
+use node_storage::origin::Origin;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, NodeId, UploadId};
 
 use super::*;
@@ -36,10 +36,10 @@ impl Studio {
         let san = dir.path().join("san");
         fs::create_dir(&san).unwrap();
         let catalog = Handle::in_memory(NodeId(1));
-        let announced = node_core::blob::fixture::announce(NodeId(1), "");
+        let announced = node_storage::blob::fixture::announce(NodeId(1), "");
         catalog.propose(Caller::Node, announced).await.unwrap();
         let blobs = Store::open(dir.path().join("blobs")).unwrap();
-        blobs.read_in_place(node_core::blob::in_place::InPlace {
+        blobs.read_in_place(node_storage::blob::in_place::InPlace {
             folders: [("san".to_owned(), san.clone())].into(),
             buckets: BTreeMap::new(),
             catalog: catalog.clone(),
@@ -252,7 +252,7 @@ async fn a_file_is_hashed_before_its_probe_if_no_node_with_the_folder_renders() 
     studio.write("a.mov", "one");
     studio.settle().await;
     assert_eq!(studio.hasher().next(&mut None), None);
-    let mut announce = node_core::blob::fixture::announce(NodeId(1), "");
+    let mut announce = node_storage::blob::fixture::announce(NodeId(1), "");
     if let Command::AnnounceNode { node } = &mut announce {
         node.slots = 0;
     }
@@ -316,7 +316,7 @@ async fn listed(service: &mut Service, told: &watch::Receiver<Vec<String>>) -> (
 async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     let dir = tempfile::tempdir().unwrap();
     let catalog = Handle::in_memory(NodeId(1));
-    let announced = node_core::blob::fixture::announce(NodeId(1), "");
+    let announced = node_storage::blob::fixture::announce(NodeId(1), "");
     catalog.propose(Caller::Node, announced).await.unwrap();
     let store = Arc::new(object_store::memory::InMemory::new());
     for (key, content) in [("Day 1/a.mov", "footage"), ("Day 1/a.xml", "a sidecar")] {
@@ -327,7 +327,7 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     let origin = Origin::over(store, true);
     let blobs = Store::open(dir.path().join("blobs")).unwrap();
     fs::create_dir(dir.path().join("blobs/incoming")).unwrap();
-    blobs.read_in_place(node_core::blob::in_place::InPlace {
+    blobs.read_in_place(node_storage::blob::in_place::InPlace {
         folders: BTreeMap::new(),
         buckets: [("footage".to_owned(), origin.clone())].into(),
         catalog: catalog.clone(),

@@ -2,7 +2,7 @@
 
 use catalog::command::{AssignJob, FailJob};
 use catalog::render::job::{Job, Phase};
-use node_core::origin::fake_store::{Behaviour, FakeStore};
+use node_storage::origin::fake_store::{Behaviour, FakeStore};
 use protocol::failure::{Failure, FailureClass};
 use testkit::world::at_ms;
 

@@ -7,8 +7,8 @@ use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::offline::{CardReport, EmptyFile, File, Item, ItemId};
 use coordinator::raft;
 use node_base::runtime::{blocking, now};
-use node_core::blob;
-use protocol::cluster::format_level::FormatLevel;
+use node_storage::blob;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::card::Place;
 
@@ -127,7 +127,7 @@ async fn file_video(
         filename: video.filename.clone(),
         size_bytes: video.size_bytes,
         node,
-        sequence: protocol::cluster::format_level::Since(None),
+        sequence: protocol::format_level::Since(None),
     };
     let blob = video.blob.ok_or(NO_MAJORITY)?;
     let is_stored = store_duplicate(catalog, blobs, caller, open, blob, Some(place)).await?;

@@ -17,7 +17,7 @@ use catalog::upload::offline::{File, Item, ItemId};
 use catalog::{Catalog, Command, Reply};
 use coordinator::raft;
 use node_base::runtime::{blocking, now};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::upload::card::Place;
 use tracing::info;

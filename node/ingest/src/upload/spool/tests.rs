@@ -3,7 +3,7 @@
 use std::sync::{LazyLock, Mutex};
 
 use proptest::prelude::*;
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use protocol::upload::{CHUNK_SIZE, ChunkHash, Layout};

@@ -2,7 +2,7 @@
 
 use node_base::card_manifest::id_of_key;
 use node_base::card_manifest::{CardManifest, ManifestFile};
-use protocol::cluster::format_level::Since;
+use protocol::format_level::Since;
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::upload::card::Place;
 

@@ -6,7 +6,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{ClusterCommand, DrainNode};
 use node_base::runtime::now;
-use node_core::blob::fixture::announce;
+use node_storage::blob::fixture::announce;
 use protocol::cluster::node_status::StatusReport;
 use protocol::id::UploadId;
 use protocol::upload::FileKey;

@@ -11,7 +11,7 @@ use catalog::access::caller::Caller;
 use catalog::library::video::Status;
 use node_base::authority::{self, Identity};
 use node_base::upload_client::{self, Event, Finished, STREAMS, Source};
-use node_core::blob::Store;
+use node_storage::blob::Store;
 use protocol::cluster::alpn;
 use protocol::error_code::ErrorCode;
 use protocol::id::{BlobHash, NodeId};

@@ -5,7 +5,7 @@ use catalog::cluster::membership::ClusterCommand;
 use catalog::placement::MarkDamaged;
 use catalog::upload::card::CardCommand;
 use node_base::card_manifest::{CardManifest, ManifestFile};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{CardId, ProjectId, UploadId, VideoId};
 use protocol::upload::card::Place;
 
@@ -25,7 +25,7 @@ fn place(path: &str) -> Place {
 impl World {
     /// Imports the complete items, as the sync service does.
     async fn sync(&self) {
-        let announce = node_core::blob::fixture::announce(NodeId(1), "");
+        let announce = node_storage::blob::fixture::announce(NodeId(1), "");
         self.catalogue
             .propose(Caller::Node, announce)
             .await
@@ -280,8 +280,8 @@ async fn uploading_an_unreachable_original_again_gives_its_video_a_copy() {
     let node = world.start();
     let (path, blob) = world.file("C1.MP4", 100);
     let (me, holder) = (NodeId(1), NodeId(2));
-    let (video, uploaded) = node_core::blob::fixture::upload(1, blob, 100, holder);
-    let announced = [me, holder].map(|id| node_core::blob::fixture::announce(id, ""));
+    let (video, uploaded) = node_storage::blob::fixture::upload(1, blob, 100, holder);
+    let announced = [me, holder].map(|id| node_storage::blob::fixture::announce(id, ""));
     for command in announced.into_iter().chain(uploaded) {
         let done = world.catalogue.propose(Caller::Node, command).await;
         done.unwrap();

@@ -6,7 +6,7 @@ use catalog::access::users::{
     ChangeProject, CreateProject, CreateUser, Member, SetMember, SignIn, UserCommand,
 };
 use protocol::api_token::Secret;
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{PersonId, ProjectId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -48,7 +48,7 @@ impl World {
                 label: "test".to_owned(),
                 valid_until: Timestamp::from_millis(i64::MAX / 2),
                 is_by_directory: false,
-                sso_session: protocol::cluster::format_level::Since(None),
+                sso_session: protocol::format_level::Since(None),
             }),
         ] {
             self.people(command).await;

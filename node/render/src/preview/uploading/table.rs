@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use catalog::Catalog;
 use catalog::render::generation::Generation;
-use node_core::playlists::{self, Building};
-use node_core::renditions::with_adopted_units;
+use node_storage::playlists::{self, Building};
+use node_storage::renditions::with_adopted_units;
 use protocol::id::VideoId;
 use protocol::job::Unit;
 use protocol::media::manifest::Manifest;

@@ -13,7 +13,7 @@ use catalog::placement::{DAMAGED_PER_COMMAND, MarkDamaged};
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
 use node_base::runtime::blocking;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::{FormatLevel, Only};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;

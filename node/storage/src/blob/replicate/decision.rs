@@ -12,12 +12,12 @@ use catalog::Catalog;
 use catalog::library::video::Video;
 use catalog::placement::{Holding, Policy, Presence};
 use catalog::render::job::Phase;
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::time::{Span, Timestamp};
 
-use crate::link::limit_at;
-use crate::node_status::Table;
+use crate::bandwidth::limit_at;
+use node_cluster::node_status::Table;
 
 /// A node that has not reported for this long may be permanently lost, so its copies are replaced.
 const GONE_AFTER: Span = Span::from_secs(600);

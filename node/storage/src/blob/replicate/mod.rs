@@ -23,7 +23,7 @@ use coordinator::raft::Handle;
 use futures::future::try_join_all;
 use futures::stream::{FuturesUnordered, StreamExt};
 use node_base::runtime::{blocking, now};
-use protocol::cluster::format_level::Only;
+use protocol::format_level::Only;
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Timestamp;
 use tokio::sync::broadcast::error::TryRecvError;
@@ -33,10 +33,10 @@ use tokio_util::sync::CancellationToken;
 use tracing::{debug, info};
 
 use super::Fetcher;
-use crate::cluster::rpc;
-use crate::link::{Link, Queue};
-use crate::node_status::{Table, is_online};
+use crate::bandwidth::{Link, Queue};
 use decision::{View, Work};
+use node_cluster::node_status::{Table, is_online};
+use node_cluster::rpc;
 use tracker::{Task, Tracker};
 
 /// Interval between two checks for new work.

@@ -7,7 +7,7 @@ use catalog::Catalog;
 use catalog::cluster::node::Node;
 use node_base::authority::Identity;
 use protocol::cluster::alpn::VERIFY;
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use testkit::cluster::{status_report, voter};
 use testkit::world::{World, at_ms, blob};

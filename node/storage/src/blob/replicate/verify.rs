@@ -14,7 +14,7 @@ use tracing::warn;
 use super::audit;
 use super::decision::SLOW_BYTES_PER_S;
 use crate::blob::Store;
-use crate::cluster::rpc;
+use node_cluster::rpc;
 
 /// Number of originals read at once, which leaves the disk to other work.
 const AT_ONCE: usize = 2;

@@ -10,7 +10,7 @@ use catalog::notify::NotifyCommand;
 use catalog::review::ReviewCommand;
 use catalog::upload::card::CardCommand;
 use catalog::upload::resume::IngestCommand;
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 
 use super::*;
 

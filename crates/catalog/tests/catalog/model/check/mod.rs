@@ -16,7 +16,7 @@ use catalog::idempotency::IdempotencyKey;
 use catalog::request_dedup::{RequestId, SessionId};
 use catalog::upload::offline::SyncStep;
 use catalog::{Catalog, Command, Rejection, Reply, Request, Stamp};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, ProjectId, RuleId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::{Span, Timestamp};

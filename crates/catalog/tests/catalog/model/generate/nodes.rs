@@ -19,7 +19,7 @@ use catalog::sequence::{Origin, SequenceCommand};
 use catalog::upload::card::CardCommand;
 use catalog::upload::offline::{File, Item};
 use catalog::upload::resume::IngestCommand;
-use protocol::cluster::format_level::FormatLevels;
+use protocol::format_level::FormatLevels;
 use protocol::id::{BlobHash, GenerationId, NodeId, UploadId};
 use protocol::job::Unit;
 use protocol::sequence::Settings;

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::subclip::Mode;
 
 use super::{H264, MODES, RATE, Source, VIDEO, decoded, floats, peak, samples, tone};

@@ -1,6 +1,6 @@
 //! Audio that starts before the first frame or ends after the last.
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
 use protocol::worker::{AudioTask, Task};

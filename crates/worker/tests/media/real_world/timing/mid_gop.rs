@@ -1,6 +1,6 @@
 //! Streams that start between keyframes begin with their first decodable frame.
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::media::lead_in::LeadIn;
 use protocol::media::probe::Probe;
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::media::programme::Programme;
 
 use super::outputs::Source;

@@ -11,7 +11,7 @@ use catalog::access::users::{
 use catalog::library::trash::TrashCommand;
 use futures::StreamExt as _;
 use protocol::api_token::Secret;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::access::users::{Me, Project};
 use protocol::http::library::trash::{HistoryEntry, TrashedVideo};

@@ -1,0 +1,6 @@
+//! How nodes and pool workers join the cluster and leave it.
+
+pub mod exclusion;
+pub mod join;
+pub mod members;
+pub mod pool_join;
