@@ -26,7 +26,6 @@ use node_api::{Api, Live, router};
 use node_storage::edge::Edge;
 use node_storage::origin::Origin;
 use protocol::api_token::Secret;
-use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, NodeId, PersonId, ProjectId, UploadId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -62,13 +61,12 @@ fn secret(projects: u64) -> Secret {
 }
 
 async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()> {
-    let people = |command| Command::People(Only(command));
+    let people = |command| Command::People(command);
     let admin = UserCommand::CreateUser(CreateUser {
         person: PersonId::derived(Timestamp::from_millis(1), 1, 0),
         name: "admin".to_owned(),
-        full_name: String::new(),
         is_admin: true,
-        invitation: None,
+        ..Default::default()
     });
     catalog.propose(Caller::Node, people(admin)).await?;
     for number in 0..PROJECTS {
@@ -89,8 +87,8 @@ async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()
         let create = AccessCommand::CreateToken(CreateApiToken {
             token: secret(size).hash(),
             name: format!("{size} projects"),
-            quota_bytes: None,
-            scope: Since(scope),
+            scope,
+            ..Default::default()
         });
         catalog
             .propose(Caller::Node, Command::Access(create))
@@ -106,7 +104,7 @@ async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()
             filename: format!("Scene {:04}-Take-{}.mov", scattered >> 50, scattered % 1000),
             size_bytes: 4_000_000_000,
             node: ME,
-            sequence: Since(None),
+            ..Default::default()
         });
         catalog
             .propose(

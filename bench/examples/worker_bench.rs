@@ -13,7 +13,6 @@ use std::time::Instant;
 
 use anyhow::{Context as _, bail};
 use media::verify;
-use protocol::format_level::Since;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{LadderTask, Output, Request, StillsTask, Task, Urgency};
@@ -92,8 +91,8 @@ fn task(what: &str, probe: &Probe) -> Task {
         name: format!("{height}p"),
         resolution: Resolution { width, height },
         video_kbps,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     };
     let renditions = sizes.iter().map(rendition).collect();
     let gop_frames = in_ms(GOP_MS);

@@ -3,15 +3,14 @@
 use std::fmt;
 use std::str::FromStr;
 
-use bincode::{Decode, Encode};
-
+use crate::Record;
 use crate::id::BlobHash;
 
 /// Prefix of every secret in text form.
 const PREFIX: &str = "rmt-";
 
 /// The secret of an API token. The cluster stores only its hash.
-#[derive(Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, Copy, PartialEq, Eq, Record)]
 pub struct Secret([u8; 32]);
 
 impl Secret {

@@ -4,27 +4,27 @@
 //! `size_bytes + n` is byte `n` of [`crate::chunk_hashes::ChunkHashes::encode`]. A node that
 //! doesn't have the hashes, or doesn't support them, sends no data for such a range.
 
-use bincode::{Decode, Encode};
-
+use crate::Record;
 use crate::cluster::bandwidth::Class;
-use crate::format_level::{Only, Since};
 use crate::id::{BlobHash, VideoId};
 use crate::sequence::FrameNumber;
 
 /// Requests a byte range of an original; one request per stream.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct ReadRange {
     pub blob: BlobHash,
     pub offset: u64,
     /// Maximum number of bytes to return.
     pub length: u64,
-    pub pacing: Since<3, Pacing>,
+    #[since(3)]
+    pub pacing: Pacing,
     /// If set, the range is read from this file instead of `blob`.
-    pub frame: Since<3, Option<InPlaceFrame>>,
+    #[since(3)]
+    pub frame: Option<InPlaceFrame>,
 }
 
 /// A file of an image sequence on external storage, in the state that its frame list records.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct InPlaceFrame {
     pub video: VideoId,
     pub number: FrameNumber,
@@ -33,7 +33,7 @@ pub struct InPlaceFrame {
 }
 
 /// How a range is sent over a link with a bandwidth limit.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub struct Pacing {
     pub class: Class,
     /// Whether the sender must wait for [`Credit`] frames, which follow the request on its stream.
@@ -41,13 +41,13 @@ pub struct Pacing {
 }
 
 /// Allows the sender of a range to send more bytes of it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Credit {
     pub bytes: u64,
 }
 
 /// The response to a [`ReadRange`]. `Found` is followed by the data, and then the stream ends.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum RangeResponse {
     Missing = 0,
@@ -58,7 +58,8 @@ pub enum RangeResponse {
         length: u64,
     } = 1,
     /// The file of an [`InPlaceFrame`] has changed or is gone.
-    Changed(Only<3, ()>) = 2,
+    #[since(3)]
+    Changed = 2,
 }
 
 /// Maximum size of a request or response in bytes, excluding file data.

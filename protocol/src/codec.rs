@@ -8,7 +8,8 @@ use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bincode::error::DecodeError;
 use bincode::{Decode, Encode};
 
-use crate::format_level::{FormatLevel, Scope, within};
+use crate::format_level::FormatLevel;
+use crate::record::{Scope, within};
 
 /// Maximum size of an encoded record in bytes, including the format level byte.
 pub const RECORD_MAX: usize = 1 << 20;

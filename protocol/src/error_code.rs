@@ -143,8 +143,6 @@ impl<C> Decode<C> for ErrorCode {
     }
 }
 
-bincode::impl_borrow_decode!(ErrorCode);
-
 #[cfg(test)]
 mod tests {
     use super::*;

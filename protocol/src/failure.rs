@@ -1,14 +1,15 @@
 //! Pure: job failures, with a class that decides on retries and a message for users.
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
+
+use crate::Record;
 
 /// Class of a failure, which decides whether the job is retried. `input`: the file cannot be
 /// rendered. `crashed`: the worker process crashed or hung. `resource`: the node could not do the
 /// work at that time, for example with a full disk. `verification`: the result did not match the
 /// source. `cancelled`: a user cancelled the job. `internal`: a bug in Reelmesh.
 // Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Record, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub enum FailureClass {
@@ -35,7 +36,7 @@ impl FailureClass {
 }
 
 /// Why a job failed.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Failure {
     pub class: FailureClass,

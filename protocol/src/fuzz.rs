@@ -8,7 +8,6 @@ use proptest::prelude::*;
 
 use crate::api_token::Secret;
 use crate::cluster::{bandwidth, join, node_status, raft, rendition};
-use crate::format_level::Since;
 use crate::id::{BlobHash, NodeId, UploadId, VideoId};
 use crate::media::FrameRate;
 use crate::media::manifest;
@@ -122,7 +121,7 @@ fn samples() -> Vec<Vec<u8>> {
             finished: None,
             expires_at: Timestamp::from_millis(9),
             copies: 1,
-            storage: Since::default(),
+            storage: None,
         })),
         record(&Answer::Refused(Refused {
             code: error_code::ErrorCode::NoSpace,
@@ -136,7 +135,7 @@ fn samples() -> Vec<Vec<u8>> {
             address: "10.0.0.2:7443".to_owned(),
             public_key: vec![4; 65],
             at: Timestamp::from_millis(1),
-            levels: Since::default(),
+            levels: Default::default(),
         }),
         record(&join::Answer::Refused("no".to_owned())),
         record(&node_status::StatusReport {
@@ -150,19 +149,9 @@ fn samples() -> Vec<Vec<u8>> {
             applied: 7,
             disk_reserve_bytes: 1,
             link_bytes_per_s: 1,
-            rest: None,
-            links: Vec::new(),
             cache_bytes: 0,
             scratch_bytes: 0,
-            installed: Since::default(),
-            wrong_passwords: Since::default(),
-            gpus: Since::default(),
-            throughputs: Since::default(),
-            hold: Since::default(),
-            publish_problem: Since::default(),
-            site_traffic: Since::default(),
-            is_cpu_busy: Since::default(),
-            started_with: Since::default(),
+            ..Default::default()
         }),
     ]
 }
@@ -180,8 +169,8 @@ fn site_samples() -> Vec<Vec<u8>> {
             blob: hash,
             offset: 1 << 33,
             length: 4096,
-            pacing: Since::default(),
-            frame: Since::default(),
+            pacing: Default::default(),
+            frame: None,
         }),
         record(&blob::Credit { bytes: 70_000 }),
         record(&rendition::ReadFile {

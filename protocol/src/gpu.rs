@@ -1,8 +1,8 @@
 //! Pure: what a GPU can do, as found by its trial, and what a node reports about it.
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
+use crate::Record;
 use crate::media::Resolution;
 use crate::worker::Encoder;
 
@@ -11,7 +11,7 @@ use crate::worker::Encoder;
 ///
 /// It passes only between a node and its workers. To keep a stage off the GPU, the node removes
 /// that stage from the copy that it gives to a worker.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Gpu {
     /// Name of its device file, such as `nvidia0` or `renderD128`.
     pub id: String,
@@ -34,7 +34,7 @@ impl Gpu {
 }
 
 /// The interface through which GStreamer drives a GPU.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Api {
     Nvidia,
@@ -42,7 +42,7 @@ pub enum Api {
     V4l2,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct GpuEncoder {
     pub kind: Encoder,
     /// Name of its GStreamer element.
@@ -55,7 +55,7 @@ pub struct GpuEncoder {
 }
 
 /// A kind of source that a GPU decodes.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Decoder {
     /// As in [`crate::media::probe::VideoTrack`], such as `hevc`, 10 and `4:2:0`.
     pub codec: String,
@@ -67,7 +67,7 @@ pub struct Decoder {
 }
 
 /// The GStreamer elements that process raw frames on a GPU; `None` if a stage failed its trial.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Filters {
     pub scale: Option<String>,
     /// Scales 10-bit frames, and converts them to 8 bits.
@@ -89,7 +89,7 @@ pub struct Stages {
 }
 
 /// The result of rendering one sample source on a GPU and in software.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Comparison {
     /// Description of the source, such as `HEVC 10-bit HDR`.
     pub source: String,
@@ -103,7 +103,7 @@ pub struct Comparison {
 }
 
 /// The state of a GPU in a node's status report.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct GpuStatus {
     pub id: String,
     pub name: String,
@@ -121,7 +121,7 @@ pub struct GpuStatus {
 }
 
 /// Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[repr(u8)]
 pub enum GpuState {

@@ -7,12 +7,14 @@
 use std::fmt;
 use std::str::FromStr;
 
-use bincode::de::{BorrowDecoder, Decoder};
+use bincode::de::Decoder;
 use bincode::enc::Encoder;
 use bincode::error::{DecodeError, EncodeError};
-use bincode::{BorrowDecode, Decode, Encode};
+use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
+
+use crate::Record;
 
 /// Why a text is not a valid identifier.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -33,7 +35,7 @@ impl ParseIdError {
 macro_rules! uuid_id {
     ($(#[$doc:meta])* $name:ident, $kind:literal) => {
         $(#[$doc])*
-        #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+        #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(transparent)]
         #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
         #[cfg_attr(feature = "openapi", schema(value_type = String))]
@@ -95,14 +97,6 @@ macro_rules! uuid_id {
         impl<C> Decode<C> for $name {
             fn decode<D: Decoder<Context = C>>(decoder: &mut D) -> Result<Self, DecodeError> {
                 Ok(Self(Uuid::from_bytes(Decode::decode(decoder)?)))
-            }
-        }
-
-        impl<'de, C> BorrowDecode<'de, C> for $name {
-            fn borrow_decode<D: BorrowDecoder<'de, Context = C>>(
-                decoder: &mut D,
-            ) -> Result<Self, DecodeError> {
-                Decode::decode(decoder)
             }
         }
     };
@@ -214,12 +208,6 @@ impl ProjectId {
     pub const LIBRARY: Self = Self::LEAST;
 }
 
-impl Default for ProjectId {
-    fn default() -> Self {
-        Self::LIBRARY
-    }
-}
-
 uuid_id!(
     /// A resumable upload.
     UploadId,
@@ -244,7 +232,18 @@ uuid_id!(
 
 /// Raft id of a node. Never reused: a node with a replaced disk gets a new one.
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
+    Debug,
+    Clone,
+    Copy,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Record,
+    Serialize,
+    Deserialize,
 )]
 #[serde(transparent)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -267,7 +266,7 @@ impl fmt::Display for NodeId {
 }
 
 /// The BLAKE3 hash of a whole file: 32 bytes, printed as 64 hexadecimal digits.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
+#[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Record)]
 pub struct BlobHash([u8; 32]);
 
 impl BlobHash {

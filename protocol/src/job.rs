@@ -2,13 +2,14 @@
 
 use std::fmt;
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
+
+use crate::Record;
 
 /// The part of a generation that one job renders.
 // Append only.
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record, Serialize, Deserialize,
 )]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -45,18 +46,7 @@ impl fmt::Display for Unit {
 /// Priority of a job: `high` jobs start before all other jobs of the same kind, `low` ones after.
 // Append only.
 #[derive(
-    Debug,
-    Clone,
-    Copy,
-    Default,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Encode,
-    Decode,
-    Serialize,
-    Deserialize,
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize,
 )]
 #[repr(u8)]
 #[serde(rename_all = "snake_case")]
@@ -69,7 +59,7 @@ pub enum Priority {
 }
 
 /// Progress of a job attempt. Never decreases within one attempt.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Progress {
     /// Number of source frames finished. Audio and stills jobs use a different increasing counter.

@@ -10,6 +10,11 @@
     clippy::iter_over_hash_type
 )]
 
+// `#[derive(Record)]` refers to this crate by its name.
+extern crate self as protocol;
+
+pub use record_derive::Record;
+
 pub mod id;
 pub mod name;
 pub mod time;
@@ -38,6 +43,7 @@ pub mod codec;
 pub mod error_code;
 pub mod format_level;
 pub mod frame;
+pub mod record;
 pub mod upload;
 
 pub mod cluster;

@@ -1,7 +1,8 @@
 //! Pure: the colours of comments and NLE markers.
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
+
+use crate::Record;
 
 /// Colour of a comment or marker. Limited to the colours that all common NLEs support.
 // Append only.
@@ -15,8 +16,7 @@ use serde::{Deserialize, Serialize};
     PartialOrd,
     Ord,
     Hash,
-    Encode,
-    Decode,
+    Record,
     Serialize,
     Deserialize,
 )]

@@ -5,16 +5,16 @@
 
 use std::ops::Range;
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
+use crate::Record;
 use crate::media::{FrameRange, FrameRate, Resolution};
 
 /// Sample rate of a string-out's stereo audio.
 pub const SAMPLE_RATE: u32 = 48_000;
 
 /// The frame size and frame rate of a string-out.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Format {
     pub size: Resolution,
     pub rate: FrameRate,
@@ -30,7 +30,7 @@ impl Format {
 
 /// A range of a source, conformed to the frame rate of a timeline. An *offset* counts timeline
 /// frames from the start of the range.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Conform {
     /// Frames of the source; never empty.
     pub source: FrameRange,
@@ -87,7 +87,7 @@ impl Conform {
 
 /// The part of one item that one job renders. It doesn't depend on the item's position, so
 /// reordering a string-out renders no video again.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Piece {
     pub format: Format,
     /// The whole item; `None` for a gap, which is black and silent.

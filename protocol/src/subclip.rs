@@ -1,8 +1,8 @@
 //! Pure: render modes of subclips, and conversion between source frames and timecodes.
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
+use crate::Record;
 use crate::media::probe::{Probe, VideoTrack};
 use crate::media::timecode::{self, Counting, Timecode};
 use crate::media::{FrameRange, FrameRate};
@@ -23,8 +23,7 @@ use crate::sequence::FrameNumber;
     PartialOrd,
     Ord,
     Hash,
-    Encode,
-    Decode,
+    Record,
     Serialize,
     Deserialize,
 )]

@@ -3,11 +3,12 @@
 use std::fmt;
 use std::ops::{Add, Sub};
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
+use crate::Record;
+
 /// Milliseconds since the Unix epoch, UTC. Printed as RFC 3339.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Record)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[cfg_attr(feature = "openapi", schema(value_type = String, format = DateTime))]
 pub struct Timestamp(i64);
@@ -61,7 +62,7 @@ impl<'de> Deserialize<'de> for Timestamp {
 }
 
 /// A length of time in whole milliseconds.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Record)]
 pub struct Span(u64);
 
 impl Span {

@@ -1,17 +1,13 @@
 //! Pure: webhook event types and message formats.
 
-use bincode::de::Decoder;
-use bincode::enc::Encoder;
-use bincode::error::{DecodeError, EncodeError};
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::format_level::Only;
+use crate::Record;
 
 /// A type of event that a webhook can receive.
 // Append only.
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record, Serialize, Deserialize,
 )]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[repr(u8)]
@@ -69,7 +65,7 @@ impl EventKind {
 
 /// The format of a webhook's messages.
 // Append only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, Record)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[repr(u8)]
@@ -80,32 +76,9 @@ pub enum Format {
     /// `{"text": …}`, for the incoming webhooks of Slack and compatible services.
     Slack = 1,
     /// An Adaptive Card, for Microsoft Teams workflows. Requires format level 3.
+    #[since(3)]
     Teams = 2,
 }
-
-// Not derived, because an `Only` field in `Teams` would also appear in the JSON.
-impl Encode for Format {
-    fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
-        match self {
-            Self::Standard => 0_u32.encode(encoder),
-            Self::Slack => 1_u32.encode(encoder),
-            Self::Teams => Only::<3, u32>(2).encode(encoder),
-        }
-    }
-}
-
-impl<Context> Decode<Context> for Format {
-    fn decode<D: Decoder<Context = Context>>(decoder: &mut D) -> Result<Self, DecodeError> {
-        match u32::decode(decoder)? {
-            0 => Ok(Self::Standard),
-            1 => Ok(Self::Slack),
-            2 => Only::<3, ()>::decode(decoder).map(|_| Self::Teams),
-            _ => Err(DecodeError::Other("unknown webhook format")),
-        }
-    }
-}
-
-bincode::impl_borrow_decode!(Format);
 
 impl Format {
     pub const fn as_str(self) -> &'static str {

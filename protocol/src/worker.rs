@@ -18,6 +18,7 @@ use std::ops::Range;
 use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
+use crate::Record;
 use crate::codec;
 use crate::failure::Failure;
 use crate::gpu::{Comparison, Gpu};
@@ -33,7 +34,7 @@ use crate::subclip::Mode;
 const PIPE_MAX: usize = 4 << 20;
 
 /// One job attempt, with everything that the worker needs to know.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Request {
     /// Absolute path of the original, to which the worker has read-only access. For an image
     /// sequence, it is the frame list.
@@ -56,7 +57,7 @@ pub struct Request {
 pub type AvailableChunks = Vec<Range<u32>>;
 
 /// What the node supplies on standard input while the worker runs.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Supply {
     /// Only these chunks of the input are on disk. The number of each chunk that arrives follows.
     Chunks(AvailableChunks),
@@ -69,7 +70,7 @@ pub enum Supply {
 }
 
 /// The node's answer to [`Event::WantedFrame`].
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum FrameReply {
     /// The file follows as plain bytes.
     File { size_bytes: u64 },
@@ -78,7 +79,7 @@ pub enum FrameReply {
 }
 
 /// The work to do. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum Task {
     /// Analyses the file, and refuses it if it must not be decoded.
@@ -161,7 +162,7 @@ pub const PROGRESS_FILE_SUFFIX: &str = ".so-far.json";
 
 /// Encoder types: the H.264 encoders, best first, and then the AV1 encoder.
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record, Serialize, Deserialize,
 )]
 #[serde(rename_all = "snake_case")]
 #[repr(u8)]
@@ -241,18 +242,7 @@ impl Encoder {
 /// How soon a viewer needs the result of a task, least urgent first. It decides the task's share
 /// of the CPU and how its threads are used.
 #[derive(
-    Debug,
-    Clone,
-    Copy,
-    Default,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Encode,
-    Decode,
-    Serialize,
-    Deserialize,
+    Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize,
 )]
 #[repr(u8)]
 pub enum Urgency {
@@ -276,7 +266,7 @@ impl Urgency {
 }
 
 /// Encodes a range of frames to all renditions.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct LadderTask {
     pub probe: Probe,
     /// Source frames to encode. Segment boundaries are counted from frame 0 of the source.
@@ -314,7 +304,7 @@ impl LadderTask {
 }
 
 /// Thumbnails for the scrubbing sprite sheet, at a constant interval.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Cells {
     /// Interval in frames, counted from frame 0 of the source.
     pub every_frames: u32,
@@ -322,7 +312,7 @@ pub struct Cells {
 }
 
 /// Encodes a range of the audio.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct AudioTask {
     pub probe: Probe,
     /// Audio renditions to encode; players select the first one by default.
@@ -385,7 +375,7 @@ impl AudioTask {
 }
 
 /// One audio rendition, in stereo.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct AudioOutput {
     /// Name of the rendition, such as `audio`; also the name of its folder.
     pub name: String,
@@ -397,12 +387,12 @@ pub struct AudioOutput {
     pub tracks: Vec<u16>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct SubtitlesTask {
     pub probe: Probe,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct StillsTask {
     pub probe: Probe,
     /// Requested widths in pixels; an image is never wider than the source.
@@ -410,7 +400,7 @@ pub struct StillsTask {
 }
 
 /// A video's synced audio recording, to be included in a subclip or edit proxy.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Recording {
     /// Absolute path of the recording, to which the worker has read-only access.
     pub input: String,
@@ -419,7 +409,7 @@ pub struct Recording {
     pub start_ns: i64,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct ClipTask {
     pub probe: Probe,
     /// Synced audio, whose tracks are added after the video's own.
@@ -435,7 +425,7 @@ pub struct ClipTask {
     pub threads: u16,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct ProxyTask {
     pub probe: Probe,
     pub preset: Preset,
@@ -454,7 +444,7 @@ pub struct ProxyTask {
 }
 
 /// Renders a piece to a track for each rendition, a poster, and PCM unless it is silent.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct StringoutPieceTask {
     pub piece: Piece,
     /// `None` for a gap.
@@ -484,7 +474,7 @@ impl StringoutPieceTask {
 }
 
 /// Encodes raw PCM to one AAC track.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct StringoutAudioTask {
     pub format: Format,
     /// Duration of the string-out in video frames.
@@ -512,7 +502,7 @@ impl StringoutAudioTask {
 }
 
 /// A message from the worker. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum Event {
     /// The worker is sandboxed and has loaded GStreamer.
@@ -531,7 +521,7 @@ pub enum Event {
 }
 
 /// The result of a task. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum Output {
     Probe(Box<Probe>) = 0,
@@ -551,7 +541,7 @@ pub enum Output {
 }
 
 /// Perceptual signatures of frames, used to find the same frames in another version of a video.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Signatures {
     /// 32 bytes for each frame.
     pub frames: Vec<u8>,
@@ -635,7 +625,6 @@ fn size_up_to(header: [u8; 4], max: usize) -> Result<usize, Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::format_level::Since;
     use crate::preset::LUT_SIZE_MAX;
 
     #[test]
@@ -682,7 +671,7 @@ mod tests {
 
     #[test]
     fn new_fields_reach_the_worker_at_every_format_level() {
-        let news = Since::<2, u8>(7);
+        let news = crate::preset::EditCodec::H264;
         let bytes = frame(&news).expect("small");
         assert_eq!(
             read_frame(&mut bytes.as_slice()).expect("whole"),

@@ -8,11 +8,11 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
-use bincode::Decode;
 use catalog::request_dedup::{RequestId, SessionId};
 use catalog::{Rejection, Reply, Request};
 use coordinator::raft::{Network, Peer, gather};
 use node_base::authority::Identity;
+use protocol::Record;
 use protocol::cluster::alpn::RAFT;
 use protocol::cluster::raft::{Answer, Kind};
 use protocol::codec;
@@ -30,7 +30,7 @@ const WITHIN: Duration = Duration::from_secs(10);
 const QUEUE: usize = 256;
 
 /// The leader's response. Only the success variant is decoded.
-#[derive(Decode)]
+#[derive()]
 enum Proposed {
     Done {
         index: u64,
@@ -153,7 +153,7 @@ async fn load(
                     answered_below: number,
                 };
                 let request = Request {
-                    by: protocol::format_level::Since(None),
+                    by: None,
                     id: Some(id),
                     once: None,
                     command: story::change(client, number),

@@ -12,7 +12,6 @@ use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeMarker, CreateMarker};
 use catalog::upload::OpenUpload;
 use coordinator::raft::Handle;
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, MarkerId, NodeId, UploadId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -58,7 +57,7 @@ pub(crate) async fn tell(catalog: &Handle) -> anyhow::Result<()> {
                 filename: "measured.mov".to_owned(),
                 size_bytes: 1,
                 node,
-                sequence: Since(None),
+                ..Default::default()
             }),
         )
         .await?;
@@ -98,9 +97,7 @@ pub(crate) async fn tell(catalog: &Handle) -> anyhow::Result<()> {
             },
             colour: Colour::Red,
             text: "before".to_owned(),
-            author: String::new(),
-            is_shared: Since::default(),
-            carried: Since::default(),
+            ..Default::default()
         });
         catalog
             .propose(Caller::Node, Command::Review(create))
@@ -127,13 +124,8 @@ fn probe() -> Probe {
 pub(crate) fn change(client: u64, turn: u64) -> Command {
     Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
         marker: marker(client),
-        frames: None,
-        colour: None,
         text: Some(format!("{turn:0VALUE$}")),
-        resolved: None,
-        by: String::new(),
-        previous: Since(None),
-        is_shared: Since::default(),
+        ..Default::default()
     }))
 }
 

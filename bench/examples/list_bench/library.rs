@@ -9,7 +9,6 @@ use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::snapshot::Record;
 use catalog::sorted_set::SortedSet;
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
@@ -50,7 +49,6 @@ fn video(number: u64, filename: String) -> Video {
         filename,
         size_bytes: 4_000_000_000,
         created_at: at,
-        upload: None,
         blob: complete.then(|| BlobHash::of(&number.to_be_bytes())),
         copies: if complete {
             vec![NodeId(1)]
@@ -69,21 +67,7 @@ fn video(number: u64, filename: String) -> Video {
                 .collect(),
             bins: SortedSet::default(),
         },
-        slots: BTreeSet::new(),
-        is_kept: false,
-        is_upload_terminated: Since::default(),
-        rules: Since::default(),
-        in_place: Since::default(),
-        shown_from: Since::default(),
-        damaged_copies: Since::default(),
-        spanned: Since::default(),
-        project: Since::default(),
-        sequence: Since(None),
-        pack: Since(None),
-        fields: Since::default(),
-        annotation: Since::default(),
-        added_by: Since::default(),
-        edited: Since::default(),
+        ..Default::default()
     }
 }
 
@@ -93,8 +77,8 @@ fn generation(video: &Video) -> Generation {
         name: name.to_owned(),
         resolution: Resolution { width, height },
         video_kbps,
-        skipped: Since::default(),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     };
     let ranges = |cuts: &[u64]| -> Vec<FrameRange> {
         let pairs = cuts.windows(2);
@@ -122,19 +106,12 @@ fn generation(video: &Video) -> Generation {
         ],
         gop_frames: 50,
         segment_frames: 150,
-        cuts: Vec::new(),
-        encoded_because: String::new(),
         audio_kbps: 128,
         sound: ranges(&[0, 150, 750, 1500]),
         pieces: ranges(&[0, 300, 600, 900, 1200, 1500]),
         units: units.chain([Unit::Stills]).map(published).collect(),
         stage: Stage::Published,
-        has_subtitles: false,
-        source: Since(None),
-        is_lazy: Since(false),
-        rendered_offline_on: Since(None),
-        stringout: Since(None),
-        update: Since(None),
+        ..Default::default()
     }
 }
 

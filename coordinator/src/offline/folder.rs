@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex};
 
 use bincode::{Decode, Encode};
 use catalog::upload::offline::{Item, ItemId};
+use protocol::Record;
 use protocol::codec;
 use protocol::format_level::FormatLevel;
 use protocol::time::Timestamp;
@@ -27,7 +28,7 @@ const TEMPORARY: &str = "part";
 const DAMAGED: &str = "damaged";
 
 /// A stored item.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(super) struct Record {
     pub(super) item: Arc<Item>,
     /// False for a copy of another node's item.

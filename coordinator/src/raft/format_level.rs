@@ -19,7 +19,7 @@ use catalog::{Catalog, Command, Rejection};
 use futures::future::{BoxFuture, try_join_all};
 use protocol::cluster::raft::Kind;
 use protocol::codec;
-use protocol::format_level::{FormatLevel, FormatLevels, Only};
+use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::NodeId;
 use tokio::time::timeout;
 
@@ -98,7 +98,7 @@ impl Handle {
     }
 
     async fn propose_level(&self, to: FormatLevel, nodes: BTreeSet<NodeId>) -> Result<(), Error> {
-        let raise = Command::RaiseLevel(Only(RaiseLevel { to, nodes }));
+        let raise = Command::RaiseLevel(RaiseLevel { to, nodes });
         self.propose(Caller::Node, raise).await.map(drop)
     }
 
@@ -128,7 +128,7 @@ impl Handle {
             let request: catalog::Request =
                 codec::decode(command).map_err(|error| refused(format!("unreadable ({error})")))?;
             let needed = match &request.command {
-                Command::RaiseLevel(Only(_)) => continue,
+                Command::RaiseLevel(_) => continue,
                 _ => codec::level_of(command).unwrap_or_default(),
             };
             if needed <= self.level() {
@@ -250,7 +250,7 @@ pub(super) async fn lead(
     // Workers without a replica don't have to promise support, because they have nothing on disk
     // that an older version could misread.
     handle.read(|catalog| {
-        let apart = catalog.permanent_members().filter(|node| *node.no_replica);
+        let apart = catalog.permanent_members().filter(|node| node.no_replica);
         nodes.extend(apart.map(|node| node.id));
     });
     handle.propose_level(to, nodes).await
@@ -289,7 +289,7 @@ mod tests {
             })
         };
         let catalog = Catalog::from_records([
-            Record::FormatLevel(Only(level)),
+            Record::FormatLevel(level),
             node(NodeId(1), Role::Voter, level.next()),
             node(NodeId(2), Role::Worker, level),
             node(NodeId::FIRST_POOL_WORKER, Role::Worker, level),

@@ -11,7 +11,7 @@ use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
 use protocol::cluster::raft::Kind;
 use protocol::codec;
-use protocol::format_level::{FormatLevel, FormatLevels, Only, Since};
+use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::{ClusterId, NodeId};
 use protocol::time::Timestamp;
 use tokio::runtime::Runtime;
@@ -344,11 +344,11 @@ impl Handle {
             let request = Request {
                 id: open.as_ref().map(|open| open.id),
                 once: idempotency::next(),
-                by: Since(caller.by()),
+                by: caller.by(),
                 command,
             };
             let level_of = |request: &Request| match &request.command {
-                Command::RaiseLevel(Only(raise)) => raise.to,
+                Command::RaiseLevel(raise) => raise.to,
                 _ => self.level(),
             };
             let mut encoded = codec::encode_at(level_of(&request), &request);

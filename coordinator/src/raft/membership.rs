@@ -6,13 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use bincode::{Decode, Encode};
 use catalog::Catalog;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::error::{ClientWriteError, RaftError};
 use openraft::errors::ChangeMembershipError;
 use openraft::type_config::TypeConfigExt;
 use openraft::{BasicNode, ChangeMembers, Instant as _};
+use protocol::Record;
 use protocol::id::NodeId;
 use tokio::time::timeout;
 use tracing::info;
@@ -30,7 +30,7 @@ const CAUGHT_UP: u64 = 100;
 const BEHIND_MAX: u64 = 1000;
 
 /// One membership change.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Change {
     /// Adds a node that receives the log but has no vote.
@@ -46,7 +46,7 @@ pub enum Change {
 }
 
 /// Why a change is refused; nothing changed.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, thiserror::Error)]
 #[repr(u8)]
 pub enum Refusal {
     #[error("node {node} is not a member of the cluster; run `reelmesh join` on it first")]
@@ -158,7 +158,7 @@ pub(super) fn unhealthy_members(
     });
     let missing = catalog
         .permanent_members()
-        .filter(|node| !*node.no_replica)
+        .filter(|node| !node.no_replica)
         .filter(|node| members.iter().all(|member| member.node != node.id))
         .map(|node| (node.id, format!("{} is being added", node.name)));
     lagging.chain(missing).collect()

@@ -9,7 +9,6 @@ use catalog::access::caller::Caller;
 use catalog::editing::proxy_rule::RuleCommand;
 use catalog::{Catalog, Command};
 use futures::future::BoxFuture;
-use protocol::format_level::Only;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, warn};
@@ -57,7 +56,7 @@ impl LeaderTask for Scanner {
 
 async fn apply(catalog: &Handle) -> Result<(), Error> {
     for due in catalog.read(Catalog::due_rule_applications) {
-        let command = Command::Rule(Only(RuleCommand::Apply(due)));
+        let command = Command::Rule(RuleCommand::Apply(due));
         match catalog.propose(Caller::Node, command).await {
             Ok(_) => {}
             // The rule changed in the meantime; the next scan picks that up.
@@ -94,7 +93,7 @@ mod tests {
             priority: Priority::Low,
         }));
         catalog
-            .propose(Caller::Node, Command::Rule(Only(put)))
+            .propose(Caller::Node, Command::Rule(put))
             .await
             .unwrap();
         let before = *catalog.changes().borrow();

@@ -114,7 +114,7 @@ pub(super) async fn lead(
     // Workers without a replica are not Raft members, so their address comes from the catalogue.
     let apart = || {
         handle.read(|catalog| {
-            let node = catalog.node(node).filter(|node| *node.no_replica)?;
+            let node = catalog.node(node).filter(|node| node.no_replica)?;
             Some(node.address.clone())
         })
     };

@@ -250,7 +250,7 @@ async fn propose(catalog: &Handle, decision: Decision) -> Result<(), Error> {
 mod tests {
     use std::sync::atomic::{AtomicI64, Ordering};
 
-    use protocol::format_level::{FormatLevel, FormatLevels, Only};
+    use protocol::format_level::{FormatLevel, FormatLevels};
     use protocol::id::{BlobHash, UploadId, VideoId};
     use tokio::time::sleep;
 
@@ -332,7 +332,7 @@ mod tests {
                 filename: "a.mov".to_owned(),
                 size_bytes: 10,
                 node: NODE,
-                sequence: protocol::format_level::Since(None),
+                ..Default::default()
             }))
             .await;
             self.propose(Command::CompleteUpload(CompleteUpload {
@@ -384,7 +384,7 @@ mod tests {
         for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
             let nodes = [NODE].into();
             world
-                .propose(Command::RaiseLevel(Only(RaiseLevel { to, nodes })))
+                .propose(Command::RaiseLevel(RaiseLevel { to, nodes }))
                 .await;
         }
         let token = BlobHash::of(b"token");
@@ -405,7 +405,7 @@ mod tests {
             levels: FormatLevels::OWN,
         });
         for command in [create, admit] {
-            world.propose(Command::Pool(Only(command))).await;
+            world.propose(Command::Pool(command)).await;
         }
         let workers = || world.handle.read(|catalog| catalog.pool_workers().count());
         sleep(TICK / 2).await;

@@ -9,7 +9,6 @@ use catalog::access::caller::Caller;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::timeline::TimelineId;
 use futures::future::BoxFuture;
-use protocol::format_level::Only;
 use protocol::id::GenerationId;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -52,7 +51,7 @@ impl LeaderTask for Renderer {
 
     async fn step(&mut self, catalog: &Handle) -> Result<(), Infallible> {
         for command in self.due(catalog) {
-            let command = Command::Stringout(Only(command));
+            let command = Command::Stringout(command);
             match catalog.propose(Caller::Node, command).await {
                 // A rejection means that a user was faster.
                 Ok(_) | Err(Error::Rejected(_)) => {}

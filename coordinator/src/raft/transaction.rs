@@ -7,7 +7,7 @@ use catalog::transaction::{Transaction, TransactionCommand};
 use catalog::{Command, Rejection, Reply};
 use futures::future::BoxFuture;
 use protocol::codec;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use tracing::debug;
 
 use super::handle::{Error, Handle};
@@ -75,7 +75,7 @@ impl Handle {
         }
         let mut first = Reply::Already;
         for command in commands {
-            if let Command::Expect(Only(expected)) = &command {
+            if let Command::Expect(expected) = &command {
                 if !self.is_retry() {
                     self.replica().read(|all| all.check_expectation(expected))?;
                 }

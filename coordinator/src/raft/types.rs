@@ -4,7 +4,7 @@ use std::fmt;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::codec;
 use protocol::format_level::FormatLevel;
 use protocol::time::Timestamp;
@@ -44,7 +44,7 @@ pub struct Batch {
 }
 
 /// Encoded commands, shared because openraft copies an entry at every step.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Commands(Arc<Vec<Vec<u8>>>);
 
 impl From<Vec<Vec<u8>>> for Commands {

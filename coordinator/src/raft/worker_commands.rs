@@ -7,7 +7,6 @@ use catalog::cluster::node::Role;
 use catalog::{Catalog, Rejection};
 use protocol::cluster::raft::Kind;
 use protocol::codec;
-use protocol::format_level::Only;
 use protocol::id::NodeId;
 
 use super::handle::{Consensus, Handle};
@@ -75,5 +74,5 @@ fn denial(catalog: &Catalog, worker: NodeId) -> Rejection {
         let name = catalog.node(worker).map_or("", |node| &node.name);
         format!("node {name} is a worker, which only renders; use another node")
     };
-    Rejection::Denied(Only(why))
+    Rejection::Denied(why)
 }

@@ -18,7 +18,7 @@ use coordinator::raft::{
 };
 use protocol::cluster::node_status::StatusReport;
 use protocol::codec;
-use protocol::format_level::{FormatLevel, FormatLevels, Since, Version};
+use protocol::format_level::{FormatLevel, FormatLevels, Version};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 use tempfile::TempDir;
@@ -742,7 +742,7 @@ pub fn node_record(id: NodeId, address: String, levels: FormatLevels, role: Role
         version,
         cpu_cores: 2,
         address,
-        no_replica: Since(role == Role::Worker),
+        no_replica: role == Role::Worker,
         ..render_node(id)
     }
 }

@@ -107,7 +107,7 @@ pub async fn upload(cluster: &Cluster, number: u64) {
         filename: format!("{number}.mov"),
         size_bytes: 100,
         node,
-        sequence: protocol::format_level::Since(None),
+        ..Default::default()
     };
     let complete = CompleteUpload {
         upload,

@@ -36,7 +36,7 @@ use catalog::cluster::settings::Settings;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Error};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
 use testkit::world;
@@ -322,7 +322,7 @@ async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
                 if asks {
                     contact.handle.raise_level(next).await
                 } else {
-                    let raise = Command::RaiseLevel(Only(RaiseLevel { to: next, nodes }));
+                    let raise = Command::RaiseLevel(RaiseLevel { to: next, nodes });
                     contact.handle.propose(Caller::Node, raise).await.map(drop)
                 }
             };
@@ -614,7 +614,7 @@ async fn prepare(cluster: &Cluster) {
             filename: "0.mp4".to_owned(),
             size_bytes: 1,
             node: NodeId(1),
-            sequence: protocol::format_level::Since(None),
+            ..Default::default()
         });
         propose_with_retry(cluster, open).await;
     }
@@ -757,7 +757,7 @@ impl Client {
             filename: format!("{number}.mov"),
             size_bytes: 100,
             node,
-            sequence: protocol::format_level::Since(None),
+            ..Default::default()
         });
         let complete = Command::CompleteUpload(CompleteUpload {
             upload,

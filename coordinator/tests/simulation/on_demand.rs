@@ -8,7 +8,6 @@ use catalog::playback::DeliveryCommand;
 use catalog::render::generation::Stage;
 use catalog::render::on_demand::{RequestSegment, Stream, Viewer};
 use catalog::{Catalog, Command, invariant};
-use protocol::format_level::Only;
 use protocol::job::Unit;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -46,14 +45,14 @@ async fn seek_and_lose_a_node() {
     let mut segment = 5000;
     let lost = loop {
         segment += 100;
-        let request = DeliveryCommand::RequestSegment(Only(RequestSegment {
+        let request = DeliveryCommand::RequestSegment(RequestSegment {
             generation,
             stream: STREAM,
             segment,
             viewer: Viewer(segment.into()),
             prefetch: 0,
             abandoned: Vec::new(),
-        }));
+        });
         let began = Instant::now();
         propose_with_retry(&cluster, Command::Delivery(request)).await;
         let running_on = |catalog: &Catalog| {

@@ -13,7 +13,7 @@ use catalog::command::RenameVideo;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Rejection};
 use coordinator::raft::Error;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{NodeId, PersonId, ProjectId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -37,16 +37,15 @@ fn video() -> VideoId {
 }
 
 pub fn people(command: UserCommand) -> Command {
-    Command::People(Only(command))
+    Command::People(command)
 }
 
 pub fn create(person: PersonId, name: String, is_admin: bool) -> Command {
     people(UserCommand::CreateUser(CreateUser {
         person,
         name,
-        full_name: String::new(),
         is_admin,
-        invitation: None,
+        ..Default::default()
     }))
 }
 
@@ -76,7 +75,7 @@ pub async fn prepare(cluster: &Cluster) {
         filename: "first.mov".to_owned(),
         size_bytes: 1,
         node: NodeId(1),
-        sequence: protocol::format_level::Since(None),
+        ..Default::default()
     };
     let new = CreateProject {
         project: project(),
@@ -135,10 +134,8 @@ async fn one(cluster: &Cluster, person: PersonId, number: u64) -> u64 {
         1 => member(person, Some(AccessLevel::Viewer)),
         _ => people(UserCommand::ChangeUser(ChangeUser {
             person,
-            name: None,
-            full_name: None,
-            is_admin: None,
             is_disabled: Some(true),
+            ..Default::default()
         })),
     };
     propose_with_retry(cluster, loss).await;

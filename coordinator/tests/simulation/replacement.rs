@@ -19,7 +19,7 @@ use catalog::placement::{Holding, Presence, RetireCopy};
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Handle};
-use protocol::format_level::{FormatLevels, Only, Since};
+use protocol::format_level::FormatLevels;
 use protocol::http::cluster::node::NodeRemoval;
 use protocol::http::library::original::SafetyState;
 use protocol::id::{BlobHash, NodeId, VideoId};
@@ -187,9 +187,9 @@ impl Machines {
         let command = match handle.read(|catalog| catalog.next_ca_step(node, holds)) {
             Some(Step::RecordKey) => {
                 let key = world::blob(node.0);
-                ClusterCommand::Ca(Only(CaCommand::RecordKey { node, key }))
+                ClusterCommand::Ca(CaCommand::RecordKey { node, key })
             }
-            Some(Step::Report) => ClusterCommand::HoldsCaKey(Only(HoldsCaKey { node, holds })),
+            Some(Step::Report) => ClusterCommand::HoldsCaKey(HoldsCaKey { node, holds }),
             Some(Step::FetchKey) => {
                 // The key arrives late, so that a drain has to wait for it.
                 let arrives = self.cluster.shared.chance(|c| c.happens(100));
@@ -230,12 +230,12 @@ impl Machines {
             let Some(keepers) = keepers.filter(|keepers| keepers.is_subset(&sources)) else {
                 return;
             };
-            let retire = Command::Cluster(ClusterCommand::RetireCopy(Only(RetireCopy {
+            let retire = Command::Cluster(ClusterCommand::RetireCopy(RetireCopy {
                 video,
                 blob,
                 node: me,
                 keepers,
-            })));
+            }));
             if handle.propose(Caller::Node, retire).await.is_ok() {
                 self.with_folder(me, |folder| folder.originals.remove(&blob));
             }
@@ -294,7 +294,7 @@ impl Admin {
             expires_at: None,
         };
         for command in [create, revoke] {
-            propose_with_retry(&self.machines.cluster, Command::Pool(Only(command))).await;
+            propose_with_retry(&self.machines.cluster, Command::Pool(command)).await;
         }
         self.token_lists = self.machines.cluster.ids();
     }
@@ -316,7 +316,7 @@ impl Admin {
             name: new.name,
             site: new.site,
             address: new.address.clone(),
-            levels: Since(FormatLevels::OWN),
+            levels: FormatLevels::OWN,
         };
         self.propose(ClusterCommand::AdmitNode(admit)).await;
         cluster.add(node);
@@ -339,7 +339,7 @@ impl Admin {
             filename: format!("{number}.mov"),
             size_bytes: 100,
             node,
-            sequence: Since(None),
+            ..Default::default()
         });
         let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
         for command in [open, complete] {

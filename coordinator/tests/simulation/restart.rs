@@ -5,7 +5,6 @@ use std::time::Duration;
 use catalog::access::api_token::{AccessCommand, CreateApiToken};
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Handle};
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, NodeId};
 use tokio::time::sleep;
 
@@ -26,8 +25,7 @@ async fn a_restart_undoes_no_applied_change_on_a_learner_a_follower_or_the_leade
         let create = Command::Access(AccessCommand::CreateToken(CreateApiToken {
             token,
             name: name.clone(),
-            quota_bytes: None,
-            scope: Since(None),
+            ..Default::default()
         }));
         let is_revoked = |catalog: &Catalog| catalog.api_token(&token).is_none();
         apply_on(&cluster, node, create, |catalog| !is_revoked(catalog)).await;

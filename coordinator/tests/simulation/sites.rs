@@ -18,7 +18,6 @@ use catalog::{Catalog, Command};
 use coordinator::offline::{Hooks, Service};
 use coordinator::raft::{Error, Handle};
 use futures::future::{BoxFuture, join_all};
-use protocol::format_level::Only;
 use protocol::id::{GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::role::AccessLevel;
@@ -293,7 +292,7 @@ impl Sites {
             filename: file.filename.clone(),
             size_bytes: file.size_bytes,
             node: file.node,
-            sequence: protocol::format_level::Since(None),
+            ..Default::default()
         };
         self.edit(Command::OpenUpload(open)).await;
         if self.happens(500) {
@@ -345,7 +344,7 @@ impl Sites {
                 continue;
             };
             self.facts().deleted.insert(video, false);
-            let trash = |command| Command::Trash(Only(command));
+            let trash = |command| Command::Trash(command);
             self.edit(trash(TrashCommand::Put { video })).await;
             let is_deleted = self.edit(trash(TrashCommand::Delete { video })).await;
             self.facts().deleted.insert(video, is_deleted);

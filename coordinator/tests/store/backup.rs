@@ -27,7 +27,7 @@ async fn upload(handle: &Handle, number: u64) {
         filename: format!("{number}.mov"),
         size_bytes: 1,
         node,
-        sequence: protocol::format_level::Since(None),
+        ..Default::default()
     });
     handle.propose(Caller::Node, open).await.expect("new");
     let blob = BlobHash::of(&number.to_be_bytes());

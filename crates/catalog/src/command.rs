@@ -1,11 +1,10 @@
 //! Pure: the commands that change the catalogue.
 //!
 //! Append only, because existing logs identify the variants by position. A new variant must contain
-//! an [`Only`], so that it can't enter the log until all nodes can read it.
+//! `#[since]`, so that it can't enter the log until all nodes can read it.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::Failure;
-use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, UploadId, VideoId};
 use protocol::job::{Progress, Unit};
 use protocol::media::FrameRange;
@@ -46,7 +45,7 @@ use crate::upload::resume::IngestCommand;
 use crate::upload::span::SetClipMetadata;
 
 /// A change to the catalogue. The proposer chooses ids and times, so that `apply` is deterministic.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Command {
     /// A node announces its properties and encoders; sent at every start.
@@ -136,49 +135,69 @@ pub enum Command {
     /// Camera cards.
     Card(CardCommand) = 29,
     /// Raises the cluster's format level.
-    RaiseLevel(Only<2, RaiseLevel>) = 30,
+    #[since(2)]
+    RaiseLevel(RaiseLevel) = 30,
     /// Users, groups and projects.
-    People(Only<2, UserCommand>) = 31,
+    #[since(2)]
+    People(UserCommand) = 31,
     /// The trash, from which deleted videos can be restored.
-    Trash(Only<2, TrashCommand>) = 32,
+    #[since(2)]
+    Trash(TrashCommand) = 32,
     /// Records a read access in the audit log.
-    AuditCommand(Only<2, AuditCommand>) = 33,
+    #[since(2)]
+    AuditCommand(AuditCommand) = 33,
     /// Review links.
-    Share(Only<2, ShareCommand>) = 34,
+    #[since(2)]
+    Share(ShareCommand) = 34,
     /// Webhooks and email notifications.
-    Notify(Only<2, NotifyCommand>) = 35,
+    #[since(2)]
+    Notify(NotifyCommand) = 35,
     /// Proxy rules, which create edit proxies automatically.
-    Rule(Only<2, RuleCommand>) = 36,
+    #[since(2)]
+    Rule(RuleCommand) = 36,
     /// In-place media: originals that stay on external storage.
-    InPlace(Only<2, InPlaceCommand>) = 37,
+    #[since(2)]
+    InPlace(InPlaceCommand) = 37,
     /// Audio sync for separately recorded audio.
-    SyncedSound(Only<2, AudioSyncCommand>) = 38,
+    #[since(2)]
+    SyncedSound(AudioSyncCommand) = 38,
     /// Sets the colour transform for log footage.
-    SetLook(Only<2, SetLook>) = 39,
+    #[since(2)]
+    SetLook(SetLook) = 39,
     /// Adds subclips and comments atomically.
-    Add(Only<3, Vec<Addition>>) = 40,
+    #[since(3)]
+    Add(Vec<Addition>) = 40,
     /// Worker pools, their tokens and their workers.
-    Pool(Only<3, PoolCommand>) = 41,
+    #[since(3)]
+    Pool(PoolCommand) = 41,
     /// The scheduler starts a second attempt of a slow job.
-    DuplicateJob(Only<3, DuplicateJob>) = 42,
+    #[since(3)]
+    DuplicateJob(DuplicateJob) = 42,
     /// Imports an upload or a session that a node accepted while it was disconnected.
-    Offline(Only<3, Vec<SyncStep>>) = 43,
+    #[since(3)]
+    Offline(Vec<SyncStep>) = 43,
     /// Records which clips of a card continue each other.
-    ClipMetadata(Only<3, SetClipMetadata>) = 44,
+    #[since(3)]
+    ClipMetadata(SetClipMetadata) = 44,
     /// Image sequences.
-    Sequence(Only<3, SequenceCommand>) = 45,
+    #[since(3)]
+    Sequence(SequenceCommand) = 45,
     /// Changes the free-form fields of a video.
-    ChangeFields(Only<3, ChangeFields>) = 46,
+    #[since(3)]
+    ChangeFields(ChangeFields) = 46,
     /// String-outs and their rendering.
-    Stringout(Only<3, StringoutCommand>) = 47,
+    #[since(3)]
+    Stringout(StringoutCommand) = 47,
     /// Applies several commands, or one that exceeds a log entry, completely or not at all.
-    Transaction(Only<4, TransactionCommand>) = 48,
+    #[since(4)]
+    Transaction(TransactionCommand) = 48,
     /// Makes its transaction fail if a value has changed.
-    Expect(Only<4, Expectation>) = 49,
+    #[since(4)]
+    Expect(Expectation) = 49,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct CompleteUpload {
     pub upload: UploadId,
     pub blob: BlobHash,
@@ -186,12 +205,13 @@ pub struct CompleteUpload {
 }
 
 /// The scheduler assigns a queued job to a node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AssignJob {
     pub job: JobId,
     pub node: NodeId,
     pub lease_until: Timestamp,
-    pub placement: Since<3, Option<Placement>>,
+    #[since(3)]
+    pub placement: Option<Placement>,
 }
 
 impl AssignJob {
@@ -201,13 +221,13 @@ impl AssignJob {
             job,
             node,
             lease_until,
-            placement: Since(None),
+            placement: None,
         }
     }
 }
 
 /// Starts a second attempt of a running job on another node. The first result wins.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct DuplicateJob {
     pub job: JobId,
     /// The epoch of the running attempt, which the second one shares.
@@ -218,7 +238,7 @@ pub struct DuplicateJob {
 }
 
 /// Extends the lease of a running job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct RenewLease {
     pub job: JobId,
     pub epoch: u32,
@@ -228,7 +248,7 @@ pub struct RenewLease {
 }
 
 /// The attempt succeeded and its result is verified.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct FinishJob {
     pub job: JobId,
     pub epoch: u32,
@@ -237,7 +257,7 @@ pub struct FinishJob {
 }
 
 /// The attempt failed.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct FailJob {
     pub job: JobId,
     pub epoch: u32,
@@ -248,17 +268,18 @@ pub struct FailJob {
 /// The lease expired, or the node released the job. This doesn't count as a failed attempt.
 ///
 /// From format level 3, it counts as a lost attempt only if the lease has expired.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ReleaseJob {
     pub job: JobId,
     pub epoch: u32,
     pub reason: String,
     /// The node whose attempt ends; `None` ends every attempt.
-    pub node: Since<3, Option<NodeId>>,
+    #[since(3)]
+    pub node: Option<NodeId>,
 }
 
 /// The unit's files and manifest are in the origin.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct PublishUnit {
     pub generation: GenerationId,
     pub unit: Unit,
@@ -266,21 +287,21 @@ pub struct PublishUnit {
 }
 
 /// The node lost the files of a finished, unpublished unit: render it again.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct LoseUnit {
     pub generation: GenerationId,
     pub unit: Unit,
     pub epoch: u32,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct RenameVideo {
     pub video: VideoId,
     pub filename: String,
 }
 
 /// Creates a subclip.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct CreateClip {
     pub clip: ClipId,
     pub video: VideoId,
@@ -292,7 +313,7 @@ pub struct CreateClip {
 
 /// Changes a subclip. Fields that are `None` stay unchanged. A new range or mode invalidates its
 /// rendered file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ChangeClip {
     pub clip: ClipId,
     pub name: Option<String>,
@@ -301,7 +322,7 @@ pub struct ChangeClip {
 }
 
 /// The result of a finished attempt.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum JobResult {
     Probe(Box<Probe>) = 0,
@@ -310,12 +331,13 @@ pub enum JobResult {
 }
 
 /// Totals of a unit's manifest.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub struct UnitTotals {
     pub objects: u32,
     pub size_bytes: u64,
     /// Number of frames in each rendition, or in a subclip's file; zero for audio and stills.
     pub frames: u64,
     /// Number of frames of an image sequence whose file can't be shown.
-    pub bad_frames: Since<3, u32>,
+    #[since(3)]
+    pub bad_frames: u32,
 }

@@ -1,6 +1,6 @@
 //! Pure: expected values, which make a transaction fail if another user's change came first.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::codec;
 use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, BlobHash, ClipId, ProjectId, StringoutId, VideoId};
@@ -16,7 +16,7 @@ pub(crate) const CHANGED: &str = "not as expected";
 const NONE: &str = "none";
 
 /// A value in the catalogue. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Subject {
     /// See [`Stringout::revision`].
@@ -33,7 +33,7 @@ pub enum Subject {
 }
 
 /// Fails unless `subject` has `value`, and changes nothing.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Expectation {
     pub subject: Subject,
     pub value: String,
@@ -74,7 +74,7 @@ impl Catalog {
                 (of_video("rating", id)?, Some(rating.to_string()))
             }
             Subject::Project(id) => {
-                let project = *self.video(id)?.project;
+                let project = self.video(id)?.project;
                 (of_video("project", id)?, Some(project.to_string()))
             }
             Subject::PreviousVersion(id) => {
@@ -89,7 +89,7 @@ impl Catalog {
             }
             Subject::Parent(id) => {
                 let bin = self.bin(id)?;
-                let parent = bin.parent.0.map(|parent| parent.to_string());
+                let parent = bin.parent.map(|parent| parent.to_string());
                 (format!("the location of the bin {:?}", bin.name), parent)
             }
             Subject::Role(project, member) => {

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::BlobHash;
 use protocol::time::{Span, Timestamp};
 
@@ -20,7 +20,7 @@ const KEPT: Span = Span::from_secs(24 * 3600);
 const COMMANDS_MAX: usize = 16;
 
 /// The idempotency key of a client request, and the position of one command within that request.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct IdempotencyKey {
     /// Hash of the key and the client's token.
     pub key: BlobHash,
@@ -31,7 +31,7 @@ pub struct IdempotencyKey {
 }
 
 /// The stored replies of a request.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct StoredReplies {
     pub key: BlobHash,
     pub request: BlobHash,
@@ -114,7 +114,7 @@ mod tests {
         Command::Review(ReviewCommand::CreateBin(CreateBin {
             bin: BinId::derived(Timestamp::default(), number, 0),
             name: name.to_owned(),
-            parent: protocol::format_level::Since(None),
+            ..Default::default()
         }))
     }
 
@@ -135,7 +135,7 @@ mod tests {
             number: 0,
         });
         let id = None;
-        let by = protocol::format_level::Since(None);
+        let by = None;
         let request = Request {
             id,
             once,

@@ -95,7 +95,7 @@ fn pools_are_consistent(catalog: &Catalog, found: &mut Violations) {
         found.require(
             catalog.node(id).is_some_and(|node| {
                 node.role == Role::Worker
-                    && *node.no_replica
+                    && node.no_replica
                     && node.address.is_empty()
                     && pool.is_some_and(|pool| pool.site == node.site)
             }),
@@ -304,7 +304,7 @@ fn on_demand_render_is_consistent(
     let parent = catalog.generation(source.parent).filter(|parent| {
         parent.video == render.video
             && catalog.renders_on_demand(parent)
-            && (parent.stage == Stage::Building || *parent.is_lazy)
+            && (parent.stage == Stage::Building || parent.is_lazy)
     });
     let video = catalog.video(render.video);
     let Some((parent, probe)) = parent.zip(video.and_then(|video| video.probe.as_deref())) else {
@@ -479,7 +479,7 @@ fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Violations) 
             video.id,
         );
         for tag in &video.labels.tags {
-            let spelling = spellings.entry((*video.project, tag.to_lowercase()));
+            let spelling = spellings.entry((video.project, tag.to_lowercase()));
             let spelling = spelling.or_insert(tag);
             found.require(spelling == tag, "a tag has one spelling", tag);
         }
@@ -652,7 +652,7 @@ fn jobs_are_consistent(catalog: &Catalog, found: &mut Violations) {
                 job.id,
             );
         }
-        if let Some(duplicate) = *job.duplicate {
+        if let Some(duplicate) = job.duplicate {
             found.require(
                 matches!(job.state, State::Running { node, .. } if node != duplicate.node)
                     && catalog.node(duplicate.node).is_some(),

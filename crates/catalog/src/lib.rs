@@ -46,7 +46,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use imbl::OrdMap;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{
     BinId, BlobHash, CardId, ClipId, CommentId, GenerationId, JobId, MarkerId, NodeId, RuleId,
     SearchId, StringoutId, UploadId, VideoId,
@@ -275,26 +275,26 @@ impl Catalog {
             Command::Access(command) => self.change_access(context, command),
             Command::Priority(command) => self.change_priority(context, command),
             Command::Card(command) => self.change_cards(context, command),
-            Command::RaiseLevel(Only(command)) => self.raise_level(context, &command),
-            Command::People(Only(command)) => self.change_users(context, command),
-            Command::Trash(Only(command)) => self.change_trash(context, command),
-            Command::AuditCommand(Only(note)) => self.apply_audit_command(note),
-            Command::Share(Only(command)) => self.change_shares(context, command),
-            Command::Notify(Only(command)) => self.change_notify(context, command),
-            Command::Rule(Only(command)) => self.change_rules(context, command),
-            Command::InPlace(Only(command)) => self.change_in_place(context, command),
-            Command::SyncedSound(Only(command)) => self.change_audio_sync(context, command),
-            Command::SetLook(Only(command)) => self.set_look(context, command),
-            Command::Add(Only(additions)) => self.add_all(context, additions),
-            Command::Pool(Only(command)) => self.change_pools(context, command),
-            Command::DuplicateJob(Only(command)) => self.duplicate_job(context, command),
-            Command::Offline(Only(steps)) => self.sync_offline(context, steps),
-            Command::ClipMetadata(Only(command)) => self.set_clip_metadata(context, command),
-            Command::Sequence(Only(command)) => self.change_sequence(context, command),
-            Command::ChangeFields(Only(command)) => self.change_fields(context, &command),
-            Command::Stringout(Only(command)) => self.change_stringouts(context, command),
-            Command::Transaction(Only(command)) => self.change_transactions(context, command),
-            Command::Expect(Only(expected)) => self.check_expectation(&expected),
+            Command::RaiseLevel(command) => self.raise_level(context, &command),
+            Command::People(command) => self.change_users(context, command),
+            Command::Trash(command) => self.change_trash(context, command),
+            Command::AuditCommand(note) => self.apply_audit_command(note),
+            Command::Share(command) => self.change_shares(context, command),
+            Command::Notify(command) => self.change_notify(context, command),
+            Command::Rule(command) => self.change_rules(context, command),
+            Command::InPlace(command) => self.change_in_place(context, command),
+            Command::SyncedSound(command) => self.change_audio_sync(context, command),
+            Command::SetLook(command) => self.set_look(context, command),
+            Command::Add(additions) => self.add_all(context, additions),
+            Command::Pool(command) => self.change_pools(context, command),
+            Command::DuplicateJob(command) => self.duplicate_job(context, command),
+            Command::Offline(steps) => self.sync_offline(context, steps),
+            Command::ClipMetadata(command) => self.set_clip_metadata(context, command),
+            Command::Sequence(command) => self.change_sequence(context, command),
+            Command::ChangeFields(command) => self.change_fields(context, &command),
+            Command::Stringout(command) => self.change_stringouts(context, command),
+            Command::Transaction(command) => self.change_transactions(context, command),
+            Command::Expect(expected) => self.check_expectation(&expected),
         }
     }
 

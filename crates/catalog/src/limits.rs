@@ -213,7 +213,7 @@ pub(super) fn bounded_probe(mut probe: Probe) -> Probe {
         word(&mut timecode.text);
         word(&mut timecode.source);
     }
-    let recording = &mut *probe.found.recording;
+    let recording = &mut probe.found.recording;
     let names = [
         &mut probe.reel,
         &mut recording.at,

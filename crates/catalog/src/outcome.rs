@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Only;
+use protocol::Record;
 use protocol::id::{
     ClipId, GenerationId, JobId, MarkerId, NodeId, ProjectId, ProxyId, UploadId, VideoId,
 };
@@ -46,7 +45,7 @@ impl Outcome {
 }
 
 /// The reply to the proposer of a command.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Reply {
     Done = 0,
@@ -75,7 +74,7 @@ pub enum Reply {
 /// The strings in the fields are replicated state and must never change. To improve a message, edit
 /// the table in [`crate::wording`], which `Display` uses. `apply` must never store the displayed
 /// text.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Rejection {
     NotFound {
@@ -104,7 +103,8 @@ pub enum Rejection {
     /// The idempotency key was already used for a different request.
     KeyReused = 6,
     /// The caller does not have permission.
-    Denied(Only<2, String>) = 7,
+    #[since(2)]
+    Denied(String) = 7,
 }
 
 impl fmt::Display for Rejection {

@@ -3,8 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Only;
+use protocol::Record;
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};
@@ -28,7 +27,7 @@ const REQUESTS_PER_GENERATION: usize = 2;
 const REQUESTS_MAX: usize = 64;
 
 /// Changes to delivery. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum DeliveryCommand {
     /// Adds a signing key.
@@ -39,15 +38,18 @@ pub enum DeliveryCommand {
     /// on-demand render is retired instead.
     LoseGeneration { generation: GenerationId } = 2,
     /// A viewer is loading a segment, which may have to be rendered on demand.
-    RequestSegment(Only<3, RequestSegment>) = 3,
+    #[since(3)]
+    RequestSegment(RequestSegment) = 3,
     /// Renders all renditions of a lazy video in advance.
-    RenderAllRenditions(Only<3, VideoId>) = 4,
+    #[since(3)]
+    RenderAllRenditions(VideoId) = 4,
     /// Tries again to join the files of a spanned recording.
-    RetryJoin(Only<3, VideoId>) = 5,
+    #[since(3)]
+    RetryJoin(VideoId) = 5,
 }
 
 /// Adds a signing key and drops the oldest.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AddKey {
     /// The id of the newest key that the proposer knew of, or zero if there was none. This ensures
     /// that only one node succeeds if two add a key at the same time.
@@ -56,14 +58,14 @@ pub struct AddKey {
 }
 
 /// A viewer is waiting for a piece that isn't rendered yet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct WantUnit {
     pub generation: GenerationId,
     pub unit: Unit,
 }
 
 /// Secret bytes whose `Debug` output is redacted.
-#[derive(Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, Copy, PartialEq, Eq, Record)]
 pub struct Secret(pub [u8; 32]);
 
 impl fmt::Debug for Secret {
@@ -73,7 +75,7 @@ impl fmt::Debug for Secret {
 }
 
 /// A key that signs grants for private playback.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct SigningKey {
     /// Sequence number, starting at one.
     pub id: u32,
@@ -82,7 +84,7 @@ pub struct SigningKey {
 }
 
 /// A viewer's request to render a piece first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct PieceRequest {
     pub generation: GenerationId,
     pub unit: Unit,
@@ -137,11 +139,9 @@ impl Catalog {
             DeliveryCommand::LoseGeneration { generation } => {
                 self.lose_generation(context, generation)
             }
-            DeliveryCommand::RequestSegment(Only(request)) => {
-                self.request_segment(context, &request)
-            }
-            DeliveryCommand::RetryJoin(Only(video)) => self.retry_join(context, video),
-            DeliveryCommand::RenderAllRenditions(Only(video)) => {
+            DeliveryCommand::RequestSegment(request) => self.request_segment(context, &request),
+            DeliveryCommand::RetryJoin(video) => self.retry_join(context, video),
+            DeliveryCommand::RenderAllRenditions(video) => {
                 self.render_all_renditions(context, video)
             }
         }

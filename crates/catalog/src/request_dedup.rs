@@ -6,8 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::id::NodeId;
 use protocol::time::{Span, Timestamp};
 
@@ -25,19 +24,20 @@ const SESSIONS_MAX: usize = 4 * 1024;
 const IDLE_MAX: Span = Span::from_secs(3600);
 
 /// A command with the keys used to detect retries.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Request {
     /// If `None`, the command is applied without checking for a retry.
     pub id: Option<RequestId>,
     /// Idempotency key of a client request, if any.
     pub once: Option<IdempotencyKey>,
     /// The caller; `None` if the node itself issued the command.
-    pub by: Since<2, Option<Actor>>,
+    #[since(2)]
+    pub by: Option<Actor>,
     pub command: Command,
 }
 
 /// Identifies one request uniquely.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct RequestId {
     pub session: SessionId,
     /// Incremented with each request of the session.
@@ -48,7 +48,7 @@ pub struct RequestId {
 }
 
 /// Identifies a session, which lasts from the start of a node's process until it exits.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct SessionId {
     pub node: NodeId,
     /// Random number drawn at each start.
@@ -56,7 +56,7 @@ pub struct SessionId {
 }
 
 /// The stored replies of a session.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Session {
     pub id: SessionId,
     pub last_at: Timestamp,
@@ -70,7 +70,7 @@ impl Catalog {
         let Request {
             id,
             once,
-            by: Since(by),
+            by,
             command,
         } = request;
         let Some(id) = id else {
@@ -175,7 +175,7 @@ mod tests {
             filename: "a.mov".to_owned(),
             size_bytes: 1,
             node: NodeId(1),
-            sequence: Since(None),
+            ..Default::default()
         })
     }
 
@@ -228,7 +228,7 @@ mod tests {
                 answered_below,
             });
             let once = None;
-            let by = Since(None);
+            let by = None;
             let request = Request {
                 id,
                 once,

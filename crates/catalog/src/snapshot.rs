@@ -6,8 +6,8 @@
 use std::iter::Peekable;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::ProjectId;
 use protocol::sequence;
 use protocol::time::Timestamp;
@@ -48,8 +48,8 @@ use crate::upload::card::Card;
 use crate::upload::offline::Receipt;
 
 /// One record of a snapshot, encoded at the catalogue's format level. Append only; a new variant
-/// must contain an [`Only`].
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+/// needs `#[since]`.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Record {
     Head {
@@ -77,28 +77,47 @@ pub enum Record {
     StoredReplies(StoredReplies) = 18,
     Card(Card) = 19,
     /// The cluster's format level. Absent at format level 1.
-    FormatLevel(Only<2, FormatLevel>) = 20,
-    People(Only<2, UserRecord>) = 21,
+    #[since(2)]
+    FormatLevel(FormatLevel) = 20,
+    #[since(2)]
+    People(UserRecord) = 21,
     /// A record of the trash. It must come after the records of cards, bins and API tokens.
-    Trash(Only<2, TrashRecord>) = 22,
-    History(Only<2, Entry>) = 23,
-    Search(Only<2, SavedSearch>) = 24,
-    Review(Only<2, ReviewRecord>) = 25,
-    Notify(Only<2, NotifyRecord>) = 26,
-    Rule(Only<2, Rule>) = 27,
+    #[since(2)]
+    Trash(TrashRecord) = 22,
+    #[since(2)]
+    History(Entry) = 23,
+    #[since(2)]
+    Search(SavedSearch) = 24,
+    #[since(2)]
+    Review(ReviewRecord) = 25,
+    #[since(2)]
+    Notify(NotifyRecord) = 26,
+    #[since(2)]
+    Rule(Rule) = 27,
     /// A record of in-place media. It must come after the records of videos.
-    InPlace(Only<2, InPlaceRecord>) = 28,
-    SyncedSound(Only<2, AudioSyncRecord>) = 29,
-    Look(Only<2, (TransformScope, Look)>) = 30,
-    Moved(Only<3, Moved>) = 31,
-    TrashedItem(Only<3, ItemRecord>) = 32,
-    Pool(Only<3, PoolRecord>) = 33,
-    Receipt(Only<3, Receipt>) = 34,
-    SequenceDefaults(Only<3, (ProjectId, sequence::Settings)>) = 35,
-    Stringout(Only<3, Stringout>) = 36,
-    Ca(Only<4, CaState>) = 37,
+    #[since(2)]
+    InPlace(InPlaceRecord) = 28,
+    #[since(2)]
+    SyncedSound(AudioSyncRecord) = 29,
+    #[since(2)]
+    Look(TransformScope, Look) = 30,
+    #[since(3)]
+    Moved(Moved) = 31,
+    #[since(3)]
+    TrashedItem(ItemRecord) = 32,
+    #[since(3)]
+    Pool(PoolRecord) = 33,
+    #[since(3)]
+    Receipt(Receipt) = 34,
+    #[since(3)]
+    SequenceDefaults(ProjectId, sequence::Settings) = 35,
+    #[since(3)]
+    Stringout(Stringout) = 36,
+    #[since(4)]
+    Ca(CaState) = 37,
     /// A chunk of a transaction, and when it was staged.
-    Staged(Only<4, (Timestamp, Chunk)>) = 38,
+    #[since(4)]
+    Staged(Timestamp, Chunk) = 38,
 }
 
 impl Catalog {
@@ -108,7 +127,7 @@ impl Catalog {
             settings: self.settings.clone(),
             at: self.at,
         })
-        .chain((self.level > FormatLevel::FIRST).then_some(Record::FormatLevel(Only(self.level))))
+        .chain((self.level > FormatLevel::FIRST).then_some(Record::FormatLevel(self.level)))
         .chain(self.videos.values().map(|v| Record::Video((**v).clone())))
         .chain(self.uploads.values().map(|u| Record::Upload((**u).clone())))
         .chain(
@@ -136,26 +155,30 @@ impl Catalog {
                 .map(|a| Record::StoredReplies(a.clone())),
         )
         .chain(self.cards.values().map(|c| Record::Card((**c).clone())))
-        .chain(self.people.records().map(|p| Record::People(Only(p))))
-        .chain(self.trash_records().map(|t| Record::Trash(Only(t))))
-        .chain((self.history.values()).map(|e| Record::History(Only((**e).clone()))))
-        .chain((self.searches.values()).map(|s| Record::Search(Only(s.clone()))))
-        .chain(self.reviews.records().map(|r| Record::Review(Only(r))))
-        .chain(self.notify.records().map(|n| Record::Notify(Only(n))))
-        .chain(self.rules.values().map(|r| Record::Rule(Only(r.clone()))))
-        .chain(self.in_place.records().map(|r| Record::InPlace(Only(r))))
-        .chain((self.synced_sound.records()).map(|r| Record::SyncedSound(Only(r))))
-        .chain((self.looks.iter()).map(|(of, look)| Record::Look(Only((of.clone(), look.clone())))))
-        .chain(self.moved.values().map(|m| Record::Moved(Only(m.clone()))))
-        .chain(self.item_records().map(|t| Record::TrashedItem(Only(t))))
-        .chain(self.pools.records().map(|p| Record::Pool(Only(p))))
-        .chain(self.offline.records().map(|r| Record::Receipt(Only(r))))
-        .chain((self.stringouts()).map(|s| Record::Stringout(Only(s.clone()))))
+        .chain(self.people.records().map(|p| Record::People(p)))
+        .chain(self.trash_records().map(|t| Record::Trash(t)))
+        .chain((self.history.values()).map(|e| Record::History((**e).clone())))
+        .chain((self.searches.values()).map(|s| Record::Search(s.clone())))
+        .chain(self.reviews.records().map(|r| Record::Review(r)))
+        .chain(self.notify.records().map(|n| Record::Notify(n)))
+        .chain(self.rules.values().map(|r| Record::Rule(r.clone())))
+        .chain(self.in_place.records().map(|r| Record::InPlace(r)))
+        .chain((self.synced_sound.records()).map(|r| Record::SyncedSound(r)))
+        .chain((self.looks.iter()).map(|(of, look)| Record::Look(of.clone(), look.clone())))
+        .chain(self.moved.values().map(|m| Record::Moved(m.clone())))
+        .chain(self.item_records().map(|t| Record::TrashedItem(t)))
+        .chain(self.pools.records().map(|p| Record::Pool(p)))
+        .chain(self.offline.records().map(|r| Record::Receipt(r)))
+        .chain((self.stringouts()).map(|s| Record::Stringout(s.clone())))
         .chain(
-            (self.sequence_defaults.clone().into_iter()).map(|d| Record::SequenceDefaults(Only(d))),
+            (self.sequence_defaults.clone().into_iter())
+                .map(|(project, defaults)| Record::SequenceDefaults(project, defaults)),
         )
         .chain(self.ca.record())
-        .chain(self.staged_chunks().map(|c| Record::Staged(Only(c))))
+        .chain(
+            self.staged_chunks()
+                .map(|(at, chunk)| Record::Staged(at, chunk)),
+        )
     }
 
     /// Builds a catalogue from `records`, with new indexes.
@@ -193,7 +216,7 @@ impl Catalog {
                 self.settings = settings;
                 self.at = at;
             }
-            Record::FormatLevel(Only(level)) => self.level = level,
+            Record::FormatLevel(level) => self.level = level,
             Record::Video(video) => self.load_video(video),
             Record::Upload(upload) => self.load_upload(upload),
             Record::Generation(generation) => self.load_generation(generation),
@@ -229,38 +252,38 @@ impl Catalog {
             }
             Record::Charge(charge) => self.load_charge(charge),
             Record::StoredReplies(asked) => self.load_stored_replies(asked),
-            Record::People(Only(record)) => self.people.load(record),
-            Record::Trash(Only(record)) => self.load_trash(record),
-            Record::History(Only(entry)) => {
+            Record::People(record) => self.people.load(record),
+            Record::Trash(record) => self.load_trash(record),
+            Record::History(entry) => {
                 self.history.insert(entry.number, Arc::new(entry));
             }
-            Record::Search(Only(search)) => {
+            Record::Search(search) => {
                 self.searches.insert(search.id, search);
             }
-            Record::Review(Only(record)) => self.load_review(record),
-            Record::Notify(Only(record)) => self.notify.load(record),
-            Record::Rule(Only(rule)) => {
+            Record::Review(record) => self.load_review(record),
+            Record::Notify(record) => self.notify.load(record),
+            Record::Rule(rule) => {
                 self.rules.insert(rule.id, rule);
             }
-            Record::InPlace(Only(record)) => self.in_place.load(record),
-            Record::SyncedSound(Only(record)) => self.synced_sound.load(record),
-            Record::Look(Only((of, look))) => {
+            Record::InPlace(record) => self.in_place.load(record),
+            Record::SyncedSound(record) => self.synced_sound.load(record),
+            Record::Look(of, look) => {
                 self.looks.insert(of, look);
             }
-            Record::Moved(Only(moved)) => {
+            Record::Moved(moved) => {
                 self.moved.insert(moved.video, moved);
             }
-            Record::TrashedItem(Only(record)) => self.load_item_record(record),
-            Record::Pool(Only(record)) => self.pools.load(record),
-            Record::Receipt(Only(receipt)) => self.offline.load(receipt),
-            Record::SequenceDefaults(Only((project, settings))) => {
+            Record::TrashedItem(record) => self.load_item_record(record),
+            Record::Pool(record) => self.pools.load(record),
+            Record::Receipt(receipt) => self.offline.load(receipt),
+            Record::SequenceDefaults(project, settings) => {
                 self.sequence_defaults.insert(project, settings);
             }
-            Record::Stringout(Only(stringout)) => {
+            Record::Stringout(stringout) => {
                 self.stringouts.insert(stringout.id, Arc::new(stringout));
             }
-            Record::Ca(Only(state)) => *self.ca = state,
-            Record::Staged(Only((at, chunk))) => self.load_chunk(at, chunk),
+            Record::Ca(state) => *self.ca = state,
+            Record::Staged(at, chunk) => self.load_chunk(at, chunk),
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));
             }

@@ -5,12 +5,10 @@
 
 use std::ops::Deref;
 
-use bincode::de::{BorrowDecoder, Decoder};
-use bincode::error::DecodeError;
-use bincode::{BorrowDecode, Decode, Encode};
+use protocol::record::{Decode, DecodeError, Decoder, Encode, EncodeError, Encoder};
 
 /// A small set, kept in sorted order.
-#[derive(Debug, Clone, PartialEq, Eq, Encode)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SortedSet<T>(Vec<T>);
 
 impl<T: Ord> SortedSet<T> {
@@ -92,11 +90,9 @@ impl<C, T: Ord + Decode<C>> Decode<C> for SortedSet<T> {
     }
 }
 
-impl<'de, C, T: Ord + Decode<C>> BorrowDecode<'de, C> for SortedSet<T> {
-    fn borrow_decode<D: BorrowDecoder<'de, Context = C>>(
-        decoder: &mut D,
-    ) -> Result<Self, DecodeError> {
-        Decode::decode(decoder)
+impl<T: Encode> Encode for SortedSet<T> {
+    fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
+        self.0.encode(encoder)
     }
 }
 

@@ -96,7 +96,7 @@ impl Catalog {
 
     fn project_of(&self, video: VideoId) -> ProjectId {
         self.video(video)
-            .map_or(ProjectId::LIBRARY, |video| *video.project)
+            .map_or(ProjectId::LIBRARY, |video| video.project)
     }
 
     /// Bulk-loads one of the videos at the start of a snapshot, before any records that refer to
@@ -116,12 +116,12 @@ impl Catalog {
     pub(super) fn load_video(&mut self, video: Video) {
         let new = Arc::new(video);
         let before = self.project_of(new.id);
-        if before != *new.project {
+        if before != new.project {
             // Jobs are indexed by the project of their video.
             let jobs: Vec<_> = self.jobs_of_video(new.id).cloned().collect();
             for job in jobs {
                 self.index.jobs.updated(before, Some(&job), None);
-                self.index.jobs.updated(*new.project, None, Some(&job));
+                self.index.jobs.updated(new.project, None, Some(&job));
             }
         }
         let old = self.videos.insert(new.id, Arc::clone(&new));

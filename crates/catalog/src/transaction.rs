@@ -6,9 +6,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::codec;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use protocol::time::{Span, Timestamp};
 
@@ -34,7 +34,7 @@ const STAGED_KEPT: Span = Span::from_secs(600);
 pub(crate) type Staged = BTreeMap<(BlobHash, u16), (Timestamp, Arc<Chunk>)>;
 
 /// A piece of a transaction's commands, each of which is preceded by its length.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Chunk {
     pub transaction: BlobHash,
     /// Counts from 0.
@@ -43,7 +43,7 @@ pub struct Chunk {
 }
 
 /// The steps of a transaction. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum TransactionCommand {
     Stage(Chunk) = 0,
@@ -56,7 +56,7 @@ pub enum TransactionCommand {
 
 impl From<TransactionCommand> for Command {
     fn from(command: TransactionCommand) -> Self {
-        Self::Transaction(Only(command))
+        Self::Transaction(command)
     }
 }
 
@@ -213,7 +213,7 @@ fn check(commands: &[Command]) -> Result<(), Rejection> {
             Command::Transaction(_) | Command::Pool(_) | Command::RaiseLevel(_) => {
                 return Err(invalid());
             }
-            Command::Add(Only(additions)) => additions.len().max(1),
+            Command::Add(additions) => additions.len().max(1),
             _ => 1,
         };
     }

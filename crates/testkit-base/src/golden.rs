@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt::{Debug, Write as _};
 
-use bincode::{Decode, Encode};
 use protocol::codec;
 use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
+use protocol::record::{Decode, Encode};
 
 /// The expected bytes of all samples at all format levels.
 ///
@@ -46,8 +46,17 @@ impl Golden {
     where
         T: Encode + Decode<()> + PartialEq + Debug,
     {
+        self.check_since(1, name, value);
+    }
+
+    /// Checks a sample of a type that is used only from format level `first`.
+    #[track_caller]
+    pub fn check_since<T>(&mut self, first: u8, name: &str, value: &T)
+    where
+        T: Encode + Decode<()> + PartialEq + Debug,
+    {
         let mut before = None;
-        for (&level, known) in &self.known {
+        for (&level, known) in self.known.range(first..) {
             let hex = known.get(name);
             let bytes = match codec::encode_at(FormatLevel::new(level), value) {
                 Ok(bytes) => to_hex(&bytes[1..]),
@@ -68,7 +77,7 @@ impl Golden {
             } else if before.as_ref() != Some(&bytes) {
                 assert!(
                     level > FormatLevel::RELEASED.number(),
-                    "{name} is new at the released format level {level}: use `Since` or `Only`"
+                    "{name} is new at the released format level {level}: add `#[since]`"
                 );
                 writeln!(self.missing, "{name} {bytes}").expect("a string takes all");
             }

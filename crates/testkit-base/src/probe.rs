@@ -1,6 +1,5 @@
 //! Builds probe results.
 
-use protocol::format_level::Since;
 use protocol::media::probe::{AudioTrack, Colour, Found, Probe, VideoTrack, Web};
 use protocol::media::{FrameRate, Resolution};
 
@@ -33,9 +32,9 @@ impl ProbeBuilder {
                 colorimetry: "bt709".to_owned(),
                 colour: Colour::default(),
                 hdr: false,
-                geometry: Since::default(),
-                alpha: Since::default(),
-                held_frames: Since::default(),
+                geometry: Default::default(),
+                alpha: Default::default(),
+                held_frames: 0,
                 random_access: false,
             },
             audio: Vec::new(),
@@ -43,7 +42,7 @@ impl ProbeBuilder {
             reel: None,
             found: Found::default(),
             remarks: Vec::new(),
-            warnings: Since::default(),
+            warnings: Vec::new(),
             subtitles: Vec::new(),
         })
     }

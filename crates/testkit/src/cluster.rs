@@ -2,7 +2,6 @@
 
 use catalog::cluster::node::{Node, Role};
 use protocol::cluster::node_status::StatusReport;
-use protocol::format_level::Since;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
@@ -11,19 +10,10 @@ pub fn voter(id: NodeId) -> Node {
     Node {
         id,
         name: format!("node-{}", id.0),
-        site: String::new(),
         role: Role::Voter,
-        version: String::new(),
         slots: 1,
         cpu_cores: 1,
-        encoders: Vec::new(),
-        sandbox: String::new(),
-        address: String::new(),
-        draining: false,
-        announced_at: Timestamp::default(),
-        removed_at: None,
-        no_replica: Since(false),
-        instance: Since(None),
+        ..Default::default()
     }
 }
 

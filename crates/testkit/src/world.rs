@@ -33,7 +33,7 @@ use catalog::{Catalog, Command, Outcome, Stamp};
 use protocol::cluster::node_status::StatusReport;
 use protocol::codec;
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{
     BinId, BlobHash, CardId, ClipId, CommentId, MarkerId, NodeId, ProxyId, UploadId, VideoId,
 };
@@ -120,9 +120,9 @@ pub fn preset(name: &str, lines: u32) -> Preset {
         lines,
         lut: None,
         burn_in: BurnIn::default(),
-        look: Since::default(),
-        synced_sound: Since::default(),
-        overlays: Since::default(),
+        look: false,
+        synced_sound: false,
+        overlays: None,
     }
 }
 
@@ -230,7 +230,8 @@ pub fn totals(generation: &Generation, unit: Unit) -> UnitTotals {
             Unit::Clip | Unit::Proxy => generation.pieces[0].len(),
             Unit::Audio(_) | Unit::Stills | Unit::Subtitles => 0,
         },
-        bad_frames: Since(0),
+        bad_frames: 0,
+        ..Default::default()
     }
 }
 
@@ -267,7 +268,7 @@ pub fn some_review_command(pick: u16, twist: u8) -> ReviewCommand {
         0 => ReviewCommand::CreateBin(CreateBin {
             bin,
             name: ["A", "a", "B", ""][usize::from(pick % 4)].to_owned(),
-            parent: Since(None),
+            ..Default::default()
         }),
         1 => ReviewCommand::RenameBin(RenameBin {
             bin,
@@ -288,18 +289,15 @@ pub fn some_review_command(pick: u16, twist: u8) -> ReviewCommand {
             colour: Colour::ALL[usize::from(pick % 6)],
             text,
             author,
-            is_shared: Since::default(),
-            carried: Since::default(),
+            ..Default::default()
         }),
         6 => ReviewCommand::ChangeMarker(ChangeMarker {
             marker,
             frames: odd.then_some(FrameRange { start: 1, end: 2 }),
-            colour: None,
             text: pick.is_multiple_of(3).then_some(text),
             resolved: pick.is_multiple_of(2).then_some(pick.is_multiple_of(4)),
             by: author,
-            previous: Since(None),
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         7 if odd => ReviewCommand::DeleteMarker { marker },
         8 => ReviewCommand::CreateComment(CreateComment {
@@ -307,13 +305,12 @@ pub fn some_review_command(pick: u16, twist: u8) -> ReviewCommand {
             marker,
             text,
             author,
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         9 => ReviewCommand::ChangeComment(ChangeComment {
-            is_shared: Since(None),
             comment,
             text,
-            previous: Since(None),
+            ..Default::default()
         }),
         10 if odd => ReviewCommand::DeleteComment { comment },
         _ => ReviewCommand::Label(SetLabels {
@@ -332,6 +329,7 @@ pub fn some_review_command(pick: u16, twist: u8) -> ReviewCommand {
             } else {
                 Vec::new()
             },
+            ..Default::default()
         }),
     }
 }
@@ -375,7 +373,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                 .to_owned(),
             size_bytes: u64::from(pick) << 28,
             node: NodeId(nodes),
-            sequence: Since(None),
+            ..Default::default()
         }),
         (3, ..) => Command::CompleteUpload(CompleteUpload {
             upload: upload_id(number),
@@ -400,11 +398,11 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
         },
         (4 | 5, ..) if twist % 4 == 1 => {
             let video = video_id(number);
-            Command::Trash(Only(match twist % 3 {
+            Command::Trash(match twist % 3 {
                 0 => TrashCommand::Put { video },
                 1 => TrashCommand::Restore { video },
                 _ => TrashCommand::Delete { video },
-            }))
+            })
         }
         (7, ..) => Command::Card(if twist == 1 {
             CardCommand::Delete {
@@ -414,8 +412,8 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
             CardCommand::File(AddFile {
                 video: (twist != 2).then(|| video_id(number)),
                 place: Place {
-                    files: Since(None),
-                    expected: Since::default(),
+                    files: None,
+                    expected: Default::default(),
                     card: card_id(number / 3),
                     name: "A001".to_owned(),
                     path: ["CLIP/1.MP4", "CLIP/1.XML", "SUB/1.MP4", "/"][usize::from(pick % 4)]
@@ -432,6 +430,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                 end: u64::from(pick % 1600),
             },
             mode: Mode::ALL[usize::from(twist % 3)],
+            ..Default::default()
         }),
         (21, ..) if odd => Command::DeleteClip {
             clip: clip_id(u64::from(pick % 8)),
@@ -454,7 +453,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                 filename: "c.mp4".to_owned(),
                 size_bytes: u64::from(pick) << 28,
                 node: NodeId(nodes),
-                sequence: Since(None),
+                ..Default::default()
             },
             key: file_key(u64::from(twist % 3)),
         })),
@@ -559,7 +558,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
             job: job.id,
             epoch: lease_of(job).0,
             reason: "test".to_owned(),
-            node: Since(None),
+            ..Default::default()
         }),
         (15, Some(job), _) if twist.is_multiple_of(4) => Command::CancelJob { job: job.id },
         (15, Some(job), _) => Command::RetryJob { job: job.id },
@@ -610,7 +609,7 @@ pub fn add(world: &mut World, number: u64, name: &str, at: i64) {
         filename: name.to_owned(),
         size_bytes: 1,
         node: NodeId(1),
-        sequence: Since(None),
+        ..Default::default()
     });
     world.apply(at_ms(at), open).reply.expect("new");
 }

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use bincode::{Decode, Encode};
 use protocol::format_level::FormatLevel;
 use protocol::frame;
+use protocol::record::{Decode, Encode};
 use quinn::{ReadExactError, RecvStream, SendStream, WriteError};
 use tokio::time::timeout;
 

@@ -117,7 +117,7 @@ pub(crate) fn video_decoder(video: &VideoTrack, threads: u16) -> Result<String, 
     }
     let codec = VideoCodec::named(&video.codec);
     let codec = codec.ok_or_else(|| Error::VideoCodec(video.codec.clone()))?;
-    let elements = match *video.alpha {
+    let elements = match video.alpha {
         Alpha::None => codec.elements(threads),
         Alpha::Straight | Alpha::Premultiplied => codec.elements_with_alpha(threads),
     };

@@ -274,7 +274,6 @@ fn verify(password: &str, stored: Option<&str>) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use protocol::format_level::Since;
     use protocol::time::Timestamp;
 
     use super::*;
@@ -324,7 +323,7 @@ mod tests {
         let report = |node, count| {
             let of = hashed("ana", "10.0.0.1");
             let vitals = StatusReport {
-                wrong_passwords: Since(vec![WrongPasswords { of, count }]),
+                wrong_passwords: vec![WrongPasswords { of, count }],
                 ..StatusReport::empty(node, Timestamp::default())
             };
             (node, vitals)

@@ -13,7 +13,7 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use node_base::authority::{self, Identity};
 use node_base::runtime::blocking;
 use protocol::cluster::ca::{Request, Response};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -101,13 +101,13 @@ impl Service {
         if due != Some(step) {
             return Ok(());
         }
-        let rotation = |command| ClusterCommand::Ca(Only(command));
+        let rotation = |command| ClusterCommand::Ca(command);
         let command = match step {
             Step::FetchKey => return self.fetch_key(self.identity.issuer_pem()).await,
-            Step::Report => ClusterCommand::HoldsCaKey(Only(HoldsCaKey {
+            Step::Report => ClusterCommand::HoldsCaKey(HoldsCaKey {
                 node,
                 holds: has_key,
-            })),
+            }),
             Step::RecordKey => {
                 let key = BlobHash::of(self.identity.public_key());
                 rotation(CaCommand::RecordKey { node, key })
@@ -259,8 +259,8 @@ mod tests {
             holders: nodes.into_iter().zip(holds).collect(),
             ..CaState::default()
         };
-        let level = Record::FormatLevel(Only(FormatLevel::FOURTH));
-        let records = [level, Record::Ca(Only(state))].into_iter();
+        let level = Record::FormatLevel(FormatLevel::FOURTH);
+        let records = [level, Record::Ca(state)].into_iter();
         let records = records.chain(nodes.map(|id| Record::Node(voter(id))));
         warnings(&Catalog::from_records(records), None).concat()
     }

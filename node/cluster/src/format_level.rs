@@ -104,7 +104,6 @@ mod tests {
     use catalog::access::users::{CreateUser, UserCommand};
     use catalog::cluster::node::Node;
     use catalog::snapshot::Record;
-    use protocol::format_level::Only;
     use protocol::id::{NodeId, PersonId};
     use testkit::cluster::voter;
 
@@ -123,25 +122,21 @@ mod tests {
             announced_at: announced,
             ..voter(NodeId(1))
         };
-        let records = [
-            Record::FormatLevel(Only(FormatLevel::SECOND)),
-            Record::Node(node),
-        ];
+        let records = [Record::FormatLevel(FormatLevel::SECOND), Record::Node(node)];
         let mut catalog = Catalog::from_records(records);
         assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced));
         let create = UserCommand::CreateUser(CreateUser {
             person: PersonId::derived(announced, 1, 0),
             name: "ana@studio.example".to_owned(),
-            full_name: String::new(),
             is_admin: true,
-            invitation: None,
+            ..Default::default()
         });
         let stamp = catalog::Stamp {
             index: 1,
             sequence: 0,
             at: announced,
         };
-        let applied = catalog.apply(stamp, Command::People(Only(create)));
+        let applied = catalog.apply(stamp, Command::People(create));
         applied.reply.unwrap();
         assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced + HOUR));
     }

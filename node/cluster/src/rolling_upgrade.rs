@@ -115,7 +115,6 @@ fn is_busy(catalog: &Catalog, node: NodeId) -> bool {
 #[cfg(test)]
 mod tests {
     use protocol::cluster::node_status::StatusReport;
-    use protocol::format_level::Since;
 
     use super::*;
 
@@ -124,7 +123,7 @@ mod tests {
         let at = Timestamp::from_millis;
         let reports = [(1, 60_000), (2, 0), (3, 60_000)].map(|(node, millis)| {
             let report = StatusReport {
-                installed: Since(Some("2.0.0".to_owned())),
+                installed: Some("2.0.0".to_owned()),
                 ..StatusReport::empty(NodeId(node), at(millis))
             };
             (report.node, report)

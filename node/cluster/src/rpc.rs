@@ -4,13 +4,13 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bincode::{Decode, Encode};
 use coordinator::raft;
 use futures::future::BoxFuture;
 use futures::stream::{FuturesUnordered, StreamExt};
 use protocol::cluster::alpn::peer_name;
 use protocol::frame::BODY_MAX;
 use protocol::id::{ClusterId, NodeId};
+use protocol::record::{Decode, Encode};
 use quinn::{Connection, RecvStream, SendStream};
 use tokio_util::sync::CancellationToken;
 use tracing::debug;

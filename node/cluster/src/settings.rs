@@ -10,7 +10,7 @@ use node_base::config::shared::{self, RULES, SITES, Shared};
 use node_base::config::startup::StartedWith;
 use node_base::config::{self, rule};
 use node_base::runtime::now;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::media::Lazy;
 use protocol::name::folded;
 use serde_json::Value;
@@ -127,7 +127,7 @@ pub async fn apply_with(
     let is_rule = |(key, _): &(String, Value)| key.starts_with(RULES);
     let (rules, changes): (Vec<_>, Vec<_>) = changes.partition(is_rule);
     let (settings, presets) = shared::change(&before, &changes.into_iter().collect())?;
-    let (lazy, has_sites) = (*settings.ladder.lazy, !settings.sites.is_empty());
+    let (lazy, has_sites) = (settings.ladder.lazy, !settings.sites.is_empty());
     let mut commands = Vec::new();
     if settings != before {
         commands.push(Command::SetSettings { settings });
@@ -145,7 +145,7 @@ pub async fn apply_with(
     for (key, value) in rules {
         let name = key.strip_prefix(RULES).unwrap_or_default();
         let command = catalog.read(|catalog| rule::command(catalog, name, &value))?;
-        commands.extend(command.map(|command| Command::Rule(Only(command))));
+        commands.extend(command.map(|command| Command::Rule(command)));
     }
     commands.extend(later);
     // Check the format level afterwards, because a proposal waits for one that is being raised.
@@ -164,7 +164,7 @@ pub fn started_with(catalog: &Handle, statuses: &watch::Receiver<Table>) -> Star
     catalog.read(|catalog| {
         let nodes = catalog.permanent_members().filter_map(|node| {
             let report = reports.get(&node.id).filter(|it| is_online(it, now()))?;
-            Some((node.name.clone(), report.started_with.0.clone()))
+            Some((node.name.clone(), report.started_with.clone()))
         });
         nodes.collect()
     })
@@ -346,7 +346,7 @@ mod tests {
         let catalog = Handle::in_memory(NodeId(1));
         let file = read("[render]\nlazy = \"in-place\"\n[[node]]\nname = \"a\"").shared();
         apply(&catalog, Caller::Node, &file).await.unwrap();
-        assert_eq!(catalog.read(|c| *c.settings().ladder.lazy), Lazy::InPlace);
+        assert_eq!(catalog.read(|c| c.settings().ladder.lazy), Lazy::InPlace);
 
         check_lazy(Lazy::Never, FormatLevel::FIRST).unwrap();
         let error = check_lazy(Lazy::InPlace, FormatLevel::FIRST)

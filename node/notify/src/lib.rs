@@ -30,7 +30,6 @@ use futures::stream::FuturesUnordered;
 pub use http::Proxy;
 pub use mailer::Mailer;
 use node_base::config::PublicUrl;
-use protocol::format_level::Only;
 use protocol::id::{MessageId, WebhookId};
 use protocol::time::Timestamp;
 use tokio::sync::broadcast;
@@ -160,7 +159,7 @@ async fn deliver(
     }));
     // Retry, because a message without a recorded response would be resent immediately.
     for _ in 0..REPORT_TRIES {
-        let command = Command::Notify(Only(answered.clone()));
+        let command = Command::Notify(answered.clone());
         match catalog.propose(Caller::Node, command).await {
             Ok(_) => break,
             Err(error) => warn!(%error, "cannot record the response of a webhook yet"),

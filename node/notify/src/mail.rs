@@ -14,7 +14,7 @@ use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use lettre::Address;
 use node_base::authority;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{MessageId, PersonId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
@@ -155,7 +155,7 @@ impl Service {
 
     async fn propose(&self, command: NotifyCommand) -> anyhow::Result<()> {
         self.catalog
-            .propose(Caller::Node, Command::Notify(Only(command)))
+            .propose(Caller::Node, Command::Notify(command))
             .await?;
         Ok(())
     }

@@ -44,7 +44,7 @@ pub(super) fn about(
     let rights = catalog.rights(&user.account());
     let items = notices.iter().filter_map(|notice| {
         let video = catalog.video(notice.video)?;
-        let may_see = catalog.permits(&rights, Permission::Watch, *video.project);
+        let may_see = catalog.permits(&rights, Permission::Watch, video.project);
         may_see.then(|| item(catalog, notice, &video.filename, page))?
     });
     let items: Vec<Item> = items.collect();

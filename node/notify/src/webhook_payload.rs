@@ -109,7 +109,7 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
     let project = catalog.project(event.project);
     // The video may have moved to another project, whose bins this receiver must not see.
     let video = event.video.and_then(|id| catalog.video(id));
-    let video = video.filter(|video| *video.project == event.project);
+    let video = video.filter(|video| video.project == event.project);
     let bins = video.into_iter().flat_map(|video| &video.labels.bins);
     let bins = bins.filter_map(|id| catalog.bin(*id));
     let version = video.and_then(|video| {
@@ -126,7 +126,7 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
             name: project.map_or("Library", |project| project.name.as_str()),
         },
         bins: bins.map(|bin| bin.name.as_str()).collect(),
-        fields: (video.map(|video| &*video.fields)).filter(|fields| !fields.is_empty()),
+        fields: (video.map(|video| &video.fields)).filter(|fields| !fields.is_empty()),
         version,
         url: page.map(|page| match event.video {
             Some(video) => format!("{page}/videos/{video}"),

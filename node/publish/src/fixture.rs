@@ -15,7 +15,6 @@ use catalog::upload::OpenUpload;
 use catalog::{Command, Reply};
 use coordinator::raft;
 use coordinator::raft::Handle;
-use protocol::format_level::Only;
 use protocol::id::{BlobHash, ClusterId, GenerationId, JobId, NodeId, UploadId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::{
@@ -90,7 +89,7 @@ pub async fn open(
         filename: filename.to_owned(),
         size_bytes,
         node: ME,
-        sequence: protocol::format_level::Since(None),
+        ..Default::default()
     });
     catalog.propose(Caller::Node, command).await.unwrap();
     (video, upload)
@@ -137,14 +136,14 @@ pub async fn finish_probe(catalog: &Handle, video: VideoId, probe: Probe) -> Gen
 /// Requests a segment of the top rendition, without prefetching. Returns its on-demand render.
 pub async fn request_segment(catalog: &Handle, parent: GenerationId, segment: u32) -> GenerationId {
     let stream = Stream::Video(0);
-    let request = DeliveryCommand::RequestSegment(Only(RequestSegment {
+    let request = DeliveryCommand::RequestSegment(RequestSegment {
         generation: parent,
         stream,
         segment,
         viewer: Viewer(1),
         prefetch: 0,
         abandoned: Vec::new(),
-    }));
+    });
     catalog
         .propose(Caller::Node, Command::Delivery(request))
         .await
@@ -258,7 +257,8 @@ async fn render_where(
             objects: u32::try_from(manifest.objects().count()).unwrap(),
             size_bytes: manifest.size_bytes(),
             frames: range.map_or(0, FrameRange::len),
-            bad_frames: protocol::format_level::Since(0),
+            bad_frames: 0,
+            ..Default::default()
         };
         finish(catalog, job, JobResult::Unit(totals)).await;
     }

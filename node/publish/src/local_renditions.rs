@@ -14,7 +14,6 @@ use node_storage::bandwidth::Link;
 use node_storage::edge::Edge;
 use node_storage::origin::Origin;
 use node_storage::renditions::{Renditions, Store, keeper};
-use protocol::format_level::{Only, Since};
 use protocol::id::{GenerationId, PersonId, ProjectId, VideoId};
 use protocol::job::Unit;
 use testkit::world::{at_ms, blob, upload_id, video_id};
@@ -49,9 +48,8 @@ impl Site {
         let admin = UserCommand::CreateUser(CreateUser {
             person: PersonId::from_uuid(uuid::Uuid::from_u128(1)),
             name: "admin".to_owned(),
-            full_name: String::new(),
             is_admin: true,
-            invitation: None,
+            ..Default::default()
         });
         site.change(admin).await;
         let (project, name) = (project(), "Show".to_owned());
@@ -61,7 +59,7 @@ impl Site {
     }
 
     async fn change(&self, command: UserCommand) {
-        let command = Command::People(Only(command));
+        let command = Command::People(command);
         self.catalog.propose(Caller::Node, command).await.unwrap();
     }
 
@@ -72,7 +70,7 @@ impl Site {
         };
         self.change(UserCommand::ChangeProject(ChangeProject {
             project: project(),
-            sites: Since(sites),
+            sites,
             ..ChangeProject::default()
         }))
         .await;

@@ -26,7 +26,6 @@ use node_storage::origin::Origin;
 use pixels::shot_match::{self, MatchedRange, VideoVersion};
 use pixels::signature::{Bars, Signatures};
 use protocol::cluster::node_status::PauseReason;
-use protocol::format_level::Only;
 use protocol::id::{MarkerId, VideoId};
 use protocol::job::Unit;
 use protocol::media::manifest::{Manifest, Track, TrackKind};
@@ -185,7 +184,7 @@ impl Service {
             notes.iter().filter(|note| note.frames.is_none()).count(),
         );
         let (from, to) = (carry.from, carry.to);
-        let command = ReviewCommand::CarryComments(Only(CarryComments { from, to, notes }));
+        let command = ReviewCommand::CarryComments(CarryComments { from, to, notes });
         self.catalog
             .propose(Caller::Node, Command::Review(command))
             .await?;

@@ -13,7 +13,6 @@ use coordinator::raft::leader_task::{LeaderTask, Next};
 use futures::TryStreamExt as _;
 use node_base::runtime::blocking;
 use node_storage::blob::Fetcher;
-use protocol::format_level::Only;
 use protocol::id::{BlobHash, VideoId};
 use tokio::time::Instant;
 use tracing::warn;
@@ -49,7 +48,7 @@ impl Reader {
         let original = self.originals.open(hash, size_bytes).await?;
         let chunks: Vec<Bytes> = original.bytes(0..size_bytes).await?.try_collect().await?;
         let metadata = blocking(move || media::clip_metadata::parse(&chunks.concat())).await;
-        let command = Command::ClipMetadata(Only(SetClipMetadata { file, metadata }));
+        let command = Command::ClipMetadata(SetClipMetadata { file, metadata });
         catalog.propose(Caller::Node, command).await?;
         Ok(())
     }

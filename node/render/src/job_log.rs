@@ -13,7 +13,6 @@ use futures::future::{BoxFuture, join_all};
 use node_base::runtime::now;
 use protocol::cluster::alpn::peer_name;
 use protocol::cluster::result::LogQuery;
-use protocol::format_level::Since;
 use protocol::http::job::LogLine;
 use protocol::id::{ClusterId, JobId, NodeId};
 use protocol::time::Timestamp;
@@ -130,7 +129,7 @@ impl Logs {
     }
 
     fn answer(&self, query: LogQuery) -> Vec<LogLine> {
-        let Some(worker) = *query.worker else {
+        let Some(worker) = query.worker else {
             return self.lines(query.job);
         };
         let kept = self.kept.lock().expect("no holder panics");
@@ -181,7 +180,7 @@ impl Reader {
     /// `node` is a remote node and does not respond. For a pool worker: no responding node has its
     /// log, and another one does not respond.
     pub async fn lines(&self, job: JobId, node: NodeId) -> Result<Vec<LogLine>, Error> {
-        let worker = Since(node.is_pool_worker().then_some(node));
+        let worker = node.is_pool_worker().then_some(node);
         let query = LogQuery { job, worker };
         if worker.is_none() {
             return self.fetch(node, query).await;
@@ -312,7 +311,7 @@ mod tests {
     fn a_query_for_an_own_log_is_what_released_versions_send() {
         let query = LogQuery {
             job: job(1),
-            worker: Since(None),
+            worker: None,
         };
         let level = protocol::format_level::FormatLevel::SECOND;
         assert_eq!(

@@ -11,7 +11,6 @@ use std::sync::{Arc, Mutex};
 
 use catalog::command::UnitTotals;
 use media::verify;
-use protocol::format_level::Since;
 use protocol::id::{GenerationId, JobId, NodeId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
@@ -176,7 +175,8 @@ pub(crate) fn totals(manifest: &Manifest) -> UnitTotals {
         objects: u32::try_from(count).unwrap_or(u32::MAX),
         size_bytes: manifest.size_bytes(),
         frames: manifest.frames.map_or(0, FrameRange::len),
-        bad_frames: Since(u32::try_from(manifest.bad_frames.len()).unwrap_or(u32::MAX)),
+        bad_frames: u32::try_from(manifest.bad_frames.len()).unwrap_or(u32::MAX),
+        ..Default::default()
     }
 }
 

@@ -37,7 +37,6 @@ use node_render::sandbox::{self, Enforcement, Limits};
 use node_storage::blob;
 use protocol::cluster::node_status::{Hold, PauseReason};
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::Since;
 use protocol::gpu::{Api, Filters, Gpu};
 use protocol::id::{BlobHash, JobId, NodeId, UploadId, VideoId};
 use protocol::job::{Progress, Unit};
@@ -636,7 +635,7 @@ impl Site {
                 filename: filename.to_owned(),
                 size_bytes: 5,
                 node: NODE,
-                sequence: Since(None),
+                ..Default::default()
             }),
             Command::CompleteUpload(CompleteUpload {
                 upload,
@@ -833,7 +832,7 @@ async fn jobs_are_let_go() {
         job,
         epoch,
         reason,
-        node: Since(None),
+        ..Default::default()
     });
     site.catalogue
         .propose(Caller::Node, command)

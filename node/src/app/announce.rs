@@ -6,7 +6,7 @@ use catalog::cluster::node::{Node, Role};
 use coordinator::raft::{Error, Eviction, Handle};
 use node_base::config;
 use node_render::Capabilities;
-use protocol::format_level::{FormatLevels, Since, Version};
+use protocol::format_level::{FormatLevels, Version};
 use protocol::time::Timestamp;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -88,11 +88,9 @@ impl Service {
             encoders: abilities.encoders,
             sandbox: abilities.sandbox,
             draining: before.is_some_and(|node| node.draining),
-            announced_at: Timestamp::default(),
             address: self.node.peer_address().unwrap_or_default(),
-            removed_at: None,
-            no_replica: Since(self.node.catalogue == config::Catalogue::OwnWork),
-            instance: Since(None),
+            no_replica: self.node.catalogue == config::Catalogue::OwnWork,
+            ..Default::default()
         };
         self.catalog.announce(node).await
     }

@@ -320,7 +320,6 @@ mod tests {
     use node_base::config::Config;
     use node_publish::fixture;
     use node_storage::blob::labels::{Entry, Label, SequencePart};
-    use protocol::format_level::Since;
     use protocol::id::{UploadId, VideoId};
     use protocol::sequence::{Settings, pack};
     use protocol::time::Timestamp;
@@ -349,7 +348,8 @@ mod tests {
                 filename: "frames.tar".to_owned(),
                 size_bytes: bytes.len() as u64,
                 node,
-                sequence: Since(Some(video)),
+                sequence: Some(video),
+                ..Default::default()
             });
             let blob = BlobHash::of(bytes);
             let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });

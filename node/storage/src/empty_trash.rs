@@ -9,7 +9,6 @@ use catalog::library::trash::TrashCommand;
 use catalog::{Catalog, Command};
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use coordinator::raft::{self, Handle};
-use protocol::format_level::Only;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
@@ -40,7 +39,7 @@ impl LeaderTask for Emptier {
         }
         let now = catalog.now();
         for item in catalog.read(|catalog| expired(catalog, now)) {
-            let delete = Command::Trash(Only(item));
+            let delete = Command::Trash(item);
             match catalog.propose(Caller::Node, delete).await {
                 Ok(_) => info!(?item, "permanently deleted from the trash"),
                 // The item was restored in the meantime, or its project is locked.
@@ -61,12 +60,11 @@ fn expired(catalog: &Catalog, now: Timestamp) -> Vec<TrashCommand> {
     let threads = catalog
         .trashed_threads()
         .filter(|one| is_over(one.kept_until, one.marker.video));
-    let threads =
-        threads.map(|one| TrashCommand::DeleteThread(Only((one.marker.video, one.marker.id))));
+    let threads = threads.map(|one| TrashCommand::DeleteThread(one.marker.video, one.marker.id));
     let clips = catalog
         .trashed_clips()
         .filter(|one| is_over(one.kept_until, one.clip.video))
-        .map(|one| TrashCommand::DeleteClip(Only((one.clip.video, one.clip.id))));
+        .map(|one| TrashCommand::DeleteClip(one.clip.video, one.clip.id));
     threads
         .chain(clips)
         .chain(videos.map(|one| TrashCommand::Delete {
@@ -102,7 +100,7 @@ mod tests {
             }
             let put = TrashCommand::Put { video };
             catalog
-                .propose(Caller::Node, Command::Trash(Only(put)))
+                .propose(Caller::Node, Command::Trash(put))
                 .await
                 .unwrap();
         }

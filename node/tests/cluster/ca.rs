@@ -7,7 +7,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use node_base::authority::{Identity, MemoryKey};
 use protocol::cluster::alpn::{RAFT, SERVER_NAME};
 use protocol::cluster::join::Admission;
-use protocol::format_level::Since;
 use protocol::http::cluster::ClusterLevel;
 use protocol::http::cluster::ca::CaStatus;
 use protocol::id::NodeId;
@@ -22,7 +21,7 @@ fn impostor(old: &Identity, target: SocketAddr) -> quinn::Endpoint {
         certificate_pem: old.certify(node, key.public_key()).expect("the CA key"),
         authority_pem: old.authority_pem(),
         authority_key_pem: None,
-        level: Since::default(),
+        level: Default::default(),
     };
     let identity = Identity::in_memory(&key, &admission).expect("valid");
     let tls = identity.peer_config(RAFT.names()).expect("valid");

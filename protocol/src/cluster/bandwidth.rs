@@ -1,9 +1,9 @@
 //! Pure: the protocol with which the nodes of a site share its bandwidth limit.
 
-use bincode::{Decode, Encode};
+use crate::Record;
 
 /// Priority of traffic on a limited link, highest first.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub enum Class {
     /// Data that a viewer is waiting for.
     Viewer = 0,
@@ -15,14 +15,14 @@ pub enum Class {
 }
 
 /// Direction of traffic, seen from the site. Each direction has its own token bucket.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub enum Direction {
     In = 0,
     Out = 1,
 }
 
 /// Asks the node that runs the site's token buckets for credit.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Request {
     pub direction: Direction,
     pub class: Class,
@@ -30,7 +30,7 @@ pub struct Request {
     pub bytes: u64,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub enum Response {
     Granted = 0,
     /// Other traffic is using the link; repeat the request.

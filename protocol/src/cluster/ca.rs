@@ -2,12 +2,12 @@
 
 use std::fmt;
 
-use bincode::{Decode, Encode};
+use crate::Record;
 
 /// Maximum size of a request in bytes.
 pub const REQUEST_BYTES: usize = 16 << 10;
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Request {
     /// The CA's certificate.
     pub ca_pem: String,
@@ -17,7 +17,7 @@ pub struct Request {
 }
 
 /// The key or certificate in PEM format, or the reason for refusing it.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 pub struct Response(pub Result<String, String>);
 
 impl fmt::Debug for Response {

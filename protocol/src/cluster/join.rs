@@ -3,10 +3,9 @@
 use std::fmt;
 use std::str::FromStr;
 
-use bincode::{Decode, Encode};
-
+use crate::Record;
 use crate::codec;
-use crate::format_level::{FormatLevel, FormatLevels, Only, Since};
+use crate::format_level::{FormatLevel, FormatLevels};
 use crate::id::{BlobHash, NodeId};
 use crate::time::Timestamp;
 
@@ -20,7 +19,7 @@ pub const MESSAGE_MAX: usize = 64 << 10;
 pub const CLOCK_SKEW_MAX_MS: u64 = 30_000;
 
 /// A join token, valid for one machine and a limited time, or a reusable pool token.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 pub struct Token {
     /// Hash of the cluster's CA certificate, the only one that the machine trusts.
     pub authority: BlobHash,
@@ -77,7 +76,7 @@ impl FromStr for Token {
 }
 
 /// A machine's request to join the cluster.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 pub struct Request {
     pub secret: [u8; 32],
     pub name: String,
@@ -89,7 +88,8 @@ pub struct Request {
     /// Current time on the machine's clock.
     pub at: Timestamp,
     /// The format levels that the machine's binary supports.
-    pub levels: Since<2, FormatLevels>,
+    #[since(2)]
+    pub levels: FormatLevels,
 }
 
 impl Request {
@@ -99,20 +99,22 @@ impl Request {
 }
 
 /// The response to a join request.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Answer {
     Admitted(Box<Admission>) = 0,
     /// The reason, and what to do about it.
     Refused(String) = 1,
     /// This node can't admit a pool worker now; another node or a later attempt might.
-    Unavailable(Only<3, String>) = 2,
+    #[since(3)]
+    Unavailable(String) = 2,
     /// The pool or the cluster has reached its maximum number of workers.
-    PoolFull(Only<3, String>) = 3,
+    #[since(3)]
+    PoolFull(String) = 3,
 }
 
 /// The identity and certificates that a new node needs.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 pub struct Admission {
     pub node: NodeId,
     pub certificate_pem: String,
@@ -120,7 +122,8 @@ pub struct Admission {
     /// The CA's private key. Sent only to voters, so that any remaining voter can admit new nodes.
     pub authority_key_pem: Option<String>,
     /// The cluster's format level, at which the new node will store records.
-    pub level: Since<2, FormatLevel>,
+    #[since(2)]
+    pub level: FormatLevel,
 }
 
 impl fmt::Debug for Request {
@@ -137,8 +140,8 @@ impl fmt::Debug for Answer {
         match self {
             Self::Admitted(admission) => admission.fmt(f),
             Self::Refused(why) => f.debug_tuple("Refused").field(why).finish(),
-            Self::Unavailable(why) => f.debug_tuple("Unavailable").field(&why.0).finish(),
-            Self::PoolFull(why) => f.debug_tuple("PoolFull").field(&why.0).finish(),
+            Self::Unavailable(why) => f.debug_tuple("Unavailable").field(why).finish(),
+            Self::PoolFull(why) => f.debug_tuple("PoolFull").field(why).finish(),
         }
     }
 }

@@ -2,17 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
+use crate::Record;
 use crate::cluster::throughput::Throughput;
-use crate::format_level::Since;
 use crate::gpu::GpuStatus;
 use crate::id::NodeId;
 use crate::time::Timestamp;
 
 /// Status report of one node.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct StatusReport {
     pub node: NodeId,
     /// Time of the report by the node's own clock.
@@ -39,24 +38,33 @@ pub struct StatusReport {
     /// Disk space used by unfinished work.
     pub scratch_bytes: u64,
     /// Version of the installed binary, if it differs from the running one.
-    pub installed: Since<2, Option<String>>,
+    #[since(2)]
+    pub installed: Option<String>,
     /// Numbers of failed sign-ins on this node, for each combination of username and address that
     /// has many.
-    pub wrong_passwords: Since<2, Vec<WrongPasswords>>,
+    #[since(2)]
+    pub wrong_passwords: Vec<WrongPasswords>,
     /// Its GPUs, including those that it can't use.
-    pub gpus: Since<3, Vec<GpuStatus>>,
+    #[since(3)]
+    pub gpus: Vec<GpuStatus>,
     /// Its measured rendering speeds.
-    pub throughputs: Since<3, Vec<Throughput>>,
+    #[since(3)]
+    pub throughputs: Vec<Throughput>,
     /// Set if `rest` is [`PauseReason::InUse`] because of a command or a signal.
-    pub hold: Since<3, Option<Hold>>,
+    #[since(3)]
+    pub hold: Option<Hold>,
     /// Why the node can't write to the origin, as a clause. Always `None` on a pool worker, which
     /// never publishes.
-    pub publish_problem: Since<3, Option<String>>,
-    pub site_traffic: Since<3, SiteTraffic>,
+    #[since(3)]
+    pub publish_problem: Option<String>,
+    #[since(3)]
+    pub site_traffic: SiteTraffic,
     /// Whether other programs use so much of the CPU that its renders are slow.
-    pub is_cpu_busy: Since<4, bool>,
+    #[since(4)]
+    pub is_cpu_busy: bool,
     /// The settings with which it was started; `None` on a pool worker and in older versions.
-    pub started_with: Since<4, Option<Fingerprints>>,
+    #[since(4)]
+    pub started_with: Option<Fingerprints>,
 }
 
 /// Short hashes of the settings that a node reads only when it starts, by key. Keys that have their
@@ -64,7 +72,7 @@ pub struct StatusReport {
 pub type Fingerprints = BTreeMap<String, u32>;
 
 /// One node's use of its site's link, which carries the traffic to other sites and to the origin.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct SiteTraffic {
     pub sent_bytes_per_s: u64,
     pub received_bytes_per_s: u64,
@@ -94,25 +102,15 @@ impl StatusReport {
             applied: 0,
             disk_reserve_bytes: 0,
             link_bytes_per_s: 0,
-            rest: None,
-            links: Vec::new(),
             cache_bytes: 0,
             scratch_bytes: 0,
-            installed: Since::default(),
-            wrong_passwords: Since::default(),
-            gpus: Since::default(),
-            throughputs: Since::default(),
-            hold: Since::default(),
-            publish_problem: Since::default(),
-            site_traffic: Since::default(),
-            is_cpu_busy: Since::default(),
-            started_with: Since::default(),
+            ..Default::default()
         }
     }
 }
 
 /// The failed sign-in attempts for one username from one address.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct WrongPasswords {
     /// Hash of the username and the address.
     pub of: u64,
@@ -120,7 +118,7 @@ pub struct WrongPasswords {
 }
 
 /// The network connection to another node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Link {
     pub to: NodeId,
     /// Round-trip time in microseconds; `None` if the other node did not answer.
@@ -130,7 +128,7 @@ pub struct Link {
 }
 
 /// Why a node temporarily accepts no work. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum PauseReason {
     /// Outside its configured working hours.
@@ -140,7 +138,7 @@ pub enum PauseReason {
 }
 
 /// Why a node was told to hand back its jobs and accept no more. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum Hold {
     /// `reelmesh pause` was run on its machine.
@@ -149,7 +147,7 @@ pub enum Hold {
 }
 
 /// The leader's response to a status report, with the latest reports of all nodes.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct VitalsReply {
     /// Current time on the leader's clock.
     pub now: Timestamp,

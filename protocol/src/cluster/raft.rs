@@ -1,16 +1,16 @@
 //! Pure: Raft messages between nodes; their bodies are opaque here.
 
-use bincode::{Decode, Encode};
+use crate::Record;
 
 /// A request from one node to another.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Request {
     pub kind: Kind,
     pub body: Vec<u8>,
 }
 
 /// Type of a request. Append only: the number is used on the wire.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Kind {
     /// Log entries, or an empty heartbeat.
@@ -47,7 +47,7 @@ pub enum Kind {
 }
 
 /// The response to a request.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Answer {
     Body(Vec<u8>) = 0,

@@ -2,15 +2,14 @@
 //!
 //! Each stream carries one [`ReadFile`], and one [`FileResponse`] followed by the bytes.
 
-use bincode::{Decode, Encode};
-
+use crate::Record;
 use crate::id::BlobHash;
 
 /// Maximum size of a message in bytes.
 pub const MESSAGE_MAX: usize = 1024;
 
 /// Requests up to `length` bytes of a rendered file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ReadFile {
     /// Its key in the origin.
     pub key: String,
@@ -22,7 +21,7 @@ pub struct ReadFile {
 }
 
 /// Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub enum FileResponse {
     Missing,
     /// The file has `size_bytes`, of which `length` follow.

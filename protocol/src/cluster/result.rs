@@ -5,15 +5,13 @@
 //! without framing. The receiver ends the exchange with another [`Reply`]; it can send that early
 //! and stop the stream.
 
-use bincode::{Decode, Encode};
-
+use crate::Record;
 use crate::failure::Failure;
-use crate::format_level::Since;
 use crate::http::job::LogLine;
 use crate::id::{JobId, NodeId};
 
 /// The first message on a stream. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Request {
     Offer(Offer) = 0,
@@ -25,7 +23,7 @@ pub enum Request {
 }
 
 /// Offers the result of an attempt.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Offer {
     pub job: JobId,
     pub epoch: u32,
@@ -38,15 +36,16 @@ pub struct Offer {
 }
 
 /// Requests a job log over `alpn::LOG`. Below format level 3, it is encoded like a [`JobId`].
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct LogQuery {
     pub job: JobId,
     /// The pool worker whose log the node has received; `None` for the node's own attempt.
-    pub worker: Since<3, Option<NodeId>>,
+    #[since(3)]
+    pub worker: Option<NodeId>,
 }
 
 /// The receiver's response. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Reply {
     /// The worker can send the manifest and the files.

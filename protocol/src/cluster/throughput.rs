@@ -1,14 +1,12 @@
 //! Pure: the rendering speeds that a node has measured, by kind of work and source.
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
+use crate::Record;
 use crate::media::probe::VideoTrack;
 
 /// Where the video of a job is processed. Append only.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize, Deserialize,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[repr(u8)]
 pub enum Processor {
@@ -18,9 +16,7 @@ pub enum Processor {
 }
 
 /// The jobs whose speed is measured. Append only.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize, Deserialize,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize)]
 #[repr(u8)]
 pub enum Product {
     Piece = 0,
@@ -29,7 +25,7 @@ pub enum Product {
 }
 
 /// Sources that render at a similar speed.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize)]
 pub struct SourceKind {
     pub codec: String,
     pub bit_depth: u8,
@@ -51,7 +47,7 @@ impl SourceKind {
 }
 
 /// The recent speed of one slot.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Throughput {
     pub product: Product,
     pub source: SourceKind,

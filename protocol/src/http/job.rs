@@ -1,8 +1,8 @@
 //! Pure: HTTP bodies for jobs.
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
+use crate::Record;
 use crate::failure::Failure;
 use crate::id::{JobId, VideoId};
 use crate::job::Priority;
@@ -91,7 +91,7 @@ pub struct JobLog {
 }
 
 /// One line of a job's log.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct LogLine {
     pub at: Timestamp,

@@ -65,7 +65,7 @@ impl Probe {
 
     /// Number of frames before the held ones.
     pub fn frames_before_hold(&self) -> u64 {
-        self.video.frames.saturating_sub(*self.video.held_frames)
+        self.video.frames.saturating_sub(self.video.held_frames)
     }
 
     /// Changes the number of held frames, and with it the length of the video.
@@ -78,12 +78,12 @@ impl Probe {
         );
         video.duration_ns = (video.duration_ns + new_ns).saturating_sub(old_ns);
         video.frames = frames;
-        *video.held_frames = held;
+        video.held_frames = held;
     }
 
     /// Removes the held frames and the audio codecs that workers below format level 3 don't support.
     pub(super) fn remove_level_3_audio(&mut self) {
-        let held = *self.video.held_frames;
+        let held = self.video.held_frames;
         if held > 0 {
             self.set_held_frames(0);
             self.remarks.retain(|remark| remark != HELD_REMARK);

@@ -2,10 +2,10 @@
 
 use std::ops::Range;
 
-use bincode::{Decode, Encode};
+use crate::Record;
 
 /// Which stored frames come before frame 0. They refer to frames that are not in the file.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct LeadIn {
     /// Number of coded frames or fields that a demuxer outputs before the first keyframe.
     pub before_keyframe: u32,

@@ -13,13 +13,12 @@ pub mod waveform;
 
 use std::fmt;
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::format_level::Since;
+use crate::Record;
 
 /// Frames per second as the fraction `num` / `den` in lowest terms, such as 30000/1001. Never zero.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Record, Serialize, Deserialize)]
 #[serde(try_from = "RawFrameRate", into = "RawFrameRate")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FrameRate {
@@ -131,7 +130,7 @@ impl fmt::Display for FrameRate {
 
 /// Width and height in pixels.
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record, Serialize, Deserialize,
 )]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Resolution {
@@ -161,7 +160,18 @@ impl fmt::Display for Resolution {
 
 /// A range of source frames, counted from 0; `end` is exclusive.
 #[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode, Serialize, Deserialize,
+    Debug,
+    Clone,
+    Copy,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    Record,
+    Serialize,
+    Deserialize,
 )]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FrameRange {
@@ -190,7 +200,7 @@ pub const SUBTITLE_SEGMENT_MS: u64 = 6_000;
 /// The configured ladder of renditions, independent of a source.
 ///
 /// Every generation stores it, so that all nodes render with the same settings.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Ladder {
     /// Highest first. Rungs above the source are left out; the source is never upscaled.
     pub rungs: Vec<Rung>,
@@ -204,13 +214,15 @@ pub struct Ladder {
     pub keep_top: KeepTop,
     /// Whether each rendition is also encoded in AV1, provided that all rendering nodes have an AV1
     /// encoder.
-    pub av1: Since<2, bool>,
+    #[since(2)]
+    pub av1: bool,
     /// The videos of which only the smallest rendition is rendered in advance.
-    pub lazy: Since<3, Lazy>,
+    #[since(3)]
+    pub lazy: Lazy,
 }
 
 /// Selects the videos whose larger renditions are rendered only when they are watched. Append only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 #[repr(u8)]
 pub enum Lazy {
@@ -222,7 +234,7 @@ pub enum Lazy {
 }
 
 /// Whether a web-compatible source is published without re-encoding. Append only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[repr(u8)]
 pub enum KeepTop {
@@ -234,7 +246,7 @@ pub enum KeepTop {
 }
 
 /// One rung of a ladder.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Rung {
     /// Height of a landscape 16:9 frame in lines; other aspect ratios are fitted into that box.
     pub height: u32,
@@ -253,14 +265,14 @@ impl Default for Ladder {
             gop_ms: 2000,
             audio_kbps: 128,
             keep_top: KeepTop::Auto,
-            av1: Since(false),
-            lazy: Since(Lazy::Never),
+            av1: false,
+            lazy: Lazy::Never,
         }
     }
 }
 
 /// The video codec of a rendition. Append only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[repr(u8)]
@@ -283,7 +295,7 @@ impl VideoCodec {
 }
 
 /// A rendition of a video: a rung of the ladder in the aspect ratio of the source.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Rendition {
     /// Such as `1080p`; also the name of its folder in the origin. Matches `[a-z0-9]+`.
@@ -296,16 +308,18 @@ pub struct Rendition {
     /// full frame rate. The first frame of every GOP is kept.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = u32))]
-    pub skipped: Since<2, u32>,
+    #[since(2)]
+    pub skipped: u32,
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = VideoCodec))]
-    pub codec: Since<2, VideoCodec>,
+    #[since(2)]
+    pub codec: VideoCodec,
 }
 
 impl Rendition {
     /// Number of source frames per rendition frame.
     pub fn step(&self) -> u32 {
-        self.skipped.0.saturating_add(1)
+        self.skipped.saturating_add(1)
     }
 
     /// The rendition's frame rate, given the source's `rate`.

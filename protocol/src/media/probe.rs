@@ -1,16 +1,16 @@
 //! Pure: the result of probing a source file: its container, tracks and timecode.
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::format_level::{FormatLevel, Since};
+use crate::Record;
+use crate::format_level::FormatLevel;
 use crate::media::lead_in::LeadIn;
 use crate::media::programme::Programme;
 use crate::media::{FrameRate, Resolution};
 use crate::sequence::SequenceProbe;
 
 /// Technical properties of a source file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Probe {
     /// Short name of the container, such as `mp4`, `mov`, `mkv`, `webm`, `mxf`, `ts` or `avi`.
@@ -35,14 +35,15 @@ pub struct Probe {
     /// a part of the file is left out.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
-    pub warnings: Since<3, Vec<String>>,
+    #[since(3)]
+    pub warnings: Vec<String>,
     /// Text subtitles in the order of the file. Bitmap subtitles are not supported.
     #[serde(default)]
     pub subtitles: Vec<SubtitleTrack>,
 }
 
 /// Details of a probe result that few clients need.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Found {
     /// Where the reel name was found: `tmcd` for the timecode track, `mxf` for the source package
@@ -56,25 +57,32 @@ pub struct Found {
     /// When the file was recorded, and with which equipment.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Recording))]
-    pub recording: Since<2, Recording>,
+    #[since(2)]
+    pub recording: Recording,
     #[serde(skip)]
-    pub seeking: Since<3, Seeking>,
+    #[since(3)]
+    pub seeking: Seeking,
     /// Identifies the file as a possible part of a spanned recording.
     #[serde(skip)]
-    pub ends: Since<3, Option<Ends>>,
+    #[since(3)]
+    pub ends: Option<Ends>,
     /// Number of further files that were probed together with the original, as one recording.
     #[serde(skip)]
-    pub parts: Since<3, u32>,
+    #[since(3)]
+    pub parts: u32,
     #[serde(skip)]
-    pub lead_in: Since<3, LeadIn>,
+    #[since(3)]
+    pub lead_in: LeadIn,
     #[serde(skip)]
-    pub programme: Since<3, Programme>,
+    #[since(3)]
+    pub programme: Programme,
     #[serde(skip)]
-    pub sequence: Since<3, Option<Box<SequenceProbe>>>,
+    #[since(3)]
+    pub sequence: Option<Box<SequenceProbe>>,
 }
 
 /// What decides whether one file continues the recording in another.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub struct Ends {
     /// Hash of the tracks and their formats. A worker can join files that have the same.
     pub format: u64,
@@ -84,7 +92,7 @@ pub struct Ends {
 }
 
 /// How workers start in the middle of a source that format level 2 can only read from its start.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Seeking {
     /// Whether [`VideoTrack::random_access`] is set although older workers can't seek in the video.
     pub video: bool,
@@ -103,7 +111,7 @@ impl Seeking {
 
 /// Recording metadata: the time and location, the camera or audio recorder, and the slate
 /// information.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeRecording))]
 pub struct Recording {
     /// In RFC 3339 format. Has no offset if the file has no time zone.
@@ -142,29 +150,29 @@ impl Probe {
     pub fn limit_to(&mut self, level: FormatLevel) {
         if level < FormatLevel::THIRD {
             self.remove_seeking();
-            if std::mem::take(&mut *self.found.lead_in).skips_frames() {
+            if std::mem::take(&mut self.found.lead_in).skips_frames() {
                 self.remarks.push(LeadIn::BELOW_LEVEL_3.to_owned());
             }
-            if std::mem::take(&mut *self.found.programme) == Programme::Rewritten {
+            if std::mem::take(&mut self.found.programme) == Programme::Rewritten {
                 self.remarks.push(Programme::BELOW_LEVEL_3.to_owned());
             }
             self.remove_level_3_audio();
             self.remove_geometry_and_alpha();
             self.warnings.clear();
-            *self.found.ends = None;
+            self.found.ends = None;
         }
     }
 
     /// Removes the seek points, and random access if it depends on them.
     pub fn remove_seeking(&mut self) {
-        let seeking = std::mem::take(&mut *self.found.seeking);
+        let seeking = std::mem::take(&mut self.found.seeking);
         self.video.random_access &= !seeking.video;
     }
 
     /// Removes the crop, mirroring and alpha, which workers at format level 2 don't apply.
     fn remove_geometry_and_alpha(&mut self) {
-        let geometry = std::mem::take(&mut *self.video.geometry);
-        let alpha = std::mem::take(&mut *self.video.alpha);
+        let geometry = std::mem::take(&mut self.video.geometry);
+        let alpha = std::mem::take(&mut self.video.alpha);
         if !geometry.crop.is_empty() {
             self.video.display = self.video.display_size();
         }
@@ -211,7 +219,7 @@ impl Probe {
 }
 
 /// The keyframes of a video, at which decoding can start.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = KeyPictures))]
 pub struct Keyframes {
     pub count: u64,
@@ -246,7 +254,7 @@ impl Keyframes {
 }
 
 /// Whether a video track can be published without re-encoding, and where it can be cut.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Web {
     /// Numbers of the frames at which a segment can begin, in order: IDR frames after which no
@@ -260,7 +268,7 @@ pub struct Web {
 }
 
 /// The video track of a source file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct VideoTrack {
     /// Short name of the codec, such as `h264`, `hevc`, `vp9`, `av1`, `mpeg2`, `prores`, `dnxhd` or
@@ -301,21 +309,24 @@ pub struct VideoTrack {
     pub random_access: bool,
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Geometry))]
-    pub geometry: Since<3, Geometry>,
+    #[since(3)]
+    pub geometry: Geometry,
     /// How the alpha channel is stored. Frames with one are composited over black.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Alpha))]
-    pub alpha: Since<3, Alpha>,
+    #[since(3)]
+    pub alpha: Alpha,
     /// Number of frames at the end that repeat the last one, because the audio is longer than the
     /// video. They are included in `frames`.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = u64))]
-    pub held_frames: Since<3, u64>,
+    #[since(3)]
+    pub held_frames: u64,
 }
 
 /// How stored frames are displayed, in addition to their rotation and pixel aspect ratio. They are
 /// cropped, then mirrored, then rotated.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeGeometry))]
 pub struct Geometry {
     pub crop: Crop,
@@ -335,7 +346,7 @@ impl Geometry {
 }
 
 /// Pixels that are hidden at each edge of the stored frame.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeCrop))]
 pub struct Crop {
     pub left: u32,
@@ -376,7 +387,7 @@ pub fn display_size(visible: Resolution, (num, den): (u32, u32), rotation: u16) 
 }
 
 /// The kind of a video's alpha channel. Append only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeAlpha))]
 #[serde(rename_all = "snake_case")]
 pub enum Alpha {
@@ -430,15 +441,15 @@ impl VideoTrack {
             },
             hdr: false,
             random_access: true,
-            geometry: Since::default(),
-            alpha: Since::default(),
-            held_frames: Since::default(),
+            geometry: Default::default(),
+            alpha: Default::default(),
+            held_frames: 0,
         }
     }
 }
 
 /// An audio track of a source file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeAudioTrack))]
 pub struct AudioTrack {
     /// Short name of the codec, such as `aac`, `opus`, `pcm`, `ac3` or `mp3`.
@@ -461,7 +472,7 @@ pub struct AudioTrack {
 }
 
 /// A text subtitle track of a source file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SubtitleTrack {
     /// Subtitle format: `ass`, `text`, `tx3g` or `webvtt`.
@@ -473,7 +484,7 @@ pub struct SubtitleTrack {
 }
 
 /// Colorimetry as code points of ITU-T H.273; 0 if the file does not specify it.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeColour))]
 pub struct Colour {
     pub primaries: u16,
@@ -485,7 +496,7 @@ pub struct Colour {
 }
 
 /// A start timecode and where it was found.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SourceTimecode {
     /// In the notation of SMPTE ST 12-1: `01:00:00:00`, or `01:00:00;00` with drop-frame counting.
@@ -518,7 +529,7 @@ mod tests {
         let mut video = VideoTrack::plain(FrameRate::new(25, 1).unwrap(), 0);
         (video.coded, video.rotation) = (video.display, 90);
         (video.geometry.crop.top, video.geometry.mirrored) = (10, true);
-        *video.alpha = Alpha::Straight;
+        video.alpha = Alpha::Straight;
         video.display = video.display_size();
         let mut probe = Probe {
             container: "mov".to_owned(),
@@ -529,7 +540,7 @@ mod tests {
             reel: None,
             found: Found::default(),
             remarks: Vec::new(),
-            warnings: Since::default(),
+            warnings: Vec::new(),
             subtitles: Vec::new(),
         };
         probe.limit_to(FormatLevel::THIRD);
@@ -537,8 +548,8 @@ mod tests {
         assert!(probe.remarks.is_empty());
         probe.limit_to(FormatLevel::SECOND);
         assert_eq!(probe.video.display.to_string(), "90x160");
-        assert_eq!(*probe.video.geometry, Geometry::default());
-        assert_eq!((*probe.video.alpha, probe.remarks.len()), (Alpha::None, 3));
+        assert_eq!(probe.video.geometry, Geometry::default());
+        assert_eq!((probe.video.alpha, probe.remarks.len()), (Alpha::None, 3));
     }
 
     #[test]

@@ -44,7 +44,7 @@ pub fn check(probe: &Probe) -> Result<(), String> {
         ),
         (matches!(video.rotation, 0 | 90 | 180 | 270), "rotation"),
         (
-            video.frames > *video.held_frames && lasts_at_most_a_week,
+            video.frames > video.held_frames && lasts_at_most_a_week,
             "frame count",
         ),
         (

@@ -1,9 +1,9 @@
 //! Pure: whether workers must rewrite a transport stream's programme tables or clock.
 
-use bincode::{Decode, Encode};
+use crate::Record;
 
 /// What the probe has found out about the programme.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub enum Programme {
     /// The probe was stored below format level 3, so a worker reads the whole file to find out.
     #[default]

@@ -2,19 +2,17 @@
 
 use std::fmt;
 
-use bincode::de::Decoder;
-use bincode::enc::Encoder;
-use bincode::error::{DecodeError, EncodeError};
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::format_level::Only;
+use crate::Record;
 use crate::media::Resolution;
 
 /// Video codec of a proxy. `h264_intra` is H.264 in which every frame is a keyframe. `h264` is a
 /// review file: an MP4 for playback, which is not meant for relinking.
 // Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Record,
+)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[repr(u8)]
@@ -23,6 +21,7 @@ pub enum EditCodec {
     ProresLt = 1,
     DnxhrLb = 2,
     H264Intra = 3,
+    #[since(3)]
     H264 = 4,
 }
 
@@ -80,29 +79,6 @@ impl fmt::Display for EditCodec {
         f.write_str(self.as_str())
     }
 }
-
-// Written by hand because `H264` needs format level 3, but has no payload that could be an `Only`.
-impl Encode for EditCodec {
-    fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
-        if *self == Self::H264 {
-            Only::<3, ()>(()).encode(encoder)?;
-        }
-        (*self as u32).encode(encoder)
-    }
-}
-
-impl<Context> Decode<Context> for EditCodec {
-    fn decode<D: Decoder<Context = Context>>(decoder: &mut D) -> Result<Self, DecodeError> {
-        let number = u32::decode(decoder)?;
-        let codec = Self::ALL.into_iter().find(|codec| *codec as u32 == number);
-        if codec == Some(Self::H264) {
-            Only::<3, ()>::decode(decoder)?;
-        }
-        codec.ok_or(DecodeError::Other("unknown proxy codec"))
-    }
-}
-
-bincode::impl_borrow_decode!(EditCodec);
 
 #[cfg(test)]
 mod tests {

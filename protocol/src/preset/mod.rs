@@ -5,10 +5,9 @@ pub mod overlays;
 mod part;
 pub mod template;
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::format_level::Since;
+use crate::Record;
 use crate::id::BlobHash;
 use crate::media::Resolution;
 use crate::media::probe::{Probe, VideoTrack};
@@ -31,7 +30,7 @@ pub const LINES_MIN: u32 = 64;
 pub const LUT_SIZE_MAX: u8 = 65;
 
 /// Text burned into every frame.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct BurnIn {
@@ -42,7 +41,7 @@ pub struct BurnIn {
 }
 
 /// Settings for edit proxies. Each proxy keeps a copy of the preset that it was made with.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Preset {
     /// 1 to 40 characters of `a-z`, `0-9` and `-`.
@@ -60,20 +59,23 @@ pub struct Preset {
     /// Whether the video's colour transform is applied. Ignored if `lut` is set.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = bool))]
-    pub look: Since<2, bool>,
+    #[since(2)]
+    pub look: bool,
     /// Whether the video's synced audio is added as extra tracks.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = bool))]
-    pub synced_sound: Since<2, bool>,
+    #[since(2)]
+    pub synced_sound: bool,
     /// Text burn-ins, mask, logo and slate; `null` for none.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Overlays>))]
-    pub overlays: Since<3, Option<Box<Overlays>>>,
+    #[since(3)]
+    pub overlays: Option<Box<Overlays>>,
 }
 
 /// A three-dimensional colour lookup table (LUT): an output colour for each point of a grid of
 /// input colours. Red varies fastest.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Lut {
     /// Display name.
     pub name: String,
@@ -119,7 +121,7 @@ impl Preset {
     /// frames qualify: below format level 3, nodes verify that a proxy has one encoded frame for
     /// each stored one.
     pub fn encodes_repeats(&self, video: &VideoTrack) -> bool {
-        let has_held_frames = *video.held_frames > 0;
+        let has_held_frames = video.held_frames > 0;
         let counts_frames = (self.overlays.as_ref()).is_some_and(|it| it.text.counts_frames());
         if self.codec.is_review() || counts_frames {
             has_held_frames || video.variable_frame_rate
@@ -169,9 +171,9 @@ impl Preset {
             lines: LINES_DEFAULT,
             lut: None,
             burn_in: BurnIn::default(),
-            look: Since(false),
-            synced_sound: Since(false),
-            overlays: Since(None),
+            look: false,
+            synced_sound: false,
+            overlays: None,
         }
     }
 
@@ -190,9 +192,9 @@ impl Preset {
     pub fn built_in_review() -> [Self; 2] {
         let preset = |name, overlays| Self {
             lines: 1080,
-            look: Since(true),
-            synced_sound: Since(true),
-            overlays: Since(overlays),
+            look: true,
+            synced_sound: true,
+            overlays,
             ..Self::plain(name, EditCodec::H264)
         };
         [
@@ -378,9 +380,9 @@ mod tests {
             colorimetry: String::new(),
             colour: Colour::default(),
             hdr: false,
-            geometry: Since::default(),
-            alpha: Since::default(),
-            held_frames: Since::default(),
+            geometry: Default::default(),
+            alpha: Default::default(),
+            held_frames: 0,
             random_access: false,
         }
     }

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use super::template::{self, Token};
+use crate::Record;
 use crate::fields::{self, FIELD_NAME_MAX_CHARS};
 use crate::id::BlobHash;
 
@@ -19,7 +19,7 @@ pub const LOGO_MAX_BYTES: usize = 40 << 10;
 pub const LOGO_SIDE_MAX: u32 = 2048;
 
 /// Everything that is drawn over the video or put before it.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 // A `default` on the struct would put an object into the API description as the default of `text`,
 // and `openapi-python-client` drops such a schema.
 #[serde(deny_unknown_fields)]
@@ -36,7 +36,7 @@ pub struct Overlays {
 }
 
 /// A template such as `{shot} {frame}` for each position; empty for no text.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TextBurnIns {
@@ -50,7 +50,7 @@ pub struct TextBurnIns {
 
 /// A position at the top or bottom edge of the frame.
 // Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = OverlayPosition))]
 pub enum Position {
@@ -63,7 +63,7 @@ pub enum Position {
 }
 
 /// Darkens the image outside a centred area with the aspect ratio `width`:`height`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = AspectMask))]
 pub struct Mask {
@@ -76,7 +76,7 @@ pub struct Mask {
 }
 
 /// A logo. It is scaled to fit a sixth of the frame's width and a tenth of its height.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Logo {
@@ -90,7 +90,7 @@ pub struct Logo {
 }
 
 /// One frame of information before the video. The file's timecode starts one frame earlier.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Slate {
@@ -103,7 +103,7 @@ pub struct Slate {
 }
 
 /// A labelled line on a slate.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SlateLine {

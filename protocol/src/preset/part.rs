@@ -2,16 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
-
 use super::{Error, LUT_SIZE_MAX, Lut};
+use crate::Record;
 use crate::id::BlobHash;
 
 /// Bytes of table data per part. The last part can be shorter.
 const PART_BYTES: usize = 48 << 10;
 
 /// One part of a LUT.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct LutPart {
     /// Hash of the whole LUT.
     pub lut: BlobHash,

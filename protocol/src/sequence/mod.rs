@@ -9,10 +9,10 @@ pub mod list;
 pub mod name;
 pub mod pack;
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use self::colour::{ColourSpace, Transform, View};
+use crate::Record;
 use crate::media::FrameRate;
 
 /// The number in a frame's file name, such as 1001. A frame *index* counts from 0 instead.
@@ -31,9 +31,7 @@ pub const CHANNELS_MAX: usize = 1024;
 
 /// The file format of the frames.
 // Append only.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize, Deserialize,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = SequenceFormat))]
 pub enum Format {
@@ -46,7 +44,7 @@ pub enum Format {
 
 /// What users have chosen for a sequence, or as a project's defaults. A sequence's own setting
 /// overrides the header, and the header overrides the project's.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(default)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = SequenceSettings))]
 pub struct Settings {
@@ -73,7 +71,7 @@ impl Settings {
 /// Where the value of a setting comes from: the sequence's own setting, the header of a frame, the
 /// project's setting, or the convention for the format.
 // Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = SettingSource))]
 pub enum Source {
@@ -84,7 +82,7 @@ pub enum Source {
 }
 
 /// What the header of the first readable frame says.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Header {
     pub format: Format,
     /// The frame that was read.
@@ -101,7 +99,7 @@ pub struct Header {
 
 /// The part of a probe that only sequences have. The worker reports the header, and the catalogue
 /// derives the other fields, the frame rate, the length and the timecode from it and the settings.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SequenceProbe {
     pub header: Header,
     /// The number of the frame at index 0.
@@ -112,7 +110,7 @@ pub struct SequenceProbe {
 }
 
 /// A frame that exists but can't be shown. The previous frame is held instead.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct BadFrame {
     #[cfg_attr(feature = "openapi", schema(value_type = i64))]
@@ -123,9 +121,7 @@ pub struct BadFrame {
 }
 
 /// Consecutive frame numbers, including `last`.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode, Serialize, Deserialize,
-)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NumberRange {
     #[cfg_attr(feature = "openapi", schema(value_type = i64))]

@@ -7,10 +7,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-
 pub use super::card_rules::Rules;
-use crate::format_level::Since;
+use crate::Record;
 use crate::id::{BlobHash, CardId, ProjectId};
 
 /// Maximum length of a path on a card in bytes.
@@ -50,7 +48,7 @@ const SIDECAR_FOLDERS: [&str; 7] = [
 ];
 
 /// The location of a file on a card.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Place {
     pub card: CardId,
     /// Name of the card, which is the name of its folder.
@@ -60,10 +58,12 @@ pub struct Place {
     /// Number of files that the card must have before it is safe to erase. That is every file in
     /// the client's folder, also empty and skipped ones, plus the files that an earlier upload
     /// stored at other paths of this card.
-    pub files: Since<3, Option<u32>>,
+    #[since(3)]
+    pub files: Option<u32>,
     /// Hash of the file in the client's folder, if the client has compared it with the stored one.
     /// The card isn't safe to erase while it has other content at this path.
-    pub expected: Since<3, Option<BlobHash>>,
+    #[since(3)]
+    pub expected: Option<BlobHash>,
 }
 
 /// Why a path is not accepted.

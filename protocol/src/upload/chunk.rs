@@ -1,8 +1,8 @@
 //! Pure: splits a file into chunks, hashes them, and tracks which have been received.
 
-use bincode::{Decode, Encode};
 use blake3::hazmat::{self, HasherExt, Mode};
 
+use crate::Record;
 use crate::id::BlobHash;
 
 /// Size of a chunk in bytes; the last one of a file may be shorter. Must be a power of two of at
@@ -13,7 +13,7 @@ pub const CHUNK_SIZE: u32 = 4 << 20;
 pub const FILE_SIZE_MAX: u64 = 16 << 40;
 
 /// The chaining value of a chunk in the file's BLAKE3 tree; for a single chunk, its plain hash.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record)]
 pub struct ChunkHash([u8; 32]);
 
 impl ChunkHash {
@@ -165,7 +165,7 @@ const fn left_len(chunks: usize) -> usize {
 }
 
 /// Bitmap of the received chunks of a file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ChunkMap {
     chunks: u32,
     /// Least significant bit first.

@@ -17,11 +17,9 @@ pub mod span;
 pub mod spool;
 mod storage;
 
-use bincode::{Decode, Encode};
-
+use crate::Record;
 use crate::api_token::Secret;
 use crate::error_code::ErrorCode;
-use crate::format_level::Since;
 use crate::id::{BlobHash, ProjectId, UploadId, VideoId};
 use crate::time::Timestamp;
 use crate::upload::card::Place;
@@ -39,7 +37,7 @@ pub const REQUEST_MAX: usize = 4 << 10;
 pub const ANSWER_MAX: usize = 800 << 10;
 
 /// First message of a client on a stream. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Request {
     Open(Open),
     /// Followed by `length` bytes of chunk data and the end of the stream.
@@ -54,7 +52,7 @@ pub enum Request {
 }
 
 /// Starts an upload, or resumes the one with the same key.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Open {
     pub key: FileKey,
     /// File name on the client, for display only.
@@ -73,27 +71,30 @@ pub struct Open {
     /// Location of the file on its card, if it belongs to one.
     pub place: Option<Place>,
     /// The video's project. If `None`, the node chooses one.
-    pub project: Since<2, Option<ProjectId>>,
+    #[since(2)]
+    pub project: Option<ProjectId>,
     /// If set, the file is a pack of frames for this image sequence.
-    pub sequence: Since<3, Option<VideoId>>,
+    #[since(3)]
+    pub sequence: Option<VideoId>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Empty {
     pub place: Place,
     /// The client's secret, required by nodes that need authentication.
     pub secret: Option<Secret>,
     /// The card's project. If `None`, the node chooses one.
-    pub project: Since<2, Option<ProjectId>>,
+    #[since(2)]
+    pub project: Option<ProjectId>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct QueryStatus {
     /// Size of the file to be sent.
     pub size_bytes: u64,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Known {
     /// Hash of the whole file.
     pub hash: BlobHash,
@@ -110,7 +111,7 @@ pub struct Known {
 ///
 /// The key and the sample positions are derived from the TLS connection (RFC 8446, 7.5), so the
 /// client can't choose them or replay a proof from another connection.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Proof([u8; 32]);
 
 /// Label with which both sides export the key for a [`Proof`] from their TLS connection.
@@ -148,7 +149,7 @@ impl Proof {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Put {
     pub upload: UploadId,
     pub index: u32,
@@ -156,7 +157,7 @@ pub struct Put {
     pub length: u32,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Finish {
     pub upload: UploadId,
     /// Hash of the whole file, computed by the client.
@@ -164,7 +165,7 @@ pub struct Finish {
 }
 
 /// Response of a node. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Answer {
     Opened(Opened),
     /// The chunk and its record are on disk.
@@ -182,7 +183,8 @@ pub enum Answer {
         /// Differs from the video in [`Opened`] if the upload has repaired a lost original.
         video: VideoId,
         hash: BlobHash,
-        storage: Since<3, Option<Storage>>,
+        #[since(3)]
+        storage: Option<Storage>,
     },
     Refused(Refused),
     Seen(NodeUploadStatus),
@@ -198,7 +200,8 @@ pub enum Answer {
         video: VideoId,
         /// Whether the video existed before.
         was_there: bool,
-        storage: Since<3, Option<Storage>>,
+        #[since(3)]
+        storage: Option<Storage>,
     },
     /// The cluster does not have this file: upload it.
     Unknown,
@@ -207,7 +210,7 @@ pub enum Answer {
 }
 
 /// A node's status, which a client uses to choose where to upload.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct NodeUploadStatus {
     /// Name of the node.
     pub node: String,
@@ -230,7 +233,7 @@ pub struct NodeUploadStatus {
 }
 
 /// Address of a node.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct PeerAddress {
     pub node: String,
     /// Host and port.
@@ -240,7 +243,7 @@ pub struct PeerAddress {
 /// Maximum number of other nodes in a response.
 pub const PEERS_MAX: usize = 64;
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Opened {
     pub upload: UploadId,
     pub video: VideoId,
@@ -253,10 +256,11 @@ pub struct Opened {
     /// Number of nodes that must have a chunk before it is acknowledged.
     pub copies: u8,
     /// Set if the upload is already complete.
-    pub storage: Since<3, Option<Storage>>,
+    #[since(3)]
+    pub storage: Option<Storage>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, thiserror::Error)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, thiserror::Error)]
 #[error("{message}")]
 pub struct Refused {
     pub code: ErrorCode,
@@ -267,7 +271,7 @@ pub struct Refused {
 /// Identifies a file without reading all of it. It is a hash of the name, size, modification time
 /// and the hashes of the first and last chunk, so a client can resume an upload without any stored
 /// state.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record)]
 pub struct FileKey([u8; 32]);
 
 impl FileKey {
@@ -315,7 +319,7 @@ mod tests {
             finished: None,
             expires_at: Timestamp::from_millis(i64::MAX),
             copies: 2,
-            storage: Since::default(),
+            storage: None,
         });
         assert!(codec::encode(&opened).expect("fits").len() <= ANSWER_MAX);
     }

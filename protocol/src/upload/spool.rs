@@ -4,8 +4,7 @@
 //! upload sends copies with `Put`; a node that takes over an upload from another running node gets
 //! the existing chunks with `List` and `Fetch`.
 
-use bincode::{Decode, Encode};
-
+use crate::Record;
 use crate::id::UploadId;
 use crate::upload::{ChunkHash, Put, Refused};
 
@@ -19,7 +18,7 @@ pub const ANSWER_MAX: usize = 800 << 10;
 pub const LISTED_MAX: usize = 16 << 10;
 
 /// A request to another node. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Request {
     /// Followed by the chunk data and the end of the stream.
@@ -36,7 +35,7 @@ pub enum Request {
 }
 
 /// The response to a [`Request`]. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Answer {
     /// The chunk and its record are on disk.

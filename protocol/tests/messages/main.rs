@@ -9,7 +9,6 @@ use protocol::cluster::throughput::{Processor, Product, SourceKind, Throughput};
 use protocol::cluster::{bandwidth, ca, join, raft, rendition, result};
 use protocol::error_code::ErrorCode;
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::{Only, Since};
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::http::job::LogLine;
 use protocol::id::{BlobHash, CardId, JobId, NodeId, UploadId, VideoId};
@@ -59,14 +58,14 @@ fn finished_with_storage() -> upload::Answer {
     upload::Answer::Finished {
         video: video(),
         hash: hash(),
-        storage: Since(Some(storage)),
+        storage: Some(storage),
     }
 }
 
 fn place() -> card::Place {
     card::Place {
-        files: Since(None),
-        expected: Since::default(),
+        files: None,
+        expected: Default::default(),
         card: CardId::derived(at(0), 5, 6),
         name: "A001 名".to_owned(),
         path: "CLIP/C0001.MP4".to_owned(),
@@ -100,8 +99,8 @@ fn upload_requests(golden: &mut Golden) {
         first: Some(chunk()),
         secret: Some(Secret::from_bytes([7; 32])),
         place: Some(place()),
-        project: Since(None),
-        sequence: Since(None),
+        project: None,
+        sequence: None,
     };
     let known = upload::Known {
         hash: hash(),
@@ -117,7 +116,7 @@ fn upload_requests(golden: &mut Golden) {
     let empty = upload::Empty {
         place: place(),
         secret: None,
-        project: Since(None),
+        project: None,
     };
     let look = upload::QueryStatus {
         size_bytes: 1 << 33,
@@ -146,7 +145,7 @@ fn upload_answers(golden: &mut Golden) {
         finished: Some(hash()),
         expires_at: at(1),
         copies: 2,
-        storage: Since(None),
+        storage: None,
     };
     let seen = upload::NodeUploadStatus {
         node: "berlin-1".to_owned(),
@@ -170,7 +169,7 @@ fn upload_answers(golden: &mut Golden) {
         (
             "finished",
             Answer::Finished {
-                storage: Since(None),
+                storage: None,
                 video: video(),
                 hash: hash(),
             },
@@ -187,7 +186,7 @@ fn upload_answers(golden: &mut Golden) {
         (
             "known",
             Answer::Known {
-                storage: Since(None),
+                storage: None,
                 video: video(),
                 was_there: true,
             },
@@ -217,8 +216,8 @@ fn chunks(golden: &mut Golden) {
         blob: hash(),
         offset: 1 << 33,
         length: 4 << 20,
-        pacing: Since::default(),
-        frame: Since::default(),
+        pacing: Default::default(),
+        frame: None,
     };
     golden.check("blob_request", &range);
     golden.check("blob_answer_missing", &RangeResponse::Missing);
@@ -234,9 +233,9 @@ fn joining(golden: &mut Golden) {
         ca_pem: "authority".to_owned(),
         wants_key: true,
     };
-    golden.check("ca_request", &Only::<4, _>(for_key));
+    golden.check_since(4, "ca_request", &for_key);
     let responses = [Ok("key".to_owned()), Err("not a voter".to_owned())].map(ca::Response);
-    golden.check("ca_responses", &Only::<4, _>(responses.to_vec()));
+    golden.check_since(4, "ca_responses", &responses.to_vec());
     let token = join::Token {
         authority: hash(),
         secret: [9; 32],
@@ -251,7 +250,7 @@ fn joining(golden: &mut Golden) {
         address: "10.0.0.2:7443".to_owned(),
         public_key: vec![4; 65],
         at: at(0),
-        levels: Since::default(),
+        levels: Default::default(),
     };
     golden.check("join_request", &request);
     let admission = join::Admission {
@@ -259,15 +258,15 @@ fn joining(golden: &mut Golden) {
         certificate_pem: "certificate".to_owned(),
         authority_pem: "authority".to_owned(),
         authority_key_pem: Some("key".to_owned()),
-        level: Since::default(),
+        level: Default::default(),
     };
     let admitted = join::Answer::Admitted(Box::new(admission));
     golden.check("join_answer_admitted", &admitted);
     let refused = join::Answer::Refused("the join token is used".to_owned());
     golden.check("join_answer_refused", &refused);
-    let unavailable = join::Answer::Unavailable(Only("no leader".to_owned()));
+    let unavailable = join::Answer::Unavailable("no leader".to_owned());
     golden.check("join_answer_unavailable", &unavailable);
-    let full = join::Answer::PoolFull(Only("300 workers".to_owned()));
+    let full = join::Answer::PoolFull("300 workers".to_owned());
     golden.check("join_answer_pool_full", &full);
 }
 
@@ -291,26 +290,18 @@ fn reports(golden: &mut Golden) {
         }],
         cache_bytes: 1,
         scratch_bytes: 2,
-        installed: Since::default(),
-        wrong_passwords: Since::default(),
-        gpus: Since::default(),
-        throughputs: Since::default(),
-        hold: Since::default(),
-        publish_problem: Since::default(),
-        site_traffic: Since::default(),
-        is_cpu_busy: Since::default(),
-        started_with: Since::default(),
+        ..Default::default()
     };
     golden.check("vitals", &vitals);
     let held = StatusReport {
-        hold: Since(Some(Hold::ShuttingDown)),
-        publish_problem: Since(Some("the origin is full".to_owned())),
+        hold: Some(Hold::ShuttingDown),
+        publish_problem: Some("the origin is full".to_owned()),
         ..vitals.clone()
     };
     golden.check("vitals_held", &held);
     let busy = StatusReport {
-        is_cpu_busy: Since(true),
-        started_with: Since(Some([("render.sandbox".to_owned(), 7)].into())),
+        is_cpu_busy: true,
+        started_with: Some([("render.sandbox".to_owned(), 7)].into()),
         ..vitals.clone()
     };
     golden.check("vitals_busy", &busy);
@@ -324,7 +315,7 @@ fn reports(golden: &mut Golden) {
         filters: vec!["scale".to_owned()],
         problems: vec!["None.".to_owned()],
     };
-    golden.check("gpu_status", &Only::<3, _>(gpu));
+    golden.check_since(3, "gpu_status", &gpu);
     let throughput = Throughput {
         product: Product::Proxy,
         source: SourceKind {
@@ -336,7 +327,7 @@ fn reports(golden: &mut Golden) {
         processor: Processor::Gpu,
         megapixels_per_s: 700,
     };
-    golden.check("throughput", &Only::<3, _>(throughput));
+    golden.check_since(3, "throughput", &throughput);
     let reply = VitalsReply {
         now: at(1),
         reports: vec![vitals],
@@ -354,15 +345,12 @@ fn results(golden: &mut Golden) {
         files_bytes: 1 << 33,
         is_last_resort: true,
     });
-    golden.check("result_request_offer", &Only::<3, _>(offer));
+    golden.check_since(3, "result_request_offer", &offer);
     let lines = vec![LogLine {
         at: at(0),
         text: "Started.".to_owned(),
     }];
-    golden.check(
-        "result_request_log",
-        &Only::<3, _>(Request::Log { job, lines }),
-    );
+    golden.check_since(3, "result_request_log", &Request::Log { job, lines });
     let failure = Failure::new(
         FailureClass::Verification,
         "result_mismatch",
@@ -377,8 +365,8 @@ fn results(golden: &mut Golden) {
         Reply::Busy,
         Reply::Unavailable("the origin is full".to_owned()),
     ];
-    golden.check("result_replies", &Only::<3, _>(replies));
-    let worker = Since(Some(NodeId::FIRST_POOL_WORKER));
+    golden.check_since(3, "result_replies", &replies);
+    let worker = Some(NodeId::FIRST_POOL_WORKER);
     golden.check("log_query_of_worker", &LogQuery { job, worker });
 }
 
@@ -394,44 +382,44 @@ fn sites(golden: &mut Golden) {
         class,
         bytes: 70_000,
     });
-    golden.check("bandwidth_requests", &Only::<3, _>(requests.to_vec()));
+    golden.check_since(3, "bandwidth_requests", &requests.to_vec());
     let responses = vec![Response::Granted, Response::Busy];
-    golden.check("bandwidth_responses", &Only::<3, _>(responses));
+    golden.check_since(3, "bandwidth_responses", &responses);
     let range = ReadRange {
         blob: hash(),
         offset: 1 << 33,
         length: 4 << 20,
-        pacing: Since(Pacing {
+        pacing: Pacing {
             class: Class::Original,
             needs_credit: true,
-        }),
-        frame: Since::default(),
+        },
+        frame: None,
     };
     golden.check("blob_request_paced", &range);
-    let frame = Since(Some(protocol::blob::InPlaceFrame {
+    let frame = Some(protocol::blob::InPlaceFrame {
         video: VideoId::derived(at(0), 1, 2),
         number: 1001,
         size_bytes: 70_000,
         modified_ns: 1 << 60,
-    }));
+    });
     golden.check("blob_request_frame", &ReadRange { frame, ..range });
-    golden.check("blob_answer_changed", &RangeResponse::Changed(Only(())));
-    golden.check("blob_credit", &Only::<3, _>(Credit { bytes: 70_000 }));
+    golden.check("blob_answer_changed", &RangeResponse::Changed);
+    golden.check_since(3, "blob_credit", &Credit { bytes: 70_000 });
     let read = rendition::ReadFile {
         key: "hls/video/generation/master.m3u8".to_owned(),
         offset: 300,
         length: u64::MAX,
         fingerprint: Some(hash()),
     };
-    golden.check("rendition_request", &Only::<3, _>(read));
+    golden.check_since(3, "rendition_request", &read);
     let found = rendition::FileResponse::Found {
         size_bytes: 1 << 33,
         length: 300,
     };
     let responses = vec![rendition::FileResponse::Missing, found];
-    golden.check("rendition_responses", &Only::<3, _>(responses));
-    golden.check("verify_request", &Only::<3, _>(hash()));
-    golden.check("verify_responses", &Only::<3, _>(vec![false, true]));
+    golden.check_since(3, "rendition_responses", &responses);
+    golden.check_since(3, "verify_request", &hash());
+    golden.check_since(3, "verify_responses", &vec![false, true]);
     let traffic = SiteTraffic {
         sent_bytes_per_s: 1,
         received_bytes_per_s: 2,
@@ -441,7 +429,7 @@ fn sites(golden: &mut Golden) {
         renditions_to_send_bytes: 1 << 33,
         waiting_to_sync: 7,
     };
-    golden.check("site_traffic", &Only::<3, _>(traffic));
+    golden.check_since(3, "site_traffic", &traffic);
 }
 
 fn raft(golden: &mut Golden) {

@@ -8,11 +8,11 @@
     clippy::iter_over_hash_type
 )]
 
-use bincode::{Decode, Encode};
 use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult, TransferLeaderError, TransferLeaderRequest,
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
+use protocol::Record;
 use protocol::id::{BlobHash, NodeId};
 
 use catalog::{Rejection, Reply};
@@ -23,7 +23,7 @@ use crate::raft::storage::record::{self, Entry, LogId, StoredMembership, Vote};
 use crate::raft::types::{self, TypeConfig};
 
 /// Entries for a follower; without entries it is a heartbeat.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Append {
     pub(crate) vote: Vote,
     pub(crate) prev: Option<LogId>,
@@ -43,7 +43,7 @@ impl Append {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub(crate) enum Appended {
     Success = 0,
@@ -52,28 +52,28 @@ pub(crate) enum Appended {
     HigherVote(Vote) = 3,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Ballot {
     vote: Vote,
     last: Option<LogId>,
     leadership_transfer: bool,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Voted {
     vote: Vote,
     granted: bool,
     last: Option<LogId>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Transfer {
     from: Vote,
     to: u64,
     last: Option<LogId>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub(crate) enum Transferred {
     Accepted = 0,
@@ -88,14 +88,14 @@ pub(crate) enum Transferred {
 }
 
 /// Announces a snapshot before it is sent.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Offer {
     pub(crate) vote: Vote,
     pub(crate) hash: BlobHash,
     pub(crate) size_bytes: u64,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Chunk {
     pub(crate) hash: BlobHash,
     pub(crate) offset: u64,
@@ -103,7 +103,7 @@ pub(crate) struct Chunk {
 }
 
 /// Progress of the receiver of a snapshot.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub(crate) enum SnapshotProgress {
     Bytes(u64) = 0,
@@ -111,7 +111,7 @@ pub(crate) enum SnapshotProgress {
     HigherVote(Vote) = 1,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Install {
     pub(crate) vote: Vote,
     pub(crate) hash: BlobHash,
@@ -119,13 +119,13 @@ pub(crate) struct Install {
     pub(crate) membership: StoredMembership,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Installed {
     pub(crate) vote: Vote,
 }
 
 /// Result of commands that were forwarded to the leader.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub(crate) enum Proposed {
     /// The commands were committed. `index` is the log index of the entry with the last one.
@@ -137,7 +137,7 @@ pub(crate) enum Proposed {
 }
 
 /// Why a forwarded request failed.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub(crate) enum Failed {
     NotLeader { leader: Option<NodeId> } = 0,

@@ -12,7 +12,7 @@ use std::path::Path;
 use catalog::Catalog;
 use catalog::cluster::settings::Settings;
 use catalog::snapshot::Record;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, SearchId};
 use protocol::time::Timestamp;
 
@@ -64,7 +64,7 @@ pub(crate) fn load(path: &Path) -> io::Result<Loaded> {
     }
     let mut backup = Vec::new();
     while let Some(record) = reader.frame::<Record>()? {
-        if let Record::Search(Only(part)) = record {
+        if let Record::Search(part) = record {
             for character in part.query.chars() {
                 backup.push(u8::try_from(character).map_err(damaged)?);
             }

@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bincode::{Decode, Encode};
 use openraft::{BasicNode, EntryPayload};
+use protocol::Record;
 use protocol::codec;
 use protocol::id::{ClusterId, NodeId};
 use protocol::time::Timestamp;
@@ -62,27 +63,27 @@ pub(crate) fn unseal<T: Decode<()>>(bytes: &[u8]) -> Result<T, Error> {
 }
 
 /// Owner of the log, written once.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Owner {
     pub(crate) node: NodeId,
     pub(crate) cluster: Option<ClusterId>,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub(crate) struct LogId {
     pub(crate) term: u64,
     pub(crate) node: u64,
     pub(crate) index: u64,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub(crate) struct Vote {
     term: u64,
     node: u64,
     committed: bool,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Membership {
     /// The sets of voters: two during a membership change (joint consensus), otherwise one.
     configs: Vec<BTreeSet<u64>>,
@@ -90,14 +91,14 @@ pub(crate) struct Membership {
     nodes: BTreeMap<u64, String>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct StoredMembership {
     log_id: Option<LogId>,
     membership: Membership,
 }
 
 /// The contents of an entry. This enum is stored on disk, so only append variants.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 enum Payload {
     Blank = 0,
@@ -109,7 +110,7 @@ enum Payload {
 }
 
 /// One record of the log.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Entry {
     id: LogId,
     payload: Payload,

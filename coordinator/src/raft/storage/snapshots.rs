@@ -13,6 +13,7 @@ use std::sync::Mutex;
 use std::sync::mpsc::sync_channel;
 
 use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::codec;
 use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
@@ -267,7 +268,7 @@ fn position(path: &Path) -> Option<LogId> {
 }
 
 /// Log position of a snapshot.
-#[derive(Debug, Encode, Decode)]
+#[derive(Debug, Record)]
 struct Meta {
     last: Option<record::LogId>,
     membership: StoredMembership,

@@ -12,7 +12,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::node::{Instance, Node};
 use futures::future::BoxFuture;
-use protocol::format_level::{FormatLevel, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use tokio::time::sleep;
 use tracing::{debug, warn};
@@ -91,7 +91,7 @@ impl Handle {
         if record.removed_at.is_some() {
             return None;
         }
-        match *record.instance {
+        match record.instance {
             Some(other) if other == own => return None,
             Some(other) if other < own => {
                 let (node, name) = (record.id, record.name.clone());
@@ -119,7 +119,7 @@ impl Handle {
     }
 
     async fn propose_node(&self, mut node: Node) -> Result<(), Error> {
-        node.instance = Since(self.instance());
+        node.instance = self.instance();
         let node = Box::new(node);
         self.propose(Caller::Node, Command::AnnounceNode { node })
             .await

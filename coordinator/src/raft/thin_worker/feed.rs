@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::codec;
 use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
@@ -27,7 +27,7 @@ const GATHER: Duration = Duration::from_millis(5);
 const BYTES_MAX: usize = 512 << 10;
 
 /// A worker's request for updates.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct WorkPoll {
     /// Hashes of the records that the worker has, in the order in which it received them.
     pub(crate) has: Vec<BlobHash>,
@@ -39,7 +39,7 @@ pub(crate) struct WorkPoll {
 }
 
 /// The response to a worker's request for updates.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct WorkUpdate {
     pub(crate) index: u64,
     pub(crate) at: Timestamp,

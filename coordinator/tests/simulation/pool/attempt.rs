@@ -128,7 +128,8 @@ impl Attempt {
                 objects,
                 size_bytes,
                 frames,
-                bad_frames: protocol::format_level::Since(0),
+                bad_frames: 0,
+                ..Default::default()
             })
         };
         match unit {

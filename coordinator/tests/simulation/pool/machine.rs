@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use protocol::cluster::node_status::StatusReport;
 use protocol::cluster::throughput::Throughput;
-use protocol::format_level::Since;
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Timestamp;
 use testkit::cluster::status_report;
@@ -84,7 +83,7 @@ impl Machine {
         let throughput = self.throughput.lock().expect("no panic").clone();
         StatusReport {
             link_bytes_per_s: self.link_bytes_per_s.load(Ordering::Relaxed),
-            throughputs: Since(throughput.into_iter().collect()),
+            throughputs: throughput.into_iter().collect(),
             ..status_report(id, at)
         }
     }

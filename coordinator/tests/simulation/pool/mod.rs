@@ -23,7 +23,7 @@ use catalog::library::video::Status;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Reply};
 use coordinator::raft::Error;
-use protocol::format_level::{FormatLevels, Only};
+use protocol::format_level::FormatLevels;
 use protocol::id::{BlobHash, NodeId};
 use tokio::time::{Instant, sleep};
 
@@ -83,7 +83,7 @@ fn simulate<T: Send>(seed: u64, scenario: impl AsyncFnOnce(Arc<Farm>) -> T + Sen
 }
 
 fn pool_command(command: PoolCommand) -> Command {
-    Command::Pool(Only(command))
+    Command::Pool(command)
 }
 
 impl Farm {
@@ -148,7 +148,7 @@ impl Farm {
             filename: format!("{number}.mp4"),
             size_bytes: attempt::bytes_of(costs::SOURCE_KBPS, seconds * 1000),
             node: HOLDERS[0],
-            sequence: protocol::format_level::Since(None),
+            ..Default::default()
         };
         let complete = CompleteUpload {
             upload,

@@ -10,7 +10,7 @@ use catalog::cluster::pool::{AdmitWorker, ChangePool, Departure, PoolCommand};
 use catalog::{Command, Rejection, Reply};
 use coordinator::raft::{Error, Eviction, Handle, Peer, RemoteOptions, open_remote};
 use protocol::cluster::raft::{Answer, Kind, Request};
-use protocol::format_level::{FormatLevel, FormatLevels, Only, Since, Version};
+use protocol::format_level::{FormatLevel, FormatLevels, Version};
 use protocol::id::{BlobHash, NodeId, PersonId};
 use protocol::time::Timestamp;
 use testkit::cluster::voter;
@@ -37,13 +37,12 @@ fn announced(id: u64, role: Role) -> Command {
 }
 
 fn administrator(number: u64) -> Command {
-    Command::People(Only(UserCommand::CreateUser(CreateUser {
+    Command::People(UserCommand::CreateUser(CreateUser {
         person: PersonId::derived(Timestamp::from_millis(1), number, 0),
         name: format!("admin {number}"),
-        full_name: String::new(),
         is_admin: true,
-        invitation: None,
-    })))
+        ..Default::default()
+    }))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -146,7 +145,7 @@ fn thin_worker(id: NodeId, name: &str) -> Node {
     Node {
         name: name.to_owned(),
         role: Role::Worker,
-        no_replica: Since(true),
+        no_replica: true,
         ..voter(id)
     }
 }
@@ -189,7 +188,7 @@ async fn a_clone_of_a_running_worker_is_evicted_but_a_restart_is_not() {
 async fn a_pool_worker_is_restricted_without_users_and_learns_of_its_removal() {
     let cluster = newest_cluster().await;
     let (leader, token) = (cluster.at(1), BlobHash::of(b"token"));
-    let pool = |command| Command::Pool(Only(command));
+    let pool = |command| Command::Pool(command);
     let create = PoolCommand::CreateToken {
         pool: ChangePool {
             name: "night".to_owned(),

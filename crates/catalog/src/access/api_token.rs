@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{Only, Since};
+use protocol::Record;
 use protocol::id::{BlobHash, PersonId, ProjectId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -24,36 +23,38 @@ const TOKENS_MAX: usize = 10_000;
 const NAME_MAX_CHARS: usize = 100;
 
 /// Changes to API tokens, upload links and branding. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum AccessCommand {
     /// Creates an API token.
     CreateToken(CreateApiToken) = 0,
     /// Revokes a token. Videos that were uploaded with it are kept.
-    RevokeToken {
-        name: String,
-    } = 1,
+    RevokeToken { name: String } = 1,
     /// Changes the quota of a token.
     SetQuota(SetQuota) = 2,
     /// Opens an upload that is charged to a token.
     OpenUpload(OpenCharged) = 3,
     /// Rotates a token's secret.
-    ReplaceSecret(Only<2, ReplaceSecret>) = 4,
+    #[since(2)]
+    ReplaceSecret(ReplaceSecret) = 4,
     /// Sets a token's project roles and expiry.
-    SetScope(Only<2, SetScope>) = 5,
-    UploadLink(Only<3, UploadLinkCommand>) = 6,
-    SetBranding(Only<3, SetBranding>) = 7,
+    #[since(2)]
+    SetScope(SetScope) = 5,
+    #[since(3)]
+    UploadLink(UploadLinkCommand) = 6,
+    #[since(3)]
+    SetBranding(SetBranding) = 7,
 }
 
 /// Sets the scope of a token.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SetScope {
     pub name: String,
     pub scope: Option<Scope>,
 }
 
 /// The permissions and expiry of a token.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Scope {
     /// The token's role in each project. `None` allows everything except administration, in all
     /// projects.
@@ -62,24 +63,25 @@ pub struct Scope {
 }
 
 /// Grants API access to clients that present the secret with this hash.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct CreateApiToken {
     pub token: BlobHash,
     pub name: String,
     /// Quota for originals in bytes; `None` means unlimited.
     pub quota_bytes: Option<u64>,
-    pub scope: Since<2, Option<Scope>>,
+    #[since(2)]
+    pub scope: Option<Scope>,
 }
 
 /// Changes the quota of a token. Existing videos are kept, even if they exceed the new quota.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SetQuota {
     pub name: String,
     pub quota_bytes: Option<u64>,
 }
 
 /// Rotates a token's secret. The token keeps its quota and its videos.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ReplaceSecret {
     pub name: String,
     /// Hash of the new secret.
@@ -89,7 +91,7 @@ pub struct ReplaceSecret {
 }
 
 /// Opens an upload that is charged to a token.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct OpenCharged {
     pub token: BlobHash,
     pub open: OpenUpload,
@@ -98,7 +100,7 @@ pub struct OpenCharged {
 }
 
 /// An API token, identified by the hash of its secret.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ApiToken {
     pub hash: BlobHash,
     /// Display name; unique.
@@ -107,17 +109,21 @@ pub struct ApiToken {
     /// Size in bytes of all originals charged to the token, open uploads included.
     pub used_bytes: u64,
     pub created_at: Timestamp,
-    pub previous: Since<2, Option<PreviousSecret>>,
+    #[since(2)]
+    pub previous: Option<PreviousSecret>,
     /// The user, if this record is a user's account; `None` for an ordinary API token.
-    pub person: Since<2, Option<PersonId>>,
+    #[since(2)]
+    pub person: Option<PersonId>,
     /// The token's permissions and expiry. `None` allows everything except administration.
-    pub scope: Since<2, Option<Scope>>,
+    #[since(2)]
+    pub scope: Option<Scope>,
     /// The upload link, if this record is its account.
-    pub upload_link: Since<3, Option<Box<UploadLink>>>,
+    #[since(3)]
+    pub upload_link: Option<Box<UploadLink>>,
 }
 
 /// A token's previous secret, which stays valid for a while after rotation.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct PreviousSecret {
     pub hash: BlobHash,
     pub valid_until: Timestamp,
@@ -133,10 +139,10 @@ impl ApiToken {
             quota_bytes: None,
             used_bytes: 0,
             created_at,
-            previous: Since(None),
-            person: Since(Some(user)),
-            scope: Since(None),
-            upload_link: Since(None),
+            previous: None,
+            person: Some(user),
+            scope: None,
+            upload_link: None,
         }
     }
 
@@ -153,7 +159,7 @@ impl ApiToken {
 }
 
 /// The bytes that one video counts against a token's quota.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Charge {
     pub video: VideoId,
     pub token: BlobHash,
@@ -176,10 +182,10 @@ impl Catalog {
             }
             AccessCommand::SetQuota(command) => self.set_quota(command),
             AccessCommand::OpenUpload(command) => self.open_charged(context, command),
-            AccessCommand::ReplaceSecret(Only(command)) => self.replace_secret(command),
-            AccessCommand::SetScope(Only(command)) => self.set_scope(command),
-            AccessCommand::UploadLink(Only(command)) => self.change_upload_links(context, command),
-            AccessCommand::SetBranding(Only(command)) => self.set_branding(command),
+            AccessCommand::ReplaceSecret(command) => self.replace_secret(command),
+            AccessCommand::SetScope(command) => self.set_scope(command),
+            AccessCommand::UploadLink(command) => self.change_upload_links(context, command),
+            AccessCommand::SetBranding(command) => self.set_branding(command),
         }
     }
 
@@ -188,7 +194,7 @@ impl Catalog {
         let hash = self.named_token(&name)?.hash;
         self.check_scope(scope.as_ref())?;
         if let Some(token) = self.api_tokens.get_mut(&hash) {
-            token.scope = Since(scope);
+            token.scope = scope;
         }
         Ok(Reply::Done)
     }
@@ -222,7 +228,7 @@ impl Catalog {
             token: hash,
             name,
             quota_bytes,
-            scope: Since(scope),
+            scope,
         } = command;
         if self
             .api_tokens
@@ -259,10 +265,10 @@ impl Catalog {
             quota_bytes,
             used_bytes: 0,
             created_at: context.at,
-            previous: Since(None),
-            person: Since(None),
-            scope: Since(scope),
-            upload_link: Since(None),
+            previous: None,
+            person: None,
+            scope,
+            upload_link: None,
         };
         self.api_tokens.insert(hash, token);
         Ok(Reply::Done)
@@ -285,10 +291,10 @@ impl Catalog {
         }
         if let Some(mut token) = self.api_tokens.remove(&previous) {
             token.hash = hash;
-            token.previous = Since(Some(PreviousSecret {
+            token.previous = Some(PreviousSecret {
                 hash: previous,
                 valid_until,
-            }));
+            });
             self.api_tokens.insert(hash, token);
         }
         for video in self.charged_to(previous) {
@@ -404,7 +410,7 @@ impl Catalog {
     /// The user who issued the current command.
     pub(crate) fn calling_user(&self, context: &Context) -> Option<PersonId> {
         let account = context.by.as_ref().and_then(super::authorize::account)?;
-        *self.api_tokens.get(&account)?.person
+        self.api_tokens.get(&account)?.person
     }
 
     /// The author to record for the current command; `None` in a cluster without users.
@@ -422,13 +428,13 @@ impl Catalog {
 
     pub(crate) fn writer_with(&self, account: &BlobHash) -> Option<AuthorId> {
         let token = self.api_tokens.get(account)?;
-        if let Some(user) = *token.person {
+        if let Some(user) = token.person {
             return Some(AuthorId::Person(user));
         }
         // Derive the author id from the creation time as well as the name, because a revoked
         // token's name can be reused.
         let id = format!("{} {}", token.created_at.as_millis(), token.name);
-        let writer = AuthorId::Token(Only(BlobHash::of(id.as_bytes())));
+        let writer = AuthorId::Token(BlobHash::of(id.as_bytes()));
         (self.level >= protocol::format_level::FormatLevel::THIRD).then_some(writer)
     }
 

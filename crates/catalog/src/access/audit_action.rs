@@ -219,7 +219,7 @@ impl Catalog {
             Audience::Admins => false,
             // Cluster-wide entries are stored with the default project's id, so only the flag tells
             // them from that project's own entries.
-            Audience::Owners => entry.project != ProjectId::LIBRARY || *entry.is_of_project,
+            Audience::Owners => entry.project != ProjectId::LIBRARY || entry.is_of_project,
         };
         if !is_of_project {
             return rights.is_admin;

@@ -7,8 +7,8 @@
 use std::fmt::Write as _;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Since};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::time::Timestamp;
 
@@ -26,7 +26,7 @@ const ENTRIES_MAX: usize = if cfg!(test) { 20 } else { 50_000 };
 const SUBJECT_MAX_BYTES: usize = 300;
 
 /// An entry of the audit log.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Entry {
     /// Sequence number, starting at 1, without gaps.
     pub number: u64,
@@ -42,12 +42,13 @@ pub struct Entry {
     pub seal: BlobHash,
     /// Whether the entry's webhook or rule belongs to a project. This is needed because
     /// cluster-wide entries are stored with the default project's id.
-    pub is_of_project: Since<3, bool>,
+    #[since(3)]
+    pub is_of_project: bool,
 }
 
 /// A command that affects only the audit log: it records a sensitive read, or trims archived
 /// entries.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum AuditCommand {
     /// An original was downloaded.
@@ -169,7 +170,7 @@ impl Catalog {
             project,
             video: authorization.video,
             seal: previous,
-            is_of_project: Since(authorization.is_of_project && self.level >= FormatLevel::THIRD),
+            is_of_project: authorization.is_of_project && self.level >= FormatLevel::THIRD,
         };
         entry.seal = entry.sealed(&previous);
         self.history.insert(number, Arc::new(entry));

@@ -1,6 +1,6 @@
 //! Pure: the studio's name and logo, which guests see.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 
 use crate::Catalog;
 use crate::limits::{self, count};
@@ -11,14 +11,14 @@ pub const LOGO_MAX_BYTES: usize = 48 << 10;
 const STUDIO_MAX_CHARS: usize = 100;
 
 /// An empty name or logo means that there is none.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Branding {
     pub studio: String,
     pub logo: Vec<u8>,
 }
 
 /// Changes the branding. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SetBranding {
     pub studio: Option<String>,
     pub logo: Option<Vec<u8>>,

@@ -1,7 +1,6 @@
 //! Pure: identifies the caller on whose behalf a command runs.
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Only;
+use protocol::Record;
 use protocol::id::{BlobHash, GuestId, NodeId, PersonId, ProjectId, ShareId};
 
 /// The caller on whose behalf a command is proposed. There is deliberately no default: the node has
@@ -50,7 +49,7 @@ impl Caller {
 
 /// The client that issued a command, and the project for the items that the command creates.
 /// Commands that nodes issue themselves have no actor.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Actor {
     pub who: Principal,
     /// Project of new uploads and bins.
@@ -58,7 +57,7 @@ pub struct Actor {
 }
 
 /// The identity of the client that requested a change. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Principal {
     /// A user or API token, identified by its account hash.
@@ -76,11 +75,12 @@ impl Principal {
 }
 
 /// The author of a comment or other content. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum AuthorId {
     Person(PersonId) = 0,
     Guest(GuestId) = 1,
     /// An API token, identified by an id that doesn't change when its secret is rotated.
-    Token(Only<3, BlobHash>) = 2,
+    #[since(3)]
+    Token(BlobHash) = 2,
 }

@@ -4,7 +4,7 @@
 //! data. In that case the proposing node checks the newer, safer rules itself. Where possible, it
 //! also replaces the command with a sequence of older commands that has the safer effect.
 
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 
 use super::caller::Caller;
 use super::users::{MoveVideos, UserCommand};
@@ -28,7 +28,7 @@ impl Catalog {
         self.check_guest_rules(caller, &command)?;
         self.check_deletion(caller.by(), &command)?;
         let is_current = self.level >= FormatLevel::THIRD;
-        if let Command::Add(Only(additions)) = command {
+        if let Command::Add(additions) = command {
             self.dry_run_additions(caller.by(), &additions)?;
             return Ok(if is_current {
                 bulk_add::batches(additions)
@@ -46,11 +46,11 @@ impl Catalog {
         Ok(match command {
             Command::Card(change) => {
                 let (files, is_card_gone) = self.displaced_by(&change);
-                let put = |video| Command::Trash(Only(TrashCommand::Put { video }));
+                let put = |video| Command::Trash(TrashCommand::Put { video });
                 let rest = (!is_card_gone).then_some(Command::Card(change));
                 files.into_iter().map(put).chain(rest).collect()
             }
-            Command::People(Only(UserCommand::MoveVideos(MoveVideos { videos, to }))) => {
+            Command::People(UserCommand::MoveVideos(MoveVideos { videos, to })) => {
                 let plan = self.plan_move(&videos, to);
                 if plan.locked_until.is_some() {
                     return Err(Rejection::WrongState {
@@ -61,20 +61,16 @@ impl Catalog {
                 }
                 let videos = self.with_card_files(plan.videos).into_iter().collect();
                 let moved = UserCommand::MoveVideos(MoveVideos { videos, to });
-                vec![Command::People(Only(moved))]
+                vec![Command::People(moved)]
             }
             Command::Review(ReviewCommand::DeleteMarker { marker })
                 if self.must_keep_thread(caller.by(), marker) =>
             {
                 vec![Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
                     marker,
-                    frames: None,
-                    colour: None,
                     text: Some(WITHDRAWN_TEXT.to_owned()),
-                    resolved: None,
-                    by: String::new(),
-                    previous: Since(None),
-                    is_shared: Since((!self.has_shared_replies(marker)).then_some(false)),
+                    is_shared: (!self.has_shared_replies(marker)).then_some(false),
+                    ..Default::default()
                 }))]
             }
             command => vec![command],

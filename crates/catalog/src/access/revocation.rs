@@ -1,7 +1,5 @@
 //! Pure: identifies the commands that can revoke access.
 
-use protocol::format_level::Only;
-
 use super::api_token::AccessCommand;
 use crate::Command;
 use crate::cluster::membership::ClusterCommand;
@@ -18,8 +16,8 @@ impl Command {
     pub const fn can_revoke_access(&self) -> bool {
         match self {
             Self::Access(command) => !matches!(command, AccessCommand::OpenUpload(_)),
-            Self::Share(Only(command)) => !matches!(command, ShareCommand::Visited { .. }),
-            Self::Pool(Only(command)) => !matches!(command, PoolCommand::AcceptResult(_)),
+            Self::Share(command) => !matches!(command, ShareCommand::Visited { .. }),
+            Self::Pool(command) => !matches!(command, PoolCommand::AcceptResult(_)),
             Self::Cluster(command) => !matches!(
                 command,
                 ClusterCommand::AddCopy(_)
@@ -29,7 +27,7 @@ impl Command {
             Self::People(_)
             | Self::SetSettings { .. }
             | Self::Delivery(DeliveryCommand::AddKey(_))
-            | Self::Transaction(Only(TransactionCommand::Commit(_))) => true,
+            | Self::Transaction(TransactionCommand::Commit(_)) => true,
             _ => false,
         }
     }

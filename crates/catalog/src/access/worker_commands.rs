@@ -3,7 +3,6 @@
 //! A worker can be a laptop that its owner takes home, or a machine of a shared render farm. Access
 //! to that machine must not allow anyone to act on behalf of users or other nodes.
 
-use protocol::format_level::Only;
 use protocol::id::{GenerationId, NodeId};
 use protocol::job::Unit;
 use protocol::media::probe_check;
@@ -37,7 +36,7 @@ impl Catalog {
 
     fn is_of_pool_worker(&self, worker: NodeId, command: &Command) -> bool {
         let node = match command {
-            Command::Pool(Only(PoolCommand::RemoveWorker { node, .. })) => return *node == worker,
+            Command::Pool(PoolCommand::RemoveWorker { node, .. }) => return *node == worker,
             Command::AnnounceNode { node } => Some(node.id),
             Command::RenewLease(renew) => Some(renew.node),
             Command::FinishJob(finish) => match &finish.result {
@@ -45,7 +44,7 @@ impl Catalog {
                 JobResult::Unit(_) => None,
             },
             Command::FailJob(fail) => Some(fail.node),
-            Command::ReleaseJob(release) => *release.node,
+            Command::ReleaseJob(release) => release.node,
             _ => None,
         };
         node == Some(worker) && !self.was_removed_from_pool(worker)
@@ -57,7 +56,7 @@ impl Catalog {
             Command::RenewLease(renew) => renew.node == worker,
             Command::FinishJob(finish) => finish.node == worker,
             Command::FailJob(fail) => fail.node == worker,
-            Command::ReleaseJob(release) => match *release.node {
+            Command::ReleaseJob(release) => match release.node {
                 Some(node) => node == worker,
                 // Refuse only if the job is running on another node. If it isn't running at all,
                 // this replica may not have applied the assignment yet.
@@ -77,13 +76,13 @@ impl Catalog {
             }
             Command::Cluster(ClusterCommand::AddCopy(copy)) => copy.node == worker,
             Command::Cluster(ClusterCommand::DropCopy(copy)) => copy.node == worker,
-            Command::Cluster(ClusterCommand::MarkDamaged(Only(copy))) => copy.node == worker,
-            Command::Cluster(ClusterCommand::RetireCopy(Only(copy))) => copy.node == worker,
-            Command::Cluster(ClusterCommand::HoldsCaKey(Only(report))) => report.node == worker,
-            Command::Cluster(ClusterCommand::Ca(Only(
+            Command::Cluster(ClusterCommand::MarkDamaged(copy)) => copy.node == worker,
+            Command::Cluster(ClusterCommand::RetireCopy(copy)) => copy.node == worker,
+            Command::Cluster(ClusterCommand::HoldsCaKey(report)) => report.node == worker,
+            Command::Cluster(ClusterCommand::Ca(
                 CaCommand::RecordKey { node, .. } | CaCommand::Confirm(Confirm { node, .. }),
-            ))) => *node == worker,
-            Command::InPlace(Only(InPlaceCommand::Mount(mount))) => mount.node == worker,
+            )) => *node == worker,
+            Command::InPlace(InPlaceCommand::Mount(mount)) => mount.node == worker,
             _ => false,
         }
     }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
@@ -16,7 +16,7 @@ use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
 
 /// Raises the cluster's format level by one.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct RaiseLevel {
     pub to: FormatLevel,
     /// Nodes that have promised to support the new format level from now on.
@@ -116,7 +116,6 @@ impl Catalog {
 
 #[cfg(test)]
 mod tests {
-    use protocol::format_level::Only;
 
     use super::*;
     use crate::{Command, Stamp};
@@ -127,10 +126,10 @@ mod tests {
             sequence: 0,
             at: Timestamp::default(),
         };
-        let command = Command::RaiseLevel(Only(RaiseLevel {
+        let command = Command::RaiseLevel(RaiseLevel {
             to: FormatLevel::new(to),
             nodes: nodes.iter().copied().map(NodeId).collect(),
-        }));
+        });
         catalog.apply(stamp, command).reply
     }
 

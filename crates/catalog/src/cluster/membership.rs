@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, FormatLevels, Only, Since};
+use protocol::Record;
+use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
@@ -24,7 +24,7 @@ const TOKEN_KEPT: Span = Span::from_secs(24 * 3600);
 const ADDRESS_MAX_BYTES: usize = 255;
 
 /// Changes to the cluster membership and to the copies of originals. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum ClusterCommand {
     /// Creates a join token.
@@ -42,17 +42,23 @@ pub enum ClusterCommand {
     /// Removes the record of a copy.
     DropCopy(DropCopy) = 6,
     /// Revokes a join token that has not been used.
-    RevokeToken(Only<3, BlobHash>) = 7,
+    #[since(3)]
+    RevokeToken(BlobHash) = 7,
     /// Removes a node even if it has the only copy of some originals, which are then lost.
-    RemoveLostNode(Only<3, NodeId>) = 8,
+    #[since(3)]
+    RemoveLostNode(NodeId) = 8,
     /// Flags copies that are damaged or missing on disk.
-    MarkDamaged(Only<3, MarkDamaged>) = 9,
+    #[since(3)]
+    MarkDamaged(MarkDamaged) = 9,
     /// Removes the record of a surplus copy.
-    RetireCopy(Only<3, RetireCopy>) = 10,
+    #[since(3)]
+    RetireCopy(RetireCopy) = 10,
     /// Records whether a node has the CA key.
-    HoldsCaKey(Only<4, HoldsCaKey>) = 11,
+    #[since(4)]
+    HoldsCaKey(HoldsCaKey) = 11,
     /// Starts or continues a rotation of the CA.
-    Ca(Only<4, CaCommand>) = 12,
+    #[since(4)]
+    Ca(CaCommand) = 12,
 }
 
 impl ClusterCommand {
@@ -76,14 +82,14 @@ impl ClusterCommand {
             Self::DrainNode(drain) if drain.draining => format!("drained {}", name(drain.node)),
             Self::DrainNode(drain) => format!("put {} back into service", name(drain.node)),
             Self::RemoveNode { node } => format!("removed {}", name(*node)),
-            Self::RemoveLostNode(Only(node)) => format!("removed {} as lost", name(*node)),
+            Self::RemoveLostNode(node) => format!("removed {} as lost", name(*node)),
             _ => String::new(),
         }
     }
 }
 
 /// Creates a single-use join token, identified by the hash of its secret.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct CreateToken {
     pub token: BlobHash,
     pub role: Role,
@@ -91,7 +97,7 @@ pub struct CreateToken {
 }
 
 /// Admits a machine with a token and assigns its node id.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct AdmitNode {
     pub token: BlobHash,
     /// Hash of the machine's public key.
@@ -100,11 +106,12 @@ pub struct AdmitNode {
     pub site: String,
     pub address: String,
     /// The format levels that the machine's binary supports.
-    pub levels: Since<2, FormatLevels>,
+    #[since(2)]
+    pub levels: FormatLevels,
 }
 
 /// Sets a node's site, role and address to the values in `cluster.toml`.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct PlaceNode {
     pub node: NodeId,
     pub site: String,
@@ -113,14 +120,14 @@ pub struct PlaceNode {
 }
 
 /// Stops or resumes assigning work to a node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct DrainNode {
     pub node: NodeId,
     pub draining: bool,
 }
 
 /// The node has a copy of the original, verified by hashing it on its own disk.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AddCopy {
     pub video: VideoId,
     pub blob: BlobHash,
@@ -128,7 +135,7 @@ pub struct AddCopy {
 }
 
 /// The node no longer needs the copy that it made to render in-place media.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct DropCopy {
     pub video: VideoId,
     pub blob: BlobHash,
@@ -136,7 +143,7 @@ pub struct DropCopy {
 }
 
 /// A join token, identified by the hash of its secret.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Token {
     pub hash: BlobHash,
     pub role: Role,
@@ -146,7 +153,7 @@ pub struct Token {
 
 /// Records which machine used a join token, so that the same machine can repeat its request if the
 /// reply was lost.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct TokenUse {
     pub node: NodeId,
     pub key: BlobHash,
@@ -255,14 +262,14 @@ impl Catalog {
             ClusterCommand::PlaceNode(command) => self.place_node(context, command),
             ClusterCommand::DrainNode(command) => self.drain_node(context, command),
             ClusterCommand::RemoveNode { node } => self.remove_node(context, node, false),
-            ClusterCommand::RemoveLostNode(Only(node)) => self.remove_node(context, node, true),
-            ClusterCommand::MarkDamaged(Only(command)) => self.mark_damaged(context, &command),
-            ClusterCommand::RetireCopy(Only(command)) => self.retire_copy(context, &command),
-            ClusterCommand::HoldsCaKey(Only(report)) => self.report_ca_key(report),
-            ClusterCommand::Ca(Only(command)) => self.change_ca(context, command),
+            ClusterCommand::RemoveLostNode(node) => self.remove_node(context, node, true),
+            ClusterCommand::MarkDamaged(command) => self.mark_damaged(context, &command),
+            ClusterCommand::RetireCopy(command) => self.retire_copy(context, &command),
+            ClusterCommand::HoldsCaKey(report) => self.report_ca_key(report),
+            ClusterCommand::Ca(command) => self.change_ca(context, command),
             ClusterCommand::AddCopy(command) => self.add_copy(context, command),
             ClusterCommand::DropCopy(command) => self.drop_copy(context, command),
-            ClusterCommand::RevokeToken(Only(token)) => self.revoke_join_token(token),
+            ClusterCommand::RevokeToken(token) => self.revoke_join_token(token),
         }
     }
 
@@ -554,7 +561,7 @@ mod tests {
             name: name.to_owned(),
             site: "here".to_owned(),
             address: "127.0.0.1:1".to_owned(),
-            levels: Since::default(),
+            levels: Default::default(),
         })
     }
 
@@ -629,7 +636,7 @@ mod tests {
     #[test]
     fn a_join_token_can_be_revoked_until_it_is_used() {
         let mut world = world();
-        let revoke = |number| ClusterCommand::RevokeToken(Only(token(number)));
+        let revoke = |number| ClusterCommand::RevokeToken(token(number));
         world.at(1, create(1, Role::Worker)).expect("made");
         assert_eq!(world.at(2, revoke(1)), Ok(Reply::Done));
         assert!(text(world.at(3, admit(1, 1, "b"))).contains("does not recognise"));

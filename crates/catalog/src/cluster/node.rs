@@ -1,7 +1,7 @@
 //! Pure: node records as announced by the nodes.
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Since, Version};
+use protocol::Record;
+use protocol::format_level::{FormatLevel, Version};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
@@ -21,7 +21,7 @@ const ADDRESS_MAX_BYTES: usize = 255;
 
 /// A node of the cluster. Its load and free disk space are not replicated; the node sends them in
 /// its status reports.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Node {
     pub id: NodeId,
     pub name: String,
@@ -45,14 +45,16 @@ pub struct Node {
     /// When it was removed. The record is kept, so that its id is never reused.
     pub removed_at: Option<Timestamp>,
     /// Whether the node has no replica of the catalogue and knows only its own work.
-    pub no_replica: Since<2, bool>,
+    #[since(2)]
+    pub no_replica: bool,
     /// The process that announced it last; only for a permanent worker without a replica.
-    pub instance: Since<3, Option<Instance>>,
+    #[since(3)]
+    pub instance: Option<Instance>,
 }
 
 /// Identifies one run of a node's process, which tells apart machines that have the same keys.
 /// Earlier starts sort first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct Instance {
     pub started_at: Timestamp,
     /// Random number drawn at each start.
@@ -64,20 +66,11 @@ impl Node {
     pub(crate) fn admitted(id: NodeId, role: Role, at: Timestamp) -> Self {
         Self {
             id,
-            name: String::new(),
-            site: String::new(),
             role,
-            version: String::new(),
             slots: 0,
             cpu_cores: 0,
-            encoders: Vec::new(),
-            sandbox: String::new(),
-            address: String::new(),
-            draining: false,
             announced_at: at,
-            removed_at: None,
-            no_replica: Since(false),
-            instance: Since(None),
+            ..Default::default()
         }
     }
 
@@ -106,12 +99,13 @@ impl Node {
 }
 
 /// Raft role of a node. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub enum Role {
     Voter = 0,
     /// Replicates the catalogue without a vote.
     Learner = 1,
     /// Renders only, without a replica.
+    #[default]
     Worker = 2,
 }
 

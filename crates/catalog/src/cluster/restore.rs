@@ -8,7 +8,6 @@ use crate::render::generation::{Stage, UnitState};
 use crate::render::job::State;
 use crate::snapshot::Record;
 use crate::{Catalog, Command, Stamp};
-use protocol::format_level::{Only, Since};
 
 use crate::command::{LoseUnit, ReleaseJob};
 
@@ -58,7 +57,7 @@ impl Catalog {
                 job: job.id,
                 epoch: job.epoch,
                 reason: "the catalogue was restored from a backup".to_owned(),
-                node: Since(None),
+                ..Default::default()
             })
         });
         let rendered = self.generations_in(Stage::Building).flat_map(|generation| {
@@ -87,7 +86,7 @@ impl Record {
         Some(match self {
             Self::Node(_)
             | Self::Ca(_)
-            | Self::Pool(Only(PoolRecord::Worker(_)))
+            | Self::Pool(PoolRecord::Worker(_))
             | Self::Session(_)
             | Self::Strikes(_)
             | Self::Token(_)
@@ -95,22 +94,22 @@ impl Record {
             | Self::PieceRequest(_)
             // Drop all credentials, so that sessions revoked since the backup don't become valid
             // again.
-            | Self::People(Only(UserRecord::Credential(_))) => return None,
+            | Self::People(UserRecord::Credential(_)) => return None,
             Self::Video(mut video) => {
                 video.copies.clear();
                 video.damaged_copies.clear();
                 Self::Video(video)
             }
-            Self::InPlace(Only(record)) => {
-                Self::InPlace(Only(InPlaceTables::without_nodes(record)))
+            Self::InPlace(record) => {
+                Self::InPlace(InPlaceTables::without_nodes(record))
             }
             // Pool tokens name the old cluster's certificate authority, so they no longer work.
-            Self::Pool(Only(PoolRecord::Pool(mut pool))) => {
+            Self::Pool(PoolRecord::Pool(mut pool)) => {
                 pool.tokens.clear();
-                Self::Pool(Only(PoolRecord::Pool(pool)))
+                Self::Pool(PoolRecord::Pool(pool))
             }
             Self::Generation(mut generation) => {
-                generation.rendered_offline_on = Since(None);
+                generation.rendered_offline_on = None;
                 Self::Generation(generation)
             }
             Self::Job(mut job) => {

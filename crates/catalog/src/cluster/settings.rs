@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::media::Ladder;
 use protocol::time::Span;
 use protocol::upload::card::is_raw;
@@ -27,7 +26,7 @@ pub const UPLOAD_BYTES: RangeInclusive<u64> = 1..=1 << 60;
 pub const BASE_URL_MAX_BYTES: usize = 1024;
 
 /// Replicated settings, set from `cluster.toml` by the leader.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Settings {
     pub ladder: Ladder,
     /// Failed attempts after which a job is given up.
@@ -52,11 +51,14 @@ pub struct Settings {
     /// Whether playback requires a grant, which is a signed permission to play a video.
     pub delivery_private: bool,
     /// How long deleted videos can be restored; `None` is the default of 30 days.
-    pub trash_kept_for: Since<2, Option<Span>>,
+    #[since(2)]
+    pub trash_kept_for: Option<Span>,
     /// File extensions of the camera raw formats that nodes can decode.
-    pub raw: Since<2, BTreeSet<String>>,
+    #[since(2)]
+    pub raw: BTreeSet<String>,
     /// The sites that have a `[[site]]` section, sorted by name.
-    pub sites: Since<3, Vec<Site>>,
+    #[since(3)]
+    pub sites: Vec<Site>,
 }
 
 impl Default for Settings {
@@ -73,9 +75,9 @@ impl Default for Settings {
             copies: 2,
             delivery_base_url: String::new(),
             delivery_private: false,
-            trash_kept_for: Since(None),
-            raw: Since::default(),
-            sites: Since::default(),
+            trash_kept_for: None,
+            raw: BTreeSet::new(),
+            sites: Default::default(),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::NodeId;
 
 use super::node::NAME_MAX_BYTES;
@@ -23,7 +23,7 @@ pub const DAY_MINUTES: u16 = 24 * 60;
 pub const EVERY_DAY: u8 = 0x7f;
 
 /// A `[[site]]` section of `cluster.toml`.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Site {
     pub name: String,
     /// IANA name of the time zone of the schedule.
@@ -37,7 +37,7 @@ pub struct Site {
 }
 
 /// A weekly period with its own bandwidth limit.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Period {
     /// The days on which the period starts, as a bit set; bit 0 is Monday.
     pub days: u8,

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, ProxyId, VideoId};
 use protocol::job::Unit;
 use protocol::preset::Lut;
@@ -88,8 +88,7 @@ impl OwnWork {
             settings: self.settings.clone(),
             at: Timestamp::default(),
         };
-        let level =
-            (self.level > FormatLevel::FIRST).then_some(Record::FormatLevel(Only(self.level)));
+        let level = (self.level > FormatLevel::FIRST).then_some(Record::FormatLevel(self.level));
         // Videos come first, because the other records are indexed by video.
         let videos = self.videos.values().map(|v| Record::Video((**v).clone()));
         let generations = self.generations.values();
@@ -109,14 +108,11 @@ impl OwnWork {
                 luts.flat_map(|lut| lut::records_of(lut, self.level))
                     .map(Record::Proxy),
             )
-            .chain(
-                (self.logos.values())
-                    .map(|png| Record::Proxy(ProxyRecord::Logo(Only(png.to_vec())))),
-            )
-            .chain(folders.map(|folder| Record::InPlace(Only(folder))))
-            .chain(audio_tracks.map(|pair| Record::SyncedSound(Only(pair))))
-            .chain(looks.map(|look| Record::Look(Only(look))))
-            .chain(self.pool.iter().map(|p| Record::Pool(Only(p.clone()))))
+            .chain((self.logos.values()).map(|png| Record::Proxy(ProxyRecord::Logo(png.to_vec()))))
+            .chain(folders.map(|folder| Record::InPlace(folder)))
+            .chain(audio_tracks.map(|pair| Record::SyncedSound(pair)))
+            .chain(looks.map(|look| Record::Look(look)))
+            .chain(self.pool.iter().map(|p| Record::Pool(p.clone())))
             .chain(self.ca.record())
             .collect()
     }
@@ -215,10 +211,8 @@ impl OwnWork {
             self.pool.push(PoolRecord::Pool(Pool {
                 name: pool.name.clone(),
                 site: pool.site.clone(),
-                projects: None,
-                workers_max: None,
                 created_at: pool.created_at,
-                tokens: BTreeMap::new(),
+                ..Default::default()
             }));
             self.pool.push(PoolRecord::Worker(worker.clone()));
         }
@@ -235,9 +229,9 @@ impl OwnWork {
                 let video = Arc::make_mut(video);
                 video.labels = Labels::default();
                 video.slots = BTreeSet::new();
-                video.rules = Since::default();
-                video.fields = Since::default();
-                video.annotation = Since::default();
+                video.rules = BTreeMap::new();
+                video.fields = Default::default();
+                video.annotation = Default::default();
             }
         }
     }

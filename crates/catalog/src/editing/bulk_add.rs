@@ -3,9 +3,9 @@
 //! The additions are first applied to a scratch catalogue that holds only their videos. This dry
 //! run performs the usual checks, at a cost that doesn't depend on the size of the library.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::codec;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 
 use crate::Catalog;
@@ -25,7 +25,7 @@ const BATCH_MAX: usize = 64;
 const BATCH_MAX_BYTES: usize = 48 << 10;
 
 /// A subclip or comment to add to a video. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Addition {
     Clip(CreateClip) = 0,
@@ -67,7 +67,7 @@ impl Addition {
 }
 
 fn draw(drawing: Draw) -> Command {
-    Command::Review(ReviewCommand::Draw(Only(drawing)))
+    Command::Review(ReviewCommand::Draw(drawing))
 }
 
 /// Packs additions into commands that each fit into a log entry.
@@ -89,7 +89,7 @@ pub(crate) fn batches(additions: Vec<Addition>) -> Vec<Command> {
         }
     }
     let batches = batches.into_iter();
-    batches.map(|batch| Command::Add(Only(batch))).collect()
+    batches.map(|batch| Command::Add(batch)).collect()
 }
 
 impl Catalog {

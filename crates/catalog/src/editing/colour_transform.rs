@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 
 use crate::Catalog;
@@ -16,7 +16,7 @@ const LOOKS_MAX: usize = 20_000;
 const NAME_MAX_CHARS: usize = 100;
 
 /// The colour transform used to display footage. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Look {
     /// No transform: the footage is shown as recorded.
@@ -27,7 +27,7 @@ pub enum Look {
 }
 
 /// The scope that a colour transform applies to. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum TransformScope {
     Project(ProjectId) = 0,
@@ -36,7 +36,7 @@ pub enum TransformScope {
 }
 
 /// The videos in a project whose metadata names the same camera and log curve.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct Camera {
     pub project: ProjectId,
     /// Camera make and model.
@@ -46,7 +46,7 @@ pub struct Camera {
 }
 
 /// Sets a colour transform, or clears the setting if `look` is `None`.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SetLook {
     pub of: TransformScope,
     pub look: Option<Look>,
@@ -60,7 +60,7 @@ impl TransformScope {
     pub fn camera(video: &Video) -> Option<Self> {
         let recording = &video.probe.as_deref()?.found.recording;
         Some(Self::Camera(Camera {
-            project: *video.project,
+            project: video.project,
             name: recording.camera.clone()?,
             log: recording.log.clone().unwrap_or_default(),
         }))
@@ -79,7 +79,7 @@ impl Catalog {
         let of = [
             Some(TransformScope::Video(video.id)),
             TransformScope::camera(video),
-            Some(TransformScope::Project(*video.project)),
+            Some(TransformScope::Project(video.project)),
         ];
         let mut chosen = of.into_iter().flatten().filter_map(|of| {
             let look = self.looks.get(&of)?.clone();

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use protocol::preset::{Lut, LutPart};
 use protocol::time::{Span, Timestamp};
@@ -79,7 +79,7 @@ impl Luts {
         let whole = whole.flat_map(move |lut| records_of(lut, level));
         let unfinished = self.unfinished.values().flat_map(|lut| {
             let parts = lut.parts.values().cloned();
-            parts.map(|part| ProxyRecord::LutPart(Only((lut.at, part))))
+            parts.map(|part| ProxyRecord::LutPart(lut.at, part))
         });
         whole.chain(unfinished)
     }
@@ -93,9 +93,7 @@ pub(crate) fn records_of(lut: &Lut, level: FormatLevel) -> Vec<ProxyRecord> {
     }
     let parts = lut.parts().into_iter();
     let at = Timestamp::default();
-    parts
-        .map(|part| ProxyRecord::LutPart(Only((at, part))))
-        .collect()
+    parts.map(|part| ProxyRecord::LutPart(at, part)).collect()
 }
 
 impl Catalog {
@@ -234,7 +232,7 @@ mod tests {
             sequence: 0,
             at: Timestamp::from_millis(secs * 1000),
         };
-        let command = ProxyCommand::SaveLutPart(Only(part));
+        let command = ProxyCommand::SaveLutPart(part);
         catalog.apply(stamp, Command::Proxy(command)).reply
     }
 

@@ -4,7 +4,7 @@
 //! separate generation with a single unit.
 
 use crate::command::{ChangeClip, CreateClip};
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::Failure;
 use protocol::id::{ClipId, GenerationId, VideoId};
 use protocol::job::Unit;
@@ -21,7 +21,7 @@ use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind, Phase};
 
 /// One subclip.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Clip {
     pub id: ClipId,
     pub video: VideoId,
@@ -132,10 +132,7 @@ impl Catalog {
             frames,
             mode,
             created_at: context.at,
-            rendering: None,
-            rendered: None,
-            failure: None,
-            rank: None,
+            ..Default::default()
         };
         self.put_clip(context, clip);
         Ok(Reply::Done)

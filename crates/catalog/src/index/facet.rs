@@ -57,7 +57,7 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
     facets.extend(cards.into_iter().map(Facet::Card));
     facets.extend(video.copies.iter().copied().map(Facet::Holder));
     facets.extend(Holding::of(video).map(Arc::new).map(Facet::Holding));
-    facets.push(Facet::Project(*video.project));
+    facets.push(Facet::Project(video.project));
     facets.push(Facet::Rating(video.annotation.rating));
     let fields = video.fields.iter();
     facets.extend(fields.map(|(name, value)| Facet::field(name, value)));

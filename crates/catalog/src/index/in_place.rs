@@ -64,10 +64,10 @@ impl InPlaceIndex {
         if let Some(old) = old
             && let Some(place) = old.in_place.as_deref()
         {
-            if let Some(essence) = *place.essence {
+            if let Some(essence) = place.essence {
                 self.by_essence.remove(&(essence, Some(old.id)));
             }
-            if let Some(owner) = *place.follows {
+            if let Some(owner) = place.follows {
                 self.followers.remove(&(owner, Some(old.id)));
             }
         }

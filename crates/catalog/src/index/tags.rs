@@ -24,11 +24,11 @@ impl TagIndex {
         }
         for (video, tag) in new.iter().flat_map(|new| with_tags(new)) {
             let projects = self.0.entry(folded(tag)).or_default();
-            let spellings = projects.entry(*video.project).or_default();
+            let spellings = projects.entry(video.project).or_default();
             *spellings.entry(tag.clone()).or_default() += 1;
         }
         for (video, tag) in old.iter().flat_map(|old| with_tags(old)) {
-            self.remove(*video.project, tag);
+            self.remove(video.project, tag);
         }
     }
 

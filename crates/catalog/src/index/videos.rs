@@ -95,7 +95,7 @@ impl VideoIndex {
         // In-place media uses none of the cluster's storage.
         let share = |video: &Video| {
             let is_stored = video.in_place.is_none() && video.size_bytes > 0;
-            is_stored.then_some((*video.project, video.size_bytes))
+            is_stored.then_some((video.project, video.size_bytes))
         };
         if old.and_then(share) == new.and_then(share) {
             return;

@@ -1,7 +1,6 @@
 //! Pure: the star rating and the description of a video.
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Only;
+use protocol::Record;
 use protocol::id::VideoId;
 
 use super::tags::LABELLED_MAX;
@@ -17,7 +16,7 @@ pub const RATING_MAX: u8 = 5;
 pub const DESCRIPTION_MAX_CHARS: usize = 2_000;
 
 /// The rating and description of a video, which all users share.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Annotation {
     /// Number of stars; 0 if the video is unrated.
     pub rating: u8,
@@ -46,7 +45,7 @@ impl Annotation {
 }
 
 /// Changes the annotation of videos. `None` keeps a value, and deleted videos are skipped.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Annotate {
     pub videos: Vec<VideoId>,
     pub rating: Option<u8>,
@@ -55,7 +54,7 @@ pub struct Annotate {
 
 impl From<Annotate> for Command {
     fn from(command: Annotate) -> Self {
-        Self::Review(ReviewCommand::Annotate(Only(command)))
+        Self::Review(ReviewCommand::Annotate(command))
     }
 }
 
@@ -79,14 +78,14 @@ impl Catalog {
             let Some(video) = self.video(*id).filter(|video| !video.is_kept) else {
                 continue;
             };
-            let old = &*video.annotation;
+            let old = &video.annotation;
             let new = Annotation {
                 rating: command.rating.unwrap_or(old.rating),
                 description: description.unwrap_or(&old.description).to_owned(),
             };
             if new != *old {
                 let mut video = (**video).clone();
-                *video.annotation = new;
+                video.annotation = new;
                 self.put_video(context, video);
                 reply = Reply::Done;
             }

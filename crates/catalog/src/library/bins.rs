@@ -6,8 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::id::{BinId, ProjectId};
 use protocol::time::Timestamp;
 use roaring::{MultiOps as _, RoaringBitmap};
@@ -28,36 +27,39 @@ const BIN_DEPTH_MAX: usize = 10;
 pub const VIDEOS_PER_BIN_MAX: u64 = 10_000;
 
 /// A named group of videos.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Bin {
     pub id: BinId,
     /// Display name. Unique among sibling bins, ignoring case.
     pub name: String,
     pub created_at: Timestamp,
     /// The bin's project. A bin can only contain videos of its project.
-    pub project: Since<2, ProjectId>,
+    #[since(2)]
+    pub project: ProjectId,
     /// The parent bin; `None` at the top level.
-    pub parent: Since<2, Option<BinId>>,
+    #[since(2)]
+    pub parent: Option<BinId>,
 }
 
 /// Creates an empty bin.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct CreateBin {
     pub bin: BinId,
     pub name: String,
     /// The parent bin; `None` at the top level.
-    pub parent: Since<2, Option<BinId>>,
+    #[since(2)]
+    pub parent: Option<BinId>,
 }
 
 /// Moves a bin and its contents into another bin, or to the top level.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct MoveBin {
     pub bin: BinId,
     pub parent: Option<BinId>,
 }
 
 /// Renames a bin.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct RenameBin {
     pub bin: BinId,
     pub name: String,
@@ -87,7 +89,7 @@ impl Catalog {
 
     fn bins_in(&self, project: ProjectId, parent: Option<BinId>) -> impl Iterator<Item = &Bin> {
         let bins = self.bins.values();
-        bins.filter(move |bin| *bin.project == project && *bin.parent == parent)
+        bins.filter(move |bin| bin.project == project && bin.parent == parent)
     }
 
     /// A bin and all of its descendants.
@@ -99,7 +101,7 @@ impl Catalog {
     fn inner_bins(&self) -> InnerBins {
         let mut inner = InnerBins::new();
         for bin in self.bins() {
-            if let Some(parent) = *bin.parent {
+            if let Some(parent) = bin.parent {
                 inner.entry(parent).or_default().push(bin.id);
             }
         }
@@ -108,7 +110,7 @@ impl Catalog {
 
     /// Yields `bin` and then its ancestors, innermost first.
     pub(crate) fn with_ancestors(&self, bin: BinId) -> impl Iterator<Item = BinId> {
-        std::iter::successors(Some(bin), |bin| *self.bin(*bin)?.parent)
+        std::iter::successors(Some(bin), |bin| self.bin(*bin)?.parent)
     }
 
     /// Number of videos in a bin and its descendants.
@@ -151,7 +153,7 @@ impl Catalog {
         let CreateBin {
             bin: id,
             name,
-            parent: Since(parent),
+            parent,
         } = command;
         if let Some(known) = self.bins.get(&id) {
             return if known.name == name {
@@ -175,8 +177,9 @@ impl Catalog {
             id,
             name,
             created_at,
-            project: Since(project),
-            parent: Since(parent),
+            project,
+            parent,
+            ..Default::default()
         };
         self.bins.insert(id, bin);
         context.wake(Effect::BinsChanged);
@@ -193,7 +196,7 @@ impl Catalog {
         if bin.name == name {
             return Ok(Reply::Already);
         }
-        self.check_bin_name(&name, Some(id), *bin.project, *bin.parent)?;
+        self.check_bin_name(&name, Some(id), bin.project, bin.parent)?;
         bin.name = name;
         self.bins.insert(id, bin);
         context.wake(Effect::BinsChanged);
@@ -207,7 +210,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let MoveBin { bin: id, parent } = command;
         let mut bin = self.bin_or_refuse(id)?.clone();
-        if *bin.parent == parent {
+        if bin.parent == parent {
             return Ok(Reply::Already);
         }
         if parent.is_some_and(|parent| self.with_ancestors(parent).any(|outer| outer == id)) {
@@ -223,9 +226,9 @@ impl Catalog {
                 .count()
         };
         let height = 1 + within.iter().map(depth).max().unwrap_or(0);
-        self.check_bin_parent(*bin.project, parent, height)?;
-        self.check_bin_name(&bin.name, Some(id), *bin.project, parent)?;
-        bin.parent = Since(parent);
+        self.check_bin_parent(bin.project, parent, height)?;
+        self.check_bin_name(&bin.name, Some(id), bin.project, parent)?;
+        bin.parent = parent;
         self.bins.insert(id, bin);
         context.wake(Effect::BinsChanged);
         Ok(Reply::Done)
@@ -243,7 +246,7 @@ impl Catalog {
             return Ok(());
         };
         let outer = self.bin_or_refuse(parent)?;
-        if *outer.project != project {
+        if outer.project != project {
             return Err(Rejection::WrongState {
                 what: format!("bin {:?}", outer.name),
                 state: "one of another project".to_owned(),

@@ -1,8 +1,7 @@
 //! Pure: changes the free-form fields of a video.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::fields::{self, Changes};
-use protocol::format_level::Only;
 use protocol::id::VideoId;
 
 use crate::context::Context;
@@ -10,7 +9,7 @@ use crate::outcome::{Rejection, Reply};
 use crate::{Catalog, Command};
 
 /// Adds, changes and removes fields of a video. Its other fields stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ChangeFields {
     pub video: VideoId,
     pub changes: Changes,
@@ -18,7 +17,7 @@ pub struct ChangeFields {
 
 impl From<ChangeFields> for Command {
     fn from(command: ChangeFields) -> Self {
-        Self::ChangeFields(Only(command))
+        Self::ChangeFields(command)
     }
 }
 
@@ -34,10 +33,10 @@ impl Catalog {
             what: "the change".to_owned(),
             state: format!("not valid: {error}"),
         })?;
-        if fields == *video.fields {
+        if fields == video.fields {
             return Ok(Reply::Already);
         }
-        *video.fields = fields;
+        video.fields = fields;
         self.put_video(context, video);
         Ok(Reply::Done)
     }

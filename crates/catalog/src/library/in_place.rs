@@ -6,8 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{Only, Since};
+use protocol::Record;
 use protocol::id::{BlobHash, NodeId, ProjectId, VideoId};
 use protocol::job::Priority;
 use protocol::time::Timestamp;
@@ -29,7 +28,7 @@ const FOLDERS_MAX: usize = 1_000;
 const NAME_MAX_CHARS: usize = 200;
 
 /// The location of an in-place original.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct InPlace {
     /// Name of the folder.
     pub folder: String,
@@ -40,22 +39,25 @@ pub struct InPlace {
     pub is_hashed: bool,
     pub missing: Option<Missing>,
     /// Hash of the media data, which a metadata edit doesn't change.
-    pub essence: Since<3, Option<BlobHash>>,
+    #[since(3)]
+    pub essence: Option<BlobHash>,
     /// The video that owns the path, if two videos share the file.
-    pub follows: Since<3, Option<VideoId>>,
+    #[since(3)]
+    pub follows: Option<VideoId>,
     /// Whether the file is an archived object, which can't be read until it is restored.
-    pub is_archived: Since<3, bool>,
+    #[since(3)]
+    pub is_archived: bool,
 }
 
 /// When and why an in-place file went missing.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Missing {
     pub since: Timestamp,
     pub why: Loss,
 }
 
 /// Why an in-place file is missing. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Loss {
     /// The path no longer exists, and no matching file was found elsewhere.
@@ -65,7 +67,7 @@ pub enum Loss {
 }
 
 /// The size and modification time of a file, used to detect changes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct FileState {
     pub size_bytes: u64,
     pub modified_ns: i64,
@@ -90,7 +92,7 @@ impl FileState {
 }
 
 /// A folder on external storage whose files appear as videos in the library.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Folder {
     /// Unique in the cluster.
     pub name: String,
@@ -99,7 +101,7 @@ pub struct Folder {
 }
 
 /// A file whose video was deleted. Scans ignore the file until it changes.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct IgnoredFile {
     pub folder: String,
     pub path: String,
@@ -107,7 +109,7 @@ pub struct IgnoredFile {
 }
 
 /// Changes to in-place media, reported by the nodes that mount its folders. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum InPlaceCommand {
     /// A node has gained or lost access to a folder.
@@ -124,27 +126,29 @@ pub enum InPlaceCommand {
     /// Files have been read and hashed.
     Hashed { files: Vec<HashedFile> } = 4,
     /// Files were added or changed. Each is linked to the video with its footage, or gets a new one.
-    Added(Only<3, NewFiles>) = 5,
+    #[since(3)]
+    Added(NewFiles) = 5,
     /// The unread object of this video is archived. Hashing it clears the mark.
-    Archived(Only<3, VideoId>) = 6,
+    #[since(3)]
+    Archived(VideoId) = 6,
 }
 
 /// Reports whether a node can read a folder.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Mount {
     pub folder: String,
     pub node: NodeId,
     pub is_mounted: bool,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct FoundFiles {
     pub folder: String,
     pub files: Vec<FoundFile>,
 }
 
 /// Reports that the original of `video` is at `path`. Creates the video if its id is new.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct FoundFile {
     pub video: VideoId,
     pub path: String,
@@ -152,16 +156,17 @@ pub struct FoundFile {
 }
 
 /// The content hash of a file. The file had `state` both before and after it was read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct HashedFile {
     pub video: VideoId,
     pub state: FileState,
     pub hash: BlobHash,
-    pub essence: Since<3, Option<BlobHash>>,
+    #[since(3)]
+    pub essence: Option<BlobHash>,
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum InPlaceRecord {
     Folder(Folder) = 0,
@@ -234,7 +239,7 @@ impl Video {
     /// Whether the original is an archived object in a bucket.
     pub fn is_archived(&self) -> bool {
         let place = self.in_place.as_deref();
-        place.is_some_and(|place| *place.is_archived && place.missing.is_none())
+        place.is_some_and(|place| place.is_archived && place.missing.is_none())
     }
 
     /// Whether the original is an in-place file without an essence hash.
@@ -293,7 +298,7 @@ impl Catalog {
     /// Number of copies of the original that the cluster should store. In-place media is copied
     /// only if its project sets a number of copies or requires a site.
     pub fn copies_wanted(&self, video: &Video) -> u32 {
-        self.copies_for(*video.project, video.source())
+        self.copies_for(video.project, video.source())
     }
 
     pub(crate) fn change_in_place(
@@ -315,7 +320,7 @@ impl Catalog {
                     affected.extend(there.into_iter().chain([id]));
                 }
             }
-            InPlaceCommand::Added(Only(NewFiles { folder, files })) => {
+            InPlaceCommand::Added(NewFiles { folder, files }) => {
                 check_number(files.len())?;
                 self.folder_or_refuse(&folder)?;
                 for file in files {
@@ -336,7 +341,7 @@ impl Catalog {
                 }
                 is_changed = true;
             }
-            InPlaceCommand::Archived(Only(id)) => return self.file_archived(context, id),
+            InPlaceCommand::Archived(id) => return self.file_archived(context, id),
             InPlaceCommand::Hashed { files } => {
                 check_number(files.len())?;
                 for file in files {
@@ -357,10 +362,10 @@ impl Catalog {
     fn file_archived(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
         let mut video = self.video_or_refuse(id)?;
         let place = video.in_place.as_deref_mut();
-        let Some(place) = place.filter(|place| !place.is_hashed && !*place.is_archived) else {
+        let Some(place) = place.filter(|place| !place.is_hashed && !place.is_archived) else {
             return Ok(Reply::Already);
         };
-        *place.is_archived = true;
+        place.is_archived = true;
         self.put_video(context, video);
         Ok(Reply::Done)
     }
@@ -431,23 +436,19 @@ impl Catalog {
             folder: folder.to_owned(),
             path,
             modified_ns: state.modified_ns,
-            is_hashed: false,
-            missing: None,
-            essence: Since(None),
-            follows: Since(None),
-            is_archived: Since(false),
+            ..Default::default()
         };
         if let Ok(mut video) = self.video_or_refuse(id) {
             let Some(known) = video.in_place.as_deref() else {
                 return false;
             };
             place.is_hashed = known.is_hashed;
-            *place.essence = *known.essence;
-            *place.is_archived = *known.is_archived;
+            place.essence = known.essence;
+            place.is_archived = known.is_archived;
             if *known == place || video.size_bytes != state.size_bytes {
                 return false;
             }
-            video.in_place = Since(Some(Box::new(place)));
+            video.in_place = Some(Box::new(place));
             self.put_with_followers(context, video);
             return true;
         }
@@ -474,7 +475,7 @@ impl Catalog {
             size_bytes,
             blob: Some(placeholder_hash(id)),
             status: Status::Probing,
-            in_place: Since(Some(Box::new(place))),
+            in_place: Some(Box::new(place)),
             ..Video::new(id, filename, project, context.at)
         };
         self.put_video(context, video);
@@ -548,7 +549,7 @@ impl Catalog {
         if let Some(place) = video.in_place.as_deref_mut() {
             place.is_hashed = true;
             place.essence = essence;
-            *place.is_archived = false;
+            place.is_archived = false;
         }
         video.blob = Some(hash);
         self.put_with_followers(context, video);
@@ -595,7 +596,7 @@ impl Catalog {
         let Some(place) = video.in_place.as_deref_mut() else {
             return;
         };
-        *place.follows = None;
+        place.follows = None;
         let taken = self.index.places.find(&place.folder, &place.path);
         if taken.is_some() {
             let since = place.missing.map_or(self.at, |missing| missing.since);

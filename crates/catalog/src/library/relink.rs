@@ -5,8 +5,8 @@
 //! video that no user has worked on, the newer video goes to the trash. Otherwise both videos stay
 //! and share the file: one owns the path, and the other follows it.
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Since};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::upload::card::check_path;
 
@@ -22,7 +22,7 @@ use crate::editing::colour_transform::TransformScope;
 const CANDIDATES_MAX: usize = 100;
 
 /// The hashes that identify the footage in a file.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Fingerprint {
     pub hash: BlobHash,
     /// Hash of the media data and its timing. Equals `hash` if the container isn't recognised.
@@ -34,14 +34,14 @@ pub struct Fingerprint {
 }
 
 /// A file that has no video yet. `file.video` is the id to use if it needs a new one.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct NewFile {
     pub file: FoundFile,
     /// `None` if the file has not been read.
     pub fingerprint: Option<Fingerprint>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct NewFiles {
     pub folder: String,
     pub files: Vec<NewFile>,
@@ -75,10 +75,8 @@ impl Catalog {
                 path: file.path,
                 modified_ns: state.modified_ns,
                 is_hashed: true,
-                missing: None,
-                essence: Since(Some(fingerprint.essence)),
-                follows: Since(None),
-                is_archived: Since(false),
+                essence: Some(fingerprint.essence),
+                ..Default::default()
             };
             set_original(&mut owner, Some(fingerprint.hash), state.size_bytes, place);
             let id = owner.id;
@@ -93,7 +91,7 @@ impl Catalog {
                     video: id,
                     state,
                     hash,
-                    essence: Since(Some(essence)),
+                    essence: Some(essence),
                 };
                 self.file_hashed(context, hashed);
             }
@@ -174,7 +172,7 @@ impl Catalog {
         let is_other_take =
             video.blob != source.blob && timecodes.is_some_and(|(one, other)| one != other);
         !is_other_take
-            && self.can_read(video, &place.folder, *source.project)
+            && self.can_read(video, &place.folder, source.project)
             && self.can_switch(context, video, source.blob)
     }
 
@@ -205,12 +203,12 @@ impl Catalog {
         if is_merged {
             video.labels.tags.extend(source.labels.tags.iter().cloned());
             video.labels.bins.extend(source.labels.bins.iter().copied());
-            video.fields.extend((*source.fields).clone());
+            video.fields.extend(source.fields.clone());
             video.annotation.merge(&source.annotation);
             self.discard(context, source.id);
         }
         if is_merged || is_trashed {
-            *place.follows = None;
+            place.follows = None;
             set_original(&mut video, source.blob, source.size_bytes, place);
             self.take_path(context, video);
         } else {
@@ -250,12 +248,12 @@ impl Catalog {
         };
         if self.can_switch(context, &video, owner.blob) {
             let place = InPlace {
-                follows: Since(Some(owner.id)),
+                follows: Some(owner.id),
                 ..place.clone()
             };
             set_original(&mut video, owner.blob, owner.size_bytes, place);
         } else if let Some(place) = video.in_place.as_deref_mut() {
-            *place.follows = None;
+            place.follows = None;
             place.missing = Some(Missing {
                 since: context.at,
                 why: Loss::Replaced,
@@ -272,7 +270,7 @@ impl Catalog {
             if let Ok(mut video) = self.video_or_refuse(id)
                 && let Some(place) = video.in_place.as_deref_mut()
             {
-                *place.follows = heir.filter(|heir| *heir != id);
+                place.follows = heir.filter(|heir| *heir != id);
                 self.load_video(video);
             }
         }
@@ -307,7 +305,7 @@ impl Catalog {
     /// of a restricted project aren't shown to other projects.
     fn can_read(&self, video: &Video, folder: &str, project: ProjectId) -> bool {
         let place = video.in_place.as_deref();
-        *video.project == project
+        video.project == project
             || place.is_some_and(|place| place.folder == folder)
             || !self.project(project).is_some_and(|one| one.is_sealed)
     }
@@ -366,7 +364,7 @@ fn is_linkable(video: &Video) -> bool {
 }
 
 fn essence_of(video: &Video) -> Option<BlobHash> {
-    *video.in_place.as_deref()?.essence
+    video.in_place.as_deref()?.essence
 }
 
 fn timecode(video: &Video) -> Option<&str> {
@@ -387,5 +385,5 @@ fn set_original(video: &mut Video, blob: Option<BlobHash>, size_bytes: u64, plac
     }
     video.blob = blob;
     video.size_bytes = size_bytes;
-    *video.in_place = Some(Box::new(place));
+    video.in_place = Some(Box::new(place));
 }

@@ -1,6 +1,6 @@
 //! Pure: saved searches of the library.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{ProjectId, SearchId};
 use protocol::name::folded;
 use protocol::time::Timestamp;
@@ -16,7 +16,7 @@ const NAME_MAX_CHARS: usize = 100;
 const QUERY_MAX_CHARS: usize = 2_000;
 
 /// A saved search, available to all users who can see its project.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct SavedSearch {
     pub id: SearchId,
     /// Unique in the project, regardless of case.
@@ -28,7 +28,7 @@ pub struct SavedSearch {
 }
 
 /// Saves a search in the project of the request.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SaveSearch {
     pub search: SearchId,
     pub name: String,
@@ -79,6 +79,7 @@ impl Catalog {
             query,
             project,
             created_at: context.at,
+            ..Default::default()
         };
         self.searches.insert(id, search);
         context.wake(Effect::BinsChanged);

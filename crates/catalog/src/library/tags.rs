@@ -9,7 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, ProjectId, VideoId};
 
@@ -34,14 +34,14 @@ pub const TAGS_MAX: usize = 10_000;
 pub const BINS_PER_VIDEO_MAX: usize = 32;
 
 /// Tags and bins of a video.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Labels {
     pub tags: SortedSet<String>,
     pub bins: SortedSet<BinId>,
 }
 
 /// Changes tags and bins of many videos at once; deleted videos are skipped.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct SetLabels {
     pub videos: Vec<VideoId>,
     pub add_tags: Vec<String>,
@@ -126,7 +126,7 @@ impl Catalog {
             count(LABELLED_MAX),
         )?;
         let listed = videos.iter().filter_map(|id| self.videos.get(id));
-        let mut projects: BTreeSet<ProjectId> = listed.map(|video| *video.project).collect();
+        let mut projects: BTreeSet<ProjectId> = listed.map(|video| video.project).collect();
         if projects.is_empty() {
             // Fall back to the default project, so that the tags are validated even if none of the
             // videos exists.
@@ -157,7 +157,7 @@ impl Catalog {
             for bin in &remove_bins {
                 labels.bins.remove(bin);
             }
-            labels.tags.extend(self.spelled(*video.project, &add_tags));
+            labels.tags.extend(self.spelled(video.project, &add_tags));
             labels.bins.extend(add_bins.iter().copied());
             limits::at_most(
                 "the video's number of tags",

@@ -3,10 +3,9 @@
 use crate::command::RenameVideo;
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::Failure;
 use protocol::fields::Fields;
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, GenerationId, NodeId, ProjectId, RuleId, UploadId, VideoId};
 use protocol::media::probe::Probe;
 use protocol::time::Timestamp;
@@ -24,7 +23,7 @@ use crate::upload::card::Slot;
 use crate::upload::span::Spanned;
 
 /// A video. Target size: less than 1 KiB, so that a million fit in memory.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Video {
     pub id: VideoId,
     /// Display name, never used as a path.
@@ -57,35 +56,49 @@ pub struct Video {
     pub is_kept: bool,
     /// Whether the client has terminated the finished upload, so that its upload URL no longer
     /// works.
-    pub is_upload_terminated: Since<2, bool>,
-    pub project: Since<2, ProjectId>,
+    #[since(2)]
+    pub is_upload_terminated: bool,
+    #[since(2)]
+    pub project: ProjectId,
     /// The rules that were applied to it, with the revision of each.
-    pub rules: Since<2, BTreeMap<RuleId, u32>>,
+    #[since(2)]
+    pub rules: BTreeMap<RuleId, u32>,
     /// The location of the original on external storage, for in-place media.
-    pub in_place: Since<2, Option<Box<InPlace>>>,
+    #[since(2)]
+    pub in_place: Option<Box<InPlace>>,
     /// The camera proxy that the video is rendered from, if its own file cannot be decoded.
-    pub shown_from: Since<2, Option<VideoId>>,
+    #[since(2)]
+    pub shown_from: Option<VideoId>,
     /// The nodes in `copies` whose file is damaged or missing on disk, in order.
-    pub damaged_copies: Since<3, Vec<NodeId>>,
+    #[since(3)]
+    pub damaged_copies: Vec<NodeId>,
     /// Its role in a recording that spans several files. [`Video::span`] reads it.
-    pub spanned: Since<3, Option<Box<Spanned>>>,
+    #[since(3)]
+    pub spanned: Option<Box<Spanned>>,
     /// Set for an image sequence, whose original is its frame list.
-    pub sequence: Since<3, Option<Box<Sequence>>>,
+    #[since(3)]
+    pub sequence: Option<Box<Sequence>>,
     /// Set for a file with frames of an image sequence.
-    pub pack: Since<3, Option<Box<Pack>>>,
+    #[since(3)]
+    pub pack: Option<Box<Pack>>,
     /// Free-form fields, such as the shot and the artist.
-    pub fields: Since<3, Fields>,
-    pub annotation: Since<3, Annotation>,
+    #[since(3)]
+    pub fields: Fields,
+    #[since(3)]
+    pub annotation: Annotation,
     /// The account that uploaded, moved or restored it into its project. Its permissions decide
     /// which automatic changes the file can cause.
-    pub added_by: Since<4, Option<BlobHash>>,
+    #[since(4)]
+    pub added_by: Option<BlobHash>,
     /// The account that last changed what proxy rules match on, and when.
-    pub edited: Since<4, Option<Box<(BlobHash, Timestamp)>>>,
+    #[since(4)]
+    pub edited: Option<Box<(BlobHash, Timestamp)>>,
 }
 
 /// Status of a video. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub enum Status {
+    #[default]
     Uploading = 0,
     Probing = 1,
     Rendering = 2,
@@ -125,30 +138,9 @@ impl Video {
             filename,
             size_bytes: 0,
             created_at: at,
-            upload: None,
-            blob: None,
-            copies: Vec::new(),
-            probe: None,
-            published: None,
-            building: None,
-            failure: None,
             status: Status::Uploading,
-            labels: Labels::default(),
-            slots: BTreeSet::new(),
-            is_kept: false,
-            is_upload_terminated: Since(false),
-            project: Since(project),
-            rules: Since::default(),
-            in_place: Since::default(),
-            shown_from: Since::default(),
-            damaged_copies: Since::default(),
-            spanned: Since::default(),
-            sequence: Since::default(),
-            pack: Since::default(),
-            fields: Since::default(),
-            annotation: Since::default(),
-            added_by: Since::default(),
-            edited: Since::default(),
+            project,
+            ..Default::default()
         }
     }
 

@@ -1,6 +1,6 @@
 //! Pure: the events that are sent to webhooks.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{MarkerId, ProjectId, ShareId, VideoId};
 use protocol::review_link::Decision;
 use protocol::time::Timestamp;
@@ -17,7 +17,7 @@ const TEXT_MAX_BYTES: usize = 500;
 const NAME_MAX_BYTES: usize = 300;
 
 /// An event for webhooks. It holds copies of the names as they were when the event happened.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Event {
     pub at: Timestamp,
     pub project: ProjectId,
@@ -30,7 +30,7 @@ pub struct Event {
 }
 
 /// The type and details of an event. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum EventDetail {
     VideoReady = 0,
@@ -89,7 +89,7 @@ impl Catalog {
         };
         let event = Event {
             at: context.at,
-            project: *video.project,
+            project: video.project,
             video: Some(video.id),
             subject: video.filename.clone(),
             author: author.to_owned(),
@@ -140,7 +140,7 @@ impl Catalog {
         let Some(token) = account.and_then(|account| self.api_tokens.get(&account)) else {
             return String::new();
         };
-        let user = (*token.person).and_then(|id| self.person(id));
+        let user = token.person.and_then(|id| self.person(id));
         user.map_or_else(|| token.name.clone(), |user| user.shown().to_owned())
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{CommentId, MarkerId, MessageId, PersonId, VideoId};
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};
@@ -25,7 +25,7 @@ const DAY_MS: i64 = 24 * HOUR_MS;
 
 /// A notification for one user. Its texts are looked up when it is sent, because they may have been
 /// edited or deleted by then.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct Notice {
     pub id: MessageId,
     pub person: PersonId,
@@ -38,7 +38,7 @@ pub struct Notice {
 }
 
 /// The subject of a notification. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum NoticeSubject {
     Note(MarkerId) = 0,
@@ -230,7 +230,7 @@ impl Catalog {
         video: VideoId,
         remark: NoticeSubject,
     ) -> BTreeMap<PersonId, Concern> {
-        let Some(project) = self.video(video).map(|video| *video.project) else {
+        let Some(project) = self.video(video).map(|video| video.project) else {
             return BTreeMap::new();
         };
         let mut told = BTreeMap::new();
@@ -241,9 +241,9 @@ impl Catalog {
         if let NoticeSubject::Reply(comment) = remark
             && let Some(comment) = self.comment(comment)
         {
-            let note = self.marker(comment.marker).and_then(|marker| *marker.by);
+            let note = self.marker(comment.marker).and_then(|marker| marker.by);
             let replies = self.comments_of_marker(comment.marker);
-            let writers = replies.filter_map(|reply| *reply.by).chain(note);
+            let writers = replies.filter_map(|reply| reply.by).chain(note);
             let users = writers.filter_map(|writer| match writer {
                 AuthorId::Person(user) => Some((user, Concern::Replied)),
                 AuthorId::Guest(_) | AuthorId::Token(_) => None,

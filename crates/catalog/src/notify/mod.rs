@@ -8,7 +8,7 @@ pub mod webhook;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{MessageId, PersonId, WebhookId};
 use protocol::role::MailChoice;
 
@@ -20,7 +20,7 @@ use mail::{MailTables, Notice};
 use webhook::{Answered, ChangeWebhook, CreateWebhook, Delivery, Webhook};
 
 /// Changes to webhooks and email. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum NotifyCommand {
     CreateWebhook(Box<CreateWebhook>) = 0,
@@ -61,7 +61,7 @@ pub enum NotifyCommand {
 }
 
 /// A record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum NotifyRecord {
     Webhook(Box<Webhook>) = 0,

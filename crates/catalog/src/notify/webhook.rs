@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{MessageId, ProjectId, WebhookId};
 use protocol::time::{Span, Timestamp};
 use protocol::webhook::{EventKind, Format};
@@ -38,7 +38,7 @@ const BACKOFF_SECS: [u64; 6] = [5, 30, 120, 600, 1_800, 3_600];
 const GONE: u16 = 410;
 
 /// The URL that messages are sent to. Some URLs contain a secret, so `Debug` shows only the host.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 pub struct TargetUrl(pub String);
 
 impl TargetUrl {
@@ -57,7 +57,7 @@ impl fmt::Debug for TargetUrl {
 }
 
 /// A URL that subscribes to events.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Webhook {
     pub id: WebhookId,
     pub url: TargetUrl,
@@ -78,7 +78,7 @@ pub struct Webhook {
 }
 
 /// Why a webhook is disabled. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Off {
     ByHand = 0,
@@ -91,7 +91,7 @@ pub enum Off {
 }
 
 /// Failed attempts since the last successful delivery.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Failing {
     pub since: Timestamp,
     pub last_at: Timestamp,
@@ -99,7 +99,7 @@ pub struct Failing {
 }
 
 /// A message to a webhook.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Delivery {
     pub webhook: WebhookId,
     pub message: MessageId,
@@ -111,7 +111,7 @@ pub struct Delivery {
 }
 
 /// The state of a message to a webhook. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum DeliveryState {
     Waiting = 0,
@@ -120,7 +120,7 @@ pub enum DeliveryState {
 }
 
 /// The result of a delivery attempt. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Answer {
     /// The HTTP status code.
@@ -137,7 +137,7 @@ impl Answer {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CreateWebhook {
     pub webhook: WebhookId,
     pub url: TargetUrl,
@@ -148,7 +148,7 @@ pub struct CreateWebhook {
 }
 
 /// Changes a webhook. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ChangeWebhook {
     pub webhook: WebhookId,
     pub url: Option<TargetUrl>,
@@ -158,7 +158,7 @@ pub struct ChangeWebhook {
 }
 
 /// Records a receiver's response to a message.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Answered {
     pub webhook: WebhookId,
     pub message: MessageId,

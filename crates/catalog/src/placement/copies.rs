@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{BlobHash, NodeId, VideoId};
 
 use super::Holding;
@@ -18,7 +18,7 @@ pub const DAMAGED_PER_COMMAND: usize = 500;
 
 /// Reports copies that are damaged or missing on a node's disk. They stay recorded, because a
 /// damaged file is better than none, but don't count until [`AddCopy`] reports them intact.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct MarkDamaged {
     pub node: NodeId,
     pub blobs: Vec<BlobHash>,
@@ -26,7 +26,7 @@ pub struct MarkDamaged {
 
 /// Removes the record of a surplus copy. It is rejected unless the copies on `keepers` are still
 /// recorded and sufficient, so two nodes can't each rely on the other's copy.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct RetireCopy {
     pub video: VideoId,
     pub blob: BlobHash,

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::{FormatLevel, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, JobId, NodeId, VideoId};
 
 use crate::Catalog;
@@ -56,7 +56,7 @@ impl Catalog {
         if let Some(open) = upload.upload {
             self.remove_upload(context, open);
             video.upload = Some(open);
-            video.is_upload_terminated = Since(false);
+            video.is_upload_terminated = false;
         }
         // Only the owner of a video can query its upload.
         if let Some(charge) = charge {
@@ -168,7 +168,7 @@ impl Catalog {
         }
         for slot in file.slots.iter().filter(|_| file.is_kept) {
             let clips = self.clips_of(slot).map(|(_, clip)| clip);
-            for clip in clips.filter(|clip| *clip.shown_from == Some(file.id)) {
+            for clip in clips.filter(|clip| clip.shown_from == Some(file.id)) {
                 jobs.extend(self.job_ids_of_video(clip.id));
             }
         }
@@ -191,7 +191,7 @@ impl Catalog {
 fn merged(video: &Video, upload: &Video) -> Option<Video> {
     let mut video = video.clone();
     video.slots.extend(upload.slots.iter().cloned());
-    *video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
+    video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
     video.annotation.merge(&upload.annotation);
     if !video.is_kept {
         let labels = &upload.labels;

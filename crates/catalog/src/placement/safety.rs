@@ -63,10 +63,10 @@ impl Holding {
     /// The holding of a video that isn't in the trash; `None` until its upload is complete.
     pub fn of(video: &Video) -> Option<Self> {
         video.blob.is_some().then(|| Self {
-            project: *video.project,
+            project: video.project,
             source: video.source(),
             intact: video.intact_copies().collect(),
-            damaged: video.damaged_copies.0.clone(),
+            damaged: video.damaged_copies.clone(),
             is_listed: !video.is_kept,
         })
     }
@@ -206,7 +206,7 @@ impl Catalog {
         }
         let trashed = self.trash().map(|it| &it.video);
         let sequences = (self.sequences()).chain(trashed.filter(|it| it.sequence.is_some()));
-        for video in sequences.filter(|it| is_visible(*it.project)) {
+        for video in sequences.filter(|it| is_visible(it.project)) {
             let Some(weakest) = self.weakest_holding(video, &mut state_of) else {
                 continue;
             };

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::ProjectId;
 
 use crate::Catalog;
@@ -19,7 +19,7 @@ static NO_RULES: SiteRules = SiteRules {
 };
 
 /// A project's site rules.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct SiteRules {
     /// The sites that must each hold a copy of every original.
     pub originals: BTreeSet<String>,
@@ -30,7 +30,7 @@ pub struct SiteRules {
 }
 
 /// Replaces lists of [`SiteRules`]. Lists that are `None` stay unchanged.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct SiteRulesChange {
     pub originals: Option<BTreeSet<String>>,
     pub excluded: Option<BTreeSet<String>>,
@@ -41,7 +41,7 @@ impl Catalog {
     /// The site rules of a project. An unknown project has none.
     pub fn site_rules(&self, project: ProjectId) -> &SiteRules {
         self.project(project)
-            .map_or(&NO_RULES, |project| &project.sites.0)
+            .map_or(&NO_RULES, |project| &project.sites)
     }
 
     /// Whether nodes at `site` can store and render the project's originals.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use protocol::failure::Failure;
-use protocol::format_level::{FormatLevel, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::upload::card;
 
@@ -61,12 +61,12 @@ impl Catalog {
             .filter(|video| video.probe.is_none() && UNDECODABLE.contains(&failure.code.as_str()));
         let Some(found) = found else { return false };
         let proxy = found.slots.iter().find_map(|slot| self.proxy_of(slot));
-        let is_tried = |proxy: &VideoId| *found.shown_from == Some(*proxy);
+        let is_tried = |proxy: &VideoId| found.shown_from == Some(*proxy);
         let Some(proxy) = proxy.filter(|it| !is_tried(it) && !self.needs_approval(*it, id)) else {
             return false;
         };
         let mut video = (**found).clone();
-        video.shown_from = Since(Some(proxy));
+        video.shown_from = Some(proxy);
         video.failure = None;
         for job in self.job_ids_of_video(id) {
             self.remove_job(context, job);

@@ -5,7 +5,6 @@
 use std::mem;
 
 use protocol::cluster::throughput::Processor;
-use protocol::format_level::Since;
 use protocol::id::NodeId;
 use protocol::job::Progress;
 use protocol::time::Timestamp;
@@ -46,7 +45,7 @@ impl Job {
 
     /// The end of the lease and the progress of the attempt on `node`.
     pub(crate) fn attempt_mut(&mut self, node: NodeId) -> Option<(&mut Timestamp, &mut Progress)> {
-        match (&mut self.state, &mut self.duplicate.0) {
+        match (&mut self.state, &mut self.duplicate) {
             (
                 State::Running {
                     node: first,
@@ -64,7 +63,7 @@ impl Job {
 
     /// Makes the attempt on `node` the only one.
     pub(crate) fn keep_attempt(&mut self, node: NodeId) {
-        let Since(duplicate) = mem::take(&mut self.duplicate);
+        let duplicate = mem::take(&mut self.duplicate);
         if let Some(duplicate) = duplicate.filter(|duplicate| duplicate.node == node) {
             self.state = State::Running {
                 node,
@@ -73,7 +72,7 @@ impl Job {
             };
             self.started_at = Some(duplicate.started_at);
             self.last_node = Some(node);
-            self.placement = Since(duplicate.placement);
+            self.placement = duplicate.placement;
         }
     }
 
@@ -114,13 +113,13 @@ impl Catalog {
             });
         }
         self.check_target(node, &job)?;
-        job.duplicate = Since(Some(Duplicate {
+        job.duplicate = Some(Duplicate {
             node,
             lease_until,
             started_at: context.at,
             progress: Progress::default(),
             placement,
-        }));
+        });
         self.put_job(context, job);
         Ok(Reply::JobAssigned { job: id, epoch })
     }

@@ -3,8 +3,7 @@
 
 use crate::command::{LoseUnit, PublishUnit};
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::id::{GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
@@ -24,7 +23,7 @@ use crate::sequence::update::Update;
 
 /// A generation and the progress of its units. A unit is the part that one job renders, such as a
 /// piece of video.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Generation {
     pub id: GenerationId,
     pub video: VideoId,
@@ -53,20 +52,25 @@ pub struct Generation {
     pub has_subtitles: bool,
     /// Set for an on-demand render. It has one piece of video or audio and no `cuts`, and its task
     /// is built from its parent.
-    pub source: Since<3, Option<Box<OnDemand>>>,
+    #[since(3)]
+    pub source: Option<Box<OnDemand>>,
     /// Whether its pieces contain only the smallest rendition. The others are rendered on demand.
-    pub is_lazy: Since<3, bool>,
+    #[since(3)]
+    pub is_lazy: bool,
     /// The node that started to render it while disconnected. Its site plays the files that are on
     /// that node until they are in the origin.
-    pub rendered_offline_on: Since<3, Option<NodeId>>,
+    #[since(3)]
+    pub rendered_offline_on: Option<NodeId>,
     /// Set for the renditions of an image sequence.
-    pub update: Since<3, Option<Box<Update>>>,
+    #[since(3)]
+    pub update: Option<Box<Update>>,
     /// Set for a piece or the audio of a string-out.
-    pub stringout: Since<3, Option<Box<Recipe>>>,
+    #[since(3)]
+    pub stringout: Option<Box<Recipe>>,
 }
 
 /// Progress of a unit. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub enum UnitState {
     Pending,
     /// The unit's files are in the outbox of `node`. Only the result of the attempt with this epoch
@@ -83,8 +87,9 @@ pub enum UnitState {
 }
 
 /// Life cycle of a generation. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub enum Stage {
+    #[default]
     Building = 0,
     Published = 1,
     /// No video refers to the generation any more. Its files are deleted from the origin, and then
@@ -105,22 +110,13 @@ impl Generation {
             id,
             video,
             created_at,
-            renditions: Vec::new(),
             gop_frames: 0,
             segment_frames: 0,
-            cuts: Vec::new(),
-            encoded_because: String::new(),
             audio_kbps: 0,
-            sound: Vec::new(),
-            has_subtitles: false,
             pieces: vec![frames],
             units: [(unit, UnitState::Pending)].into(),
             stage: Stage::Building,
-            source: Since(None),
-            is_lazy: Since(false),
-            rendered_offline_on: Since(None),
-            update: Since(None),
-            stringout: Since(None),
+            ..Default::default()
         }
     }
 
@@ -297,7 +293,7 @@ impl Catalog {
             return Ok(Reply::Done);
         }
         let mut video = self.video_or_refuse(generation.video)?;
-        if !*generation.is_lazy {
+        if !generation.is_lazy {
             self.retire_renders_of(context, id);
         }
         let (video_id, is_first) = (video.id, video.published.is_none());

@@ -1,10 +1,10 @@
 //! Pure: the job life cycle: queued, assigned under a lease, finished, failed, retried.
 
 use crate::command::{AssignJob, RenewLease};
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::{FormatLevel, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, JobId, NodeId, VideoId};
 use protocol::job::{Priority, Progress, Unit};
 use protocol::time::Timestamp;
@@ -15,7 +15,7 @@ use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
 
 /// One job.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Job {
     pub id: JobId,
     pub video: VideoId,
@@ -38,15 +38,18 @@ pub struct Job {
     pub last_node: Option<NodeId>,
     pub priority: Priority,
     /// Placement of the last attempt; `None` for jobs whose speed isn't measured.
-    pub placement: Since<3, Option<Placement>>,
+    #[since(3)]
+    pub placement: Option<Placement>,
     /// A second attempt on another node, only while the job is running.
-    pub duplicate: Since<3, Option<Duplicate>>,
+    #[since(3)]
+    pub duplicate: Option<Duplicate>,
     /// `Prefetch` or `Requested` for the job of an on-demand render, and `Background` otherwise.
-    pub urgency: Since<3, Urgency>,
+    #[since(3)]
+    pub urgency: Urgency,
 }
 
 /// A second attempt of a running job, with the same epoch as the first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Duplicate {
     pub node: NodeId,
     pub lease_until: Timestamp,
@@ -57,7 +60,7 @@ pub struct Duplicate {
 }
 
 /// The processor that the scheduler chose on a job's node, and the estimates behind the choice.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Placement {
     pub processor: Processor,
     pub basis: SpeedBasis,
@@ -69,7 +72,7 @@ pub struct Placement {
 }
 
 /// The estimated time in which one processor would finish a job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Estimate {
     pub node: NodeId,
     pub processor: Processor,
@@ -77,7 +80,7 @@ pub struct Estimate {
 }
 
 /// The evidence for an estimated speed. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum SpeedBasis {
     Assumed = 0,
@@ -87,9 +90,10 @@ pub enum SpeedBasis {
 }
 
 /// The task of a job. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Kind {
+    #[default]
     Probe = 0,
     Unit {
         generation: GenerationId,
@@ -98,9 +102,10 @@ pub enum Kind {
 }
 
 /// State of a job. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum State {
+    #[default]
     Waiting = 0,
     Running {
         node: NodeId,
@@ -139,7 +144,7 @@ pub enum Class {
 }
 
 /// The kind of work, for which a node may lack an encoder or be quarantined. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Work {
     Probe = 0,
@@ -258,15 +263,9 @@ impl Job {
             failed_attempts: 0,
             lost_attempts: 0,
             created_at: at,
-            started_at: None,
-            finished_at: None,
             not_before: at,
-            failure: None,
-            last_node: None,
-            priority: Priority::default(),
-            placement: Since(None),
-            duplicate: Since(None),
-            urgency: Since(Urgency::Background),
+            urgency: Urgency::Background,
+            ..Default::default()
         }
     }
 
@@ -275,7 +274,7 @@ impl Job {
     }
 
     pub fn class(&self) -> Class {
-        match *self.urgency {
+        match self.urgency {
             Urgency::Requested => Class::Requested,
             Urgency::Prefetch => Class::Prefetch,
             Urgency::Background | Urgency::Opening => self.kind.class(),
@@ -325,13 +324,13 @@ impl Job {
 
     pub(crate) fn end(&mut self, context: &Context, state: State) {
         self.state = state;
-        self.duplicate = Since(None);
+        self.duplicate = None;
         self.finished_at = Some(context.at);
     }
 
     pub(crate) fn wait(&mut self, not_before: Timestamp) {
         self.state = State::Waiting;
-        self.duplicate = Since(None);
+        self.duplicate = None;
         self.not_before = not_before;
         self.finished_at = None;
     }

@@ -17,7 +17,7 @@ impl Generation {
     /// The renditions that its own pieces contain.
     pub fn up_front(&self) -> &[Rendition] {
         match self.smallest_rendition() {
-            Some(smallest) if *self.is_lazy => slice::from_ref(smallest),
+            Some(smallest) if self.is_lazy => slice::from_ref(smallest),
             _ => &self.renditions,
         }
     }
@@ -25,14 +25,14 @@ impl Generation {
     /// The smallest H.264 rendition that has every frame.
     pub fn smallest_rendition(&self) -> Option<&Rendition> {
         let mut renditions = self.renditions.iter();
-        renditions.rfind(|it| *it.codec == VideoCodec::H264 && it.step() == 1)
+        renditions.rfind(|it| it.codec == VideoCodec::H264 && it.step() == 1)
     }
 }
 
 impl Catalog {
     /// Whether the settings make `video` lazy, and its source allows it.
     pub(crate) fn is_planned_lazily(&self, video: VideoId, probe: &Probe) -> bool {
-        let is_selected = match *self.settings.ladder.lazy {
+        let is_selected = match self.settings.ladder.lazy {
             Lazy::Never => false,
             Lazy::InPlace => (self.video(video)).is_some_and(|video| video.in_place.is_some()),
             Lazy::Always => true,
@@ -55,7 +55,7 @@ impl Catalog {
             state: "not ready".to_owned(),
         };
         let published = video.published.and_then(|id| self.generation(id));
-        let is_lazy = *published.ok_or_else(not_ready)?.is_lazy;
+        let is_lazy = published.ok_or_else(not_ready)?.is_lazy;
         if !is_lazy || (video.building.is_some() && video.failure.is_none()) {
             return Ok(Reply::Already);
         }

@@ -111,7 +111,6 @@ pub(crate) fn keys(entries: &[u32], cuts: &[u64], end: u64, apart: u64) -> Vec<u
 
 #[cfg(test)]
 mod tests {
-    use protocol::format_level::Since;
     use protocol::media::Resolution;
 
     use super::*;
@@ -122,8 +121,8 @@ mod tests {
             name: name.to_owned(),
             resolution: Resolution { width, height },
             video_kbps: kbps,
-            skipped: Since(0),
-            codec: Since::default(),
+            skipped: 0,
+            codec: Default::default(),
         };
         vec![rendition("1080p", 1920, 1080), rendition("720p", 1280, 720)]
     }

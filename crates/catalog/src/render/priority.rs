@@ -2,7 +2,7 @@
 //!
 //! The scheduler uses priorities to order queued jobs. Running jobs are never preempted.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::JobId;
 use protocol::job::Priority;
 
@@ -12,7 +12,7 @@ use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
 
 /// Changes to priorities. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum PriorityCommand {
     /// Sets the priority of a job.
@@ -21,7 +21,7 @@ pub enum PriorityCommand {
 
 /// Sets the priority of a job and of its video's other unfinished jobs, because a single piece of a
 /// render is useless alone. A subclip or edit proxy job is changed on its own.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct SetPriority {
     pub job: JobId,
     pub priority: Priority,

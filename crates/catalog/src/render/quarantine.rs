@@ -1,6 +1,6 @@
 //! Pure: quarantine, which temporarily bars a node from work that it keeps failing.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
@@ -17,7 +17,7 @@ const FIRST_BAR: Span = Span::from_secs(600);
 pub(crate) const BAR_MAX: Span = Span::from_secs(2 * 3600);
 
 /// Consecutive failures of one node at one kind of work since its last success or start.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Strikes {
     pub node: NodeId,
     pub work: Work,

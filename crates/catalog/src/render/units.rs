@@ -5,15 +5,13 @@
 
 use std::ops::Index;
 
-use bincode::de::{BorrowDecoder, Decoder};
-use bincode::error::DecodeError;
-use bincode::{BorrowDecode, Decode, Encode};
 use protocol::job::Unit;
+use protocol::record::{Decode, DecodeError, Decoder, Encode, EncodeError, Encoder};
 
 use super::generation::UnitState;
 
 /// The state of each unit, sorted by unit.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Units(Vec<(Unit, UnitState)>);
 
 type Pair<'a> = (&'a Unit, &'a UnitState);
@@ -109,11 +107,9 @@ impl<C> Decode<C> for Units {
     }
 }
 
-impl<'de, C> BorrowDecode<'de, C> for Units {
-    fn borrow_decode<D: BorrowDecoder<'de, Context = C>>(
-        decoder: &mut D,
-    ) -> Result<Self, DecodeError> {
-        Decode::decode(decoder)
+impl Encode for Units {
+    fn encode<E: Encoder>(&self, encoder: &mut E) -> Result<(), EncodeError> {
+        self.0.encode(encoder)
     }
 }
 

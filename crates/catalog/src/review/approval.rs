@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{GuestId, PersonId, VideoId};
 use protocol::name::folded;
 use protocol::review_link::Decision;
@@ -28,7 +28,7 @@ use crate::review::comment::AUTHOR_MAX_CHARS;
 const APPROVALS_PER_VIDEO_MAX: usize = 200;
 
 /// The identity of a reviewer. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Reviewer {
     Person(PersonId) = 0,
@@ -38,7 +38,7 @@ pub enum Reviewer {
 }
 
 /// One reviewer's decision on one version.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Verdict {
     pub video: VideoId,
     pub reviewer: Reviewer,
@@ -50,7 +50,7 @@ pub struct Verdict {
 }
 
 /// Sets, changes or withdraws a reviewer's decision.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SetApproval {
     pub video: VideoId,
     pub name: String,

@@ -6,8 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::media::FrameRange;
 use protocol::time::Timestamp;
@@ -23,7 +22,7 @@ use crate::review::comment::{Carried, Comment, MARKERS_PER_VIDEO_MAX, Marker};
 const REPLIES_MAX: usize = 4_000;
 
 /// A pending or completed carry-over of comments from one version to the next.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Carry {
     pub from: VideoId,
     pub to: VideoId,
@@ -34,7 +33,7 @@ pub struct Carry {
 }
 
 /// Copies unresolved comments from one version to the next.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CarryComments {
     pub from: VideoId,
     pub to: VideoId,
@@ -42,7 +41,7 @@ pub struct CarryComments {
 }
 
 /// The position of a comment in the new version.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct CarriedComment {
     pub from: MarkerId,
     /// Id for the copy of the comment.
@@ -91,7 +90,7 @@ impl Catalog {
 
     /// Whether a reply was copied with its thread, and the original still exists.
     pub(super) fn is_copied_reply(&self, reply: &Comment) -> bool {
-        let carried = self.marker(reply.marker).and_then(|it| *it.carried);
+        let carried = self.marker(reply.marker).and_then(|it| it.carried);
         carried.is_some_and(|carried| {
             self.comments_of_marker(carried.from)
                 .any(|it| (it.created_at, &it.author) == (reply.created_at, &reply.author))
@@ -194,7 +193,7 @@ impl Catalog {
             id: note.marker,
             video: to,
             frames,
-            carried: Since(Some(carried)),
+            carried: Some(carried),
             ..old.clone()
         };
         self.put_marker(context, marker);
@@ -254,7 +253,7 @@ impl Catalog {
         };
         let notes: Vec<Marker> = self.markers_of_video(to).cloned().collect();
         for mut note in notes {
-            let Some(carried) = *note.carried else {
+            let Some(carried) = note.carried else {
                 continue;
             };
             let origin = self.marker(carried.from);
@@ -263,8 +262,8 @@ impl Catalog {
             }
             if !self.is_touched(&note, carried_at) {
                 self.delete_carried_marker(context, note);
-            } else if let Some(older) = origin.and_then(|origin| *origin.carried) {
-                note.carried = Since(Some(older));
+            } else if let Some(older) = origin.and_then(|origin| origin.carried) {
+                note.carried = Some(older);
                 self.put_marker(context, note);
             }
         }

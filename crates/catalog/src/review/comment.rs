@@ -2,8 +2,7 @@
 //!
 //! A top-level comment is stored as a `Marker`, and a reply as a `Comment`.
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -34,7 +33,7 @@ pub const AUTHOR_MAX_CHARS: usize = 80;
 pub const WITHDRAWN_TEXT: &str = "[deleted]";
 
 /// A top-level comment on one frame or a range of frames.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Marker {
     pub id: MarkerId,
     pub video: VideoId,
@@ -50,15 +49,18 @@ pub struct Marker {
     pub edited_at: Option<Timestamp>,
     pub resolved: Option<Resolved>,
     /// The author's identity, if they were signed in or used a review link.
-    pub by: Since<2, Option<AuthorId>>,
+    #[since(2)]
+    pub by: Option<AuthorId>,
     /// Whether guests of review links can see the comment.
-    pub is_shared: Since<2, bool>,
+    #[since(2)]
+    pub is_shared: bool,
     /// Set if this comment was carried over from an older version.
-    pub carried: Since<2, Option<Carried>>,
+    #[since(2)]
+    pub carried: Option<Carried>,
 }
 
 /// The origin of a comment that was carried over from an older version.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Carried {
     pub from: MarkerId,
     /// Whether the frame was matched with confidence.
@@ -66,14 +68,14 @@ pub struct Carried {
 }
 
 /// Who resolved a comment, and when.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Resolved {
     pub at: Timestamp,
     pub by: String,
 }
 
 /// A reply to a top-level comment.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Comment {
     pub id: CommentId,
     /// The video of the parent comment.
@@ -84,13 +86,15 @@ pub struct Comment {
     pub created_at: Timestamp,
     pub edited_at: Option<Timestamp>,
     /// The author's identity, if they were signed in or used a review link.
-    pub by: Since<2, Option<AuthorId>>,
+    #[since(2)]
+    pub by: Option<AuthorId>,
     /// Whether guests of review links can see the reply, provided they can see the parent comment.
-    pub is_shared: Since<2, bool>,
+    #[since(2)]
+    pub is_shared: bool,
 }
 
 /// Adds a top-level comment to a video.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct CreateMarker {
     pub marker: MarkerId,
     pub video: VideoId,
@@ -100,12 +104,14 @@ pub struct CreateMarker {
     pub text: String,
     pub author: String,
     /// Whether guests of review links can see the comment. Comments by guests are always shared.
-    pub is_shared: Since<2, bool>,
-    pub carried: Since<2, Option<Carried>>,
+    #[since(2)]
+    pub is_shared: bool,
+    #[since(2)]
+    pub carried: Option<Carried>,
 }
 
 /// Changes a top-level comment. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeMarker {
     pub marker: MarkerId,
     pub frames: Option<FrameRange>,
@@ -115,28 +121,33 @@ pub struct ChangeMarker {
     pub resolved: Option<bool>,
     pub by: String,
     /// The text being replaced. The command is refused if another user has changed it since.
-    pub previous: Since<2, Option<String>>,
-    pub is_shared: Since<2, Option<bool>>,
+    #[since(2)]
+    pub previous: Option<String>,
+    #[since(2)]
+    pub is_shared: Option<bool>,
 }
 
 /// Replies to a comment.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct CreateComment {
     pub comment: CommentId,
     pub marker: MarkerId,
     pub text: String,
     pub author: String,
-    pub is_shared: Since<2, bool>,
+    #[since(2)]
+    pub is_shared: bool,
 }
 
 /// Changes the text or visibility of a reply.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeComment {
     pub comment: CommentId,
     pub text: String,
     /// The text being replaced. The command is refused if another user has changed it since.
-    pub previous: Since<2, Option<String>>,
-    pub is_shared: Since<3, Option<bool>>,
+    #[since(2)]
+    pub previous: Option<String>,
+    #[since(3)]
+    pub is_shared: Option<bool>,
 }
 
 impl Catalog {
@@ -186,11 +197,10 @@ impl Catalog {
             text: command.text,
             author: command.author,
             created_at: context.at,
-            edited_at: None,
-            resolved: None,
-            by: Since(self.calling_author(context)),
-            is_shared: Since(*command.is_shared || Self::calling_guest(context).is_some()),
+            by: self.calling_author(context),
+            is_shared: command.is_shared || Self::calling_guest(context).is_some(),
             carried: command.carried,
+            ..Default::default()
         };
         if let Some(known) = self.marker(marker.id) {
             // A repeated command: the proposer did not receive the first reply.
@@ -236,8 +246,8 @@ impl Catalog {
             text,
             resolved,
             by,
-            previous: Since(previous),
-            is_shared: Since(is_shared),
+            previous,
+            is_shared,
         } = command;
         let old = self.marker_or_refuse(id)?;
         let mut marker = old.clone();
@@ -257,11 +267,11 @@ impl Catalog {
             marker.edited_at = Some(context.at);
         }
         if let Some(is_shared) = is_shared {
-            marker.is_shared = Since(is_shared);
+            marker.is_shared = is_shared;
         }
         // Mark a carried-over comment's position as confirmed, because a user who moves or edits it
         // has seen its frame.
-        if is_looked_at && let Some(carried) = &mut marker.carried.0 {
+        if is_looked_at && let Some(carried) = &mut marker.carried {
             carried.is_sure = true;
         }
         check_author(&by)?;
@@ -294,13 +304,13 @@ impl Catalog {
         let video = self.marker(id).and_then(|marker| self.video(marker.video));
         let moderates = |project| self.permits(&self.rights_of(by), Permission::Moderate, project);
         let own = self.writer_of(by);
-        let replies = self.comments_of_marker(id).map(|reply| *reply.by);
+        let replies = self.comments_of_marker(id).map(|reply| reply.by);
         let mut authors = replies.chain(self.strokes(id).map(|stroke| stroke.by));
-        video.is_some_and(|video| !moderates(*video.project)) && authors.any(|author| author != own)
+        video.is_some_and(|video| !moderates(video.project)) && authors.any(|author| author != own)
     }
 
     pub(crate) fn has_shared_replies(&self, id: MarkerId) -> bool {
-        self.comments_of_marker(id).any(|reply| *reply.is_shared)
+        self.comments_of_marker(id).any(|reply| reply.is_shared)
     }
 
     pub(crate) fn check_number_of_markers(
@@ -333,7 +343,7 @@ impl Catalog {
             marker,
             text,
             author,
-            is_shared: Since(is_shared),
+            is_shared,
         } = command;
         let marked = self.marker_or_refuse(marker)?;
         let video = marked.video;
@@ -356,9 +366,9 @@ impl Catalog {
             text,
             author,
             created_at: context.at,
-            edited_at: None,
-            by: Since(self.calling_author(context)),
-            is_shared: Since(is_shared || Self::calling_guest(context).is_some()),
+            by: self.calling_author(context),
+            is_shared: is_shared || Self::calling_guest(context).is_some(),
+            ..Default::default()
         };
         let author = comment.author.clone();
         self.put_comment(context, comment);
@@ -394,12 +404,12 @@ impl Catalog {
         let ChangeComment {
             comment: id,
             text,
-            previous: Since(previous),
-            is_shared: Since(is_shared),
+            previous,
+            is_shared,
         } = command;
         let mut comment = self.comment_or_refuse(id)?;
-        let is_shared = is_shared.unwrap_or(*comment.is_shared);
-        if comment.text == text && *comment.is_shared == is_shared {
+        let is_shared = is_shared.unwrap_or(comment.is_shared);
+        if comment.text == text && comment.is_shared == is_shared {
             return Ok(Reply::Already);
         }
         if comment.text != text {
@@ -409,7 +419,7 @@ impl Catalog {
             comment.text = text;
             comment.edited_at = Some(context.at);
         }
-        comment.is_shared = Since(is_shared);
+        comment.is_shared = is_shared;
         self.put_comment(context, comment);
         Ok(Reply::Done)
     }

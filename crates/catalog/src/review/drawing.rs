@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{MarkerId, StrokeId, VideoId};
 use protocol::marker::Colour;
 use protocol::review_link::{Point, Shape};
@@ -25,7 +25,7 @@ const POINTS_PER_MARKER_MAX: usize = 8_000;
 pub const POINTS_PER_VIDEO_MAX: usize = 200_000;
 
 /// One line, arrow or box.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Stroke {
     pub id: StrokeId,
     pub marker: MarkerId,
@@ -38,7 +38,7 @@ pub struct Stroke {
 }
 
 /// Adds a stroke to a comment.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Draw {
     pub stroke: StrokeId,
     pub marker: MarkerId,

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::{CommentId, MarkerId, PersonId};
 use protocol::time::{Span, Timestamp};
 
@@ -29,7 +29,7 @@ pub const INBOX_NAMES_MAX: usize = 500;
 const MARKED_MAX: usize = 4 * INBOX_ITEMS_MAX;
 
 /// The owner of an inbox. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Reader {
     User(PersonId) = 0,
@@ -38,7 +38,7 @@ pub enum Reader {
 }
 
 /// A top-level comment or a reply. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Post {
     Comment(MarkerId) = 0,
@@ -46,7 +46,7 @@ pub enum Post {
 }
 
 /// The items that a reader has read.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ReadState {
     /// Items up to this time are read, and later ones are unread.
     pub until: Timestamp,
@@ -57,7 +57,7 @@ pub struct ReadState {
 pub(super) type InboxTable = BTreeMap<Reader, ReadState>;
 
 /// Marks items as read or unread.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct MarkRead {
     pub reader: Reader,
     /// Marks all items up to this time as read, before `posts` are marked.
@@ -68,7 +68,7 @@ pub struct MarkRead {
 
 impl From<MarkRead> for Command {
     fn from(command: MarkRead) -> Self {
-        Self::Review(ReviewCommand::MarkRead(Only(command)))
+        Self::Review(ReviewCommand::MarkRead(command))
     }
 }
 
@@ -100,7 +100,7 @@ impl Catalog {
             let (marker, text, author, by) = match post {
                 Post::Comment(id) => {
                     let marker = self.marker(id).filter(|marker| self.is_news(marker))?;
-                    (marker, &marker.text, &marker.author, *marker.by)
+                    (marker, &marker.text, &marker.author, marker.by)
                 }
                 Post::Reply(id) => {
                     let reply = self.comment(id).filter(|it| !self.is_copied_reply(it))?;
@@ -108,7 +108,7 @@ impl Catalog {
                         self.marker(reply.marker)?,
                         &reply.text,
                         &reply.author,
-                        *reply.by,
+                        reply.by,
                     )
                 }
             };
@@ -117,7 +117,7 @@ impl Catalog {
                 Reader::Named(name) => by.is_none() && author == name,
             };
             let video = self.video(marker.video)?;
-            (!is_own && rights.sees(*video.project)).then(|| Item {
+            (!is_own && rights.sees(video.project)).then(|| Item {
                 post,
                 at,
                 video,

@@ -128,7 +128,7 @@ impl Catalog {
 
     /// The video that an image sequence would be the next version of, if that needs approval.
     pub fn pending_version(&self, video: &Video) -> Option<VideoId> {
-        let project = self.project(*video.project)?;
+        let project = self.project(video.project)?;
         let is_restricted = !project.editors_share || !project.editors_download_originals;
         if !is_restricted || video.sequence.is_none() || self.has_versions(video.id) {
             return None;
@@ -147,7 +147,7 @@ impl Catalog {
             let is_edited = |id: &VideoId| {
                 let edit = self.video(*id).and_then(|video| video.edited.as_deref());
                 edit.is_some_and(|(by, at)| {
-                    *at > link.created_at.max(*rule.saved_at) && is_beyond(*by)
+                    *at > link.created_at.max(rule.saved_at) && is_beyond(*by)
                 })
             };
             let is_rule_beyond = rule.saved_by.is_some_and(is_beyond);
@@ -166,13 +166,13 @@ impl Catalog {
             return;
         };
         let Some(old) = self.video(new.id).filter(|old| old.project == new.project) else {
-            *new.added_by = Some(account);
+            new.added_by = Some(account);
             return;
         };
         if (&old.filename, &old.labels, &old.fields, &old.annotation)
             != (&new.filename, &new.labels, &new.fields, &new.annotation)
         {
-            *new.edited = Some(Box::new((account, context.at)));
+            new.edited = Some(Box::new((account, context.at)));
         }
     }
 
@@ -265,7 +265,7 @@ impl Catalog {
     fn media(&self, video: &Video) -> Media {
         let parts = video.span().parts.iter().copied();
         let packs = self.packs_of(video.id).map(|pack| pack.id);
-        let files = [video.id].into_iter().chain(*video.shown_from);
+        let files = [video.id].into_iter().chain(video.shown_from);
         Media {
             files: files.chain(parts).chain(packs).collect(),
             sequence: (video.sequence()).map(|it| (it.settings.clone(), it.applied(), it.expected)),

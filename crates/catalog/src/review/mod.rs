@@ -14,8 +14,7 @@ pub mod version;
 pub mod comment;
 mod tables;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Only;
+use protocol::Record;
 use protocol::id::{BinId, ClipId, CommentId, MarkerId, SearchId, StrokeId, VideoId};
 
 use super::Catalog;
@@ -38,7 +37,7 @@ pub use tables::ReviewRecord;
 pub(crate) use tables::ReviewTables;
 
 /// Commands for reviewing and organising videos. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum ReviewCommand {
     /// Changes tags and bins of many videos at once.
@@ -63,30 +62,42 @@ pub enum ReviewCommand {
     DeleteComment {
         comment: CommentId,
     } = 10,
-    MoveBin(Only<2, MoveBin>) = 11,
-    SaveSearch(Only<2, SaveSearch>) = 12,
+    #[since(2)]
+    MoveBin(MoveBin) = 11,
+    #[since(2)]
+    SaveSearch(SaveSearch) = 12,
+    #[since(2)]
     DeleteSearch {
-        search: Only<2, SearchId>,
+        search: SearchId,
     } = 13,
-    Draw(Only<2, Draw>) = 14,
+    #[since(2)]
+    Draw(Draw) = 14,
+    #[since(2)]
     DeleteStroke {
-        stroke: Only<2, (MarkerId, StrokeId)>,
+        stroke: (MarkerId, StrokeId),
     } = 15,
-    AddVersion(Only<2, AddVersion>) = 16,
+    #[since(2)]
+    AddVersion(AddVersion) = 16,
     /// Removes a video from its version stack.
+    #[since(2)]
     RemoveVersion {
-        video: Only<2, VideoId>,
+        video: VideoId,
     } = 17,
-    SetApproval(Only<2, SetApproval>) = 18,
-    CarryComments(Only<2, CarryComments>) = 19,
-    RequestApproval(Only<2, RequestApproval>) = 20,
+    #[since(2)]
+    SetApproval(SetApproval) = 18,
+    #[since(2)]
+    CarryComments(CarryComments) = 19,
+    #[since(2)]
+    RequestApproval(RequestApproval) = 20,
     /// Sets the rating or description of videos.
-    Annotate(Only<3, Annotate>) = 21,
-    MarkRead(Only<3, MarkRead>) = 22,
+    #[since(3)]
+    Annotate(Annotate) = 21,
+    #[since(3)]
+    MarkRead(MarkRead) = 22,
 }
 
 /// Orders the subclips of a video; those not listed follow, sorted by in point.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct OrderClips {
     pub video: VideoId,
     pub clips: Vec<ClipId>,
@@ -100,16 +111,14 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         match command {
             ReviewCommand::Label(command) => self.set_labels(context, command),
-            ReviewCommand::Annotate(Only(command)) => self.annotate(context, &command),
-            ReviewCommand::MarkRead(Only(command)) => self.mark_read(command),
+            ReviewCommand::Annotate(command) => self.annotate(context, &command),
+            ReviewCommand::MarkRead(command) => self.mark_read(command),
             ReviewCommand::CreateBin(command) => self.create_bin(context, command),
             ReviewCommand::RenameBin(command) => self.rename_bin(context, command),
-            ReviewCommand::MoveBin(Only(command)) => self.move_bin(context, command),
+            ReviewCommand::MoveBin(command) => self.move_bin(context, command),
             ReviewCommand::DeleteBin { bin } => self.delete_bin(context, bin),
-            ReviewCommand::SaveSearch(Only(command)) => self.save_search(context, command),
-            ReviewCommand::DeleteSearch {
-                search: Only(search),
-            } => self.delete_search(context, search),
+            ReviewCommand::SaveSearch(command) => self.save_search(context, command),
+            ReviewCommand::DeleteSearch { search } => self.delete_search(context, search),
             ReviewCommand::OrderClips(command) => self.order_clips(context, command),
             ReviewCommand::CreateMarker(command) => self.create_marker(context, command),
             ReviewCommand::ChangeMarker(command) => self.change_marker(context, command),
@@ -117,19 +126,15 @@ impl Catalog {
             ReviewCommand::CreateComment(command) => self.create_comment(context, command),
             ReviewCommand::ChangeComment(command) => self.change_comment(context, command),
             ReviewCommand::DeleteComment { comment } => self.delete_comment(context, comment),
-            ReviewCommand::Draw(Only(command)) => self.draw(context, command),
+            ReviewCommand::Draw(command) => self.draw(context, command),
             ReviewCommand::DeleteStroke {
-                stroke: Only((marker, stroke)),
+                stroke: (marker, stroke),
             } => self.delete_stroke(context, marker, stroke),
-            ReviewCommand::AddVersion(Only(command)) => self.add_version(context, command),
-            ReviewCommand::RemoveVersion { video: Only(video) } => {
-                self.remove_version(context, video)
-            }
-            ReviewCommand::SetApproval(Only(command)) => self.set_approval(context, command),
-            ReviewCommand::CarryComments(Only(command)) => self.carry_notes(context, command),
-            ReviewCommand::RequestApproval(Only(command)) => {
-                self.request_approval(context, command)
-            }
+            ReviewCommand::AddVersion(command) => self.add_version(context, command),
+            ReviewCommand::RemoveVersion { video } => self.remove_version(context, video),
+            ReviewCommand::SetApproval(command) => self.set_approval(context, command),
+            ReviewCommand::CarryComments(command) => self.carry_notes(context, command),
+            ReviewCommand::RequestApproval(command) => self.request_approval(context, command),
         }
     }
 

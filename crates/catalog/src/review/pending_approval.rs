@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{PersonId, ProjectId, VideoId};
 use protocol::name::folded;
 use protocol::review_link::{Decision, ReviewState};
@@ -23,7 +23,7 @@ use crate::review::comment::AUTHOR_MAX_CHARS;
 const REQUESTED_REVIEWERS_MAX: usize = 100;
 
 /// Requests a reviewer's approval of a video, or withdraws the request.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct RequestApproval {
     pub video: VideoId,
     /// A user, or just a name if the cluster has no user accounts.
@@ -69,7 +69,7 @@ impl Catalog {
         context: &mut Context,
         command: RequestApproval,
     ) -> Result<Reply, Rejection> {
-        let project = *self.video_or_refuse(command.video)?.project;
+        let project = self.video_or_refuse(command.video)?.project;
         match &command.reviewer {
             Reviewer::Person(user) if command.is_asked => {
                 if !self.can_approve(*user, project) {
@@ -107,7 +107,7 @@ impl Catalog {
     /// The pending reviewers of a version. Empty unless it is the newest version.
     pub fn awaited(&self, video: VideoId) -> Vec<Awaited> {
         let versions = self.versions(video);
-        let Some(project) = self.video(video).map(|video| *video.project) else {
+        let Some(project) = self.video(video).map(|video| video.project) else {
             return Vec::new();
         };
         if versions.last() != Some(&video) {

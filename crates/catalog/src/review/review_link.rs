@@ -7,8 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{Only, Since};
+use protocol::Record;
 use protocol::id::{BinId, ClipId, GuestId, PersonId, ProjectId, ShareId, StringoutId, VideoId};
 use protocol::review_link::Download;
 use protocol::time::Timestamp;
@@ -34,7 +33,7 @@ const VISITS_MAX: usize = 500;
 const GUEST_NAME_MAX_CHARS: usize = 80;
 
 /// The unguessable part of a link's URL. Stored unhashed, so that users can copy the link again.
-#[derive(Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, Copy, PartialEq, Eq, Record)]
 pub struct ShareSecret(pub [u8; 16]);
 
 impl fmt::Debug for ShareSecret {
@@ -44,7 +43,7 @@ impl fmt::Debug for ShareSecret {
 }
 
 /// The hash of a link's password as a PHC string.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 pub struct PassphraseHash(pub String);
 
 impl fmt::Debug for PassphraseHash {
@@ -54,7 +53,7 @@ impl fmt::Debug for PassphraseHash {
 }
 
 /// An item that a review link shows. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum ShareItem {
     Video(VideoId) = 0,
@@ -66,7 +65,7 @@ pub enum ShareItem {
 }
 
 /// A review link.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Share {
     pub id: ShareId,
     pub secret: ShareSecret,
@@ -85,11 +84,12 @@ pub struct Share {
     pub downloads: BTreeSet<Download>,
     pub created_at: Timestamp,
     pub created_by: Option<PersonId>,
-    pub options: Since<3, ShareOptions>,
+    #[since(3)]
+    pub options: ShareOptions,
 }
 
 /// The settings of a review link that need format level 3.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ShareOptions {
     pub stringouts: Vec<StringoutId>,
     /// Whether guests get a render of each subclip instead of access to its video.
@@ -105,7 +105,7 @@ impl ShareOptions {
 }
 
 /// Changes [`ShareOptions`]. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeShareOptions {
     pub stringouts: Option<Vec<StringoutId>>,
     pub restricts_subclips: Option<bool>,
@@ -125,7 +125,7 @@ impl ChangeShareOptions {
 }
 
 /// A guest's viewing activity on one link.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Visit {
     pub share: ShareId,
     pub guest: GuestId,
@@ -138,7 +138,7 @@ pub struct Visit {
 }
 
 /// The shared playback position while a link's guests watch together.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Leading {
     pub share: ShareId,
     /// Name of the guest who controls playback.
@@ -152,7 +152,7 @@ pub struct Leading {
 }
 
 /// Changes to review links. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum ShareCommand {
     Create(Box<CreateShare>) = 0,
@@ -168,7 +168,7 @@ pub enum ShareCommand {
 }
 
 /// Creates a review link in the request's project.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CreateShare {
     pub share: ShareId,
     pub secret: ShareSecret,
@@ -180,11 +180,12 @@ pub struct CreateShare {
     pub comments: bool,
     pub verdicts: bool,
     pub downloads: BTreeSet<Download>,
-    pub options: Since<3, ShareOptions>,
+    #[since(3)]
+    pub options: ShareOptions,
 }
 
 /// Changes a review link. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeShare {
     pub share: ShareId,
     pub title: Option<String>,
@@ -198,12 +199,13 @@ pub struct ChangeShare {
     pub comments: Option<bool>,
     pub verdicts: Option<bool>,
     pub downloads: Option<BTreeSet<Download>>,
-    pub options: Since<3, ChangeShareOptions>,
+    #[since(3)]
+    pub options: ChangeShareOptions,
 }
 
 /// Sets the playback position that the link's other guests follow. A `video` of `None` stops
 /// leading.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Lead {
     pub share: ShareId,
     pub guest: GuestId,
@@ -300,7 +302,7 @@ impl Catalog {
         let Some(video) = self.video(id) else {
             return false;
         };
-        *video.project == share.project
+        video.project == share.project
             && !video.is_kept
             && share.items.iter().any(|item| match item {
                 ShareItem::Video(named) => *named == id,
@@ -404,7 +406,7 @@ impl Catalog {
         let old = self.share_or_refuse(command.share)?;
         let mut share = old.clone();
         let has_new_items = command.items.is_some() || command.options.stringouts.is_some();
-        share.options = Since(command.options.0.applied_to(share.options.0));
+        share.options = command.options.applied_to(share.options);
         share.title = command.title.unwrap_or(share.title);
         share.welcome = command.welcome.unwrap_or(share.welcome);
         share.items = command.items.unwrap_or(share.items);
@@ -491,11 +493,11 @@ impl Catalog {
 
     /// The project that a link item belongs to.
     pub fn project_of_item(&self, item: ShareItem) -> Option<ProjectId> {
-        let of_video = |id: VideoId| Some(*self.video(id)?.project);
+        let of_video = |id: VideoId| Some(self.video(id)?.project);
         match item {
             ShareItem::Video(id) | ShareItem::NewestOf(id) => of_video(id),
             ShareItem::Clip(id) => of_video(self.clip(id)?.video),
-            ShareItem::Bin(id) => Some(*self.bin(id)?.project),
+            ShareItem::Bin(id) => Some(self.bin(id)?.project),
         }
     }
 
@@ -674,7 +676,7 @@ impl Catalog {
         let shows = |share: &&Share| video.is_some_and(|video| self.shows_frames_of(share, video));
         let may = share.filter(shows).is_some_and(allows);
         may.then_some(()).ok_or_else(|| {
-            Rejection::Denied(Only("this link does not allow it, or has ended".to_owned()))
+            Rejection::Denied("this link does not allow it, or has ended".to_owned())
         })
     }
 

@@ -1,7 +1,6 @@
 //! Pure: the records of review links, versions, approvals, drawings and inboxes.
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Only;
+use protocol::Record;
 
 use super::approval::{ApprovalTable, Verdict};
 use super::carry_comments::{Carry, CarryTable};
@@ -23,7 +22,7 @@ pub(crate) struct ReviewTables {
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum ReviewRecord {
     Share(Share) = 0,
@@ -34,7 +33,8 @@ pub enum ReviewRecord {
     Stroke(Stroke) = 5,
     Carry(Carry) = 6,
     Asked(RequestApproval) = 7,
-    Inbox(Only<3, (Reader, ReadState)>) = 8,
+    #[since(3)]
+    Inbox(Reader, ReadState) = 8,
 }
 
 impl ReviewTables {
@@ -57,7 +57,7 @@ impl ReviewTables {
             .chain(strokes)
             .chain(carries)
             .chain(asked)
-            .chain(inboxes.map(Only).map(ReviewRecord::Inbox))
+            .chain(inboxes.map(|(reader, state)| ReviewRecord::Inbox(reader, state)))
     }
 
     pub(crate) fn load(&mut self, record: ReviewRecord) {
@@ -80,7 +80,7 @@ impl ReviewTables {
             ReviewRecord::Carry(carry) => {
                 self.carries.insert(carry.to, carry);
             }
-            ReviewRecord::Inbox(Only((reader, state))) => {
+            ReviewRecord::Inbox(reader, state) => {
                 self.inboxes.insert(reader, state);
             }
             ReviewRecord::Asked(asked) => {

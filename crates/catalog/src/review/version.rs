@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{PersonId, StackId, VideoId};
 use protocol::name::folded;
 
@@ -20,14 +20,14 @@ use crate::outcome::{Effect, Rejection, Reply};
 const VERSIONS_MAX: usize = 200;
 
 /// The versions of a video, oldest first.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Stack {
     pub id: StackId,
     pub videos: Vec<VideoId>,
 }
 
 /// Inserts a video, along with its own versions, as the next version after `onto`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AddVersion {
     pub video: VideoId,
     pub onto: VideoId,
@@ -137,7 +137,7 @@ impl Catalog {
             return Vec::new();
         };
         let own: BTreeSet<VideoId> = self.versions(video).into_iter().collect();
-        let similar = self.videos_like(*new.project, &stem.replace('\u{0}', " "));
+        let similar = self.videos_like(new.project, &stem.replace('\u{0}', " "));
         let mut found: Vec<(u32, VideoId)> = similar
             .iter()
             .filter(|other| !own.contains(&other.id) && self.newest_version(other.id) == other.id)

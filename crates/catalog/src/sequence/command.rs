@@ -1,7 +1,6 @@
 //! Pure: the commands that change image sequences.
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Only;
+use protocol::Record;
 use protocol::id::{BlobHash, GenerationId, NodeId, ProjectId, VideoId};
 use protocol::job::Unit;
 use protocol::sequence::name::Pattern;
@@ -16,7 +15,7 @@ use crate::{Catalog, Command};
 pub const PACKS_AT_ONCE: usize = 256;
 
 /// Changes to image sequences. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum SequenceCommand {
     /// Replies with [`Reply::UploadCompleted`], which names the sequence.
@@ -60,7 +59,7 @@ pub enum SequenceCommand {
 }
 
 /// Finds or creates a sequence in the caller's project.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct OpenSequence {
     /// The ID for the sequence, if it is new.
     pub video: VideoId,
@@ -75,7 +74,7 @@ pub struct OpenSequence {
 
 /// Replaces the frame list. Refused with [`Rejection::WrongState`] if the current list isn't
 /// `previous`, or if a pack in `packs` is neither pending nor ready to replace its sources.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SetFrames {
     pub video: VideoId,
     pub previous: Option<BlobHash>,
@@ -95,7 +94,7 @@ pub struct SetFrames {
 
 /// Adds a pack with all members of `sources`. It is replicated like any other, and replaces them
 /// when a [`SetFrames`] includes it.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct MergePacks {
     pub video: VideoId,
     /// The ID for the merged pack.
@@ -110,7 +109,7 @@ pub struct MergePacks {
 
 impl From<SequenceCommand> for Command {
     fn from(command: SequenceCommand) -> Self {
-        Self::Sequence(Only(command))
+        Self::Sequence(command)
     }
 }
 

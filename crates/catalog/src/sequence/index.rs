@@ -78,7 +78,7 @@ impl SequenceIndex {
             self.set_sequence(video, is_present);
             self.set_pack(video, is_present);
             if let Some(name) = super::names::wav_name(video) {
-                let key = (*video.project, name, video.id);
+                let key = (video.project, name, video.id);
                 set(&mut self.audio, key, is_present);
             }
         }
@@ -93,7 +93,7 @@ impl SequenceIndex {
         let Some(sequence) = video.sequence() else {
             return;
         };
-        let (id, project) = (video.id, *video.project);
+        let (id, project) = (video.id, video.project);
         let (folder, pattern) = (&sequence.folder, &sequence.pattern);
         let scope = Scope::of(sequence.storage(), project);
         let key = (scope, folder.clone(), pattern.clone());

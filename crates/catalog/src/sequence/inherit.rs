@@ -53,7 +53,7 @@ impl Generation {
     pub(super) fn bad_frames_in(&self, unit: Unit) -> u64 {
         match self.units.get(&unit) {
             Some(UnitState::Rendered { totals, .. } | UnitState::Published { totals }) => {
-                (*totals.bad_frames).into()
+                totals.bad_frames.into()
             }
             Some(UnitState::Pending) | None => 0,
         }

@@ -20,7 +20,7 @@ mod open;
 mod ranges;
 mod switch;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{BlobHash, NodeId, ProjectId, VideoId};
 use protocol::media::probe::Probe;
 use protocol::sequence::list::{FrameList, Location};
@@ -41,7 +41,7 @@ pub use ranges::changed_ranges;
 
 /// The part of a video's record that only an image sequence has. Its size doesn't depend on the
 /// number of frames.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Sequence {
     pub pattern: Pattern,
     /// The client's folder, or the path within the external storage, which is empty for its root.
@@ -72,7 +72,7 @@ pub struct Sequence {
 }
 
 /// Where the frames of a sequence come from. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Origin {
     Uploaded = 0,
@@ -84,7 +84,7 @@ pub enum Origin {
 }
 
 /// A summary of a frame list.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Contents {
     /// The first and last frame in the list.
     pub numbers: NumberRange,
@@ -288,7 +288,7 @@ impl Catalog {
     }
 
     fn put_sequence(&mut self, context: &mut Context, mut video: Video, sequence: Sequence) {
-        *video.sequence = Some(Box::new(sequence));
+        video.sequence = Some(Box::new(sequence));
         self.put_video(context, video);
     }
 }

@@ -32,12 +32,12 @@ impl Catalog {
             .filter(|id| self.permits(&rights, Permission::Edit, *id))
             .collect();
         let choose = |shots: Vec<&Video>| {
-            if shots.iter().any(|shot| *shot.project == own) {
+            if shots.iter().any(|shot| shot.project == own) {
                 return Some(own);
             }
             // A shot that was never moved belongs to another upload, even if it has the same path.
             let moved = shots.iter().filter(|it| self.moved.contains_key(&it.id));
-            moved.max_by_key(|it| it.id).map(|it| *it.project)
+            moved.max_by_key(|it| it.id).map(|it| it.project)
         };
         let has_storage = |shot: &&Video| shot.sequence().is_some_and(|it| it.storage() == storage);
         let same = editable
@@ -59,10 +59,10 @@ impl Catalog {
             let shots = shots.filter(|it| it.sequence().is_some_and(is_related));
             let newest = shots.filter(|it| match storage {
                 // A path on external storage identifies one shot, whatever its project.
-                Some(_) => *it.project == ProjectId::LIBRARY || self.project(*it.project).is_some(),
-                None => self.moved.contains_key(&it.id) && editable.contains(&*it.project),
+                Some(_) => it.project == ProjectId::LIBRARY || self.project(it.project).is_some(),
+                None => self.moved.contains_key(&it.id) && editable.contains(&it.project),
             });
-            newest.max_by_key(|it| it.id).map(|it| *it.project)
+            newest.max_by_key(|it| it.id).map(|it| it.project)
         };
         let trashed_versions = || {
             let key = pattern.version(folder)?.key;
@@ -78,7 +78,7 @@ impl Catalog {
     /// Whether a newer sequence has the same identity as `video`, and therefore gets its frames.
     pub fn has_newer_sequence(&self, video: &Video) -> bool {
         let newest = video.sequence().and_then(|it| {
-            let scope = Scope::of(it.storage(), *video.project);
+            let scope = Scope::of(it.storage(), video.project);
             self.sequence_at(scope, &it.folder, &it.pattern)
         });
         newest.is_some_and(|it| it.id != video.id)

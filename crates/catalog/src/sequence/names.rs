@@ -41,7 +41,7 @@ impl Catalog {
             }
             self.carry_by_number(context, id);
         } else if let Some(name) = wav_name(&video).filter(|name| is_first && !name.is_empty()) {
-            let shots = index::starting_with(&self.index.sequences.shots, *video.project, &name);
+            let shots = index::starting_with(&self.index.sequences.shots, video.project, &name);
             let shots: Vec<VideoId> = shots.map(|(_, id)| id).collect();
             for shot in shots {
                 if self.best_audio(shot).contains(&id) {
@@ -63,7 +63,7 @@ impl Catalog {
         let names = (1..=shot.len()).rev().filter_map(|end| shot.get(..end));
         let mut best = Vec::new();
         for name in names.filter(|it| pattern.audio_match(folder, &format!("{it}.wav")).is_some()) {
-            let files = index::named(&self.index.sequences.audio, *video.project, name);
+            let files = index::named(&self.index.sequences.audio, video.project, name);
             for file in files.collect::<Vec<_>>().into_iter().rev() {
                 best.push(file);
                 if !self.needs_approval(file, id) {
@@ -102,7 +102,7 @@ impl Catalog {
         let Some(own) = version_of(video).filter(|_| !self.has_versions(video.id)) else {
             return;
         };
-        let others = index::named(&self.index.sequences.versions, *video.project, &own.key);
+        let others = index::named(&self.index.sequences.versions, video.project, &own.key);
         let others = others.filter_map(|id| Some((version_of(self.video(id)?)?.number, id)));
         let (older, newer): (Vec<_>, Vec<_>) = others
             .filter(|(_, id)| *id != video.id)

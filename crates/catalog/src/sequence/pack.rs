@@ -2,8 +2,7 @@
 //!
 //! A pack stays in the library while its sequence is in the trash, and is deleted with it.
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::http::library::original::SafetyState;
 use protocol::id::{ProjectId, VideoId};
 
@@ -26,7 +25,7 @@ const MERGED_BYTES: u64 = 4 << 30;
 const REASON_BYTES: usize = 300;
 
 /// The part of a file's record that only a pack has.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Pack {
     pub sequence: VideoId,
     /// The order in which the packs were completed; 0 during the upload. The frames of a higher
@@ -36,7 +35,7 @@ pub struct Pack {
 }
 
 /// How far a pack has got. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum PackState {
     Uploading = 0,
@@ -164,7 +163,7 @@ impl Catalog {
             let state = "on external storage, so frames can't be uploaded to it";
             return Err(refusal(&video.filename, state));
         }
-        Ok(*video.project)
+        Ok(video.project)
     }
 
     /// Gives a pack whose upload is complete its place in the order.
@@ -243,11 +242,11 @@ impl Catalog {
             blob: Some(merge.blob),
             copies: vec![merge.node],
             is_kept: true,
-            pack: Since(Some(Box::new(pack))),
+            pack: Some(Box::new(pack)),
             ..Video::new(
                 merge.pack,
                 format!("{}.tar", merge.pack),
-                *video.project,
+                video.project,
                 context.at,
             )
         };

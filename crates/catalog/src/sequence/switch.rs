@@ -145,7 +145,7 @@ impl Catalog {
                 continue;
             }
             let mut proxy = Arc::unwrap_or_clone(proxy);
-            let file = self.queue_file(context, video, probe.video.frames, *proxy.rule);
+            let file = self.queue_file(context, video, probe.video.frames, proxy.rule);
             if let Some(outdated) = proxy.rendering.replace(file) {
                 self.retire_generation(context, outdated);
             }

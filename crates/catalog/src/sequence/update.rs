@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::{Priority, Unit};
@@ -27,7 +27,7 @@ const URGENT_JOBS: usize = 8;
 const IDS_PER_GENERATION: u16 = 1100;
 
 /// The part of a generation that only the renditions of a sequence have.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Update {
     /// It becomes the video's probe when the generation is published.
     pub probe: Probe,
@@ -208,7 +208,7 @@ impl Catalog {
         if inherited.len() == planned.units.len() && video.probe.as_deref() == Some(&probe) {
             return Ok(None);
         }
-        *planned.update = Some(Box::new(Update {
+        planned.update = Some(Box::new(Update {
             probe,
             changed,
             base: base.map(|base| base.id),

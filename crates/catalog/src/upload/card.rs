@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::{self, Place, Rules};
@@ -32,7 +32,7 @@ pub const CARD_NAME_MAX_CHARS: usize = 255;
 pub const SLOTS_PER_VIDEO_MAX: usize = 32;
 
 /// A folder uploaded as a whole.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Card {
     pub id: CardId,
     /// Display name: the name of the folder.
@@ -42,9 +42,11 @@ pub struct Card {
     pub empty: BTreeSet<String>,
     /// Number of files that it must have to be complete, including empty ones. `None` if the client
     /// that last added a path didn't send a count.
-    pub files: Since<3, Option<u32>>,
+    #[since(3)]
+    pub files: Option<u32>,
     /// The paths at which a client's folder has other content than the card, each with its hash.
-    pub expected: Since<3, BTreeMap<String, BlobHash>>,
+    #[since(3)]
+    pub expected: BTreeMap<String, BlobHash>,
 }
 
 impl Card {
@@ -58,13 +60,13 @@ impl Card {
     fn expect_files(&mut self, declared: Option<u32>, stored: usize) {
         if let Some(declared) = declared {
             let stored = u32::try_from(stored).unwrap_or(u32::MAX);
-            *self.files = (*self.files).max(Some(declared.max(stored)));
+            self.files = self.files.max(Some(declared.max(stored)));
         }
     }
 }
 
 /// The path of a file on a card.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct Slot {
     pub card: CardId,
     /// Relative to the card's folder, separated by `/`.
@@ -81,7 +83,7 @@ impl Slot {
 }
 
 /// Changes to cards. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum CardCommand {
     /// Adds a file to a card.
@@ -90,11 +92,12 @@ pub enum CardCommand {
     /// trash.
     Delete { card: CardId } = 1,
     /// Renames a card, because its folder was renamed.
-    Rename(Only<3, (CardId, String)>) = 2,
+    #[since(3)]
+    Rename(CardId, String) = 2,
 }
 
 /// Adds a file to a card and creates the card if needed.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct AddFile {
     /// `None` for an empty file.
     pub video: Option<VideoId>,
@@ -177,7 +180,7 @@ impl Catalog {
         match command {
             CardCommand::File(command) => self.add_file(context, command),
             CardCommand::Delete { card } => self.delete_card(context, card),
-            CardCommand::Rename(Only((card, name))) => self.rename_card(context, card, name),
+            CardCommand::Rename(card, name) => self.rename_card(context, card, name),
         }
     }
 
@@ -187,8 +190,8 @@ impl Catalog {
             card,
             name,
             path,
-            files: Since(declared),
-            expected: Since(expected),
+            files: declared,
+            expected,
         } = place;
         limits::check_line("the card's name", &name, CARD_NAME_MAX_CHARS)?;
         card::check_path(&path).map_err(|_| Rejection::WrongState {
@@ -237,9 +240,7 @@ impl Catalog {
                 id: card,
                 name,
                 created_at: context.at,
-                empty: BTreeSet::new(),
-                files: Since(None),
-                expected: Since::default(),
+                ..Default::default()
             }
         };
 
@@ -252,7 +253,7 @@ impl Catalog {
         let is_new_path = !updated.empty.remove(&slot.path) && before.is_none();
         // A client that sends no count may have more new files than this one.
         if is_new_path && declared.is_none() {
-            *updated.files = None;
+            updated.files = None;
         }
         updated.expect_files(declared, stored + usize::from(is_new_path));
         updated.expected.remove(&slot.path);
@@ -302,7 +303,7 @@ impl Catalog {
 
     /// Applies the file count that came with a file that the card already has.
     pub(super) fn raise_file_count(&mut self, id: CardId, declared: Option<u32>) -> Reply {
-        let Some(card) = self.card(id).filter(|card| *card.files < declared) else {
+        let Some(card) = self.card(id).filter(|card| card.files < declared) else {
             return Reply::Already;
         };
         let mut card = card.clone();
@@ -481,8 +482,8 @@ mod tests {
                 card,
                 name: "A001".to_owned(),
                 path: (*path).to_owned(),
-                files: Since(*files),
-                expected: Since::default(),
+                files: *files,
+                expected: Default::default(),
             };
             let stamp = Stamp {
                 index,
@@ -491,7 +492,7 @@ mod tests {
             };
             let add = CardCommand::File(AddFile { video: None, place });
             catalog.apply(stamp, Command::Card(add)).reply.unwrap();
-            *catalog.card(card).unwrap().files
+            catalog.card(card).unwrap().files
         };
         (1..).zip(files).map(add).collect()
     }

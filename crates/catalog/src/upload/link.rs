@@ -3,8 +3,7 @@
 //! A link is an account with a quota and an expiry, like an API token. No secret authenticates as
 //! that account, and the only command that it can issue opens an upload.
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::id::{BlobHash, PersonId, ProjectId, UploadId, UploadLinkId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -29,7 +28,7 @@ const UNFINISHED_MAX: usize = 100;
 /// The first half of a link's account hash. The second half is the link's id.
 const ACCOUNT_PREFIX: &[u8; 16] = b"upload link id: ";
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct UploadLink {
     pub id: UploadLinkId,
     pub secret: ShareSecret,
@@ -46,7 +45,7 @@ pub struct UploadLink {
 }
 
 /// Changes to upload links. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum UploadLinkCommand {
     Create(Box<CreateUploadLink>) = 0,
@@ -55,7 +54,7 @@ pub enum UploadLinkCommand {
     Delete(UploadLinkId) = 2,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CreateUploadLink {
     pub id: UploadLinkId,
     pub secret: ShareSecret,
@@ -67,7 +66,7 @@ pub struct CreateUploadLink {
 }
 
 /// Changes a link. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ChangeUploadLink {
     pub id: UploadLinkId,
     pub title: Option<String>,
@@ -140,7 +139,7 @@ impl Catalog {
     /// Counts a new upload, if `account` belongs to a link.
     pub(crate) fn count_link_upload(&mut self, account: &BlobHash) {
         let token = self.api_tokens.get_mut(account);
-        if let Some(link) = token.and_then(|token| token.upload_link.0.as_mut()) {
+        if let Some(link) = token.and_then(|token| token.upload_link.as_mut()) {
             link.started += 1;
         }
     }
@@ -257,13 +256,13 @@ impl Catalog {
             quota_bytes: Some(link.limit_bytes),
             used_bytes: self.api_tokens.get(&hash).map_or(0, |old| old.used_bytes),
             created_at: link.created_at,
-            previous: Since(None),
-            person: Since(None),
-            scope: Since(Some(Scope {
+            previous: None,
+            person: None,
+            scope: Some(Scope {
                 projects: Some([(link.project, AccessLevel::Editor)].into()),
                 valid_until: Some(valid_until),
-            })),
-            upload_link: Since(Some(Box::new(link))),
+            }),
+            upload_link: Some(Box::new(link)),
         };
         self.api_tokens.insert(hash, account);
     }

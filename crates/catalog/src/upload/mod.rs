@@ -7,8 +7,7 @@ pub mod offline;
 pub mod resume;
 pub mod span;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;
@@ -28,7 +27,7 @@ use crate::sequence::pack::{Pack, PackState};
 use resume::{IngestCommand, Mirror, OpenWithKey};
 
 /// An open upload; deleted when it is complete.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Upload {
     pub id: UploadId,
     pub video: VideoId,
@@ -45,7 +44,7 @@ pub struct Upload {
 }
 
 /// Opens an upload and creates its video in state `uploading`.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct OpenUpload {
     pub upload: UploadId,
     pub video: VideoId,
@@ -54,7 +53,8 @@ pub struct OpenUpload {
     /// The node that receives the chunks.
     pub node: NodeId,
     /// Set if the file is a pack with frames of this image sequence.
-    pub sequence: Since<3, Option<VideoId>>,
+    #[since(3)]
+    pub sequence: Option<VideoId>,
 }
 
 impl OpenUpload {
@@ -115,7 +115,7 @@ impl Catalog {
             count(self.uploads.len() + 1),
             count(limits::UPLOADS_MAX),
         )?;
-        let project = match *command.sequence {
+        let project = match command.sequence {
             Some(sequence) => self.project_for_pack(sequence)?,
             None => context.project(),
         };
@@ -155,8 +155,7 @@ impl Catalog {
                 node,
                 opened_at: at,
                 key,
-                mirror: None,
-                donor: None,
+                ..Default::default()
             },
         );
         self.put_video(
@@ -165,7 +164,7 @@ impl Catalog {
                 size_bytes,
                 upload: Some(upload),
                 is_kept: pack.is_some(),
-                pack: Since(pack.map(Box::new)),
+                pack: pack.map(Box::new),
                 ..Video::new(video, filename, project, at)
             },
         );
@@ -235,7 +234,7 @@ impl Catalog {
     /// Whether the account that started an upload can still add videos to its project. If not, the
     /// video goes to the trash, where a manager can find it.
     fn can_keep_upload(&self, video: VideoId) -> bool {
-        let project = self.video(video).map(|video| *video.project);
+        let project = self.video(video).map(|video| video.project);
         let (Some(project), Some(owner)) = (project, self.owner(video)) else {
             return true;
         };

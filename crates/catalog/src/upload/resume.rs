@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{Only, Since};
+use protocol::Record;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::upload::FileKey;
 
@@ -17,7 +16,7 @@ use crate::outcome::{Rejection, Reply};
 use crate::render::job::{Job, Kind};
 
 /// Changes to uploads and originals. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum IngestCommand {
     /// Opens an upload that any node can resume.
@@ -32,18 +31,19 @@ pub enum IngestCommand {
     Gathered(Gathered) = 4,
     /// The client has terminated a finished upload. The video stays, but the upload URL stops
     /// working.
-    Terminate { upload: Only<2, UploadId> } = 5,
+    #[since(2)]
+    Terminate { upload: UploadId } = 5,
 }
 
 /// Opens an upload with a file key, which lets any node find it again.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct OpenWithKey {
     pub open: OpenUpload,
     pub key: FileKey,
 }
 
 /// Continues the upload on node `to`. Refused if it is no longer on node `from`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct MoveUpload {
     pub upload: UploadId,
     pub from: NodeId,
@@ -53,7 +53,7 @@ pub struct MoveUpload {
 }
 
 /// Sets the second node that stores every chunk that `node` acknowledges.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct MirrorUpload {
     pub upload: UploadId,
     pub node: NodeId,
@@ -61,7 +61,7 @@ pub struct MirrorUpload {
 }
 
 /// Creates a video from an original that the cluster already has, without an upload.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct AdoptOriginal {
     pub video: VideoId,
     pub filename: String,
@@ -70,14 +70,14 @@ pub struct AdoptOriginal {
 }
 
 /// Reports that `node` has fetched all chunks from the donor, which can now delete its copies.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Gathered {
     pub upload: UploadId,
     pub node: NodeId,
 }
 
 /// A second node that receives every chunk before it is acknowledged.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Mirror {
     pub node: NodeId,
     /// Whether it also has the chunks acknowledged before it became the mirror.
@@ -113,10 +113,10 @@ impl Catalog {
                 state: "unfinished".to_owned(),
             });
         }
-        if *video.is_upload_terminated {
+        if video.is_upload_terminated {
             return Ok(Reply::Already);
         }
-        video.is_upload_terminated = Since(true);
+        video.is_upload_terminated = true;
         self.put_video(context, video);
         Ok(Reply::Done)
     }
@@ -130,9 +130,7 @@ impl Catalog {
             IngestCommand::Open(command) => self.open_with_key(context, command),
             IngestCommand::Move(command) => self.move_upload(context, command),
             IngestCommand::Gathered(command) => self.gathered(context, command),
-            IngestCommand::Terminate {
-                upload: Only(upload),
-            } => self.terminate_upload(context, upload),
+            IngestCommand::Terminate { upload } => self.terminate_upload(context, upload),
             IngestCommand::Mirror(command) => self.mirror_upload(context, command),
             IngestCommand::Adopt(command) => self.adopt_original(context, command),
         }
@@ -239,7 +237,7 @@ impl Catalog {
         };
         let project = context.project();
         let same_name = known().find(|video| {
-            (video.filename == filename && *video.project == project || video.id == id)
+            (video.filename == filename && video.project == project || video.id == id)
                 && video.pack.is_none()
                 && self.videos.contains_key(&video.id)
         });
@@ -268,30 +266,11 @@ impl Catalog {
                 filename,
                 size_bytes,
                 created_at: context.at,
-                upload: None,
                 blob: Some(blob),
                 copies,
-                probe: None,
-                published: None,
-                building: None,
-                failure: None,
                 status: Status::Probing,
-                labels: Labels::default(),
-                slots: BTreeSet::new(),
-                is_kept: false,
-                is_upload_terminated: Since(false),
-                rules: Since::default(),
-                in_place: Since::default(),
-                shown_from: Since::default(),
-                damaged_copies: Since::default(),
-                spanned: Since::default(),
-                project: Since(context.project()),
-                sequence: Since(None),
-                pack: Since(None),
-                fields: Since::default(),
-                annotation: Since::default(),
-                added_by: Since::default(),
-                edited: Since::default(),
+                project: context.project(),
+                ..Default::default()
             },
         );
         let job = context.job_id();

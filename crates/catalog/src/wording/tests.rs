@@ -2,7 +2,6 @@
 
 use std::path::Path;
 
-use protocol::format_level::Only;
 use protocol::preset;
 
 use super::{Rejection, capture, fill, reword, size, split, table};
@@ -186,7 +185,7 @@ fn unknown_phrases_use_the_fallback() {
         limit("the number of widgets", 8, 7),
         "the number of widgets would be 8, but the limit is 7"
     );
-    assert_eq!(Rejection::Denied(Only("no".to_owned())).to_string(), "no");
+    assert_eq!(Rejection::Denied("no".to_owned()).to_string(), "no");
     assert_eq!(reword("The worker crashed."), "The worker crashed.");
 }
 

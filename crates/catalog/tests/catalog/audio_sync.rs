@@ -15,7 +15,7 @@ use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::{Job, Kind, State};
 use catalog::{Catalog, Rejection, Reply};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{NodeId, VideoId};
 use protocol::media::FrameRate;
 use protocol::media::probe::{Probe, VideoTrack};
@@ -94,7 +94,7 @@ impl Library {
     }
 
     fn change(&mut self, command: AudioSyncCommand) -> Result<Reply, Rejection> {
-        self.apply(Command::SyncedSound(Only(command)))
+        self.apply(Command::SyncedSound(command))
     }
 
     fn find(&mut self, recording: u64, video: u64, is_sure: bool) {
@@ -110,7 +110,7 @@ impl Library {
                 start_ns: -SECOND,
                 found_by,
                 is_sure,
-                conflict: Since(None),
+                conflict: None,
             }],
         });
         assert_eq!(self.change(found), Ok(Reply::Done));
@@ -281,7 +281,7 @@ fn edit_proxies_with_the_recording_are_made_again_when_it_changes() {
     library.record(2);
     for (number, name) in [(1, "camera"), (2, "synced")] {
         let preset = protocol::preset::Preset {
-            synced_sound: Since(name == "synced"),
+            synced_sound: name == "synced",
             ..preset(name, 540)
         };
         let create = ProxyCommand::Create(CreateProxy {
@@ -339,7 +339,7 @@ fn audio_sync_survives_the_trash_but_not_a_deletion() {
     library.find(2, 1, true);
     let recording = video_id(2);
     let trash = |library: &mut Library, command| {
-        let command = Command::Trash(Only(command));
+        let command = Command::Trash(command);
         library.apply(command).expect("there");
     };
     trash(&mut library, TrashCommand::Put { video: recording });
@@ -358,7 +358,7 @@ fn with_two_recordings() -> Library {
     let mut library = Library::new();
     for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
         let nodes = [NodeId(1)].into();
-        let raise = Command::RaiseLevel(Only(RaiseLevel { to, nodes }));
+        let raise = Command::RaiseLevel(RaiseLevel { to, nodes });
         library.apply(raise).expect("the node supports it");
     }
     library.shoot(1);
@@ -378,7 +378,7 @@ fn a_waveform_match_takes_precedence_in_either_order() {
         assert_eq!(library.used(1), Some(video_id(3)));
         let pair = library.world.catalog.synced_sound(video_id(1), video_id(2));
         assert_eq!(
-            pair.map(|pair| (pair.state, *pair.conflict)),
+            pair.map(|pair| (pair.state, pair.conflict)),
             Some((SyncState::Doubtful, Some(Conflict::OtherRecording)))
         );
     }

@@ -7,7 +7,7 @@ use catalog::library::video::Status;
 use catalog::render::job::State;
 use catalog::upload::card::{AddFile, CardCommand};
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::upload::card::Place;
 use testkit::world::{World, add, at_ms, card_id, complete, finish_probe, node, probe, video_id};
@@ -20,10 +20,10 @@ impl Card {
         let node = Box::new(node(1));
         let announce = Command::AnnounceNode { node };
         world.apply(at_ms(0), announce).reply.expect("new");
-        let raise = Command::RaiseLevel(Only(RaiseLevel {
+        let raise = Command::RaiseLevel(RaiseLevel {
             to: FormatLevel::new(2),
             nodes: [NodeId(1)].into(),
-        }));
+        });
         world.apply(at_ms(0), raise).reply.expect("the next one");
         Self(world)
     }
@@ -32,8 +32,8 @@ impl Card {
         let name = path.rsplit('/').next().expect("a name");
         add(&mut self.0, number, name, 1000);
         let place = Place {
-            files: protocol::format_level::Since(None),
-            expected: protocol::format_level::Since::default(),
+            files: None,
+            expected: Default::default(),
             card: card_id(1),
             name: "A001".to_owned(),
             path: path.to_owned(),

@@ -4,7 +4,7 @@ use catalog::cluster::format_level::RaiseLevel;
 use catalog::library::fields::ChangeFields;
 use catalog::library::query::VideoQuery;
 use catalog::{Command, Reply};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{NodeId, VideoId};
 use testkit::world::{node, video_id};
 
@@ -31,7 +31,7 @@ pub(crate) fn raise_to_third(world: &mut World) {
     let node = Box::new(node(1));
     let raise = [FormatLevel::SECOND, FormatLevel::THIRD].map(|to| {
         let nodes = [NodeId(1)].into();
-        Command::RaiseLevel(Only(RaiseLevel { to, nodes }))
+        Command::RaiseLevel(RaiseLevel { to, nodes })
     });
     for command in [Command::AnnounceNode { node }].into_iter().chain(raise) {
         world.apply(None, command).expect("accepted");

@@ -6,7 +6,7 @@ use catalog::render::finished_jobs::KEPT;
 use catalog::render::job::{Job, Kind, Phase};
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, JobId};
 use testkit::world::{World, add, at_ms, complete, finish_probe, node, probe, rendered, video_id};
 
@@ -39,10 +39,10 @@ fn the_oldest_finished_jobs_go_and_lost_files_get_new_ones() {
         node: Box::new(node(1)),
     };
     world.apply(at_ms(0), announced).reply.expect("new");
-    let raise = Command::RaiseLevel(Only(RaiseLevel {
+    let raise = Command::RaiseLevel(RaiseLevel {
         to: FormatLevel::new(2),
         nodes: [node(1).id].into(),
-    }));
+    });
     world.apply(at_ms(0), raise).reply.expect("the next one");
     let first = rendered_video(&mut world, 1);
     let count = |world: &World, number| world.catalog.jobs_of_video(video_id(number)).count();

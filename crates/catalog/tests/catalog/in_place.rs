@@ -9,7 +9,6 @@ use catalog::library::video::{Status, Video};
 use catalog::render::job::Phase;
 use catalog::render::scheduler::{Forecast, View, waiting_because};
 use catalog::{Command, Rejection, Reply};
-use protocol::format_level::{Only, Since};
 use protocol::id::{NodeId, VideoId};
 use protocol::job::Priority;
 use testkit::world::{World, at_ms, blob, finish_probe, fresh_reports, node, probe, video_id};
@@ -44,7 +43,7 @@ impl Studio {
     }
 
     fn change(&mut self, command: InPlaceCommand) -> Result<Reply, Rejection> {
-        self.apply(Command::InPlace(Only(command)))
+        self.apply(Command::InPlace(command))
     }
 
     fn mount(&mut self, node: u64, is_mounted: bool) -> Result<Reply, Rejection> {
@@ -153,7 +152,7 @@ fn a_file_that_was_replaced_has_a_video_of_its_own() {
 #[test]
 fn the_file_of_a_deleted_video_is_left_out_until_it_changes() {
     let mut studio = Studio::new();
-    let trash = |command| Command::Trash(Only(command));
+    let trash = |command| Command::Trash(command);
     let video = video_id(1);
     studio.find(1, "a.mov", 7).expect("new");
     studio
@@ -225,7 +224,7 @@ fn a_hash_belongs_to_the_state_that_was_read() {
             video: video_id(1),
             state: state(size),
             hash: blob(1),
-            essence: Since(None),
+            essence: None,
         };
         InPlaceCommand::Hashed { files: vec![file] }
     };
@@ -296,15 +295,15 @@ fn any_order_of_changes_leaves_consistent_records() {
         // Ignore refusals, because only the consistency of the records is checked.
         drop(match pick(40, 8) {
             0 => studio.lose(pick(20, 5)),
-            1 => studio.apply(Command::Trash(Only(TrashCommand::Put { video }))),
-            2 => studio.apply(Command::Trash(Only(TrashCommand::Restore { video }))),
-            3 => studio.apply(Command::Trash(Only(TrashCommand::Delete { video }))),
+            1 => studio.apply(Command::Trash(TrashCommand::Put { video })),
+            2 => studio.apply(Command::Trash(TrashCommand::Restore { video })),
+            3 => studio.apply(Command::Trash(TrashCommand::Delete { video })),
             4 => {
                 let file = HashedFile {
                     video,
                     state: state(pick(50, 2) + 1),
                     hash: blob(pick(50, 2)),
-                    essence: Since(Some(blob(9))),
+                    essence: Some(blob(9)),
                 };
                 studio.change(InPlaceCommand::Hashed { files: vec![file] })
             }

@@ -6,7 +6,7 @@ use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::video::Video;
 use catalog::render::job::{Job, Kind, State};
 use catalog::{Catalog, Command};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::media::probe::Probe;
 use testkit::world::{World, at_ms, blob, node, probe, video_id};
@@ -46,7 +46,7 @@ impl Storage {
     }
 
     fn change(&mut self, command: InPlaceCommand) {
-        self.apply(Command::InPlace(Only(command)));
+        self.apply(Command::InPlace(command));
     }
 
     /// Reports a revision of the file. All revisions have the same essence.
@@ -62,10 +62,10 @@ impl Storage {
             essence_end: 1,
             prefix: None,
         });
-        self.change(InPlaceCommand::Added(Only(NewFiles {
+        self.change(InPlaceCommand::Added(NewFiles {
             folder: "san".to_owned(),
             files: vec![NewFile { file, fingerprint }],
-        })));
+        }));
     }
 
     fn queued_probe(&self) -> Job {
@@ -144,13 +144,13 @@ fn a_probe_with_other_frames_or_without_a_result_changes_nothing() {
 fn an_object_is_archived_until_it_is_read() {
     let mut storage = Storage::new();
     storage.write(1, false);
-    storage.change(InPlaceCommand::Archived(Only(video_id(1))));
+    storage.change(InPlaceCommand::Archived(video_id(1)));
     assert!(storage.video().is_archived());
     let files = vec![HashedFile {
         video: video_id(1),
         state: state(1),
         hash: blob(1),
-        essence: Since(None),
+        essence: None,
     }];
     storage.change(InPlaceCommand::Hashed { files });
     assert!(!storage.video().is_archived());

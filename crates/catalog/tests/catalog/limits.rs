@@ -4,7 +4,7 @@ use catalog::command::{FinishJob, JobResult};
 use catalog::limits::fit_into_command;
 use catalog::{Command, Request};
 use protocol::codec;
-use protocol::format_level::{FormatLevel, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{JobId, NodeId};
 use protocol::media::probe::{Keyframes, Probe, Recording, Seeking, SubtitleTrack};
 use protocol::media::probe_check;
@@ -30,10 +30,10 @@ fn any_probe_result_fits_into_a_command() {
     facts.found.key_pictures = Keyframes::of(facts.web.entries.clone(), 1 << 24);
     // Add a field that format level 1 lacks. It must be dropped, or the whole command would be
     // refused.
-    facts.found.recording = Since(Recording {
+    facts.found.recording = Recording {
         at: Some("2026-12-20".to_owned()),
         ..Recording::default()
-    });
+    };
     let mut reported = facts.clone();
     fit_into_command(&mut reported, FormatLevel::new(2));
     assert_eq!(reported.found.recording, facts.found.recording);
@@ -50,21 +50,21 @@ fn any_probe_result_fits_into_a_command() {
 #[test]
 fn an_oversized_seek_index_is_refused_or_dropped() {
     let mut facts = probe(1920, 1080, 1501, true);
-    facts.found.seeking = Since(Seeking {
+    facts.found.seeking = Seeking {
         video: true,
         audio: true,
         index: vec![7; Seeking::INDEX_MAX_BYTES + 1],
-    });
+    };
     let refusal = probe_check::check(&facts).unwrap_err();
     assert_eq!(refusal, "the seek index is implausible");
     fit_into_command(&mut facts, FormatLevel::THIRD);
-    assert_eq!(*facts.found.seeking, Seeking::default());
+    assert_eq!(facts.found.seeking, Seeking::default());
     assert!(!facts.video.random_access);
 }
 
 fn assert_fits(probe: Probe, level: FormatLevel) {
     let request = Request {
-        by: Since::default(),
+        by: None,
         id: None,
         once: None,
         command: Command::FinishJob(FinishJob {

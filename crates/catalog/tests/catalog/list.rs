@@ -12,7 +12,6 @@ use catalog::render::job::Phase;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{CreateComment, CreateMarker};
 use proptest::prelude::*;
-use protocol::format_level::Since;
 use protocol::id::{ProjectId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::probe::SourceTimecode;
@@ -53,9 +52,8 @@ fn file(world: &mut World, number: u64) {
     let command = ReviewCommand::Label(SetLabels {
         videos: vec![video_id(number), video_id(999)],
         add_tags: tags.iter().map(|tag| (*tag).to_owned()).collect(),
-        remove_tags: Vec::new(),
         add_bins: vec![bin_id(number % 2)],
-        remove_bins: Vec::new(),
+        ..Default::default()
     });
     world
         .apply(at_ms(0), Command::Review(command))
@@ -68,7 +66,7 @@ fn bins(world: &mut World) {
         let create = ReviewCommand::CreateBin(CreateBin {
             bin: bin_id(number),
             name: format!("Bin {number}"),
-            parent: Since(None),
+            ..Default::default()
         });
         world
             .apply(at_ms(0), Command::Review(create))
@@ -374,6 +372,7 @@ fn tags_have_one_spelling_and_bins_and_facets_are_counted() {
             remove_tags: vec!["DAY".to_owned()],
             add_bins: bin.map(bin_id).into_iter().collect(),
             remove_bins: vec![bin_id(0)],
+            ..Default::default()
         })
     };
     assert!(review(label(u64::try_from(LABELLED_MAX).unwrap() + 1, 0, None)).is_err());
@@ -409,13 +408,14 @@ fn composed_and_decomposed_tags_and_bins_are_found_as_one() {
             remove_tags: owned(remove),
             add_bins: vec![],
             remove_bins: vec![],
+            ..Default::default()
         })
     };
     let create = |number, name: &str| {
         ReviewCommand::CreateBin(CreateBin {
             bin: bin_id(number),
             name: name.to_owned(),
-            parent: Since(None),
+            ..Default::default()
         })
     };
     // Released binaries treat different Unicode normalisations of a name as different names, so
@@ -511,16 +511,13 @@ fn words_are_found_wherever_they_were_written() {
         frames: FrameRange { start: 0, end: 1 },
         colour: Colour::Red,
         text: "Too dark at the harbour".to_owned(),
-        author: String::new(),
-        is_shared: Since::default(),
-        carried: Since::default(),
+        ..Default::default()
     }));
     review(ReviewCommand::CreateComment(CreateComment {
         comment: comment_id(1),
         marker: marker_id(1),
         text: "Graded".to_owned(),
-        author: String::new(),
-        is_shared: Since::default(),
+        ..Default::default()
     }));
     let find = |world: &World, text: &str| {
         let query = VideoQuery {

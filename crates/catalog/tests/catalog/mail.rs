@@ -9,7 +9,6 @@ use catalog::review::approval::Reviewer;
 use catalog::review::comment::CreateComment;
 use catalog::review::pending_approval::RequestApproval;
 use catalog::{Catalog, Command, Reply};
-use protocol::format_level::{Only, Since};
 use protocol::id::PersonId;
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};
@@ -30,13 +29,12 @@ fn reply(number: u64, to: u64, text: &str) -> Command {
         comment: comment_id(number),
         marker: marker_id(to),
         text: text.to_owned(),
-        author: String::new(),
-        is_shared: Since::default(),
+        ..Default::default()
     }))
 }
 
 fn notify(command: NotifyCommand) -> Command {
-    Command::Notify(Only(command))
+    Command::Notify(command)
 }
 
 impl World {
@@ -100,12 +98,12 @@ fn users_are_notified_of_mentions_and_replies_but_not_of_their_own() {
 #[test]
 fn users_are_notified_when_a_video_needs_their_approval() {
     let mut world = World::with_mail();
-    let ask = ReviewCommand::RequestApproval(Only(RequestApproval {
+    let ask = ReviewCommand::RequestApproval(RequestApproval {
         video: video_id(1),
         reviewer: Reviewer::Person(person(REVIEWER)),
         name: String::new(),
         is_asked: true,
-    }));
+    });
     world.by(EDITOR, Command::Review(ask)).expect("asked");
     world.check(&[(REVIEWER, &[Concern::Asked])]);
     let yes = verdict(1, Some(Decision::Approved));
@@ -182,10 +180,8 @@ fn only_members_are_mentioned_and_the_longest_name_counts() {
     ] {
         world.people(UserCommand::ChangeUser(ChangeUser {
             person: person(number),
-            name: None,
             full_name: Some(name.to_owned()),
-            is_admin: None,
-            is_disabled: None,
+            ..Default::default()
         }));
     }
     let text = "see @ana maria sol";

@@ -17,7 +17,7 @@ use catalog::upload::offline::{
 };
 use catalog::{Catalog, Command, Reply};
 use protocol::codec;
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId, ProjectId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -73,8 +73,8 @@ fn place(path: &str) -> Place {
         card: card_id(1),
         name: "A001".to_owned(),
         path: path.to_owned(),
-        files: Since(None),
-        expected: Since::default(),
+        files: None,
+        expected: Default::default(),
     }
 }
 
@@ -119,7 +119,7 @@ fn sync(world: &mut World, file: File) -> Reply {
 }
 
 fn trash(command: TrashCommand) -> Command {
-    Command::Trash(Only(command))
+    Command::Trash(command)
 }
 
 fn open(world: &mut World) {
@@ -129,7 +129,7 @@ fn open(world: &mut World) {
         filename: "1.mov".to_owned(),
         size_bytes: file(1).size_bytes,
         node: NodeId(1),
-        sequence: Since(None),
+        ..Default::default()
     };
     let open = open.into_command(None, file(1).token);
     world.by(EDITOR, open).expect("an editor can upload");
@@ -174,7 +174,7 @@ fn an_upload_is_imported_once_whatever_the_catalogue_knew() {
         assert_eq!(sync(&mut world, file(1)), Reply::Done);
         assert_eq!(sync(&mut world, file(1)), Reply::Already);
         let video = world.catalog.video(video_id(1)).unwrap();
-        assert_eq!((video.blob, *video.project), (Some(blob(1)), project(1)));
+        assert_eq!((video.blob, video.project), (Some(blob(1)), project(1)));
         assert!(video.copies.contains(&NodeId(1)));
         assert_eq!(world.catalog.videos().count(), 1);
         assert_eq!(world.catalog.jobs().count(), 1);
@@ -269,13 +269,13 @@ fn a_token_keeps_its_quota_when_its_secret_is_rotated() {
             token: blob(50),
             name: "robot".to_owned(),
             quota_bytes: Some(quota_bytes),
-            scope: Since(None),
+            ..Default::default()
         });
-        let rotate = AccessCommand::ReplaceSecret(Only(ReplaceSecret {
+        let rotate = AccessCommand::ReplaceSecret(ReplaceSecret {
             name: "robot".to_owned(),
             token: blob(51),
             previous_until: at_ms(0),
-        }));
+        });
         for command in [create, rotate] {
             world.apply(None, Command::Access(command)).unwrap();
         }
@@ -317,7 +317,7 @@ fn an_upload_to_a_removed_project_is_restored_to_the_default_project() {
     sync(&mut world, file(1));
     (world.by(ADMIN, trash(TrashCommand::Restore { video }))).unwrap();
     let video = world.catalog.video(video).unwrap();
-    assert_eq!(*video.project, ProjectId::LIBRARY);
+    assert_eq!(video.project, ProjectId::LIBRARY);
 }
 
 #[test]
@@ -343,7 +343,7 @@ fn a_recording_is_never_replaced_but_an_older_sidecar_file_is() {
 /// Reports that the client's `INDEX.XML` has the content `number`.
 fn report(world: &mut World, number: u64, at: Timestamp) {
     let place = Place {
-        expected: Since(Some(blob(number))),
+        expected: Some(blob(number)),
         ..place("INDEX.XML")
     };
     let node = NodeId(1);
@@ -370,7 +370,7 @@ fn the_same_content_at_the_same_path_is_merged() {
         let same = Item::File(File {
             blob: Some(blob(1)),
             place: Some(Place {
-                files: Since(Some(3)),
+                files: Some(3),
                 ..place(path)
             }),
             ..file(2)
@@ -382,7 +382,7 @@ fn the_same_content_at_the_same_path_is_merged() {
             (catalog.cards().count(), catalog.references(&blob(1))),
             (1, 1)
         );
-        assert_eq!(*catalog.card(card_id(1)).unwrap().files, Some(3));
+        assert_eq!(catalog.card(card_id(1)).unwrap().files, Some(3));
         assert_eq!(catalog.merged_into(video_id(2)), Some(video_id(1)));
         assert_eq!(
             catalog.video(video_id(1)).unwrap().copies,
@@ -463,7 +463,7 @@ fn only_the_missing_units_are_queued() {
     let adopted = catalog.generation(planned.id).unwrap();
     assert_eq!(adopted.audio_kbps, planned.audio_kbps);
     assert_eq!(adopted.pieces, planned.pieces);
-    assert_eq!(*adopted.rendered_offline_on, Some(NodeId(1)));
+    assert_eq!(adopted.rendered_offline_on, Some(NodeId(1)));
     let is_rendered = |state: &&UnitState| matches!(state, UnitState::Rendered { .. });
     let rendered = adopted.units.values().filter(is_rendered).count();
     assert_eq!(rendered, planned.units.len() - 2);
@@ -477,12 +477,12 @@ fn only_the_missing_units_are_queued() {
 fn an_adoption_in_several_steps_delays_the_jobs_and_keeps_the_video_playable() {
     let mut world = studio();
     let item = Item::File(rendered(&world.catalog, 1501, 0));
-    let Command::Offline(Only(steps)) = item.commands(NodeId(1), true, true).remove(0) else {
+    let Command::Offline(steps) = item.commands(NodeId(1), true, true).remove(0) else {
         panic!("another command");
     };
     assert_eq!(steps.len(), 3);
     for step in steps.into_iter().take(2) {
-        (world.apply(None, Command::Offline(Only(vec![step])))).unwrap();
+        (world.apply(None, Command::Offline(vec![step]))).unwrap();
         let mut view = world.catalog.clone();
         let until = view.at() + ADOPT_WITHIN;
         assert!(view.jobs().count() > 0 && view.jobs().all(|job| job.not_before == until));
@@ -555,8 +555,7 @@ fn a_session_syncs_once_and_only_with_an_unchanged_password() {
             person: person(EDITOR),
             label: "Firefox".to_owned(),
             valid_until: at_ms(1000),
-            is_by_directory: false,
-            sso_session: Since(None),
+            ..Default::default()
         },
         password: SignIn::fingerprint(world.catalog.person(person(EDITOR)).unwrap()).unwrap(),
         at: at_ms(0),
@@ -578,7 +577,7 @@ fn a_session_syncs_once_and_only_with_an_unchanged_password() {
 fn an_import_repairs_a_lost_original_instead_of_adding_a_video() {
     let mut world = studio();
     complete_elsewhere(&mut world, 2);
-    let remove = ClusterCommand::RemoveLostNode(Only(NodeId(2)));
+    let remove = ClusterCommand::RemoveLostNode(NodeId(2));
     world.apply(None, Command::Cluster(remove)).unwrap();
     let catalog = &world.catalog;
     assert!(catalog.lacks_original(catalog.video(video_id(1)).unwrap()));

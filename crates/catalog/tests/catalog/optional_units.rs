@@ -7,7 +7,7 @@ use catalog::library::video::Status;
 use catalog::playback::DeliveryCommand;
 use catalog::render::job::{Job, Kind, State};
 use protocol::failure::FailureClass;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::job::Unit;
 use protocol::media::probe::SubtitleTrack;
@@ -24,10 +24,10 @@ impl Cluster {
         let node = Box::new(node(1));
         cluster.apply(Command::AnnounceNode { node });
         for to in 2..=level {
-            cluster.apply(Command::RaiseLevel(Only(RaiseLevel {
+            cluster.apply(Command::RaiseLevel(RaiseLevel {
                 to: FormatLevel::new(to),
                 nodes: [NodeId(1)].into(),
-            })));
+            }));
         }
         let mut found = probe(640, 360, 50, true);
         found.subtitles.push(SubtitleTrack {

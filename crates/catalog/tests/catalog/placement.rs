@@ -14,7 +14,7 @@ use catalog::placement::{MarkDamaged, RetireCopy, SafetyFilter, SiteRulesChange}
 use catalog::render::job::Phase;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Catalog, Command, Rejection, Reply};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::http::cluster::node::NodeRemoval;
 use protocol::http::library::original::{CopyShortfall, OriginalSafety, SafetyState};
 use protocol::id::{NodeId, ProjectId};
@@ -66,7 +66,7 @@ impl Studio {
     }
 
     fn users(&mut self, command: UserCommand) -> Result<Reply, Rejection> {
-        self.apply(Command::People(Only(command)))
+        self.apply(Command::People(command))
     }
 
     fn cluster(&mut self, command: ClusterCommand) -> Result<Reply, Rejection> {
@@ -77,11 +77,11 @@ impl Studio {
         let set = |sites: &[&str]| sites.iter().copied().map(str::to_owned).collect();
         self.users(UserCommand::ChangeProject(ChangeProject {
             project: ProjectId::LIBRARY,
-            sites: Since(SiteRulesChange {
+            sites: SiteRulesChange {
                 originals: Some(set(required)),
                 excluded: Some(set(excluded)),
                 renditions: None,
-            }),
+            },
             ..ChangeProject::default()
         }))
     }
@@ -94,17 +94,17 @@ impl Studio {
 
     fn damage(&mut self, node: u64) {
         let (node, blobs) = (NodeId(node), vec![blob(1)]);
-        let mark = ClusterCommand::MarkDamaged(Only(MarkDamaged { node, blobs }));
+        let mark = ClusterCommand::MarkDamaged(MarkDamaged { node, blobs });
         self.cluster(mark).expect("a valid copy");
     }
 
     fn retire(&mut self, node: u64, keepers: &[u64]) -> bool {
-        let retire = ClusterCommand::RetireCopy(Only(RetireCopy {
+        let retire = ClusterCommand::RetireCopy(RetireCopy {
             video: video_id(1),
             blob: blob(1),
             node: NodeId(node),
             keepers: keepers.iter().copied().map(NodeId).collect(),
-        }));
+        });
         self.cluster(retire).is_ok()
     }
 
@@ -120,7 +120,7 @@ impl Studio {
 
     fn report_ca_key(&mut self, node: u64) {
         let (node, holds) = (NodeId(node), true);
-        let report = ClusterCommand::HoldsCaKey(Only(HoldsCaKey { node, holds }));
+        let report = ClusterCommand::HoldsCaKey(HoldsCaKey { node, holds });
         self.cluster(report).expect("a member");
     }
 
@@ -128,7 +128,7 @@ impl Studio {
         let node = NodeId(1);
         let refused = self.cluster(ClusterCommand::RemoveNode { node });
         assert!(refused.is_err_and(|why| why.to_string().contains("--lost")));
-        let remove = ClusterCommand::RemoveLostNode(Only(node));
+        let remove = ClusterCommand::RemoveLostNode(node);
         self.cluster(remove).expect("the node is lost");
     }
 
@@ -274,7 +274,7 @@ fn a_pool_token_is_outdated_once_the_voters_in_it_are_gone() {
             token: blob(9),
             expires_at: None,
         };
-        studio.apply(Command::Pool(Only(create))).unwrap();
+        studio.apply(Command::Pool(create)).unwrap();
         let new = Box::new(node(4));
         studio.apply(Command::AnnounceNode { node: new }).unwrap();
         studio.copy(4);
@@ -342,8 +342,8 @@ fn uploading_a_lost_original_repairs_its_video() {
         card: card_id(1),
         name: "A001".to_owned(),
         path: "a.mov".to_owned(),
-        files: Since(None),
-        expected: Since::default(),
+        files: None,
+        expected: Default::default(),
     };
     let video = Some(video_id(2));
     let file = Command::Card(CardCommand::File(AddFile { video, place }));

@@ -65,7 +65,7 @@ impl Cluster {
                 filename: format!("{number}.mp4"),
                 size_bytes: 1000,
                 node: NodeId(1),
-                sequence: protocol::format_level::Since(None),
+                ..Default::default()
             }));
             self.apply(Command::CompleteUpload(CompleteUpload {
                 upload,

@@ -7,7 +7,7 @@ use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Stamp};
 use proptest::prelude::*;
 use protocol::codec;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::time::Span;
 use testkit::world::{World, at_ms, bytes_of, some_command};
 
@@ -79,7 +79,7 @@ proptest! {
             let before: Vec<Record> = world.catalog.records().collect();
             let at = world.catalog.at();
             for command in [TrashCommand::Put { video }, TrashCommand::Restore { video }] {
-                prop_assert!(world.apply(at, Command::Trash(Only(command))).reply.is_ok());
+                prop_assert!(world.apply(at, Command::Trash(command)).reply.is_ok());
                 world.assert_invariants();
                 let is_back = command == TrashCommand::Restore { video };
                 prop_assert_eq!(world.catalog.video(video).is_some(), is_back);
@@ -162,7 +162,7 @@ fn a_broken_catalogue_is_noticed() {
         filename: "a.mp4".to_owned(),
         size_bytes: 1,
         node: protocol::id::NodeId(1),
-        sequence: protocol::format_level::Since(None),
+        ..Default::default()
     });
     world.apply(at_ms(0), open);
     world.assert_invariants();

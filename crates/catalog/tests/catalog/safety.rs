@@ -20,7 +20,7 @@ use catalog::review::review_link::{ShareCommand, ShareItem};
 use catalog::review::version::AddVersion;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Command, Rejection, Reply};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{GuestId, ProjectId, StackId, StrokeId, VideoId};
 use protocol::preset::Lut;
 use protocol::review_link::{Point, Shape};
@@ -83,11 +83,8 @@ impl Studio {
             share: new.share,
             guest: GuestId::derived(at_ms(0), 1, 1),
         };
-        self.by(
-            EDITOR,
-            Command::Share(Only(ShareCommand::Create(Box::new(new)))),
-        )
-        .expect("accepted");
+        self.by(EDITOR, Command::Share(ShareCommand::Create(Box::new(new))))
+            .expect("accepted");
         Actor {
             who,
             project: project(OPEN),
@@ -96,15 +93,15 @@ impl Studio {
 
     fn token(&mut self, by: Option<Actor>, of: u64) -> Result<Actor, Rejection> {
         let projects = Some([(project(of), AccessLevel::Editor)].into());
-        let scope = Since(Some(Scope {
+        let scope = Some(Scope {
             projects,
             valid_until: None,
-        }));
+        });
         let create = CreateApiToken {
             token: blob(7),
             name: "robot".to_owned(),
-            quota_bytes: None,
             scope,
+            ..Default::default()
         };
         self.apply(by, Command::Access(AccessCommand::CreateToken(create)))?;
         Ok(Actor {
@@ -115,11 +112,11 @@ impl Studio {
 }
 
 fn trash(command: TrashCommand) -> Command {
-    Command::Trash(Only(command))
+    Command::Trash(command)
 }
 
 fn people(command: UserCommand) -> Command {
-    Command::People(Only(command))
+    Command::People(command)
 }
 
 fn move_to(video: VideoId, to: u64) -> Command {
@@ -138,8 +135,7 @@ fn reply() -> Command {
         comment: comment_id(1),
         marker: marker_id(1),
         text: "Internal".to_owned(),
-        author: String::new(),
-        is_shared: Since(false),
+        ..Default::default()
     }))
 }
 
@@ -150,11 +146,11 @@ fn delete_comment() -> Command {
 }
 
 fn renew() -> Command {
-    Command::Access(AccessCommand::ReplaceSecret(Only(ReplaceSecret {
+    Command::Access(AccessCommand::ReplaceSecret(ReplaceSecret {
         name: "robot".to_owned(),
         token: blob(8),
         previous_until: at_ms(0),
-    })))
+    }))
 }
 
 fn drawing(number: u64, points: usize) -> Draw {
@@ -246,8 +242,8 @@ fn an_empty_card_file_needs_the_permission_to_edit_and_replaces_no_recording() {
         let raw = studio.upload(OPEN, Some("A001.braw"));
         let empty = |path: &str| {
             let place = Place {
-                files: Since(None),
-                expected: Since::default(),
+                files: None,
+                expected: Default::default(),
                 card: card_id(OPEN),
                 name: "card".to_owned(),
                 path: path.to_owned(),
@@ -271,7 +267,7 @@ fn a_guest_who_deletes_a_comment_leaves_the_replies_of_the_team() {
         studio.must(guest, delete_comment());
         let kept = studio.catalog.marker(marker_id(1)).unwrap();
         assert_eq!(
-            (kept.text.as_str(), *kept.is_shared),
+            (kept.text.as_str(), kept.is_shared),
             (WITHDRAWN_TEXT, false)
         );
         assert!(studio.catalog.comment(comment_id(1)).is_some());
@@ -280,7 +276,7 @@ fn a_guest_who_deletes_a_comment_leaves_the_replies_of_the_team() {
             studio
                 .by(
                     MANAGER,
-                    trash(TrashCommand::RestoreThread(Only((video, marker_id(1))))),
+                    trash(TrashCommand::RestoreThread(video, marker_id(1))),
                 )
                 .unwrap();
             assert_eq!(studio.catalog.marker(marker_id(1)).unwrap().text, "n1x");
@@ -297,7 +293,7 @@ fn a_deleted_thread_can_be_restored_and_is_kept_by_a_lock() {
     studio.by(EDITOR, reply()).unwrap();
     studio.by(MANAGER, delete_comment()).unwrap();
     assert!(studio.catalog.comment(comment_id(1)).is_none());
-    let thread = Only((video, marker_id(1)));
+    let thread = (video, marker_id(1));
     assert!(
         studio
             .by(MANAGER, trash(TrashCommand::DeleteThread(thread)))
@@ -323,26 +319,21 @@ fn a_stack_moves_whole_and_a_move_back_restores_bins_and_links() {
             stack: StackId::derived(at_ms(0), 1, 1),
         };
         studio
-            .by(
-                EDITOR,
-                Command::Review(ReviewCommand::AddVersion(Only(add))),
-            )
+            .by(EDITOR, Command::Review(ReviewCommand::AddVersion(add)))
             .unwrap();
     }
     let bin = CreateBin {
         bin: bin_id(1),
         name: "Selects".to_owned(),
-        parent: Since(None),
+        ..Default::default()
     };
     studio
         .by(EDITOR, Command::Review(ReviewCommand::CreateBin(bin)))
         .unwrap();
     let labels = SetLabels {
         videos: videos.into(),
-        add_tags: Vec::new(),
-        remove_tags: Vec::new(),
         add_bins: vec![bin_id(1)],
-        remove_bins: Vec::new(),
+        ..Default::default()
     };
     studio
         .by(EDITOR, Command::Review(ReviewCommand::Label(labels)))
@@ -432,7 +423,7 @@ fn a_manager_of_the_library_sees_no_entries_about_the_cluster() {
         set.project = ProjectId::LIBRARY;
         studio.people(UserCommand::SetMember(set));
         studio
-            .by(ADMIN, Command::AuditCommand(Only(AuditCommand::Backup)))
+            .by(ADMIN, Command::AuditCommand(AuditCommand::Backup))
             .unwrap();
         let lut = Box::new(Lut {
             name: "day".to_owned(),
@@ -455,7 +446,7 @@ fn a_large_lut_is_authorised_and_logged_like_a_small_one() {
         table: vec![60_000; 33 * 33 * 33 * 3],
     };
     for part in lut.parts() {
-        let save = Command::Proxy(ProxyCommand::SaveLutPart(Only(part)));
+        let save = Command::Proxy(ProxyCommand::SaveLutPart(part));
         assert!(is_denied(&studio.by(MANAGER, save.clone())));
         studio.by(ADMIN, save).unwrap();
     }
@@ -514,7 +505,7 @@ fn drawings_are_limited_per_video_and_a_refused_one_takes_its_comment_along() {
         let mut add = |number, points| {
             let addition =
                 Addition::Marker(new_marker(number, video), vec![drawing(number, points)]);
-            studio.by(REVIEWER, Command::Add(Only(vec![addition])))
+            studio.by(REVIEWER, Command::Add(vec![addition]))
         };
         assert!(add(0, 0).is_err());
         let fit = (POINTS_PER_VIDEO_MAX / 8_000) as u64;
@@ -543,7 +534,7 @@ fn sidecar_files_move_with_their_video() {
         let [video, own, other] =
             ["C01.mov", "C01M01.xml", "C010.xml"].map(|path| studio.upload(OPEN, Some(path)));
         studio.by(MANAGER, move_to(video, SEALED)).unwrap();
-        let projects = [own, other].map(|id| *studio.catalog.video(id).unwrap().project);
+        let projects = [own, other].map(|id| studio.catalog.video(id).unwrap().project);
         assert_eq!(projects, [project(SEALED), project(OPEN)]);
     }
 }
@@ -558,7 +549,7 @@ fn a_link_to_the_newest_version_outlives_the_version_that_it_was_created_for() {
         onto,
         stack: StackId::derived(at_ms(0), 1, 1),
     };
-    studio.must(None, Command::Review(ReviewCommand::AddVersion(Only(add))));
+    studio.must(None, Command::Review(ReviewCommand::AddVersion(add)));
     studio.must(None, Command::DeleteVideo { video: onto });
     let link = studio.catalog.shares().next().unwrap();
     assert_eq!(studio.catalog.shared(link), [(video, None)]);
@@ -573,7 +564,7 @@ fn purging_the_newest_version_leaves_the_one_before_in_the_library() {
         onto,
         stack: StackId::derived(at_ms(0), 1, 1),
     };
-    studio.must(None, Command::Review(ReviewCommand::AddVersion(Only(add))));
+    studio.must(None, Command::Review(ReviewCommand::AddVersion(add)));
     studio.must(None, trash(TrashCommand::Put { video }));
     studio.must(None, trash(TrashCommand::Delete { video }));
     assert_eq!(catalog::invariant::check(&studio.catalog), []);

@@ -23,7 +23,7 @@ use proptest::prelude::*;
 use protocol::cluster::node_status::PauseReason;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::FailureClass;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::time::{Span, Timestamp};
@@ -616,7 +616,7 @@ fn whatever_nodes_do_all_videos_become_ready() {
             filename: format!("{number}.mp4"),
             size_bytes: 1000,
             node: NodeId(1),
-            sequence: protocol::format_level::Since(None),
+            ..Default::default()
         });
         world.apply(at_ms(0), open).reply.unwrap();
         let complete = Command::CompleteUpload(CompleteUpload {
@@ -708,7 +708,7 @@ fn a_flood_of_renders_does_not_hide_a_probe() {
             filename: "a.mp4".to_owned(),
             size_bytes: 1,
             node: NodeId(1),
-            sequence: protocol::format_level::Since(None),
+            ..Default::default()
         });
         world.apply(at_ms(0), open).reply.unwrap();
         let complete = Command::CompleteUpload(CompleteUpload {
@@ -850,10 +850,10 @@ fn a_piece_needs_its_share_of_the_original() {
     world.catalog = Catalog::from_records(records.collect::<Vec<_>>());
     // At format level 1, nodes fetch the whole file.
     assert_eq!(largest(&world.catalog, Class::Bulk), Some(100));
-    let raise = Command::RaiseLevel(Only(RaiseLevel {
+    let raise = Command::RaiseLevel(RaiseLevel {
         to: FormatLevel::new(2),
         nodes: [NodeId(1)].into(),
-    }));
+    });
     world.apply(at_ms(0), raise).reply.unwrap();
     let largest_piece = largest(&world.catalog, Class::Bulk).unwrap();
     assert!(largest_piece < 10, "{largest_piece}");

@@ -31,7 +31,6 @@ use catalog::upload::resume::{
 };
 use catalog::{Outcome, Rejection, Reply};
 use protocol::failure::FailureClass;
-use protocol::format_level::Since;
 use protocol::id::{ClipId, GenerationId, JobId, NodeId, ProxyId, VideoId};
 use protocol::job::{Priority, Progress, Unit};
 use protocol::marker::Colour;
@@ -231,7 +230,7 @@ fn access_of(words: &[&str]) -> AccessCommand {
             token: token(words[1]),
             name: words[2].to_owned(),
             quota_bytes: quota(3),
-            scope: Since(None),
+            ..Default::default()
         }),
         "revoke" => AccessCommand::RevokeToken {
             name: words[1].to_owned(),
@@ -248,7 +247,7 @@ fn access_of(words: &[&str]) -> AccessCommand {
                 filename: words[4].to_owned(),
                 size_bytes: words[5].parse().expect("a size"),
                 node: node_id(words[6]),
-                sequence: Since(None),
+                ..Default::default()
             },
             key: None,
         }),
@@ -285,7 +284,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             filename: words[3].replace('_', " "),
             size_bytes: words[4].parse().expect("a size"),
             node: node_id(words[5]),
-            sequence: Since(None),
+            ..Default::default()
         }),
         "open-key" => Command::Ingest(IngestCommand::Open(OpenWithKey {
             open: OpenUpload {
@@ -294,7 +293,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
                 filename: words[3].to_owned(),
                 size_bytes: 1000,
                 node: node_id(words[4]),
-                sequence: Since(None),
+                ..Default::default()
             },
             key: file_key(number(words[5])),
         })),
@@ -325,8 +324,8 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         "file" => Command::Card(CardCommand::File(AddFile {
             video: (words[1] != "empty").then(|| video(words[1])),
             place: Place {
-                files: Since(None),
-                expected: Since::default(),
+                files: None,
+                expected: Default::default(),
                 card: card_id(number(words[2])),
                 name: "A001".to_owned(),
                 path: words[3].to_owned(),
@@ -335,9 +334,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         "tag" => Command::Review(ReviewCommand::Label(SetLabels {
             videos: vec![video(words[1])],
             add_tags: vec![words[2].to_owned()],
-            remove_tags: Vec::new(),
-            add_bins: Vec::new(),
-            remove_bins: Vec::new(),
+            ..Default::default()
         })),
         "uncard" => Command::Card(CardCommand::Delete {
             card: card_id(number(words[1])),
@@ -388,7 +385,8 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
                 frames: words
                     .get(4)
                     .map_or(0, |frames| frames.parse().expect("frames")),
-                bad_frames: Since(0),
+                bad_frames: 0,
+                ..Default::default()
             }),
         }),
         "fail" => Command::FailJob(FailJob {
@@ -404,7 +402,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             job: job(world, words[1]),
             epoch: epoch(2),
             reason: "test".to_owned(),
-            node: Since(None),
+            ..Default::default()
         }),
         "retry" => Command::RetryJob {
             job: job(world, words[1]),
@@ -452,6 +450,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             name: words[3].replace('_', " "),
             frames: range(words[4]),
             mode: mode(words[5]),
+            ..Default::default()
         }),
         "name" => Command::ChangeClip(ChangeClip {
             clip: clip(words[1]),
@@ -503,28 +502,18 @@ fn review_command_of(verb: &str, words: &[&str]) -> ReviewCommand {
             colour: Colour::Green,
             text: text(3),
             author: "ruth".to_owned(),
-            is_shared: Since::default(),
-            carried: Since::default(),
+            ..Default::default()
         }),
         "say" => ReviewCommand::ChangeMarker(ChangeMarker {
             marker: marker_id(number(words[0])),
-            frames: None,
-            colour: None,
             text: Some(text(1)),
-            resolved: None,
-            by: String::new(),
-            previous: Since(None),
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         "resolve" => ReviewCommand::ChangeMarker(ChangeMarker {
             marker: marker_id(number(words[0])),
-            frames: None,
-            colour: None,
-            text: None,
             resolved: Some(words.get(1) != Some(&"no")),
             by: "ruth".to_owned(),
-            previous: Since(None),
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         "unpin" => ReviewCommand::DeleteMarker {
             marker: marker_id(number(words[0])),
@@ -534,13 +523,12 @@ fn review_command_of(verb: &str, words: &[&str]) -> ReviewCommand {
             marker: marker_id(number(words[1])),
             text: text(2),
             author: "jan".to_owned(),
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         "correct" => ReviewCommand::ChangeComment(ChangeComment {
-            is_shared: Since(None),
             comment: comment_id(number(words[0])),
             text: text(1),
-            previous: Since(None),
+            ..Default::default()
         }),
         "retract" => ReviewCommand::DeleteComment {
             comment: comment_id(number(words[0])),

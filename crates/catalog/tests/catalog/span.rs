@@ -10,7 +10,7 @@ use catalog::upload::span::SetClipMetadata;
 use catalog::{Catalog, Command};
 use proptest::prelude::*;
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{NodeId, VideoId};
 use protocol::media::FrameRange;
 use protocol::media::probe::Ends;
@@ -76,15 +76,15 @@ impl Card {
     }
 
     fn trash(&mut self, command: TrashCommand) {
-        self.apply(Command::Trash(Only(command)));
+        self.apply(Command::Trash(command));
     }
 
     fn begin(&mut self, number: u64, path: &str) {
         let name = path.rsplit('/').next().expect("a name");
         add(&mut self.world, number, name, 1000);
         let place = Place {
-            files: Since(self.files),
-            expected: Since::default(),
+            files: self.files,
+            expected: Default::default(),
             card: card_id(1),
             name: "A001".to_owned(),
             path: path.to_owned(),
@@ -132,8 +132,8 @@ impl Card {
     fn probe_with(&mut self, job: &Job, ends: Option<Ends>) {
         let inputs = self.world.catalog.inputs_of(job).count() as u64;
         let mut found = probe(1920, 1080, FRAMES * inputs, true);
-        found.found.ends = Since(ends.filter(|_| inputs == 1));
-        found.found.parts = Since(u32::try_from(inputs - 1).expect("few"));
+        found.found.ends = ends.filter(|_| inputs == 1);
+        found.found.parts = u32::try_from(inputs - 1).expect("few");
         self.assign(job);
         self.apply(Command::FinishJob(FinishJob {
             job: job.id,
@@ -177,6 +177,7 @@ impl Card {
             name: "select".to_owned(),
             frames: FrameRange { start: 10, end: 20 },
             mode: Mode::Encode,
+            ..Default::default()
         }));
     }
 }
@@ -247,7 +248,7 @@ fn a_cancelled_join_can_be_retried_from_any_file() {
         assert_eq!(card.queued_probes().count(), 0);
         let warning = card.video(3).span().warning.as_deref();
         assert!(warning.is_some_and(|text| text.contains("`reelmesh render`")));
-        let retry = DeliveryCommand::RetryJoin(Only(video_id(number)));
+        let retry = DeliveryCommand::RetryJoin(video_id(number));
         card.apply(Command::Delivery(retry));
         card.probe_all();
         assert_eq!(card.parts(1), ids(&[2, 3]));
@@ -268,7 +269,7 @@ fn a_probe_that_lacks_a_file_joins_nothing() {
     let mut card = Card::joining();
     let job = card.probe_of(1);
     let mut found = probe(1920, 1080, 2 * FRAMES, true);
-    found.found.parts = Since(1);
+    found.found.parts = 1;
     card.assign(&job);
     card.apply(Command::FinishJob(FinishJob {
         job: job.id,
@@ -327,14 +328,14 @@ fn a_p2_clip_waits_for_the_audio_that_its_metadata_lists() {
     card.probe_all();
     let unread = card.world.catalog.unread_clip_metadata();
     assert_eq!(unread.map(|file| file.id).collect::<Vec<_>>(), ids(&[2]));
-    card.apply(Command::ClipMetadata(Only(SetClipMetadata {
+    card.apply(Command::ClipMetadata(SetClipMetadata {
         file: video_id(2),
         metadata: ClipMetadata {
             clip: Some(1),
             links: Vec::new(),
             audio_files: 2,
         },
-    })));
+    }));
     assert!(card.due_probes().is_empty());
     card.upload(4, "CONTENTS/AUDIO/0001AB01.MXF");
     card.probe_all();
@@ -347,7 +348,7 @@ fn a_part_is_deleted_with_its_video_and_not_before() {
     let (video, part) = (video_id(1), video_id(2));
     card.apply(Command::Card(CardCommand::Delete { card: card_id(1) }));
     card.trash(TrashCommand::Put { video });
-    let put = Command::Trash(Only(TrashCommand::Put { video: part }));
+    let put = Command::Trash(TrashCommand::Put { video: part });
     for command in [put, Command::DeleteVideo { video: part }] {
         assert!(card.world.apply(at_ms(1000), command).reply.is_err());
     }

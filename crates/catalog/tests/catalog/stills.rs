@@ -7,7 +7,7 @@ use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::library::video::Status;
 use catalog::limits::check_supported;
 use catalog::upload::card::{AddFile, CardCommand};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
@@ -25,7 +25,7 @@ fn apply(world: &mut World, command: Command) {
 
 fn raise(world: &mut World, to: FormatLevel) {
     let nodes = [NodeId(1)].into();
-    apply(world, Command::RaiseLevel(Only(RaiseLevel { to, nodes })));
+    apply(world, Command::RaiseLevel(RaiseLevel { to, nodes }));
 }
 
 fn at_level_2() -> World {
@@ -42,8 +42,8 @@ fn put_on_card(world: &mut World, number: u64, card: u64, path: &str) -> bool {
         card: card_id(card),
         name: "A001".to_owned(),
         path: path.to_owned(),
-        files: Since(None),
-        expected: Since::default(),
+        files: None,
+        expected: Default::default(),
     };
     let video = Some(video_id(number));
     let command = CardCommand::File(AddFile { video, place });
@@ -122,6 +122,7 @@ fn a_still_image_gets_no_subclip() {
         name: "Poster".to_owned(),
         frames: FrameRange { start: 0, end: 1 },
         mode: Mode::Smart,
+        ..Default::default()
     });
     let rejection = world.apply(at_ms(1000), create).reply.unwrap_err();
     assert!(rejection.to_string().contains("still image"), "{rejection}");

@@ -13,7 +13,7 @@ use proptest::test_runner::TestRunner;
 use proptest::{option, prop_assert, prop_assert_eq};
 use protocol::cluster::throughput::Processor::{self, Cpu, Gpu};
 use protocol::cluster::throughput::{Product, SourceKind, Throughput};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{JobId, NodeId};
 use protocol::job::Priority;
@@ -342,7 +342,7 @@ fn cluster(level: u8) -> World {
             nodes: [NodeId(1)].into(),
         };
         world
-            .apply(at_ms(0), Command::RaiseLevel(Only(raise)))
+            .apply(at_ms(0), Command::RaiseLevel(raise))
             .reply
             .expect("all nodes support the level");
     }
@@ -365,7 +365,7 @@ fn view_with_gpu(world: &World, state: Option<GpuState>) -> View {
     });
     let now = world.catalog.at();
     let mut reports = fresh_reports(&world.catalog, now);
-    reports.get_mut(&NodeId(1)).expect("node 1 reports").gpus = Since(gpu.into_iter().collect());
+    reports.get_mut(&NodeId(1)).expect("node 1 reports").gpus = gpu.into_iter().collect();
     View::of(&world.catalog, &reports, now)
 }
 
@@ -431,7 +431,7 @@ fn placements_are_recorded_and_explained() {
     let explain = |cpu_speed, gpu_speed, family| {
         let mut view = farm(vec![gpu_node(1, cpu_speed, gpu_speed)], 1);
         view.families = [(video_id(1), [family].into())].into();
-        let placement = Since(Some(placements(&view, at_ms(0))[0].1));
+        let placement = Some(placements(&view, at_ms(0))[0].1);
         let job = Job {
             placement,
             ..jobs[0].clone()

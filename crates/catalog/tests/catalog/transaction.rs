@@ -31,7 +31,7 @@ fn stage(world: &mut World, subclips: u64) -> Command {
         video: video_id(1),
         name: format!("{number:0190}"),
         frames: FrameRange { start: 0, end: 9 },
-        mode: Mode::default(),
+        ..Default::default()
     };
     let commands = (0..subclips).map(create).flat_map(|create| {
         let clip = create.clip;

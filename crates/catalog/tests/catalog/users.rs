@@ -23,7 +23,6 @@ use catalog::review::comment::CreateMarker;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Rejection, Reply, Stamp, invariant};
 use proptest::prelude::*;
-use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, GroupId, NodeId, PersonId, ProjectId, SearchId, VideoId};
 use protocol::role::AccessLevel;
 use testkit::world::{at_ms, bin_id, blob, bytes_of, marker_id, upload_id, video_id};
@@ -53,9 +52,8 @@ pub(crate) fn create(number: u64, is_admin: bool) -> UserCommand {
     UserCommand::CreateUser(CreateUser {
         person: person(number),
         name: format!("person{number}@studio.example"),
-        full_name: String::new(),
         is_admin,
-        invitation: None,
+        ..Default::default()
     })
 }
 
@@ -105,7 +103,7 @@ impl World {
 
     /// Applies a user management command as the node itself, which needs no permission.
     pub(crate) fn people(&mut self, command: UserCommand) {
-        let done = self.apply(None, Command::People(Only(command)));
+        let done = self.apply(None, Command::People(command));
         done.expect("accepted");
     }
 
@@ -120,7 +118,7 @@ impl World {
             filename: format!("{number}.mov"),
             size_bytes: 1,
             node: NodeId(1),
-            sequence: Since(None),
+            ..Default::default()
         });
         self.apply(Some(by), open).expect("opened");
         let complete = Command::CompleteUpload(CompleteUpload {
@@ -219,7 +217,7 @@ fn lists_have_the_videos_of_own_projects() {
         id: group(1),
         name: "Sound".to_owned(),
         members: [person(1)].into(),
-        directory_name: None,
+        ..Default::default()
     };
     world.people(UserCommand::PutGroup {
         group: team.clone(),
@@ -249,19 +247,18 @@ fn unscoped_tokens_see_everything_and_scoped_ones_their_projects() {
         Command::Access(AccessCommand::CreateToken(CreateApiToken {
             token: blob(token),
             name: name.to_owned(),
-            quota_bytes: None,
-            scope: Since(None),
+            ..Default::default()
         }))
     };
     world.apply(None, make(100, "old")).expect("made");
     world.apply(None, make(101, "new")).expect("made");
-    let scope = AccessCommand::SetScope(Only(SetScope {
+    let scope = AccessCommand::SetScope(SetScope {
         name: "new".to_owned(),
         scope: Some(Scope {
             projects: Some([(project(2), AccessLevel::Viewer)].into()),
             valid_until: Some(at_ms(50_000)),
         }),
-    }));
+    });
     world.apply(None, Command::Access(scope)).expect("limited");
     assert_eq!(world.sees(&blob(100)).len(), 2);
     assert_eq!(world.sees(&blob(101)), [video_id(2)]);
@@ -299,7 +296,7 @@ fn sealed_and_closed_projects_are_hidden() {
     assert_eq!(world.sees(&account_of(person(1))), [video_id(1)]);
     world.people(change(None, Some(true)));
     assert_eq!(world.sees(&account_of(person(4))), []);
-    let open = Command::People(Only(change(None, Some(false))));
+    let open = Command::People(change(None, Some(false)));
     assert!(is_denied(&world.by(3, open.clone())));
     assert_eq!(world.by(4, open), Ok(Reply::Done), "its manager opens it");
     assert_eq!(world.sees(&account_of(person(4))), [video_id(1)]);
@@ -317,7 +314,7 @@ fn a_locked_project_keeps_its_originals() {
         })
     };
     world.people(lock(1_000_000));
-    let trash = |command| Command::Trash(Only(command));
+    let trash = |command| Command::Trash(command);
     assert_eq!(
         world.by(3, trash(TrashCommand::Put { video })),
         Ok(Reply::Done)
@@ -328,7 +325,7 @@ fn a_locked_project_keeps_its_originals() {
         let refused = world.by(number, forever.clone()).expect_err("locked");
         assert!(refused.to_string().contains("locked"), "{refused}");
     }
-    let shorter = world.apply(None, Command::People(Only(lock(1))));
+    let shorter = world.apply(None, Command::People(lock(1)));
     assert!(shorter.is_err(), "a lock is only extended");
 }
 
@@ -339,7 +336,7 @@ fn bins_belong_to_a_project() {
         Command::Review(ReviewCommand::CreateBin(CreateBin {
             bin: bin_id(number),
             name: name.to_owned(),
-            parent: Since(None),
+            ..Default::default()
         }))
     };
     assert_eq!(world.by(3, bin(1, "Day 1")), Ok(Reply::Done));
@@ -349,10 +346,8 @@ fn bins_belong_to_a_project() {
     let add = |bin| {
         Command::Review(ReviewCommand::Label(SetLabels {
             videos: vec![video_id(1)],
-            add_tags: Vec::new(),
-            remove_tags: Vec::new(),
             add_bins: vec![bin_id(bin)],
-            remove_bins: Vec::new(),
+            ..Default::default()
         }))
     };
     assert_eq!(world.by(3, add(1)), Ok(Reply::Done));
@@ -371,16 +366,14 @@ fn the_audit_log_records_changes_and_reveals_gaps() {
         frames: protocol::media::FrameRange { start: 0, end: 1 },
         colour: protocol::marker::Colour::Red,
         text: "x".to_owned(),
-        author: String::new(),
-        is_shared: Since::default(),
-        carried: Since::default(),
+        ..Default::default()
     }));
     assert!(
         world.by(2, pin).is_err(),
         "not probed yet, so nothing is written"
     );
     let put = TrashCommand::Put { video: video_id(1) };
-    world.by(4, Command::Trash(Only(put))).expect("deleted");
+    world.by(4, Command::Trash(put)).expect("deleted");
     let entries: Vec<_> = world
         .catalog
         .audit_entries_before(None)
@@ -403,7 +396,7 @@ fn the_audit_log_records_changes_and_reveals_gaps() {
         .expect("one")
         .number;
     let records = world.catalog.records().filter(|record| {
-        !matches!(record, catalog::snapshot::Record::History(Only(entry)) if entry.number == last - 1)
+        !matches!(record, catalog::snapshot::Record::History(entry) if entry.number == last - 1)
     });
     assert_eq!(Catalog::from_records(records).broken_seals(), [last]);
 }
@@ -422,11 +415,11 @@ fn an_invitation_works_once_and_a_new_password_signs_out() {
         })
     };
     let choose = |number| {
-        Command::People(Only(UserCommand::SetPassword(SetPassword {
+        Command::People(UserCommand::SetPassword(SetPassword {
             person: person(number),
             password: "$argon2id$".to_owned(),
             invitation: Some(invitation.hash),
-        })))
+        }))
     };
     let sign_in = |number| {
         UserCommand::SignIn(SignIn {
@@ -434,8 +427,7 @@ fn an_invitation_works_once_and_a_new_password_signs_out() {
             person: person(number),
             label: "Firefox".to_owned(),
             valid_until: at_ms(2_000_000),
-            is_by_directory: false,
-            sso_session: Since(None),
+            ..Default::default()
         })
     };
     world.people(invite(1));
@@ -473,7 +465,7 @@ fn enter(number: u64) -> SsoSignIn {
 #[test]
 fn single_sign_on_adds_users_but_never_takes_over_an_account() {
     let mut world = World::studio();
-    let by_directory = |enter| Command::People(Only(UserCommand::SsoSignIn(enter)));
+    let by_directory = |enter| Command::People(UserCommand::SsoSignIn(enter));
     // An existing account with the same name is not taken over; its owner has to link it first.
     let taken = world.apply(None, by_directory(enter(1)));
     assert!(matches!(taken, Err(Rejection::Exists { .. })), "{taken:?}");
@@ -491,8 +483,8 @@ fn single_sign_on_adds_users_but_never_takes_over_an_account() {
         group: Group {
             id: group(1),
             name: "Sound".to_owned(),
-            members: BTreeSet::new(),
             directory_name: Some("snd".to_owned()),
+            ..Default::default()
         },
     });
     let says = |groups: Option<&[&str]>, is_admin| SsoSignIn {
@@ -532,7 +524,7 @@ fn the_identity_provider_revokes_only_its_own_sessions() {
             label: "Firefox".to_owned(),
             valid_until: at_ms(2_000_000),
             is_by_directory,
-            sso_session: Since(None),
+            ..Default::default()
         })
     };
     world.people(UserCommand::SsoSignIn(enter(9)));
@@ -565,19 +557,17 @@ fn a_project_has_a_quota_and_copies_of_its_own() {
     assert_eq!(world.catalog.copies_in(project(1)), 3);
     assert_eq!(world.catalog.copies_in(project(2)), 2);
     let moved = |from, to| {
-        Command::People(Only(UserCommand::MoveVideos(MoveVideos {
+        Command::People(UserCommand::MoveVideos(MoveVideos {
             videos: vec![video_id(from)],
             to: project(to),
-        })))
+        }))
     };
     let full = world.apply(None, moved(2, 1));
     assert!(matches!(full, Err(Rejection::Limit { .. })), "{full:?}");
     assert_eq!(world.apply(None, moved(1, 1)), Ok(Reply::Already));
     // Videos in the trash don't count towards the quota.
     let put = TrashCommand::Put { video: video_id(1) };
-    world
-        .apply(None, Command::Trash(Only(put)))
-        .expect("deleted");
+    world.apply(None, Command::Trash(put)).expect("deleted");
     assert_eq!(world.apply(None, moved(2, 1)), Ok(Reply::Done));
     world.people(change(0, 0));
     assert_eq!(world.catalog.copies_in(project(1)), 2);
@@ -590,9 +580,7 @@ fn projects_do_not_learn_how_others_write_a_tag() {
         Command::Review(ReviewCommand::Label(SetLabels {
             videos: vec![video_id(video)],
             add_tags: vec![tag.to_owned()],
-            remove_tags: Vec::new(),
-            add_bins: Vec::new(),
-            remove_bins: Vec::new(),
+            ..Default::default()
         }))
     };
     for (video, name) in [(1, "Secret"), (2, "SECRET"), (1, "secret")] {
@@ -619,16 +607,14 @@ fn projects_do_not_learn_how_others_write_a_tag() {
     let both = Command::Review(ReviewCommand::Label(SetLabels {
         videos: vec![video_id(3), video_id(4)],
         add_tags: vec!["seCRet".to_owned()],
-        remove_tags: Vec::new(),
-        add_bins: Vec::new(),
-        remove_bins: Vec::new(),
+        ..Default::default()
     }));
     world.apply(None, both).expect("labelled");
     assert_eq!([tags(&world, 3), tags(&world, 4)], [["Secret"], ["SECRET"]]);
     let put = TrashCommand::Put { video: video_id(3) };
     let restore = TrashCommand::Restore { video: video_id(3) };
     for command in [put, restore] {
-        let command = Command::Trash(Only(command));
+        let command = Command::Trash(command);
         world.apply(None, command).expect("deleted and restored");
     }
     assert_eq!(tags(&world, 3), ["Secret"]);
@@ -648,7 +634,7 @@ fn no_project_hides_the_waiting_jobs_of_another_one() {
     let of_project = |world: &World, most| {
         let jobs = world.catalog.waiting_jobs(Class::Interactive, most);
         let videos = jobs.filter_map(|job| world.catalog.video(job.video));
-        let projects: Vec<_> = videos.map(|video| *video.project).collect();
+        let projects: Vec<_> = videos.map(|video| video.project).collect();
         [1, 2].map(|one| projects.iter().filter(|of| **of == project(one)).count())
     };
     assert_eq!(of_project(&world, 8), [4, 1]);
@@ -664,18 +650,18 @@ fn no_project_hides_the_waiting_jobs_of_another_one() {
 fn saved_searches_belong_to_a_project() {
     let mut world = World::studio();
     let save = |number, name: &str| {
-        Command::Review(ReviewCommand::SaveSearch(Only(SaveSearch {
+        Command::Review(ReviewCommand::SaveSearch(SaveSearch {
             search: SearchId::derived(at_ms(0), number, 30),
             name: name.to_owned(),
             query: "q=night".to_owned(),
-        })))
+        }))
     };
     assert_eq!(world.by(EDITOR + 1, save(1, "Night")), Ok(Reply::Done));
     assert!(is_denied(&world.by(EDITOR - 1, save(2, "Day"))));
     let same = world.by(EDITOR + 1, save(2, "nIGHT"));
     assert!(matches!(same, Err(Rejection::Exists { .. })), "{same:?}");
     let delete = |number| {
-        let search = Only(SearchId::derived(at_ms(0), number, 30));
+        let search = SearchId::derived(at_ms(0), number, 30);
         Command::Review(ReviewCommand::DeleteSearch { search })
     };
     assert!(world.by(EDITOR + 1, delete(2)).is_err());
@@ -721,7 +707,7 @@ fn an_upload_of_a_user_who_lost_access_goes_to_the_trash() {
                 filename: format!("{number}.mov"),
                 size_bytes: 1,
                 node: NodeId(1),
-                sequence: Since(None),
+                ..Default::default()
             },
             key: None,
         }))
@@ -757,8 +743,7 @@ fn a_restored_backup_has_no_sessions() {
         person: person(1),
         label: "Firefox".to_owned(),
         valid_until: at_ms(2_000_000),
-        is_by_directory: false,
-        sso_session: Since(None),
+        ..Default::default()
     }));
     let is_in = |catalog: &Catalog| catalog.authenticate(&blob(60), at_ms(0)).is_some();
     assert!(is_in(&world.catalog));
@@ -772,14 +757,15 @@ fn bins_are_inside_each_other() {
         Command::Review(ReviewCommand::CreateBin(CreateBin {
             bin: bin_id(number),
             name: name.to_owned(),
-            parent: Since(parent.map(bin_id)),
+            parent: parent.map(bin_id),
+            ..Default::default()
         }))
     };
     let into = |number, parent: Option<u64>| {
-        Command::Review(ReviewCommand::MoveBin(Only(MoveBin {
+        Command::Review(ReviewCommand::MoveBin(MoveBin {
             bin: bin_id(number),
             parent: parent.map(bin_id),
-        })))
+        }))
     };
     for (number, name, parent) in [
         (1, "Day 1", None),
@@ -795,10 +781,8 @@ fn bins_are_inside_each_other() {
     assert_eq!(world.by(3, into(2, Some(1))), Ok(Reply::Done));
     let label = Command::Review(ReviewCommand::Label(SetLabels {
         videos: vec![video_id(1)],
-        add_tags: Vec::new(),
-        remove_tags: Vec::new(),
         add_bins: vec![bin_id(4)],
-        remove_bins: Vec::new(),
+        ..Default::default()
     }));
     assert_eq!(world.by(3, label), Ok(Reply::Done));
     let query = |bin| VideoQuery {
@@ -826,7 +810,7 @@ fn archiving_audit_log_entries_keeps_the_hash_chain_intact() {
         entries.next().expect("one").number
     };
     let last = newest(&world);
-    let archive = |last| Command::AuditCommand(Only(AuditCommand::Archived { last }));
+    let archive = |last| Command::AuditCommand(AuditCommand::Archived { last });
     assert_eq!(world.apply(None, archive(last - 2)), Ok(Reply::Done));
     assert_eq!(world.apply(None, archive(last - 2)), Ok(Reply::Already));
     assert_eq!(world.catalog.audit_entries_before(None).count(), 2);
@@ -854,10 +838,9 @@ fn some_command((verb, pick, twist): (u8, u8, u8)) -> UserCommand {
         0 | 1 => create(id, twist.is_multiple_of(2)),
         2 => UserCommand::ChangeUser(ChangeUser {
             person: person(id),
-            name: None,
-            full_name: None,
             is_admin: flag(0),
             is_disabled: flag(2),
+            ..Default::default()
         }),
         3 => UserCommand::RemoveUser { person: person(id) },
         4 => UserCommand::CreateProject(CreateProject {
@@ -873,6 +856,7 @@ fn some_command((verb, pick, twist): (u8, u8, u8)) -> UserCommand {
                 name: format!("Group {of}"),
                 members: (0..id).map(person).collect(),
                 directory_name: twist.is_multiple_of(2).then(|| format!("group{of}")),
+                ..Default::default()
             },
         },
         7 => UserCommand::SetMember(SetMember {
@@ -902,7 +886,7 @@ proptest! {
     ) {
         let (mut world, mut other) = (World::default(), World::default());
         for step in steps {
-            let command = Command::People(Only(some_command(step)));
+            let command = Command::People(some_command(step));
             drop(world.apply(None, command.clone()));
             drop(other.apply(None, command));
             let mut people = world.catalog.people();

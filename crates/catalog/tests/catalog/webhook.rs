@@ -12,7 +12,6 @@ use catalog::notify::webhook::{
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeMarker, CreateMarker};
 use catalog::{Catalog, Command, Rejection, Reply, Stamp};
-use protocol::format_level::{Only, Since};
 use protocol::id::{MessageId, NodeId, WebhookId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -40,7 +39,7 @@ fn create(number: u64, of: Option<u64>) -> Command {
 }
 
 fn notify(command: NotifyCommand) -> Command {
-    Command::Notify(Only(command))
+    Command::Notify(command)
 }
 
 fn turn(number: u64, is_on: bool) -> Command {
@@ -61,21 +60,17 @@ fn pin(number: u64, video: u64, text: &str) -> Command {
         colour: Colour::Red,
         text: text.to_owned(),
         author: "Ana".to_owned(),
-        is_shared: Since::default(),
-        carried: Since::default(),
+        ..Default::default()
     }))
 }
 
 fn change_marker(number: u64, text: Option<&str>, resolved: Option<bool>) -> Command {
     Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
         marker: marker_id(number),
-        frames: None,
-        colour: None,
         text: text.map(str::to_owned),
         resolved,
         by: "Jan".to_owned(),
-        previous: Since::default(),
-        is_shared: Since::default(),
+        ..Default::default()
     }))
 }
 
@@ -192,8 +187,8 @@ fn a_webhook_receives_the_events_of_its_project_in_order() {
     studio.answer(200);
     studio.answer(200);
     let video = video_id(1);
-    studio.done(Command::Trash(Only(TrashCommand::Put { video })));
-    studio.done(Command::Trash(Only(TrashCommand::Restore { video })));
+    studio.done(Command::Trash(TrashCommand::Put { video }));
+    studio.done(Command::Trash(TrashCommand::Restore { video }));
     assert_eq!(studio.waiting(), []);
 }
 
@@ -307,7 +302,7 @@ fn addresses_are_those_of_the_web_and_never_logged() {
     let mut studio = Studio::new();
     assert!(!format!("{:?}", create(1, None)).contains("secret/path"));
     for bad in ["", "ftp://a/b", "https://", "https:///x", "file:///etc"] {
-        let Command::Notify(Only(NotifyCommand::CreateWebhook(mut new))) = create(1, None) else {
+        let Command::Notify(NotifyCommand::CreateWebhook(mut new)) = create(1, None) else {
             unreachable!()
         };
         new.url = TargetUrl(bad.to_owned());

@@ -4,7 +4,6 @@ use std::fs;
 use std::path::Path;
 
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::Since;
 use protocol::id::BlobHash;
 use protocol::media::manifest::{
     Cell, KeyframeRange, Manifest, Object, PeakLevel, Peaks, Segment, Sheet, Still, Track,
@@ -33,8 +32,8 @@ fn renditions() -> Vec<Rendition> {
             name: name.to_owned(),
             resolution: Resolution { width, height },
             video_kbps: 500,
-            skipped: Since(0),
-            codec: Since::default(),
+            skipped: 0,
+            codec: Default::default(),
         })
         .collect()
 }
@@ -634,7 +633,7 @@ fn on_demand(step: u8, start: u64, lengths: &[u32]) -> Result<Manifest, Error> {
         unreachable!()
     };
     task.renditions.truncate(1);
-    task.renditions[0].skipped = Since((step - 1).into());
+    task.renditions[0].skipped = (step - 1).into();
     (task.frames.start, task.cuts, task.keys) = (2, vec![2, 4], vec![2, 4]);
     (task.by_index, task.urgency) = (true, Urgency::Requested);
     let (folder, rendition) = (tempfile::tempdir().expect("a folder"), &task.renditions[0]);

@@ -48,7 +48,7 @@ pub(crate) fn software(
     keys: KeyframeInterval,
     threads: u16,
 ) -> String {
-    match *rendition.codec {
+    match rendition.codec {
         VideoCodec::H264 => x264(index, rendition, keys, threads),
         VideoCodec::Av1 => svt_av1(index, rendition, keys),
     }

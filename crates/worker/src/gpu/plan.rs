@@ -132,16 +132,16 @@ fn decoder<'a>(
     gpu: &'a Gpu,
     deinterlaces: bool,
 ) -> Result<&'a Decoder, String> {
-    let codec = codec::VideoCodec::named(&video.codec).map_or(&*video.codec, |codec| codec.name);
+    let codec = codec::VideoCodec::named(&video.codec).map_or(&video.codec, |codec| codec.name);
     let size = video.coded;
     let format = (codec, video.bit_depth, &video.chroma);
     let mut decoders = gpu.decoders.iter();
-    let found = decoders.find(|it| (&*it.codec, it.bit_depth, &it.chroma) == format);
+    let found = decoders.find(|it| (&it.codec, it.bit_depth, &it.chroma) == format);
     let found = found.ok_or_else(|| {
         let source = source_name(codec, video.bit_depth, &video.chroma);
         format!("the GPU has no decoder for {source}")
     })?;
-    if *video.alpha != Alpha::None {
+    if video.alpha != Alpha::None {
         return Err("it has an alpha channel".to_owned());
     }
     let max = found.size_max;
@@ -270,7 +270,7 @@ fn encoders<'a>(
     let mut free = encoder.map_or(0, |encoder| encoder.sessions);
     let assign = |rendition: &Rendition| {
         let is_supported =
-            *rendition.codec == VideoCodec::H264 && supports_size(rendition.resolution);
+            rendition.codec == VideoCodec::H264 && supports_size(rendition.resolution);
         if !is_supported {
             return None;
         }

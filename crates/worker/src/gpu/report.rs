@@ -3,7 +3,6 @@
 use std::time::Instant;
 
 use protocol::failure::Failure;
-use protocol::format_level::Since;
 use protocol::gpu::{Comparison, Gpu, Stages};
 use protocol::media::manifest::Track;
 use protocol::media::{FrameRange, Rendition, Resolution};
@@ -99,8 +98,8 @@ fn generate(
         name: format!("{height}p"),
         resolution: Resolution { width, height },
         video_kbps,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     });
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let task = LadderTask {

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use proptest::sample::select;
-use protocol::format_level::Since;
 use protocol::gpu::{Api, Decoder, Filters, Gpu, GpuEncoder, Stages};
 use protocol::media::probe::{Colour, Probe, VideoTrack};
 use protocol::media::{FrameRange, Rendition, Resolution, VideoCodec};
@@ -92,8 +91,8 @@ fn ladder(probe: Probe) -> LadderTask {
         name: format!("{height}p"),
         resolution: size(width, height),
         video_kbps: 2000,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     };
     LadderTask {
         cells: Some(thumbnails::sprites::pipeline::plan(&probe)),
@@ -213,7 +212,7 @@ fn crop_mirroring_and_alpha_are_applied_in_software() {
     );
     let (text, decodes) = describe(|video| video.geometry.mirrored = true);
     assert!(decodes && text.contains("video-direction=horiz"), "{text}");
-    let (text, decodes) = describe(|video| *video.alpha = protocol::media::probe::Alpha::Straight);
+    let (text, decodes) = describe(|video| video.alpha = protocol::media::probe::Alpha::Straight);
     assert!(!decodes && text.contains("composite=true"), "{text}");
 }
 
@@ -291,7 +290,7 @@ fn an_encoder_without_keyframe_requests_needs_an_even_interval() {
         .as_mut()
         .expect("an encoder")
         .keyframes_on_request = false;
-    task.renditions[2].skipped = Since(1);
+    task.renditions[2].skipped = 1;
     let fixed = text(&task, Some(&gpu));
     assert!(
         fixed.contains("key-int-max=50 ") && fixed.contains("key-int-max=25 "),
@@ -393,7 +392,7 @@ proptest! {
         }
         (video.rotation, video.colour.full_range) = (rotation, is_full_range);
         if has_av1 {
-            let codec = Since(VideoCodec::Av1);
+            let codec = VideoCodec::Av1;
             task.renditions.insert(2, Rendition { codec, ..task.renditions[1].clone() });
         }
         let mut gpu = gpu(api);

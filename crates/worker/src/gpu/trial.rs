@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use gst::prelude::*;
 use protocol::failure::Failure;
-use protocol::format_level::Since;
 use protocol::gpu::{Api, Decoder, Filters, Gpu, GpuEncoder};
 use protocol::media::{Rendition, Resolution, VideoCodec};
 use protocol::worker::{Encoder, Output};
@@ -452,8 +451,8 @@ fn rendition(codec: VideoCodec) -> Rendition {
         name: "trial".to_owned(),
         resolution: SIZE,
         video_kbps: 2000,
-        skipped: Since(0),
-        codec: Since(codec),
+        skipped: 0,
+        codec,
     }
 }
 

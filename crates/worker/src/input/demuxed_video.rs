@@ -23,7 +23,7 @@ pub(super) fn install(running: &Running, probe: &Probe) -> Result<(), Failure> {
     let entry = running.element(Pipeline::ENTRY)?.static_pad("src");
     let entry = entry.ok_or_else(|| internal("the entry has no source pad"))?;
     // Probes from before format level 3 have the parser's own timestamps.
-    if *probe.found.programme != Programme::Unknown {
+    if probe.found.programme != Programme::Unknown {
         complete_start_codes(&entry, &probe.container, &probe.video.codec);
     }
     let has_dropped_frames = probe.container == "avi" && probe.video.variable_frame_rate;
@@ -87,7 +87,7 @@ fn is_hidden(buffer: &gst::BufferRef) -> bool {
 /// Discards the undecodable frames. The probes return `Handled`, because with `Drop` GStreamer 1.22
 /// releases a buffer twice.
 fn skip_lead_in(coded: &gst::Pad, decoded: Option<&gst::Pad>, probe: &Probe) {
-    let (lead_in, keeps_leading) = ((*probe.found.lead_in).clone(), keeps_leading_frames(probe));
+    let (lead_in, keeps_leading) = (probe.found.lead_in.clone(), keeps_leading_frames(probe));
     let seen = AtomicU32::new(0);
     coded.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
         let position = seen.fetch_add(1, Ordering::Relaxed);

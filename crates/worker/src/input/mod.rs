@@ -337,7 +337,7 @@ impl<'a> Input<'a> {
     ) -> Result<Running, Failure> {
         let text = format!("{} {}", source(&self.probe.container)?, description.text);
         let running = Running::with_demuxer(&Pipeline { text }, self.path, selection, patches)?;
-        let extent = match *self.probe.found.programme {
+        let extent = match self.probe.found.programme {
             Programme::Unknown if !self.probe.is_audio() => programme::Extent::Tables,
             Programme::Rewritten => programme::Extent::Whole,
             Programme::Unknown | Programme::Stable => return Ok(running),

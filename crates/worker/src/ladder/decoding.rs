@@ -73,7 +73,7 @@ impl Decoding {
 
 /// The frames of a constant-rate source that `frames` show. Held frames show the last one.
 fn stored_frames(probe: &Probe, frames: FrameRange) -> FrameRange {
-    if *probe.video.held_frames == 0 {
+    if probe.video.held_frames == 0 {
         return frames;
     }
     let own = probe.frames_before_hold();

@@ -371,11 +371,11 @@ impl Rung {
         let data = buffer
             .map_readable()
             .map_err(|error| internal(&error.to_string()))?;
-        let data = match *self.rendition.codec {
+        let data = match self.rendition.codec {
             VideoCodec::H264 => with_captions(buffer, &data),
             VideoCodec::Av1 => av1::sample(&data),
         };
-        let sync = is_sync_sample(sample, *self.rendition.codec);
+        let sync = is_sync_sample(sample, self.rendition.codec);
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let state = state
             .as_mut()
@@ -423,7 +423,7 @@ impl Rung {
                 colour,
             })
         };
-        match *self.rendition.codec {
+        match self.rendition.codec {
             VideoCodec::H264 => {
                 let avcc = caps
                     .get::<gst::Buffer>("codec_data")

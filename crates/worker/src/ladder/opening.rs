@@ -61,7 +61,7 @@ fn of(task: &LadderTask) -> Option<LadderTask> {
     }
     let smallest = |codec: VideoCodec| {
         let renditions = task.renditions.iter();
-        let mut renditions = renditions.filter(|rendition| *rendition.codec == codec);
+        let mut renditions = renditions.filter(|rendition| rendition.codec == codec);
         renditions.next_back().cloned()
     };
     let renditions: Vec<Rendition> = [VideoCodec::H264, VideoCodec::Av1]

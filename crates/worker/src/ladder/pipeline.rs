@@ -434,7 +434,6 @@ pub(crate) fn scale(rendition: &Rendition, is_8_bit: bool) -> String {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use protocol::format_level::Since;
     use protocol::media::{FrameRange, Resolution};
     use testkit_base::probe::ProbeBuilder;
 
@@ -449,8 +448,8 @@ pub(crate) mod tests {
             name: name.to_owned(),
             resolution: Resolution { width, height },
             video_kbps,
-            skipped: Since(0),
-            codec: Since::default(),
+            skipped: 0,
+            codec: Default::default(),
         }
     }
 

@@ -6,7 +6,6 @@
 use std::path::Path;
 
 use protocol::failure::Failure;
-use protocol::format_level::Since;
 use protocol::media::FrameRate;
 use protocol::media::probe::{
     AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack,
@@ -154,23 +153,18 @@ impl Facts {
             container: self.container,
             web: protocol::media::probe::Web::default(),
             found: Found {
-                seeking: Since::default(),
-                ends: Since(None),
-                parts: Since(0),
-                sequence: Since(None),
-                lead_in: Since::default(),
-                programme: Since::default(),
+                parts: 0,
                 reel_source: reel_source.map(str::to_owned),
                 key_pictures: Keyframes::of(vec![0], video.frames),
-                pictures: None,
-                recording: Since(self.recording),
+                recording: self.recording,
+                ..Default::default()
             },
             video,
             audio: self.audio,
             timecode: self.timecode,
             reel,
             remarks: remarks.all,
-            warnings: Since(remarks.warnings),
+            warnings: remarks.warnings,
             subtitles: Vec::new(),
         })
     }

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use gst::prelude::*;
 use protocol::failure::Failure;
-use protocol::format_level::Since;
 use protocol::media::Resolution;
 use protocol::media::probe::{
     AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack, Web, display_size,
@@ -71,9 +70,9 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             hdr: video_format::is_hdr(colour),
             colorimetry: video_format::colorimetry_name(colour),
             colour,
-            geometry: Since::default(),
-            alpha: Since::default(),
-            held_frames: Since::default(),
+            geometry: Default::default(),
+            alpha: Default::default(),
+            held_frames: 0,
             random_access: true,
         },
         audio: audio.collect::<Result<_, _>>()?,
@@ -83,23 +82,18 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             source: "tag".to_owned(),
         }),
         found: Found {
-            seeking: Since::default(),
-            ends: Since(None),
-            parts: Since(0),
-            sequence: Since(None),
-            lead_in: Since::default(),
-            programme: Since::default(),
+            parts: 0,
             reel_source: reel.as_ref().map(|_| format.to_owned()),
             key_pictures: Keyframes::of(keyframes(frames), frames),
-            pictures: None,
-            recording: Since(Recording {
+            recording: Recording {
                 camera: text("camera"),
                 ..Recording::default()
-            }),
+            },
+            ..Default::default()
         },
         reel,
         remarks: Vec::new(),
-        warnings: Since::default(),
+        warnings: Vec::new(),
         subtitles: Vec::new(),
     })
 }

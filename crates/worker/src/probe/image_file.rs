@@ -5,7 +5,6 @@
 use std::io::Read as _;
 
 use protocol::failure::Failure;
-use protocol::format_level::Since;
 use protocol::media::probe::{Colour, Found, Keyframes, Probe, VideoTrack, Web};
 use protocol::worker::Request;
 
@@ -88,11 +87,11 @@ fn probe(file: &ImageFile) -> Result<Probe, Failure> {
         reel: None,
         found: Found {
             key_pictures: Keyframes::of(vec![0], frames),
-            recording: Since(decoding.recording),
+            recording: decoding.recording,
             ..Found::default()
         },
         remarks: remarks.all,
-        warnings: Since(remarks.warnings),
+        warnings: remarks.warnings,
         subtitles: Vec::new(),
     })
 }

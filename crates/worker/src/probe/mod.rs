@@ -31,7 +31,6 @@ mod web;
 use std::path::Path;
 
 use protocol::failure::Failure;
-use protocol::format_level::Since;
 use protocol::media::probe::{
     AudioTrack, Found, Keyframes, Probe, Seeking, SubtitleTrack, VideoTrack,
 };
@@ -145,24 +144,23 @@ fn probe_video(
         subtitles: subtitles(scan, index.as_ref(), &mut remarks),
         timecode,
         found: Found {
-            seeking: Since(seeking),
+            seeking,
             reel_source: recording::reel_source(index.as_ref(), &mxf),
-            ends: Since(None),
-            parts: Since(0),
-            sequence: Since(None),
-            lead_in: Since(skipped.lead_in),
-            programme: Since(if scan.is_rewritten {
+            parts: 0,
+            lead_in: skipped.lead_in,
+            programme: if scan.is_rewritten {
                 Programme::Rewritten
             } else {
                 Programme::Stable
-            }),
+            },
             key_pictures: Keyframes::of(keys, frames),
             pictures,
-            recording: Since(recording::recording(index.as_ref(), stream, scan)),
+            recording: recording::recording(index.as_ref(), stream, scan),
+            ..Default::default()
         },
         reel: index.and_then(|index| Some(index.reel?.0)).or(mxf.reel),
         remarks: remarks.all,
-        warnings: Since(remarks.warnings),
+        warnings: remarks.warnings,
     })
 }
 
@@ -211,9 +209,9 @@ fn video_track(
         hdr: video_format::is_hdr(colour),
         colour,
         colorimetry,
-        geometry: Since::default(),
-        alpha: Since::default(),
-        held_frames: Since::default(),
+        geometry: Default::default(),
+        alpha: Default::default(),
+        held_frames: 0,
         random_access: supports_random_access(
             timeline.longest_gop,
             codec,

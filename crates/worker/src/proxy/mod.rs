@@ -115,7 +115,7 @@ pub(super) fn run(
 
 /// Whether the proxy can show an encoded frame more than once.
 fn repeats_frames(video: &VideoTrack) -> bool {
-    video.variable_frame_rate || *video.held_frames > 0
+    video.variable_frame_rate || video.held_frames > 0
 }
 
 /// Tracks overall progress in source frames. Each step is weighted roughly by the time it takes.

@@ -13,7 +13,6 @@
 use std::fmt::Write as _;
 
 use gst_video::VideoFormat;
-use protocol::format_level::Since;
 use protocol::gpu::Gpu;
 use protocol::media::probe::{AudioTrack, Colour, Probe, VideoTrack};
 use protocol::media::{Rendition, Resolution};
@@ -241,7 +240,7 @@ fn review_format(source: &VideoTrack, size: Resolution) -> VideoTrack {
         display: size,
         pixel_aspect: (1, 1),
         rotation: 0,
-        geometry: Since::default(),
+        geometry: Default::default(),
         field_order: "progressive".to_owned(),
         bit_depth: 8,
         chroma: "4:2:0".to_owned(),
@@ -269,8 +268,8 @@ fn review_video(task: &ProxyTask, format: &VideoTrack) -> Result<Pipeline, Error
         name: String::new(),
         resolution: task.size,
         video_kbps: 0,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     };
     let text = format!(
         "{} ! {} ! {}identity name={} silent=true ! {QUEUE} ! {}identity silent=true ! {}identity name={} silent=true ! {QUEUE} ! identity name={} silent=true  {} ! appsink name={} sync=false async=false max-buffers=8",

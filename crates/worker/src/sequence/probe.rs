@@ -4,7 +4,6 @@
 
 use frames::{Frame, Metadata};
 use protocol::failure::Failure;
-use protocol::format_level::Since;
 use protocol::media::probe::{Colour, Found, Keyframes, Probe, VideoTrack, Web, display_size};
 use protocol::media::{FrameRate, Resolution};
 use protocol::sequence::colour::{ColourSpace, Transform, View};
@@ -86,11 +85,11 @@ fn describe(frame: Frame, number: FrameNumber, range: NumberRange) -> Result<Pro
         reel: None,
         found: Found {
             key_pictures: Keyframes::of(keyframes(frames), frames),
-            sequence: Since(Some(Box::new(settings(metadata, number, range.first)))),
+            sequence: Some(Box::new(settings(metadata, number, range.first))),
             ..Found::default()
         },
         remarks: warnings.clone(),
-        warnings: Since(warnings),
+        warnings,
         subtitles: Vec::new(),
     })
 }

@@ -1,6 +1,5 @@
 //! Adds to a probe result whether its file is joined with others, or could be.
 
-use protocol::format_level::Since;
 use protocol::media::probe::{Ends, Probe};
 use protocol::worker::Request;
 
@@ -11,17 +10,17 @@ use crate::input::original::Original;
 pub(crate) fn complete_probe(request: &Request, mut probe: Probe) -> Probe {
     let parts = request.parts.len();
     if parts > 0 {
-        probe.found.parts = Since(u32::try_from(parts).unwrap_or(u32::MAX));
+        probe.found.parts = u32::try_from(parts).unwrap_or(u32::MAX);
         probe.remarks.push(format!(
             "This video was recorded in {} files, which are played as one.",
             parts + 1
         ));
     } else if !probe.is_audio() && matches!(&*probe.container, "ts" | "mp4" | "mov" | "mxf") {
         let is_ts = probe.container == "ts";
-        probe.found.ends = Since(Some(Ends {
+        probe.found.ends = Some(Ends {
             format: format_hash(&probe),
             timestamps: is_ts.then(|| timestamps(&request.input)).flatten(),
-        }));
+        });
     }
     probe
 }

@@ -16,7 +16,7 @@ use crate::elements::Error;
 /// Ends the hold at the out point of `task`. The result has held frames only if the subclip shows
 /// some. They aren't in the file, so such a subclip is encoded in every mode.
 pub(super) fn adapt(task: &ClipTask) -> Result<Cow<'_, ClipTask>, Error> {
-    if *task.probe.video.held_frames == 0 {
+    if task.probe.video.held_frames == 0 {
         return Ok(Cow::Borrowed(task));
     }
     let held = task

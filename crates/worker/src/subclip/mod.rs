@@ -55,7 +55,7 @@ pub(super) fn run(
     let mut source = Original::open(input).map_err(unreadable)?;
     let plan = pipeline::plan(task, gpu)?;
     let moov = match task.probe.container.as_str() {
-        "mp4" | "mov" if *task.probe.video.held_frames == 0 => {
+        "mp4" | "mov" if task.probe.video.held_frames == 0 => {
             Some(read_moov(&mut source).map_err(|error| Refusal::Damaged.with_detail(error))?)
         }
         _ => None,

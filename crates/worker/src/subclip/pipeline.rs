@@ -6,7 +6,6 @@
     clippy::iter_over_hash_type
 )]
 
-use protocol::format_level::Since;
 use protocol::gpu::Gpu;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
@@ -149,7 +148,7 @@ fn sequential_read(task: &ClipTask, gpu: Option<&Gpu>) -> Result<SequentialRead,
 fn encode(task: &ClipTask, gpu: Option<&Gpu>) -> Result<Encode, Error> {
     let probe = &task.probe;
     let mut cut = probe.clone();
-    cut.found.lead_in = Since::default();
+    cut.found.lead_in = Default::default();
     if !has_sample_tables(probe) {
         // The video is remuxed to MOV first.
         "mov".clone_into(&mut cut.container);
@@ -180,8 +179,8 @@ pub(crate) fn ladder_task(probe: &Probe, task: &ClipTask) -> LadderTask {
         name: "clip".to_owned(),
         resolution: probe.video.display.even(),
         video_kbps: bit_rate(probe, task.size_bytes),
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     }];
     let mut cut = probe.clone();
     cut.video.frames = frames.len();

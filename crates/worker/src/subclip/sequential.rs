@@ -92,7 +92,7 @@ fn ladder_for_range(ladder: &Encode, task: &ClipTask) -> Encode {
     let mut ladder = ladder.clone();
     ladder.task.frames = task.frames;
     // Held frames follow the end of the file, so seek to it if possible.
-    ladder.task.by_index |= *task.probe.video.held_frames > 0 && task.probe.video.random_access;
+    ladder.task.by_index |= task.probe.video.held_frames > 0 && task.probe.video.random_access;
     ladder.task.by_index |= task.probe.sequence().is_some();
     // Count keyframes from the in point, because the encoder ignores a keyframe request that
     // closely follows another.

@@ -6,7 +6,6 @@
 use std::path::{Path, PathBuf};
 
 use media::verify;
-use protocol::format_level::Since;
 use protocol::media::manifest::{Manifest, Proxy};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
@@ -314,12 +313,12 @@ fn check_rendition(
         }
         .even(),
         video_kbps: 800,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     };
     let slower = Rendition {
         name: "slower".to_owned(),
-        skipped: Since(2),
+        skipped: 2,
         ..low.clone()
     };
     let renditions = vec![low, slower];

@@ -9,7 +9,6 @@ use gst::glib;
 use gst::prelude::*;
 use gst::subclass::ElementMetadata;
 use gst::subclass::prelude::*;
-use protocol::format_level::Since;
 use protocol::media::{FrameRange, VideoCodec};
 use protocol::worker::{Encoder, Output, Task};
 
@@ -112,7 +111,7 @@ fn renditions_in_av1_have_the_frames_and_cuts_of_the_others() {
     let mut task = ladder(&source, FrameRange { start: 0, end: 100 });
     let twins = task.renditions.clone().into_iter().map(|mut rendition| {
         rendition.name.push_str("av1");
-        rendition.codec = Since(VideoCodec::Av1);
+        rendition.codec = VideoCodec::Av1;
         rendition
     });
     task.renditions.extend(twins.collect::<Vec<_>>());

@@ -6,7 +6,6 @@ use std::path::Path;
 
 use gst::prelude::*;
 use media::verify;
-use protocol::format_level::Since;
 use protocol::media::manifest::{Manifest, Segment, Track};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution, SHORTEST_SEGMENT_MS};
@@ -49,8 +48,8 @@ pub(super) fn ladder(probe: &Probe, frames: FrameRange) -> LadderTask {
         }
         .even(),
         video_kbps,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     };
     let renditions = vec![rendition("full", 1, 900), rendition("half", 2, 300)];
     // Segments of a second with GOPs of half a second, so that short files have several of both.

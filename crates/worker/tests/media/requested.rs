@@ -4,7 +4,6 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use protocol::format_level::Since;
 use protocol::media::manifest::Track;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{LadderTask, Task, Urgency};
@@ -30,8 +29,8 @@ fn rendition(height: u32, skipped: u32) -> Rendition {
         name: format!("{height}p"),
         resolution: Resolution { width, height },
         video_kbps: 4 * height,
-        skipped: Since(skipped),
-        codec: Since::default(),
+        skipped,
+        codec: Default::default(),
     }
 }
 

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use media::verify;
-use protocol::format_level::Since;
 use protocol::id::BlobHash;
 use protocol::media::manifest::Proxy;
 use protocol::preset::overlays::{Logo, Mask, Position};
@@ -72,7 +71,7 @@ fn review(codec: EditCodec) -> Preset {
 
 fn with(codec: EditCodec, overlays: Overlays) -> Preset {
     Preset {
-        overlays: Since(Some(Box::new(overlays))),
+        overlays: Some(Box::new(overlays)),
         ..review(codec)
     }
 }

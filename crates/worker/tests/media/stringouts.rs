@@ -5,7 +5,6 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use protocol::format_level::Since;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, FrameRate, Rendition, Resolution};
@@ -53,8 +52,8 @@ pub(super) fn piece(
             name: "full".to_owned(),
             resolution: size,
             video_kbps: 4000,
-            skipped: Since(0),
-            codec: Since::default(),
+            skipped: 0,
+            codec: Default::default(),
         }],
         gop_frames: 50,
         segment_frames: 100,

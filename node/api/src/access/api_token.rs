@@ -6,7 +6,6 @@ use catalog::access::api_token::{self, AccessCommand, SetQuota};
 use catalog::access::caller::Caller;
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, idempotency::side_step};
-use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::access::api_token::{
     ApiToken, ChangeApiToken, CreateApiToken, NewApiToken, ReplaceSecret, TokenAccess,
@@ -40,7 +39,7 @@ pub(crate) async fn create(
         token: secret.hash(),
         name: wanted.name.clone(),
         quota_bytes: wanted.quota_bytes,
-        scope: Since(scope(wanted.access)),
+        scope: scope(wanted.access),
     });
     api.catalog.propose(caller, Command::Access(create)).await?;
     let made = NewApiToken {
@@ -62,7 +61,7 @@ pub(crate) async fn limit(
     Json(wanted): Json<TokenAccess>,
 ) -> Result<StatusCode, Error> {
     let scope = scope(wanted);
-    let set = AccessCommand::SetScope(Only(api_token::SetScope { name, scope }));
+    let set = AccessCommand::SetScope(api_token::SetScope { name, scope });
     api.catalog.propose(caller, Command::Access(set)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -100,11 +99,11 @@ pub(crate) async fn replace_secret(
         ));
     }
     let secret = new_secret()?;
-    let replace = AccessCommand::ReplaceSecret(Only(api_token::ReplaceSecret {
+    let replace = AccessCommand::ReplaceSecret(api_token::ReplaceSecret {
         name: name.clone(),
         token: secret.hash(),
         previous_until: api.catalog.now() + Span::from_secs(wanted.previous_valid_for_s),
-    }));
+    });
     api.catalog
         .propose(caller, Command::Access(replace))
         .await?;

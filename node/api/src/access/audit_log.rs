@@ -8,7 +8,6 @@ use catalog::access::caller::Principal;
 use catalog::upload::link::is_link_account;
 use catalog::{Catalog, Command};
 use node_publish::audit_archive::page::{self, Filter, Start};
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::library::trash::HistoryEntry;
 use protocol::http::problem::Problem;
@@ -31,7 +30,7 @@ pub(crate) async fn record(api: &Api, caller: Caller, note: AuditCommand) -> Res
     }
     let noted = api
         .catalog
-        .propose(caller, Command::AuditCommand(Only(note)))
+        .propose(caller, Command::AuditCommand(note))
         .await;
     let is_machine = caller
         .by()

@@ -9,7 +9,6 @@ use catalog::access::api_token::AccessCommand;
 use catalog::access::branding::{LOGO_MAX_BYTES, SetBranding, logo_type};
 use catalog::access::caller::Caller;
 use catalog::{Catalog, Command};
-use protocol::format_level::Only;
 use protocol::http::access::branding::{Branding, BrandingChange};
 use protocol::http::problem::Problem;
 use protocol::id::BlobHash;
@@ -42,10 +41,10 @@ pub(crate) async fn set_branding(
     caller: Caller,
     Json(change): Json<BrandingChange>,
 ) -> Result<axum::Json<Branding>, Error> {
-    let set = AccessCommand::SetBranding(Only(SetBranding {
+    let set = AccessCommand::SetBranding(SetBranding {
         studio: change.studio.map(|name| name.trim().to_owned()),
         logo: change.logo.as_deref().map(decode_logo).transpose()?,
-    }));
+    });
     api.catalog.propose(caller, Command::Access(set)).await?;
     Ok(branding(State(api)).await)
 }

@@ -93,7 +93,7 @@ pub(crate) async fn allow(
         let own = own.filter(|own| own.is_by_directory);
         (
             own.map(|own| own.valid_until),
-            own.and_then(|own| *own.sso_session),
+            own.and_then(|own| own.sso_session),
         )
     });
     let life = directory_until.map_or(session::TOKEN_VALID_FOR, |until| until.since(now));

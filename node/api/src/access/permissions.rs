@@ -89,7 +89,7 @@ struct PathObject {
 impl PathObject {
     fn find(catalog: &Catalog, kind: Object, text: &str) -> Option<Self> {
         let of = |video: VideoId| {
-            let project = *catalog.video(video)?.project;
+            let project = catalog.video(video)?.project;
             Some(vec![project])
         };
         let (projects, missing) = match kind {
@@ -122,7 +122,7 @@ impl PathObject {
             }
             Object::Bin => {
                 let id = text.parse().ok()?;
-                (vec![*catalog.bin(id)?.project], Error::bin_not_found(id))
+                (vec![catalog.bin(id)?.project], Error::bin_not_found(id))
             }
             Object::Search => {
                 let id = text.parse().ok()?;
@@ -142,7 +142,7 @@ impl PathObject {
             Object::Card => {
                 let id = text.parse().ok()?;
                 let files = catalog.files_of_card(id);
-                let mut projects: Vec<_> = files.map(|(_, video)| *video.project).collect();
+                let mut projects: Vec<_> = files.map(|(_, video)| video.project).collect();
                 projects.sort_unstable();
                 projects.dedup();
                 if projects.is_empty() {
@@ -187,10 +187,10 @@ impl Access {
         let Some(video) = catalog.video(id) else {
             return Ok(());
         };
-        if catalog.permits(&self.0, act, *video.project) {
+        if catalog.permits(&self.0, act, video.project) {
             return Ok(());
         }
-        Err(if self.0.sees(*video.project) {
+        Err(if self.0.sees(video.project) {
             Error::lacks(act)
         } else {
             Error::video_not_found(id)

@@ -11,7 +11,6 @@ use catalog::access::users::{
 use catalog::expectation::Subject;
 use catalog::placement::SiteRulesChange;
 use catalog::{Catalog, Command};
-use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::access::users::{
     LosingVideo, Member as MemberBody, MemberLevel, MovePreview, Moved, MovingVideo, NewProject,
@@ -111,7 +110,7 @@ fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<axum::Json<Proje
 
 async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), Error> {
     api.catalog
-        .propose(caller, Command::People(Only(command)))
+        .propose(caller, Command::People(command))
         .await?;
     Ok(())
 }
@@ -199,8 +198,8 @@ pub(crate) async fn change(
         copies: change.copies,
         share: change.share,
         preset: change.preset,
-        pools: Since(change.pools.map(|names| names.into_iter().collect())),
-        sites: Since(sites),
+        pools: change.pools.map(|names| names.into_iter().collect()),
+        sites,
     });
     propose(&api, caller, change).await?;
     changed(&api, &access, project)
@@ -287,7 +286,7 @@ async fn set_member(
         member,
         level,
     };
-    let set = Command::People(Only(UserCommand::SetMember(set)));
+    let set = Command::People(UserCommand::SetMember(set));
     let guarded = expected.guard([Subject::Role(project, member)], [set]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(())
@@ -312,10 +311,10 @@ pub(crate) async fn take_videos(
     // Some videos may already have moved along with another version.
     let moving: Vec<Subject> = api.catalog.read(|catalog| {
         let videos = videos.iter().filter_map(|id| catalog.video(*id));
-        let moving = videos.filter(|video| *video.project != to);
+        let moving = videos.filter(|video| video.project != to);
         moving.map(|video| Subject::Project(video.id)).collect()
     });
-    let moved = Command::People(Only(UserCommand::MoveVideos(MoveVideos { videos, to })));
+    let moved = Command::People(UserCommand::MoveVideos(MoveVideos { videos, to }));
     let guarded = expected.guard(moving, [moved]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -351,7 +350,7 @@ pub(crate) async fn preview_move(
                 .map(|video| MovingVideo {
                     id: video.id,
                     filename: video.filename.clone(),
-                    project: *video.project,
+                    project: video.project,
                 })
                 .collect(),
             bins: bins

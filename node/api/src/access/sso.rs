@@ -10,7 +10,6 @@ use catalog::{Catalog, Command};
 use node_auth::oidc::policy::{self, Attempt, Decision, Denial};
 use node_auth::oidc::{self, Account, Flow, Provider, form_encoded};
 use protocol::api_token::Secret;
-use protocol::format_level::Only;
 use protocol::id::PersonId;
 use protocol::time::Span;
 use serde::Deserialize;
@@ -321,10 +320,7 @@ pub(crate) async fn enter(
             let revoked = tokio::spawn(async move {
                 for command in revoke {
                     catalog
-                        .propose(
-                            Caller::machine(catalog.node()),
-                            Command::People(Only(command)),
-                        )
+                        .propose(Caller::machine(catalog.node()), Command::People(command))
                         .await?;
                 }
                 Ok::<(), Error>(())
@@ -358,7 +354,7 @@ async fn update_user(api: &Api, account: &Account, command: SsoSignIn) -> Result
         .catalog
         .propose(
             Caller::machine(api.catalog.node()),
-            Command::People(Only(command)),
+            Command::People(command),
         )
         .await;
     if let Err(coordinator::raft::Error::Rejected(catalog::Rejection::Exists { .. })) = &entered
@@ -440,7 +436,7 @@ pub(crate) async fn signed_out(
     if let Some(identity) = identity {
         let leave = UserCommand::SsoSignOut { identity };
         api.catalog
-            .propose(Caller::Node, Command::People(Only(leave)))
+            .propose(Caller::Node, Command::People(leave))
             .await?;
     }
     Ok(StatusCode::OK)

@@ -5,7 +5,7 @@ use axum::http::StatusCode;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeUser, CreateUser, Invite, UserCommand};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::access::users::{
     Group, GroupContent, Invitation, NewPerson, Person, PersonChange,
@@ -45,7 +45,7 @@ fn one(api: &Api, id: PersonId) -> Result<Person, Error> {
 
 async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), Error> {
     api.catalog
-        .propose(caller, Command::People(Only(command)))
+        .propose(caller, Command::People(command))
         .await?;
     Ok(())
 }
@@ -76,7 +76,7 @@ pub(crate) async fn of_video(
 ) -> Result<axum::Json<Page<Person>>, Error> {
     let found = api.catalog.read(|catalog| {
         let video = catalog.video(id)?;
-        let users = catalog.users_in_project(*video.project).into_iter();
+        let users = catalog.users_in_project(video.project).into_iter();
         Some(users.map(shown).collect::<Vec<_>>())
     });
     let items = found.ok_or_else(|| Error::video_not_found(id))?;
@@ -218,6 +218,7 @@ fn shown_group(group: &catalog::access::users::Group) -> Group {
         name: group.name.clone(),
         members: group.members.iter().copied().collect(),
         directory_name: group.directory_name.clone(),
+        ..Default::default()
     }
 }
 
@@ -278,6 +279,7 @@ async fn put_group(
         directory_name: (content.directory_name)
             .map(|name| name.trim().to_owned())
             .filter(|name| !name.is_empty()),
+        ..Default::default()
     };
     let shown = shown_group(&group);
     propose(api, caller, UserCommand::PutGroup { group }).await?;

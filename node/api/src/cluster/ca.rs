@@ -5,7 +5,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::ca::CaCommand;
 use catalog::cluster::membership::ClusterCommand;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::http::cluster::ca::{CaStatus, OldPoolToken};
 use protocol::http::problem::Problem;
 
@@ -33,7 +33,7 @@ pub(crate) async fn rotate_ca(
     _: Local,
 ) -> Result<axum::Json<CaStatus>, Error> {
     require_level(&api, FormatLevel::FOURTH, "Rotating the CA")?;
-    let rotate = Command::Cluster(ClusterCommand::Ca(Only(CaCommand::Rotate)));
+    let rotate = Command::Cluster(ClusterCommand::Ca(CaCommand::Rotate));
     api.catalog.propose(caller, rotate).await?;
     Ok(axum::Json(describe(&api)))
 }

@@ -75,7 +75,7 @@ impl Snapshot {
             let own = catalog.node(me);
             let mut waiting = BTreeMap::new();
             for video in catalog.waiting_to_sync() {
-                *waiting.entry(*video.project).or_default() += 1;
+                *waiting.entry(video.project).or_default() += 1;
             }
             let connection = Connection {
                 node: own.map(|node| node.name.clone()).unwrap_or_default(),

@@ -145,7 +145,7 @@ fn can_another_node_serve(api: &Api) -> bool {
                 node.id != me
                     && node.role != Role::Worker
                     && online.contains(&node.id)
-                    && report.is_some_and(|report| report.publish_problem.0.is_none())
+                    && report.is_some_and(|report| report.publish_problem.is_none())
             })
     })
 }
@@ -206,7 +206,7 @@ fn no_leader(api: &Api) -> String {
 
 fn disabled_gpus(api: &Api) -> Vec<String> {
     let report = api.live.vitals.borrow().get(&api.catalog.node()).cloned();
-    let gpus = report.into_iter().flat_map(|report| report.gpus.0);
+    let gpus = report.into_iter().flat_map(|report| report.gpus);
     gpus.filter(|gpu| gpu.state == GpuState::Disabled)
         .map(|gpu| {
             format!(

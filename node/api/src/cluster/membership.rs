@@ -17,7 +17,6 @@ use node_base::authority;
 use node_base::config::shared::Shared;
 use node_cluster::settings;
 use protocol::cluster::join::Token;
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::{Applied, Apply, CreateToken, Drain, JoinToken, UnusedJoinToken};
@@ -143,7 +142,7 @@ pub(crate) async fn revoke_token(
         hashes.find(|hash| hash.short() == id)
     });
     let hash = hash.ok_or_else(|| Error::token_not_found(&id))?;
-    let revoke = Command::Cluster(ClusterCommand::RevokeToken(Only(hash)));
+    let revoke = Command::Cluster(ClusterCommand::RevokeToken(hash));
     api.catalog.propose(caller, revoke).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -375,7 +374,7 @@ pub(crate) async fn remove(
         }
     }
     let remove = if is_lost {
-        ClusterCommand::RemoveLostNode(Only(node))
+        ClusterCommand::RemoveLostNode(node)
     } else {
         ClusterCommand::RemoveNode { node }
     };

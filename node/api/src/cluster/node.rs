@@ -55,7 +55,7 @@ impl FileNames {
         let damaged = api.catalog.read(|catalog| {
             let videos = damaged.iter().flat_map(|hash| catalog.videos_of_blob(hash));
             videos
-                .map(|video| (*video.project, video.filename.clone()))
+                .map(|video| (video.project, video.filename.clone()))
                 .collect()
         });
         Self {

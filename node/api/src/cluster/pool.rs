@@ -8,7 +8,6 @@ use catalog::access::caller::Caller;
 use catalog::cluster::pool::{self, PoolCommand};
 use catalog::{Catalog, Command};
 use node_base::runtime::now;
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::pool::{ChangePool, CreatePoolToken, NewPoolToken, Pool};
@@ -144,7 +143,7 @@ pub(crate) async fn create_token(
     // The warnings about a token rely on it listing exactly the recorded addresses.
     let recorded = find(&api, &name)?.tokens.remove(&token.hash());
     if let Some(recorded) = recorded.filter(|recorded| !recorded.addresses.is_empty()) {
-        token.addresses = recorded.addresses.0;
+        token.addresses = recorded.addresses;
     }
     let made = NewPoolToken {
         token: token.to_string(),
@@ -190,7 +189,7 @@ fn find(api: &Api, name: &str) -> Result<pool::Pool, Error> {
 }
 
 async fn propose(api: &Api, caller: Caller, command: PoolCommand) -> Result<(), Error> {
-    let command = Command::Pool(Only(command));
+    let command = Command::Pool(command);
     api.catalog.propose(caller, command).await?;
     Ok(())
 }

@@ -61,7 +61,7 @@ impl Observer<'_> {
         let sum = |counts: &dyn Fn(&Node) -> bool, figure: fn(&SiteTraffic) -> u64| {
             let nodes = nodes.iter().filter(|node| counts(node));
             let reports = nodes.filter_map(|node| self.reports.get(&node.id));
-            let figures = reports.map(|report| figure(&report.site_traffic.0));
+            let figures = reports.map(|report| figure(&report.site_traffic));
             figures.fold(0, u64::saturating_add)
         };
         let current = |node: &Node| self.is_online(node.id);

@@ -9,7 +9,6 @@ use catalog::editing::audio_sync::{
 };
 use catalog::expectation::Subject;
 use catalog::{Catalog, Command};
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::audio_sync::{FoundBy, NamedVideo, SoundChoice, SyncedSound};
 use protocol::http::problem::Problem;
@@ -151,7 +150,7 @@ async fn settle(
         Ok::<_, Error>(())
     })?;
     let recording = Subject::Recording(choice.video);
-    let command = Command::SyncedSound(Only(AudioSyncCommand::Settle(choice)));
+    let command = Command::SyncedSound(AudioSyncCommand::Settle(choice));
     let guarded = expected.guard([recording], [command]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(())
@@ -177,7 +176,7 @@ fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedSound) -> Option<SyncedSoun
         is_by_name: pair.is_by_name(),
         is_doubtful: pair.state == SyncState::Doubtful,
         is_used: pair.is_used,
-        conflict: (*pair.conflict).map(|conflict| conflict.message().to_owned()),
+        conflict: pair.conflict.map(|conflict| conflict.message().to_owned()),
         other_tracks: others.filter_map(named).collect(),
     })
 }

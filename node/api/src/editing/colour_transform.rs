@@ -11,7 +11,6 @@ use media::colour_transforms::curves;
 use media::interchange::cube;
 use node_base::runtime::blocking;
 use node_render::colour_transform;
-use protocol::format_level::Only;
 use protocol::http::editing::colour_transform::{self as body, ChosenFor, LookChange};
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
@@ -45,14 +44,14 @@ pub(crate) async fn choose_look(
         let found = found.ok_or_else(|| Error::video_not_found(video))?;
         match change.chosen_for {
             ChosenFor::Video => Ok(TransformScope::Video(video)),
-            ChosenFor::Project => Ok(TransformScope::Project(*found.project)),
+            ChosenFor::Project => Ok(TransformScope::Project(found.project)),
             ChosenFor::Camera => TransformScope::camera(found).ok_or_else(|| {
                 let detail = "This video's metadata doesn't identify a camera. Set the LUT for the video or its project instead.";
                 Error::bad_request("no_camera", detail)
             }),
         }
     })?;
-    let command = Command::SetLook(Only(SetLook { of, look }));
+    let command = Command::SetLook(SetLook { of, look });
     api.catalog.propose(caller, command).await?;
     let shown = api
         .catalog

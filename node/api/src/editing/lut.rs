@@ -5,7 +5,7 @@ use catalog::access::caller::Caller;
 use catalog::editing::proxy::ProxyCommand;
 use coordinator::raft::{self, Handle};
 use protocol::codec;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::preset::{LUT_SIZE_MAX, Lut};
 
 /// Bytes reserved in a Raft log entry for the data around the LUT.
@@ -44,7 +44,7 @@ pub(crate) async fn save(catalog: &Handle, caller: Caller, lut: Lut) -> Result<(
     // dropped.
     let parts = tokio::spawn(async move {
         for part in lut.parts() {
-            let command = ProxyCommand::SaveLutPart(Only(part));
+            let command = ProxyCommand::SaveLutPart(part);
             catalog.propose(caller, Command::Proxy(command)).await?;
         }
         Ok(())

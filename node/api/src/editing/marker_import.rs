@@ -10,7 +10,6 @@ use catalog::review::comment::{
 use media::interchange;
 use media::interchange::read::markers::{self, Video};
 use node_base::runtime::blocking;
-use protocol::format_level::{Only, Since};
 use protocol::http::editing::marker_import::{ListedMarker, MarkerList, MarkerOutcome};
 use protocol::http::problem::Problem;
 use protocol::id::{MarkerId, VideoId};
@@ -133,9 +132,7 @@ pub(crate) async fn import(
     }
     let new_markers = commands.len() as u64;
     if !how.dry_run {
-        api.catalog
-            .propose(caller, Command::Add(Only(commands)))
-            .await?;
+        api.catalog.propose(caller, Command::Add(commands)).await?;
     }
     Ok(axum::Json(MarkerList {
         new_markers,
@@ -153,8 +150,7 @@ fn create(video: VideoId, new: interchange::Marker) -> Addition {
         colour: new.colour,
         text: new.text,
         author: new.author,
-        is_shared: Since(false),
-        carried: Since(None),
+        ..Default::default()
     };
     Addition::Marker(create, Vec::new())
 }

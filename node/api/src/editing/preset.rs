@@ -9,7 +9,6 @@ use catalog::editing::proxy::ProxyCommand;
 use catalog::{Catalog, Command};
 use media::interchange::cube;
 use node_base::runtime::blocking;
-use protocol::format_level::{Only, Since};
 use protocol::http::editing::proxy::{Lut, Preset, PresetChange, Presets};
 use protocol::http::problem::Problem;
 use protocol::id::BlobHash;
@@ -78,7 +77,7 @@ pub(crate) async fn save(
     let png = change.logo_png.as_deref().map(logo_file).transpose()?;
     let mut overlays = change.overlays.unwrap_or_else(|| {
         let known = api.catalog.read(|catalog| catalog.preset(&name));
-        let known = known.and_then(|known| known.overlays.0);
+        let known = known.and_then(|known| known.overlays);
         known.map(|overlays| *overlays).unwrap_or_default()
     });
     if let Some(png) = &png {
@@ -97,13 +96,13 @@ pub(crate) async fn save(
         lines: change.lines.unwrap_or(preset::LINES_DEFAULT),
         lut,
         burn_in: change.burn_in,
-        look: Since(change.look),
-        synced_sound: Since(change.synced_sound),
-        overlays: Since(overlays),
+        look: change.look,
+        synced_sound: change.synced_sound,
+        overlays,
     };
     preset.check().map_err(unusable)?;
     let command = match png {
-        Some(png) => ProxyCommand::SavePresetWithLogo(Only((preset, png))),
+        Some(png) => ProxyCommand::SavePresetWithLogo(preset, png),
         None => ProxyCommand::SavePreset { preset },
     };
     api.catalog.propose(caller, Command::Proxy(command)).await?;
@@ -238,8 +237,8 @@ fn shown(catalog: &Catalog, preset: &preset::Preset) -> Preset {
         lines: preset.lines,
         lut: preset.lut.map(|lut| lut.to_string()),
         burn_in: preset.burn_in,
-        look: *preset.look,
-        synced_sound: *preset.synced_sound,
+        look: preset.look,
+        synced_sound: preset.synced_sound,
         overlays: preset.overlays.as_deref().cloned().unwrap_or_default(),
         logo_png: logo.map(|png| BASE64.encode(png)),
     }

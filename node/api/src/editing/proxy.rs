@@ -55,7 +55,7 @@ pub(crate) async fn make(
             .ok_or_else(|| Error::video_not_found(video))?;
         let probe = record.probe.as_deref();
         let probe = probe.ok_or_else(|| Error::video_not_probed(video))?;
-        let preset = preset(catalog, new.preset.as_deref(), Some(*record.project))?;
+        let preset = preset(catalog, new.preset.as_deref(), Some(record.project))?;
         // Validate the preset for this video before a job is queued.
         let lut = preset.lut.and_then(|lut| catalog.lut(lut));
         worker::proxy::pipeline::task(probe, &preset, lut.map(AsRef::as_ref), 1).map_err(

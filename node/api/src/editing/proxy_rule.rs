@@ -7,7 +7,6 @@ use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::editing::proxy_rule::{ProxyCounts, PutRule, Rule, RuleCommand, RuleSelector};
 use catalog::{Catalog, Command};
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::proxy_rule::{
     NewProxyRule, ProxyRule, ProxyRuleChange, ProxyRuleEstimate,
@@ -101,9 +100,7 @@ fn check_filter(catalog: &Catalog, new: &NewProxyRule) -> Result<(), Error> {
 }
 
 async fn propose(api: &Api, caller: Caller, command: RuleCommand) -> Result<(), Error> {
-    api.catalog
-        .propose(caller, Command::Rule(Only(command)))
-        .await?;
+    api.catalog.propose(caller, Command::Rule(command)).await?;
     Ok(())
 }
 

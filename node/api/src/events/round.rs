@@ -228,7 +228,7 @@ fn nodes(api: &Api, are_others_wanted: bool) -> Vec<EncodedEvent> {
 fn audience(catalog: &Catalog, changed: &Changed, video: VideoId) -> Audience {
     let gone = changed.deleted.iter().find(|(id, _)| *id == video);
     let project = gone.map(|(_, project)| *project);
-    let project = project.or_else(|| Some(*catalog.original(video)?.project));
+    let project = project.or_else(|| Some(catalog.original(video)?.project));
     project.map_or(Audience::All, Audience::Project)
 }
 

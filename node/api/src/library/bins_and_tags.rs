@@ -12,7 +12,6 @@ use catalog::library::tags::SetLabels;
 use catalog::review::{OrderClips, ReviewCommand};
 use catalog::{Command, Rejection};
 use coordinator::raft::{self};
-use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::editing::subclip::Clip;
 use protocol::http::problem::Problem;
@@ -50,7 +49,7 @@ pub(crate) async fn facets(State(api): State<Api>, access: Access) -> axum::Json
             name: name.to_owned(),
             videos,
         });
-        let bins = catalog.bins().filter(|bin| access.0.sees(*bin.project));
+        let bins = catalog.bins().filter(|bin| access.0.sees(bin.project));
         let counts = catalog.counts_of_bins();
         let count = |bin: BinId| counts.get(&bin).copied().unwrap_or(0);
         let mut bins: Vec<Bin> = bins.map(|bin| view::bin(bin, count(bin.id))).collect();
@@ -132,7 +131,7 @@ pub(super) fn skip_hidden(
 ) -> Result<Response, Error> {
     let mut skipped = Vec::new();
     api.catalog.read(|catalog| {
-        let sees = |id: &VideoId| (catalog.video(*id)).is_some_and(|it| access.0.sees(*it.project));
+        let sees = |id: &VideoId| (catalog.video(*id)).is_some_and(|it| access.0.sees(it.project));
         skipped.extend(videos.iter().copied().filter(|id| !sees(id)));
         videos.retain(sees);
         videos.iter().try_for_each(|id| check_synced(catalog, *id))
@@ -179,7 +178,7 @@ pub(crate) async fn create_bin(
     let create = ReviewCommand::CreateBin(CreateBin {
         bin,
         name,
-        parent: Since(wanted.parent),
+        parent: wanted.parent,
     });
     propose(&api, caller.in_project(api.catalog.node(), project), create).await?;
     shown(&api, bin).map(|bin| (StatusCode::CREATED, axum::Json(bin)))
@@ -230,7 +229,7 @@ pub(crate) async fn move_bin(
         ..BinLocation::of(&known)
     };
     check_bin_name(&api, &known.name, Some(bin), place)?;
-    let moved = ReviewCommand::MoveBin(Only(MoveBin { bin, parent }));
+    let moved = ReviewCommand::MoveBin(MoveBin { bin, parent });
     let guarded = expected.guard([Subject::Parent(bin)], [Command::Review(moved)]);
     api.catalog.propose_all(caller, guarded).await?;
     shown(&api, bin).map(axum::Json)

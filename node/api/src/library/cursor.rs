@@ -2,8 +2,8 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use bincode::{Decode, Encode};
 use protocol::codec;
+use protocol::record::{Decode, Encode};
 
 use crate::error::Error;
 

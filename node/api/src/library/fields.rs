@@ -32,7 +32,7 @@ pub(crate) async fn change(
     Id(video): Id<VideoId>,
     Json(changes): Json<BTreeMap<String, Option<String>>>,
 ) -> Result<axum::Json<Video>, Error> {
-    let current = (api.catalog).read(|catalog| Some((*catalog.video(video)?.fields).clone()));
+    let current = (api.catalog).read(|catalog| Some(catalog.video(video)?.fields.clone()));
     let current = current.ok_or_else(|| Error::video_not_found(video))?;
     require_third(&api, "Changing the fields of a video")?;
     check(&current, &changes)?;

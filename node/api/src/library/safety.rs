@@ -91,12 +91,12 @@ pub(crate) async fn files(
             if trashed.is_some_and(|trashed| !super::trash::can_list(catalog, &access, trashed)) {
                 return None;
             }
-            let project = catalog.project(*video.project);
+            let project = catalog.project(video.project);
             Some(OriginalFile {
                 id: video.id,
                 filename: video.filename.clone(),
                 size_bytes: video.media_bytes(),
-                project: *video.project,
+                project: video.project,
                 project_name: project.map(|project| project.name.clone()),
                 is_sidecar: video.is_kept,
                 is_in_trash: trashed.is_some(),

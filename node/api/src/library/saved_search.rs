@@ -6,7 +6,6 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::library::saved_search::SaveSearch;
 use catalog::review::ReviewCommand;
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::{NewSearch, SavedSearch};
@@ -47,11 +46,11 @@ pub(crate) async fn save_search(
 ) -> Result<(StatusCode, axum::Json<SavedSearch>), Error> {
     let search = SearchId::from_uuid(new_id());
     let project = access.project(&api.catalog, wanted.project)?;
-    let save = ReviewCommand::SaveSearch(Only(SaveSearch {
+    let save = ReviewCommand::SaveSearch(SaveSearch {
         search,
         name: wanted.name.trim().to_owned(),
         query: wanted.query.trim_start_matches('?').to_owned(),
-    }));
+    });
     let caller = caller.in_project(api.catalog.node(), project);
     api.catalog.propose(caller, Command::Review(save)).await?;
     let saved = api
@@ -74,7 +73,7 @@ pub(crate) async fn delete_search(
     if !is_known {
         return Err(Error::search_not_found(search));
     }
-    let search = Only(search);
+    let search = search;
     let delete = Command::Review(ReviewCommand::DeleteSearch { search });
     api.catalog.propose(caller, delete).await?;
     Ok(StatusCode::NO_CONTENT)

@@ -85,7 +85,7 @@ fn listed(catalog: &Catalog, figures: &LiveStats, clip: &Clip) -> Option<ListedC
     Some(ListedClip {
         clip: view::clip(catalog, figures, clip),
         filename: video.filename.clone(),
-        project: *video.project,
+        project: video.project,
         frame_rate: probe.video.frame_rate,
         start_timecode: probe.timecode.as_ref().map(|start| start.text.clone()),
         is_audio: probe.is_audio(),

@@ -8,7 +8,6 @@ use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::library::trash::{TrashCommand, Trashed};
 use catalog::{Catalog, Command};
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::library::trash::TrashedVideo;
 use protocol::http::library::video::Video;
@@ -27,7 +26,7 @@ use crate::view::{Format, WIDTH_CLASSES};
 
 /// Whether the caller can see a video in the trash.
 pub(super) fn can_list(catalog: &Catalog, access: &Access, trashed: &Trashed) -> bool {
-    let project = *trashed.video.project;
+    let project = trashed.video.project;
     if trashed.held.is_some() {
         catalog.manages_held(&access.0, project)
     } else {
@@ -48,7 +47,7 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
             .deleted_by
             .map(|who| audit_log::name_of(catalog, &who)),
         kept_until: trashed.kept_until,
-        project: *trashed.video.project,
+        project: trashed.video.project,
         held_because: (trashed.held.as_deref()).map(|held| held.reason.sentence().to_owned()),
         thumbnail_url: has_poster.then(|| format!("/api/v1/trash/{}/thumbnail", video.id)),
     }
@@ -108,9 +107,7 @@ pub(crate) async fn restore(
     if repeated.is_none() || !can_see(&api, &access, |_| Some(id)) {
         check(&api, &access, Permission::Edit, id)?;
         let restore = TrashCommand::Restore { video: id };
-        api.catalog
-            .propose(caller, Command::Trash(Only(restore)))
-            .await?;
+        api.catalog.propose(caller, Command::Trash(restore)).await?;
     }
     video::shown(&api, id).map(axum::Json)
 }
@@ -123,7 +120,7 @@ pub(super) fn can_see(
 ) -> bool {
     api.catalog.read(|catalog| {
         let video = find(catalog).and_then(|id| catalog.video(id));
-        video.is_some_and(|video| access.0.sees(*video.project))
+        video.is_some_and(|video| access.0.sees(video.project))
     })
 }
 
@@ -155,9 +152,7 @@ pub(crate) async fn remove(
         ));
     }
     let delete = TrashCommand::Delete { video: id };
-    api.catalog
-        .propose(caller, Command::Trash(Only(delete)))
-        .await?;
+    api.catalog.propose(caller, Command::Trash(delete)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -166,10 +161,10 @@ fn check(api: &Api, access: &Access, act: Permission, id: VideoId) -> Result<boo
     api.catalog.read(|catalog| {
         let trashed = catalog.trashed(id);
         if let Some(held) = trashed.filter(|trashed| trashed.held.is_some()) {
-            let is_visible = catalog.manages_held(&access.0, *held.video.project);
+            let is_visible = catalog.manages_held(&access.0, held.video.project);
             return (is_visible.then_some(true)).ok_or_else(|| Error::video_not_found(id));
         }
-        let project = trashed.map(|trashed| *trashed.video.project);
+        let project = trashed.map(|trashed| trashed.video.project);
         match project.filter(|project| access.0.sees(*project)) {
             None => Err(Error::video_not_found(id)),
             Some(project) if catalog.permits(&access.0, act, project) => Ok(false),

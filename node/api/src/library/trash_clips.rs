@@ -7,7 +7,6 @@ use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::library::trash::{self, TrashCommand};
 use catalog::{Catalog, Command};
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::subclip::Clip;
 use protocol::http::library::trash::TrashedClip;
@@ -59,10 +58,8 @@ pub(crate) async fn restore_subclip(
     Id(id): Id<ClipId>,
 ) -> Result<axum::Json<Clip>, Error> {
     if repeated.is_none() || !can_see(&api, &access, |all| Some(all.clip(id)?.video)) {
-        let restore = TrashCommand::RestoreClip(Only((video_of(&api, &access, id)?, id)));
-        api.catalog
-            .propose(caller, Command::Trash(Only(restore)))
-            .await?;
+        let restore = TrashCommand::RestoreClip(video_of(&api, &access, id)?, id);
+        api.catalog.propose(caller, Command::Trash(restore)).await?;
     }
     subclip::shown(&api, id).map(axum::Json)
 }
@@ -77,10 +74,8 @@ pub(crate) async fn purge_subclip(
     access: Access,
     Id(id): Id<ClipId>,
 ) -> Result<StatusCode, Error> {
-    let delete = TrashCommand::DeleteClip(Only((video_of(&api, &access, id)?, id)));
-    api.catalog
-        .propose(caller, Command::Trash(Only(delete)))
-        .await?;
+    let delete = TrashCommand::DeleteClip(video_of(&api, &access, id)?, id);
+    api.catalog.propose(caller, Command::Trash(delete)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -96,13 +91,13 @@ fn video_of(api: &Api, access: &Access, id: ClipId) -> Result<VideoId, Error> {
 fn shown(catalog: &Catalog, access: &Access, trashed: &trash::TrashedClip) -> Option<TrashedClip> {
     let clip = &trashed.clip;
     let video = catalog.video(clip.video)?;
-    let can_restore = catalog.permits(&access.0, Permission::Edit, *video.project);
+    let can_restore = catalog.permits(&access.0, Permission::Edit, video.project);
     can_restore.then(|| TrashedClip {
         id: clip.id,
         name: clip.name.clone(),
         video_id: video.id,
         filename: video.filename.clone(),
-        project: *video.project,
+        project: video.project,
         duration_frames: clip.frames.end - clip.frames.start,
         deleted_at: trashed.deleted_at,
         deleted_by: (trashed.deleted_by).map(|who| audit_log::name_of(catalog, &who)),

@@ -6,7 +6,6 @@ use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::library::trash::{TrashCommand, TrashedThread};
 use catalog::{Catalog, Command};
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::library::trash::TrashedComment;
 use protocol::http::problem::Problem;
@@ -64,10 +63,8 @@ pub(crate) async fn restore_comment(
         (all.marker(id).map(|it| it.video)).or_else(|| Some(all.comment(reply)?.video))
     };
     if repeated.is_none() || !can_see(&api, &access, video) {
-        let restore = TrashCommand::RestoreThread(Only((video_of(&api, &access, id)?, id)));
-        api.catalog
-            .propose(caller, Command::Trash(Only(restore)))
-            .await?;
+        let restore = TrashCommand::RestoreThread(video_of(&api, &access, id)?, id);
+        api.catalog.propose(caller, Command::Trash(restore)).await?;
     }
     let parent = (api.catalog).read(|catalog| catalog.comment(reply).map(|it| it.marker));
     comment::shown(&api, parent.unwrap_or(id)).map(axum::Json)
@@ -83,10 +80,8 @@ pub(crate) async fn remove_comment(
     access: Access,
     Id(id): Id<MarkerId>,
 ) -> Result<StatusCode, Error> {
-    let delete = TrashCommand::DeleteThread(Only((video_of(&api, &access, id)?, id)));
-    api.catalog
-        .propose(caller, Command::Trash(Only(delete)))
-        .await?;
+    let delete = TrashCommand::DeleteThread(video_of(&api, &access, id)?, id);
+    api.catalog.propose(caller, Command::Trash(delete)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -106,12 +101,12 @@ fn video_of(api: &Api, access: &Access, id: MarkerId) -> Result<VideoId, Error> 
 fn shown(catalog: &Catalog, access: &Access, thread: &TrashedThread) -> Option<TrashedComment> {
     let marker = &thread.marker;
     let video = catalog.video(marker.video)?;
-    let can_restore = catalog.can_edit_comment(&access.0, *video.project, *marker.by);
+    let can_restore = catalog.can_edit_comment(&access.0, video.project, marker.by);
     can_restore.then(|| TrashedComment {
         id: marker.id,
         video_id: video.id,
         filename: video.filename.clone(),
-        project: *video.project,
+        project: video.project,
         text: marker.text.clone(),
         author: marker.author.clone(),
         replies: thread.replies.len() as u64,
@@ -122,6 +117,6 @@ fn shown(catalog: &Catalog, access: &Access, thread: &TrashedThread) -> Option<T
         kept_until: thread
             .kept_until
             .max(catalog.locked_until(video).unwrap_or_default()),
-        reply_to: *thread.reply_to,
+        reply_to: thread.reply_to,
     })
 }

@@ -22,7 +22,7 @@ use catalog::library::video::Status;
 use catalog::placement::SafetyFilter;
 use catalog::review::pending_approval::ReviewerFilter;
 use catalog::{Catalog, Command};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::library::video::{Video, VideoChange, VideoStatus};
 use protocol::http::problem::Problem;
@@ -214,7 +214,7 @@ fn duplicates(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Err
     let mut page = api.catalog.read(|catalog| {
         let videos = catalog.videos_of_blob(&hash);
         let is_shown = |video: &&Arc<catalog::library::video::Video>| {
-            !video.is_kept && access.0.sees(*video.project)
+            !video.is_kept && access.0.sees(video.project)
         };
         let videos: Vec<_> = videos.filter(is_shown).collect();
         let shown = videos.iter().take(LIMIT_MAX);
@@ -334,7 +334,7 @@ fn probe_in_place(api: &Api, id: VideoId) {
         return;
     }
     let catalog = api.catalog.clone();
-    let command = Command::InPlace(Only(InPlaceCommand::Render { videos: vec![id] }));
+    let command = Command::InPlace(InPlaceCommand::Render { videos: vec![id] });
     tokio::spawn(async move {
         if let Err(error) = catalog.propose(Caller::Node, command).await {
             tracing::debug!(video = %id, %error, "cannot queue the probe of an opened video");
@@ -413,7 +413,7 @@ pub(crate) async fn remove(
             return Err(Error::lacks(Permission::Manage));
         }
         let purge = TrashCommand::Delete { video: id };
-        Ok(vec![put, Command::Trash(Only(purge))])
+        Ok(vec![put, Command::Trash(purge)])
     })?;
     api.catalog.propose_all(caller, commands).await?;
     Ok(StatusCode::NO_CONTENT)

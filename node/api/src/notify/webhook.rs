@@ -10,7 +10,6 @@ use catalog::notify::webhook::{
 use catalog::playback::Secret;
 use catalog::{Catalog, Command};
 use node_base::authority;
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::webhook::{
@@ -94,7 +93,7 @@ fn read_webhook<T>(
 
 async fn propose(api: &Api, caller: Caller, command: NotifyCommand) -> Result<(), Error> {
     api.catalog
-        .propose(caller, Command::Notify(Only(command)))
+        .propose(caller, Command::Notify(command))
         .await?;
     Ok(())
 }

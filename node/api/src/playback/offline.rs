@@ -27,7 +27,7 @@ impl Location {
     fn stores_renditions(self, catalog: &Catalog, video: VideoId) -> bool {
         let node = self.node.and_then(|node| catalog.node(node));
         node.zip(catalog.video(video)).is_some_and(|(node, video)| {
-            let rules = catalog.site_rules(*video.project);
+            let rules = catalog.site_rules(video.project);
             rules.renditions.contains(&node.site)
         })
     }

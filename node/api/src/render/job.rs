@@ -76,7 +76,7 @@ type Records = query::Page<Arc<JobRecord>, JobCursor>;
 /// One page of the finished jobs that match `query` and whose files are not in the origin yet.
 fn unpublished(catalog: &Catalog, query: &JobQuery) -> Records {
     let matches = |job: &&Arc<JobRecord>| {
-        let project = catalog.video(job.video).map(|video| *video.project);
+        let project = catalog.video(job.video).map(|video| video.project);
         query.video.is_none_or(|video| video == job.video)
             && query.phase.is_none_or(|phase| phase == job.state.phase())
             && (query.projects.as_ref())

@@ -14,7 +14,6 @@ use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
 use catalog::{Command, Reply};
 use node_publish::{missing, mounted};
-use protocol::format_level::Only;
 use protocol::http::job::{RenderAgain, RenderedAgain};
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
@@ -47,7 +46,7 @@ pub(crate) async fn again(
     }
     let can_rejoin = |catalog: &catalog::Catalog| !catalog.files_to_rejoin(id).is_empty();
     if !wanted.missing && api.catalog.read(can_rejoin) {
-        let command = Command::Delivery(DeliveryCommand::RetryJoin(Only(id)));
+        let command = Command::Delivery(DeliveryCommand::RetryJoin(id));
         api.catalog.propose(caller, command).await?;
         return Ok(axum::Json(RenderedAgain {
             renditions: true,
@@ -99,10 +98,10 @@ pub(crate) async fn again(
 
 /// Queues the renditions that a lazy video lacks. Does nothing for other videos.
 async fn all_renditions(api: &Api, caller: Caller, id: VideoId) -> Result<RenderedAgain, Error> {
-    if *renditions(api, id)?.is_lazy {
+    if renditions(api, id)?.is_lazy {
         check_original(api, id)?;
     }
-    let command = Command::Delivery(DeliveryCommand::RenderAllRenditions(Only(id)));
+    let command = Command::Delivery(DeliveryCommand::RenderAllRenditions(id));
     let reply = api.catalog.propose(caller, command).await?;
     Ok(RenderedAgain {
         renditions: !matches!(reply, Reply::Already),

@@ -6,7 +6,6 @@ use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
-use protocol::format_level::Since;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::{CommentChange, Marker, MarkerChange, NewComment, NewMarker};
@@ -99,8 +98,8 @@ pub(crate) async fn pin(
         colour: new.colour,
         text: text(&new.text),
         author: author(&api, &access, &new.author),
-        is_shared: Since(new.shared),
-        carried: Since(None),
+        is_shared: new.shared,
+        ..Default::default()
     };
     let command = drawing::with_drawings(create, new.strokes);
     api.catalog.propose(caller, command).await?;
@@ -162,8 +161,8 @@ pub(crate) async fn change(
         text: change.text.as_deref().map(text),
         resolved: change.resolved,
         by: author(&api, &access, &change.by),
-        previous: Since(change.previous_text.clone()),
-        is_shared: Since(change.shared),
+        previous: change.previous_text.clone(),
+        is_shared: change.shared,
     });
     let changed = propose(&api, caller, command).await;
     let current = shown(&api, id)?;
@@ -205,7 +204,7 @@ pub(crate) async fn comment(
         marker,
         text: text(&new.text),
         author: author(&api, &access, &new.author),
-        is_shared: Since(new.shared),
+        is_shared: new.shared,
     });
     propose(&api, caller, command).await?;
     shown(&api, marker).map(|marker| (StatusCode::CREATED, axum::Json(marker)))
@@ -225,8 +224,8 @@ pub(crate) async fn reword(
     let command = ReviewCommand::ChangeComment(ChangeComment {
         comment,
         text: change.text.as_deref().map_or(old, text),
-        is_shared: Since(change.shared),
-        previous: Since(change.previous_text.clone()),
+        is_shared: change.shared,
+        previous: change.previous_text.clone(),
     });
     let changed = propose(&api, caller, command).await;
     let marker = shown(&api, marker)?;

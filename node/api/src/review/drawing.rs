@@ -8,7 +8,6 @@ use catalog::editing::bulk_add::Addition;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::CreateMarker;
 use catalog::review::drawing::Draw;
-use protocol::format_level::Only;
 use protocol::http::problem::Problem;
 use protocol::http::review::Marker;
 use protocol::http::review::review_link::NewStroke;
@@ -46,7 +45,7 @@ pub(crate) async fn erase(
     Path((marker, stroke)): Path<(MarkerId, StrokeId)>,
 ) -> Result<StatusCode, Error> {
     shown(&api, marker)?;
-    let stroke = Only((marker, stroke));
+    let stroke = (marker, stroke);
     propose(&api, caller, ReviewCommand::DeleteStroke { stroke }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -61,11 +60,11 @@ pub(crate) fn with_drawings(create: CreateMarker, strokes: Vec<NewStroke>) -> Co
         .into_iter()
         .map(|new| drawing(create.marker, new))
         .collect();
-    Command::Add(Only(vec![Addition::Marker(create, drawings)]))
+    Command::Add(vec![Addition::Marker(create, drawings)])
 }
 
 pub(crate) fn command(marker: MarkerId, new: NewStroke) -> ReviewCommand {
-    ReviewCommand::Draw(Only(drawing(marker, new)))
+    ReviewCommand::Draw(drawing(marker, new))
 }
 
 fn drawing(marker: MarkerId, new: NewStroke) -> Draw {

@@ -55,7 +55,7 @@ pub(crate) async fn list_inbox(
     let after: Option<(Timestamp, Post)> = after.transpose()?;
     let reader = reader(&access, query.author.as_deref());
     Ok(axum::Json(api.catalog.read(|catalog| {
-        let mentions = |item: &Item<'_>| catalog.mentions(item.text, &reader, *item.video.project);
+        let mentions = |item: &Item<'_>| catalog.mentions(item.text, &reader, item.video.project);
         let mut items: Vec<_> = (catalog.inbox(&access.0, &reader))
             .filter(|item| !(query.unread && item.is_read))
             .filter(|item| !query.mentions || mentions(item))
@@ -121,7 +121,7 @@ fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> Inbo
         reply: matches!(item.post, Post::Reply(_)),
         video_id: video.id,
         filename: video.filename.clone(),
-        project: *video.project,
+        project: video.project,
         thumbnail_url: view::small_poster_url(catalog, video),
         frame,
         timecode: (probe.and_then(Clock::of)).map(|clock| clock.at(frame).to_string()),
@@ -143,11 +143,11 @@ fn guest_thread<'a>(
     catalog: &'a Catalog,
     item: &Item<'a>,
 ) -> Option<(&'a Marker, Option<InboxStringout>)> {
-    let Some(AuthorId::Guest(guest)) = *item.marker.by else {
+    let Some(AuthorId::Guest(guest)) = item.marker.by else {
         return None;
     };
     let link = catalog.shares().find(|it| {
-        it.project == *item.video.project
+        it.project == item.video.project
             && (catalog.visit(it.id, guest).is_some()
                 || api.transient.visits.contains(it.id, guest))
     })?;

@@ -9,7 +9,6 @@ use catalog::review::review_link::{
     ShareOptions, ShareSecret,
 };
 use catalog::{Catalog, Command};
-use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{self as body, NewShare, Share, ShareChange};
@@ -99,12 +98,10 @@ pub(crate) async fn create(
         comments: new.comments,
         verdicts: new.verdicts,
         downloads: new.download.into_iter().collect(),
-        options: Since(options),
+        options,
     }));
     let caller = caller.in_project(api.catalog.node(), project);
-    api.catalog
-        .propose(caller, Command::Share(Only(create)))
-        .await?;
+    api.catalog.propose(caller, Command::Share(create)).await?;
     let site = LinkContext::of(&api, &access, &headers);
     site.find(&api, id)
         .map(|share| (StatusCode::CREATED, axum::Json(share)))
@@ -166,11 +163,9 @@ pub(crate) async fn change(
         comments: change.comments,
         verdicts: change.verdicts,
         downloads: change.download.map(|kinds| kinds.into_iter().collect()),
-        options: Since(options),
+        options,
     }));
-    api.catalog
-        .propose(caller, Command::Share(Only(change)))
-        .await?;
+    api.catalog.propose(caller, Command::Share(change)).await?;
     site.find(&api, id).map(axum::Json)
 }
 
@@ -189,9 +184,7 @@ pub(crate) async fn remove(
         return Err(Error::share_not_found(share));
     }
     let delete = ShareCommand::Delete { share };
-    api.catalog
-        .propose(caller, Command::Share(Only(delete)))
-        .await?;
+    api.catalog.propose(caller, Command::Share(delete)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 

@@ -10,7 +10,6 @@ use catalog::review::approval::SetApproval;
 use catalog::review::pending_approval::RequestApproval;
 use catalog::review::version::AddVersion;
 use catalog::{Catalog, Command};
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{
@@ -63,11 +62,11 @@ pub(crate) async fn add(
             .then_some(())
             .ok_or_else(|| Error::video_not_found(video))
     })?;
-    let add = ReviewCommand::AddVersion(Only(AddVersion {
+    let add = ReviewCommand::AddVersion(AddVersion {
         video,
         onto,
         stack: StackId::from_uuid(new_id()),
-    }));
+    });
     let guarded = expected.guard([Subject::PreviousVersion(video)], [Command::Review(add)]);
     api.catalog.propose_all(caller, guarded).await?;
     shown(&api, onto).map(axum::Json)
@@ -84,7 +83,7 @@ pub(crate) async fn remove(
     Query(expected): Query<Expected>,
 ) -> Result<StatusCode, Error> {
     shown(&api, video)?;
-    let remove = ReviewCommand::RemoveVersion { video: Only(video) };
+    let remove = ReviewCommand::RemoveVersion { video };
     let guarded = expected.guard([Subject::PreviousVersion(video)], [Command::Review(remove)]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -123,11 +122,11 @@ pub(crate) async fn decide(
     Json(new): Json<NewVerdict>,
 ) -> Result<axum::Json<Page<Verdict>>, Error> {
     shown(&api, video)?;
-    let set = ReviewCommand::SetApproval(Only(SetApproval {
+    let set = ReviewCommand::SetApproval(SetApproval {
         video,
         name: author(&api, &access, &new.name),
         decision: new.decision,
-    }));
+    });
     propose(&api, caller, set).await?;
     verdicts(State(api), Id(video)).await
 }
@@ -144,7 +143,7 @@ pub(crate) async fn reviewers(
         let video = catalog
             .video(video)
             .ok_or_else(|| Error::video_not_found(video))?;
-        let users = catalog.reviewers(*video.project);
+        let users = catalog.reviewers(video.project);
         let reviewers = users.map(|user| Reviewer {
             person: user.id,
             name: user.shown().to_owned(),
@@ -174,12 +173,12 @@ pub(crate) async fn ask(
         Some(user) => catalog::review::approval::Reviewer::Person(user),
         None => catalog::review::approval::Reviewer::Named(folded(new.name.trim())),
     };
-    let ask = ReviewCommand::RequestApproval(Only(RequestApproval {
+    let ask = ReviewCommand::RequestApproval(RequestApproval {
         video,
         reviewer,
         name: new.name.trim().to_owned(),
         is_asked: new.asked,
-    }));
+    });
     propose(&api, caller, ask).await?;
     let items = api.catalog.read(|catalog| view::awaited(catalog, video));
     Ok(axum::Json(Page {

@@ -2,7 +2,6 @@
 
 use catalog::Command;
 use catalog::expectation::{Expectation, Subject};
-use protocol::format_level::Only;
 use serde::Deserialize;
 
 #[derive(Debug, Default, Deserialize, utoipa::IntoParams)]
@@ -22,7 +21,7 @@ impl Expected {
     ) -> Vec<Command> {
         let checks = subjects.into_iter().filter_map(|subject| {
             let value = self.expected.clone()?;
-            Some(Command::Expect(Only(Expectation { subject, value })))
+            Some(Command::Expect(Expectation { subject, value }))
         });
         checks.chain(changes).collect()
     }

@@ -42,7 +42,7 @@ pub(crate) async fn explain(State(api): State<Api>, mut request: Request, next: 
     } else if let Some(&MissingVideo(id)) = extensions.get::<MissingVideo>() {
         let is_waiting = api.catalog.read(|catalog| {
             let video = catalog.video(id).filter(|_| catalog.is_waiting_to_sync(id));
-            video.is_some_and(|video| rights.sees(*video.project))
+            video.is_some_and(|video| rights.sees(video.project))
         });
         (is_waiting && !is_guest).then(Error::waiting_to_sync)
     } else {

@@ -7,7 +7,6 @@ use catalog::command::RenameVideo;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::edit::{Edit, NewItem};
 use catalog::snapshot::Record;
-use protocol::format_level::Only;
 use protocol::http::editing::stringout::Stringout;
 use serde_json::{Value, json};
 
@@ -47,7 +46,7 @@ async fn a_large_addition_is_applied_once_or_not_at_all() {
     };
     let (items, before) = (vec![item; 240], None);
     let batch = StringoutCommand::Edit(id, Edit::Add { items, before });
-    let batches = vec![Command::Stringout(Only(batch)); 5];
+    let batches = vec![Command::Stringout(batch); 5];
     assert!(
         node.catalog
             .propose_all(Caller::Node, batches)

@@ -4,7 +4,6 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::library::in_place::{FileState, FoundFile, FoundFiles, InPlaceCommand, Mount};
 use protocol::cluster::node_status::StatusReport;
-use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::job::{Job, JobState, RenderedAgain};
 use protocol::http::library::video::Video;
@@ -91,7 +90,7 @@ async fn a_video_and_its_job_say_that_the_cpu_is_busy() {
     let assign = Command::AssignJob(catalog::command::AssignJob::new(job, me, until));
     node.catalog.propose(Caller::Node, assign).await.unwrap();
     let report = StatusReport {
-        is_cpu_busy: Since(true),
+        is_cpu_busy: true,
         ..StatusReport::empty(me, node_base::runtime::now())
     };
     node.api.live.vitals = watch::channel(Arc::new([(me, report)].into())).1;
@@ -186,7 +185,7 @@ async fn a_lazy_video_renders_on_demand_until_all_renditions_are_requested() {
     let node = Node::new().await;
     let catalog = &node.catalog;
     let mut settings = catalog.read(|c| c.settings().clone());
-    settings.ladder.lazy = Since(Lazy::Always);
+    settings.ladder.lazy = Lazy::Always;
     let lazy = Command::SetSettings { settings };
     catalog.propose(Caller::Node, lazy).await.unwrap();
     let (id, parent) =
@@ -213,7 +212,7 @@ async fn a_lazy_video_renders_on_demand_until_all_renditions_are_requested() {
         (video.published, video.building)
     });
     assert_eq!(published, Some(parent));
-    assert!(catalog.read(|c| !*c.generation(building.unwrap()).unwrap().is_lazy));
+    assert!(catalog.read(|c| !c.generation(building.unwrap()).unwrap().is_lazy));
 }
 
 /// Adds an in-place video, opens it, and waits for the probe that opening queues.
@@ -237,7 +236,7 @@ async fn open_in_place(node: &Node) -> VideoId {
         }],
     });
     for command in [mount, found] {
-        let command = Command::InPlace(Only(command));
+        let command = Command::InPlace(command);
         catalog.propose(Caller::Node, command).await.unwrap();
     }
     let mut changes = catalog.changes();
@@ -254,7 +253,7 @@ async fn a_video_without_an_original_keeps_its_renditions() {
     let node = Node::new().await;
     let catalog = &node.catalog;
     let mut settings = catalog.read(|c| c.settings().clone());
-    settings.ladder.lazy = Since(Lazy::Always);
+    settings.ladder.lazy = Lazy::Always;
     let lazy = Command::SetSettings { settings };
     catalog.propose(Caller::Node, lazy).await.unwrap();
     let id = open_in_place(&node).await;
@@ -268,10 +267,10 @@ async fn a_video_without_an_original_keeps_its_renditions() {
     }
 
     node.play(id).await;
-    let lose = Command::InPlace(Only(InPlaceCommand::Lost {
+    let lose = Command::InPlace(InPlaceCommand::Lost {
         folder: "san".to_owned(),
         videos: vec![id],
-    }));
+    });
     catalog.propose(Caller::Node, lose).await.unwrap();
     for body in bodies {
         let answer = node.json(Method::POST, &path, body).await;

@@ -12,7 +12,6 @@ use node_base::config::Oidc;
 use node_base::runtime::{Reading, now};
 use protocol::api_token::Secret;
 use protocol::cluster::node_status::{Link, SiteTraffic, StatusReport};
-use protocol::format_level::Since;
 use protocol::http::Page;
 use protocol::http::access::users::SignedIn;
 use protocol::http::cluster::site::{Connection, Site};
@@ -400,8 +399,8 @@ async fn single_sign_on_works_offline_only_for_an_unchanged_user() {
     let group = Group {
         id: GroupId::derived(Timestamp::default(), 1, 1),
         name: "Post".to_owned(),
-        members: BTreeSet::new(),
         directory_name: Some("post".to_owned()),
+        ..Default::default()
     };
     studio.node.people(UserCommand::PutGroup { group }).await;
     let issuer = "https://login.example";
@@ -454,13 +453,13 @@ async fn sites_show_their_link_and_backlog() {
             rtt_us: Some(24_000),
             bytes_per_s: 0,
         }],
-        site_traffic: Since(SiteTraffic {
+        site_traffic: SiteTraffic {
             sent_bytes_per_s: 1_000_000,
             originals_to_send_bytes: 50_000_000,
             renditions_to_send_bytes: 10_000_000,
             waiting_to_sync: 2,
             ..SiteTraffic::default()
-        }),
+        },
         ..StatusReport::empty(BERLIN, at)
     };
     studio.report(report(later()));

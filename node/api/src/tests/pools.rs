@@ -7,7 +7,7 @@ use catalog::cluster::membership::{ClusterCommand, PlaceNode};
 use catalog::cluster::node::Role;
 use catalog::cluster::pool::{AdmitWorker, PoolCommand};
 use protocol::cluster::join::Token;
-use protocol::format_level::{FormatLevels, Only};
+use protocol::format_level::FormatLevels;
 use protocol::http::Page;
 use protocol::http::access::users::Project;
 use protocol::http::cluster::node::Node as NodeBody;
@@ -55,12 +55,12 @@ impl Node {
     }
 
     async fn admit_worker(&self, token: &NewPoolToken, host: &str) {
-        let admit = Command::Pool(Only(PoolCommand::AdmitWorker(AdmitWorker {
+        let admit = Command::Pool(PoolCommand::AdmitWorker(AdmitWorker {
             token: token.token.parse::<Token>().unwrap().hash(),
             key: BlobHash::of(host.as_bytes()),
             host: host.to_owned(),
             levels: FormatLevels::OWN,
-        })));
+        }));
         self.catalog.propose(Caller::Node, admit).await.unwrap();
     }
 

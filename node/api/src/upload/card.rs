@@ -11,7 +11,6 @@ use node_base::runtime::now;
 use node_cluster::node_status::Table;
 use node_ingest::upload::{self, offline};
 use node_storage::blob::replicate::reachable;
-use protocol::format_level::Since;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::upload::card::{Card, CardContents, CardFiling};
@@ -122,7 +121,7 @@ pub(crate) async fn file(
             let video = catalog
                 .video(id)
                 .ok_or_else(|| Error::video_not_found(id))?;
-            Ok::<_, Error>(*video.project)
+            Ok::<_, Error>(video.project)
         })?,
         None => access.project(&api.catalog, None)?,
     };
@@ -131,8 +130,8 @@ pub(crate) async fn file(
         card: id_of_key(&wanted.key),
         name: wanted.name.trim().to_owned(),
         path: wanted.path,
-        files: Since(wanted.files),
-        expected: Since(expected.filter(|_| wanted.video.is_some())),
+        files: wanted.files,
+        expected: expected.filter(|_| wanted.video.is_some()),
     };
     let video = wanted.video;
     let (card, place) = card_match::destination(&api, project, video, place).await;
@@ -178,7 +177,7 @@ pub(crate) async fn remove(
 /// Whether the account can see at least one file on the card.
 fn sees(catalog: &Catalog, access: &Access, card: CardId) -> bool {
     let mut files = catalog.files_of_card(card);
-    files.any(|(_, file)| access.0.sees(*file.project))
+    files.any(|(_, file)| access.0.sees(file.project))
 }
 
 fn sentence(text: &str) -> String {

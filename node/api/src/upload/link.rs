@@ -15,7 +15,6 @@ use catalog::upload::link::{
 };
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::upload::link::{NewUploadLink, ReceivedFile, UploadLink, UploadLinkChange};
 use protocol::id::{BlobHash, UploadLinkId, VideoId};
@@ -196,7 +195,7 @@ async fn propose(
         let detail = "An API token with a quota can't manage upload links.";
         return Err(Error::not_allowed(detail));
     }
-    let command = Command::Access(AccessCommand::UploadLink(Only(command)));
+    let command = Command::Access(AccessCommand::UploadLink(command));
     api.catalog.propose(caller, command).await?;
     Ok(())
 }
@@ -277,7 +276,7 @@ fn files_by_account(catalog: &Catalog) -> BTreeMap<BlobHash, Vec<VideoId>> {
 /// Leaves out files that were moved to another project, which the caller may not see.
 fn recent_files(catalog: &Catalog, link: &Stored, files: &[VideoId]) -> Vec<ReceivedFile> {
     let videos = files.iter().filter_map(|id| catalog.video(*id));
-    let mut videos: Vec<_> = videos.filter(|it| *it.project == link.project).collect();
+    let mut videos: Vec<_> = videos.filter(|it| it.project == link.project).collect();
     videos.sort_by_key(|video| video.created_at);
     (videos.iter().rev().take(RECENT_FILES))
         .map(|video| ReceivedFile {

@@ -37,7 +37,7 @@ pub(crate) fn card(
         safety_detail,
     };
     let files = catalog.files_of_card(card.id);
-    for (_, file) in files.filter(|(_, file)| rights.sees(*file.project)) {
+    for (_, file) in files.filter(|(_, file)| rights.sees(file.project)) {
         if file.is_kept {
             shown.other_files += 1;
         } else {
@@ -57,7 +57,7 @@ pub(crate) fn contents(
 ) -> body::upload::card::CardContents {
     let empty = card.empty.iter().map(|path| (path.as_str(), None));
     let kept = catalog.files_of_card(card.id);
-    let kept = kept.filter(|(_, video)| rights.sees(*video.project));
+    let kept = kept.filter(|(_, video)| rights.sees(video.project));
     let mut files: Vec<(&str, Option<&Arc<Video>>)> = empty
         .chain(kept.map(|(path, video)| (path, Some(video))))
         .collect();
@@ -130,7 +130,7 @@ struct Tally {
 impl Tally {
     fn of(catalog: &Catalog, card: &Card, is_online: &impl Fn(NodeId) -> bool) -> Self {
         let mut tally = Self {
-            expected: *card.files,
+            expected: card.files,
             complete: u32::try_from(card.empty.len()).unwrap_or(u32::MAX),
             ..Self::default()
         };
@@ -157,7 +157,7 @@ impl Tally {
             tally.copies = Some(tally.copies.map_or(copies, |fewest| fewest.min(copies)));
         }
         let first = catalog.files_of_card(card.id).next();
-        let next = first.map(|(_, file)| successor(card.id).in_project(*file.project));
+        let next = first.map(|(_, file)| successor(card.id).in_project(file.project));
         for other in catalog.overflow_cards(card.id).chain(next) {
             for (_, file) in catalog.files_of_card(other) {
                 let safety = catalog.safety(file, is_online);

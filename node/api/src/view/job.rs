@@ -40,7 +40,7 @@ pub(crate) fn job(catalog: &Catalog, figures: &LiveStats, job: &Job) -> body::jo
         },
         state: job_state(job.state.phase()),
         node: node.map(|node| node_name(catalog, node)),
-        duplicate_node: (job.duplicate.0.as_ref())
+        duplicate_node: (job.duplicate.as_ref())
             .map(|duplicate| node_name(catalog, duplicate.node)),
         attempts: job.failed_attempts + u32::from(tried),
         max_attempts: catalog.settings().max_attempts,
@@ -63,7 +63,7 @@ pub(crate) fn busy_cpus(
     figures: &LiveStats,
     job: &Job,
 ) -> impl Iterator<Item = String> {
-    let is_busy = move |node: &NodeId| figures.vitals.get(node).is_some_and(|it| *it.is_cpu_busy);
+    let is_busy = move |node: &NodeId| figures.vitals.get(node).is_some_and(|it| it.is_cpu_busy);
     job.attempt_nodes().filter(is_busy).map(move |node| {
         let name = node_name(catalog, node);
         format!("Rendering is slow, because other programs are using the CPU of {name}.")

@@ -64,7 +64,7 @@ pub(crate) fn node(
         Some(_) => "learner",
     };
     let version = node.version();
-    let installed_version = vitals.and_then(|vitals| vitals.installed.0.clone());
+    let installed_version = vitals.and_then(|vitals| vitals.installed.clone());
     let restart_obstacle = installed_version
         .as_ref()
         .and_then(|_| observer.restart_obstacles.first());
@@ -100,10 +100,9 @@ pub(crate) fn node(
         encoders: node.encoders.clone(),
         sandbox: node.sandbox.clone(),
         resting: vitals.and_then(|vitals| vitals.rest).map(pause_name),
-        hold: vitals.and_then(|vitals| vitals.hold.0).map(hold_name),
+        hold: vitals.and_then(|vitals| vitals.hold).map(hold_name),
         // The last report of an offline node must not keep an alert alive.
-        publish_problem: (vitals.filter(|_| up))
-            .and_then(|vitals| vitals.publish_problem.0.clone()),
+        publish_problem: (vitals.filter(|_| up)).and_then(|vitals| vitals.publish_problem.clone()),
         pool: (catalog.pool_worker(node.id)).map(|worker| worker.pool.clone()),
         barred: bars_of(catalog, node.id, observer.due_now),
         damaged_originals: Vec::new(),
@@ -116,7 +115,7 @@ pub(crate) fn node(
             u16::try_from(gaining.count()).unwrap_or(u16::MAX)
         }),
         gpus: (vitals.into_iter())
-            .flat_map(|vitals| &vitals.gpus.0)
+            .flat_map(|vitals| &vitals.gpus)
             .map(body::cluster::node::Gpu::from)
             .collect(),
         cache_bytes: vitals.map(|vitals| vitals.cache_bytes),

@@ -49,7 +49,7 @@ fn pool(
     let workers = || (catalog.pool_workers()).filter(|worker| worker.pool == pool.name);
     let nodes = || workers().filter_map(|worker| catalog.node(worker.node));
     let statuses = || workers().filter_map(|worker| reports.get(&worker.node));
-    let gpus = || statuses().flat_map(|status| &status.gpus.0);
+    let gpus = || statuses().flat_map(|status| &status.gpus);
     let is_paused = |id: NodeId| reports.get(&id).is_some_and(|status| status.rest.is_some());
     let cpu_slots: u32 = nodes().map(|node| u32::from(node.slots)).sum();
     let gpu_slots: u32 = gpus().map(|gpu| u32::from(gpu.slots)).sum();

@@ -33,9 +33,9 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
         colour: marker.colour,
         text: marker.text.clone(),
         author: marker.author.clone(),
-        author_id: person(*marker.by),
-        shared: *marker.is_shared,
-        guest: is_guest(*marker.by),
+        author_id: person(marker.by),
+        shared: marker.is_shared,
+        guest: is_guest(marker.by),
         strokes: strokes(catalog, marker.id),
         carried_from: marker.carried.map(|carried| carried.from),
         is_doubtful: marker.carried.is_some_and(|carried| !carried.is_sure),
@@ -48,9 +48,9 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
                 id: comment.id,
                 text: comment.text.clone(),
                 author: comment.author.clone(),
-                author_id: person(*comment.by),
-                shared: *comment.is_shared,
-                guest: is_guest(*comment.by),
+                author_id: person(comment.by),
+                shared: comment.is_shared,
+                guest: is_guest(comment.by),
                 created_at: comment.created_at,
                 edited_at: comment.edited_at,
             })
@@ -128,8 +128,8 @@ pub(crate) fn bin(bin: &Bin, videos: u64) -> body::review::Bin {
         name: bin.name.clone(),
         videos,
         created_at: bin.created_at,
-        project: *bin.project,
-        parent: *bin.parent,
+        project: bin.project,
+        parent: bin.parent,
     }
 }
 
@@ -140,6 +140,7 @@ pub(crate) fn search(search: &SavedSearch) -> body::review::SavedSearch {
         query: search.query.clone(),
         project: search.project,
         created_at: search.created_at,
+        ..Default::default()
     }
 }
 

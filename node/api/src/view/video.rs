@@ -140,7 +140,7 @@ pub(crate) fn video(
         direct_hls_url: direct_hls_url(catalog, figures.location, video),
         seekable: is_seekable(catalog, video),
         private: catalog.is_playback_private(),
-        project: *video.project,
+        project: video.project,
         sprites_url: (stored.or_else(|| early.map(|early| early.generation.id)))
             .map(|generation| names::sprites_url(video.id, generation)),
         peaks_url: stored.and_then(|generation| peaks_url(catalog, video.id, generation)),
@@ -151,7 +151,7 @@ pub(crate) fn video(
             .map(|clip| self::clip(catalog, figures, clip))
             .collect(),
         tags: video.labels.tags.iter().cloned().collect(),
-        fields: (*video.fields).clone(),
+        fields: video.fields.clone(),
         rating: video.annotation.rating,
         description: video.annotation.description.clone(),
         proxy_status: super::proxy::overall_status(catalog, video.id),
@@ -409,7 +409,7 @@ fn renditions(generation: &Generation) -> Vec<body::library::video::Rendition> {
         body::library::video::Rendition {
             name: rendition.name.clone(),
             resolution: rendition.resolution,
-            codec: *rendition.codec,
+            codec: rendition.codec,
             video_kbps: rendition.video_kbps,
             copy: index == 0 && generation.keeps_top(),
             on_demand: on_demand::is_lazy_rendition(generation, &rendition.name),

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use catalog::cluster::settings::RETRY_BACKOFF_MS;
 use catalog::limits::PRESETS_MAX;
-use protocol::format_level::Since;
 use protocol::media::{KeepTop, Ladder, Lazy, Rung};
 use protocol::preset::{self, BurnIn, EditCodec};
 use protocol::upload::card::is_raw;
@@ -116,8 +115,8 @@ impl Default for Render {
             segment: Span::from_millis(ladder.segment_ms.into()),
             gop: Span::from_millis(ladder.gop_ms.into()),
             keep_top: ladder.keep_top,
-            av1: *ladder.av1,
-            lazy: *ladder.lazy,
+            av1: ladder.av1,
+            lazy: ladder.lazy,
             audio_kbps: ladder.audio_kbps,
             ladder: LADDER.to_vec(),
             max_attempts: 3,
@@ -144,8 +143,8 @@ impl Render {
             gop_ms: u32::try_from(self.gop.as_millis()).unwrap_or(u32::MAX),
             audio_kbps: self.audio_kbps,
             keep_top: self.keep_top,
-            av1: Since(self.av1),
-            lazy: Since(self.lazy),
+            av1: self.av1,
+            lazy: self.lazy,
         }
     }
 
@@ -158,9 +157,9 @@ impl Render {
             lines: preset.lines,
             lut: None,
             burn_in: preset.burn_in,
-            look: Since(preset.look),
-            synced_sound: Since(preset.synced_sound),
-            overlays: Since(None),
+            look: preset.look,
+            synced_sound: preset.synced_sound,
+            overlays: None,
         };
         self.presets.iter().map(preset).collect()
     }

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use catalog::Catalog;
 use catalog::cluster::settings::Settings;
 use catalog::library::trash::KEPT_FOR;
-use protocol::format_level::Since;
 use protocol::preset::Preset;
 use serde_json::{Value, json};
 
@@ -62,9 +61,9 @@ impl Config {
             delivery_private: self.delivery.private,
             // Store the default as `None`, because nodes at the first format level don't know this
             // setting.
-            trash_kept_for: Since(Some(self.limits.trash.into()).filter(|time| *time != KEPT_FOR)),
-            raw: Since(self.render.raw.clone()),
-            sites: Since(site::to_catalog(&self.sites)),
+            trash_kept_for: Some(self.limits.trash.into()).filter(|time| *time != KEPT_FOR),
+            raw: self.render.raw.clone(),
+            sites: site::to_catalog(&self.sites),
             ..Settings::default()
         }
     }
@@ -102,7 +101,7 @@ pub fn change(settings: &Settings, changes: &Shared) -> Result<(Settings, Vec<Pr
                 .map_err(|error| Error::invalid(key, error.to_string()))?;
             let sections = sections.unwrap_or_default();
             site::check(&sections)?;
-            sites = Since(site::to_catalog(&sections));
+            sites = site::to_catalog(&sections);
         } else if let Some(name) = key.strip_prefix(PRESETS) {
             let mut preset = value.clone();
             if let Some(preset) = preset.as_object_mut() {
@@ -176,10 +175,10 @@ fn preset_entry(preset: &Preset) -> (String, Value) {
         "lines": preset.lines,
         "burn_in": preset.burn_in,
     });
-    if *preset.look {
+    if preset.look {
         value["look"] = json!(true);
     }
-    if *preset.synced_sound {
+    if preset.synced_sound {
         value["synced_sound"] = json!(true);
     }
     // Only presets in the catalogue can have a LUT; those from a file never do.
@@ -212,13 +211,13 @@ fn sections(settings: &Settings) -> Config {
             segment: Span::from_millis(ladder.segment_ms.into()),
             gop: Span::from_millis(ladder.gop_ms.into()),
             keep_top: ladder.keep_top,
-            av1: *ladder.av1,
-            lazy: *ladder.lazy,
+            av1: ladder.av1,
+            lazy: ladder.lazy,
             audio_kbps: ladder.audio_kbps,
             max_attempts: settings.max_attempts,
             lease: span(settings.lease),
             retry_backoff: span(settings.retry_backoff),
-            raw: settings.raw.0.clone(),
+            raw: settings.raw.clone(),
             ..Render::default()
         },
         limits: Limits {

@@ -15,7 +15,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use protocol::api_token::Secret;
 use protocol::error_code::ErrorCode;
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::upload::Storage;
 use protocol::upload::card::Place;
@@ -210,7 +209,7 @@ pub async fn file_empty(
     secret: Option<Secret>,
     project: Option<ProjectId>,
 ) -> Result<(), Error> {
-    let project = Since(project);
+    let project = project;
     let empty = Empty {
         place,
         secret,
@@ -260,7 +259,7 @@ pub async fn upload(
             video: opened.video,
             hash,
             was_there: true,
-            storage: opened.storage.0,
+            storage: opened.storage,
             was_sent: false,
         });
     }
@@ -282,8 +281,8 @@ pub async fn open(connection: &Connection, source: &Source, begin: Begin) -> Res
         here: begin.is_here,
         first: source.first(),
         place: source.place().cloned(),
-        project: Since(source.project),
-        sequence: Since(source.sequence),
+        project: source.project,
+        sequence: source.sequence,
     });
     match ask(connection, &request).await? {
         Answer::Opened(opened)

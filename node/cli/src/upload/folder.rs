@@ -9,7 +9,6 @@ use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::FileStamp;
 use node_base::listing::{self, Listing};
 use node_base::platform::slash_path;
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::sequence::name::Arrival;
 use protocol::upload::card::{self, Clips, Place, check_path};
@@ -102,7 +101,7 @@ impl Folder {
         let paths = self.places().map(|place| place.path.as_str());
         let files = file_count(paths.chain(stored.iter().copied()), skipped);
         for place in self.places() {
-            place.files = Since(Some(files));
+            place.files = Some(files);
         }
         files
     }
@@ -192,8 +191,8 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
             card,
             name: name.clone(),
             path: text.to_string(),
-            files: Since(None),
-            expected: Since::default(),
+            files: None,
+            expected: Default::default(),
         };
         if look.size_bytes == 0 {
             folder.empty.push(place);

@@ -16,7 +16,7 @@ use futures::future::BoxFuture;
 use node_base::authority::{self, Identity};
 use protocol::cluster::alpn::{JOIN, SERVER_NAME};
 use protocol::cluster::join::{Admission, Answer, CLOCK_SKEW_MAX_MS, MESSAGE_MAX, Request, Token};
-use protocol::format_level::{FormatLevel, FormatLevels, Only, Since};
+use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::Timestamp;
 use quinn::Connection;
@@ -74,7 +74,7 @@ impl Server {
                 info!(node = %admission.node, name, "a node joined the cluster");
             }
             Answer::Refused(why) => warn!(name, %remote, "rejected a join request: {why}"),
-            Answer::Unavailable(Only(why)) | Answer::PoolFull(Only(why)) => {
+            Answer::Unavailable(why) | Answer::PoolFull(why) => {
                 debug!(name, %remote, "cannot admit a pool worker now: {why}");
             }
         }
@@ -86,7 +86,7 @@ impl Server {
     }
 
     async fn admit_worker(&self, request: Request) -> Result<Admission, Answer> {
-        let unavailable = |error: &dyn fmt::Display| Answer::Unavailable(Only(error.to_string()));
+        let unavailable = |error: &dyn fmt::Display| Answer::Unavailable(error.to_string());
         (self.identity.authority_key_pem()).map_err(|error| unavailable(&error))?;
         authority::check_public_key(&request.public_key)
             .map_err(|error| Answer::Refused(error.to_string()))?;
@@ -101,12 +101,12 @@ impl Server {
                 ));
             }
         }
-        let admit = Command::Pool(Only(PoolCommand::AdmitWorker(AdmitWorker {
+        let admit = Command::Pool(PoolCommand::AdmitWorker(AdmitWorker {
             token,
             key: BlobHash::of(&request.public_key),
             host: request.name,
-            levels: request.levels.0,
-        })));
+            levels: request.levels,
+        }));
         match self.catalog.propose(Caller::Node, admit).await {
             Ok(Reply::NodeAdmitted { node, .. }) => self
                 .admission(node, false, &request.public_key)
@@ -115,7 +115,7 @@ impl Server {
                 "unexpected reply from the catalogue: {reply:?}"
             ))),
             Err(RaftError::Rejected(why @ Rejection::Limit { .. })) => {
-                Err(Answer::PoolFull(Only(why.to_string())))
+                Err(Answer::PoolFull(why.to_string()))
             }
             Err(RaftError::Rejected(why)) => Err(Answer::Refused(why.to_string())),
             Err(error) => Err(unavailable(&error)),
@@ -146,11 +146,11 @@ impl Server {
             address: request.address,
             // At format level 1, the command has no `levels` field, and nodes of every version can
             // join.
-            levels: Since(if self.catalog.level() > FormatLevel::FIRST {
-                request.levels.0
+            levels: if self.catalog.level() > FormatLevel::FIRST {
+                request.levels
             } else {
                 FormatLevels::default()
-            }),
+            },
         }));
         let (node, role) = match self.catalog.propose(Caller::Node, admit).await {
             Ok(Reply::NodeAdmitted { node, role }) => (node, role),
@@ -188,7 +188,7 @@ impl Server {
             certificate_pem: self.identity.certify(node, public_key)?,
             authority_pem: self.identity.authority_pem(),
             authority_key_pem: authority_key_pem.transpose()?,
-            level: Since(self.catalog.level()),
+            level: self.catalog.level(),
         })
     }
 }
@@ -259,7 +259,7 @@ pub async fn join(
         address: machine.address.clone(),
         public_key: authority::candidate_key(tls)?,
         at: now,
-        levels: Since(FormatLevels::OWN),
+        levels: FormatLevels::OWN,
     };
     let mut failures = Failures::default();
     for address in &token.addresses {
@@ -277,7 +277,7 @@ pub async fn join(
                 return Ok((Identity::open(tls)?, admission.level.0));
             }
             Ok(Answer::Refused(why)) => return Err(Error::Refused(why)),
-            Ok(Answer::Unavailable(Only(why)) | Answer::PoolFull(Only(why))) | Err(why) => {
+            Ok(Answer::Unavailable(why) | Answer::PoolFull(why)) | Err(why) => {
                 failures.add_response(why);
             }
         }

@@ -86,7 +86,7 @@ fn next_step(catalog: &Catalog, members: &[Member]) -> Option<Change> {
     let find = |id| members.iter().find(|member| member.node == id);
     let mut promotion = None;
     let mut demotion = None;
-    let in_raft = catalog.permanent_members().filter(|node| !*node.no_replica);
+    let in_raft = catalog.permanent_members().filter(|node| !node.no_replica);
     for node in in_raft.filter(|node| !node.address.is_empty()) {
         let id = node.id;
         let wants_vote = node.role == Role::Voter;
@@ -118,7 +118,7 @@ fn next_step(catalog: &Catalog, members: &[Member]) -> Option<Change> {
     }
     let gone = members.iter().find(|member| {
         let node = catalog.node(member.node);
-        node.is_some_and(|node| node.removed_at.is_some() || *node.no_replica)
+        node.is_some_and(|node| node.removed_at.is_some() || node.no_replica)
     })?;
     Some(if gone.voter {
         Change::Demote { node: gone.node }

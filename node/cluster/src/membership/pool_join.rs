@@ -7,7 +7,7 @@ use futures::stream::FuturesUnordered;
 use node_base::authority::{self, Identity, MemoryKey};
 use node_base::runtime::now;
 use protocol::cluster::join::{Answer, Request, Token};
-use protocol::format_level::{FormatLevels, Only, Since};
+use protocol::format_level::FormatLevels;
 use transport::DialError;
 
 use super::join::{Failures, OTHER_CLUSTER, connect, exchange};
@@ -70,7 +70,7 @@ pub async fn join(token: &Token, host: &str, key: &MemoryKey) -> Result<Joined, 
             address: String::new(),
             public_key: key.public_key().to_vec(),
             at: now(),
-            levels: Since(FormatLevels::OWN),
+            levels: FormatLevels::OWN,
         };
         match exchange(&connection, &request).await {
             Ok(Answer::Admitted(admission)) => {
@@ -81,8 +81,8 @@ pub async fn join(token: &Token, host: &str, key: &MemoryKey) -> Result<Joined, 
                 });
             }
             Ok(Answer::Refused(why)) => return Err(Error::Refused(why)),
-            Ok(Answer::PoolFull(Only(why))) => return Err(Error::Full(why)),
-            Ok(Answer::Unavailable(Only(why))) | Err(why) => {
+            Ok(Answer::PoolFull(why)) => return Err(Error::Full(why)),
+            Ok(Answer::Unavailable(why)) | Err(why) => {
                 failures.add_response(format!("{address}: {why}"));
             }
         }

@@ -30,7 +30,6 @@ use protocol::cluster::node_status::{
     Fingerprints, Hold, PauseReason, SiteTraffic, StatusReport, VitalsReply, WrongPasswords,
 };
 use protocol::cluster::throughput::Throughput;
-use protocol::format_level::Since;
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{ClusterId, NodeId};
 use protocol::time::{Span, Timestamp};
@@ -357,22 +356,21 @@ impl Service {
         vitals.link_bytes_per_s = options.link.load(Ordering::Relaxed);
         vitals.links = links.all();
         vitals.cache_bytes = options.cache.read();
-        vitals.installed = Since(options.installed.borrow().clone());
-        vitals.wrong_passwords = Since(options.wrong_passwords.read());
-        vitals.gpus = Since(self.rendering.gpus.borrow().clone());
-        vitals.throughputs = Since(self.rendering.throughputs.borrow().clone());
-        vitals.hold = Since(*self.rendering.hold.borrow());
-        vitals.is_cpu_busy = Since(*self.rendering.is_cpu_busy.borrow());
-        vitals.started_with = Since(self.started_with.clone());
+        vitals.installed = options.installed.borrow().clone();
+        vitals.wrong_passwords = options.wrong_passwords.read();
+        vitals.gpus = self.rendering.gpus.borrow().clone();
+        vitals.throughputs = self.rendering.throughputs.borrow().clone();
+        vitals.hold = *self.rendering.hold.borrow();
+        vitals.is_cpu_busy = *self.rendering.is_cpu_busy.borrow();
+        vitals.started_with = self.started_with.clone();
         let pending = options.catalog.pending().own_items();
         let uploads = pending.iter().filter(|item| item.as_file().is_some());
-        vitals.site_traffic = Since(SiteTraffic {
+        vitals.site_traffic = SiteTraffic {
             waiting_to_sync: uploads.count() as u64,
             ..options.site_traffic.read()
-        });
+        };
         let problem = options.publish_problem.read();
-        vitals.publish_problem =
-            Since(problem.map(|text| text.chars().take(PROBLEM_CHARS_MAX).collect()));
+        vitals.publish_problem = problem.map(|text| text.chars().take(PROBLEM_CHARS_MAX).collect());
     }
 
     /// Stores this node's report and sends it to the leader. Returns whether it was delivered.
@@ -396,7 +394,7 @@ impl Service {
         if *self.rest.borrow() != rest {
             let state = match rest {
                 None => "accepting jobs",
-                Some(_) if vitals.hold.0.is_some() => "paused or shutting down",
+                Some(_) if vitals.hold.is_some() => "paused or shutting down",
                 Some(PauseReason::InUse) => "paused while the machine is in use",
                 Some(PauseReason::OffHours) => "paused until its working hours",
             };

@@ -7,7 +7,7 @@
 )]
 
 use protocol::cluster::node_status::StatusReport;
-use protocol::format_level::{FormatLevel, Since};
+use protocol::format_level::FormatLevel;
 use protocol::frame;
 
 /// Clears the fields that a pool worker has no reason to set. Through them, it could lock users out
@@ -15,10 +15,10 @@ use protocol::frame;
 pub(super) fn restrict(report: &mut StatusReport) {
     if report.node.is_pool_worker() {
         report.links = Vec::new();
-        report.installed = Since::default();
-        report.wrong_passwords = Since::default();
-        report.publish_problem = Since::default();
-        report.started_with = Since::default();
+        report.installed = None;
+        report.wrong_passwords = Vec::new();
+        report.publish_problem = None;
+        report.started_with = None;
     }
 }
 
@@ -33,8 +33,8 @@ pub(super) fn fit(reports: &mut [StatusReport], max_bytes: usize) {
         let encoded = frame::encode(FormatLevel::NEWEST, &*report);
         total_bytes = total_bytes.saturating_add(encoded.map_or(max_bytes, |bytes| bytes.len()));
         if report.node.is_pool_worker() && total_bytes > max_bytes / 2 {
-            report.gpus = Since::default();
-            report.throughputs = Since::default();
+            report.gpus = Vec::new();
+            report.throughputs = Vec::new();
         }
     }
 }
@@ -52,7 +52,7 @@ mod tests {
     fn a_pool_worker_cannot_lock_out_users() {
         for (node, kept) in [(NodeId(2), 1), (NodeId::FIRST_POOL_WORKER, 0)] {
             let mut report = StatusReport {
-                wrong_passwords: Since(vec![WrongPasswords { of: 7, count: 99 }]),
+                wrong_passwords: vec![WrongPasswords { of: 7, count: 99 }],
                 ..StatusReport::empty(node, Timestamp::default())
             };
             restrict(&mut report);
@@ -74,7 +74,7 @@ mod tests {
             problems: Vec::new(),
         };
         let report = |number| StatusReport {
-            gpus: Since(vec![gpu.clone(); 8]),
+            gpus: vec![gpu.clone(); 8],
             ..StatusReport::empty(NodeId(NodeId::FIRST_POOL_WORKER.0 + number), now)
         };
         let reports = (0..1000).map(report).collect();

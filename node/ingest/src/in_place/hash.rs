@@ -23,7 +23,7 @@ use node_base::runtime::{blocking, now};
 use node_storage::blob::Store;
 use node_storage::blob::file_hash::FileHasher;
 use node_storage::blob::in_place::state;
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::upload::ChunkHash;
 use rustix::fs::Advice;
@@ -134,7 +134,7 @@ pub(super) fn hashed_file(
         video,
         state,
         hash: fingerprint.hash,
-        essence: Since((level >= FormatLevel::THIRD).then_some(fingerprint.essence)),
+        essence: (level >= FormatLevel::THIRD).then_some(fingerprint.essence),
     }
 }
 
@@ -249,7 +249,7 @@ impl Hasher {
             hashed_file(level, *video, *state, &content.fingerprint)
         };
         let files = read.iter().map(hashed).collect();
-        let command = Command::InPlace(Only(InPlaceCommand::Hashed { files }));
+        let command = Command::InPlace(InPlaceCommand::Hashed { files });
         if let Err(error) = self.catalog.propose(Caller::Node, command).await {
             // The files will be hashed again later.
             debug!(%error, "cannot record the hashes of files");

@@ -40,7 +40,7 @@ use node_cluster::node_status::Table;
 use node_storage::blob::{Fetcher, Store};
 use node_storage::mount;
 use node_storage::origin;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use protocol::upload::card::{Clips, check_path, is_image, is_video};
@@ -340,7 +340,7 @@ impl Service {
     async fn propose_change(&self, command: InPlaceCommand) -> Result<(), raft::Error> {
         let told = self
             .catalog
-            .propose(Caller::Node, Command::InPlace(Only(command)));
+            .propose(Caller::Node, Command::InPlace(command));
         told.await.map(drop)
     }
 
@@ -494,7 +494,7 @@ async fn register(catalog: &Handle, folder: &str, is_mounted: bool) -> Result<()
             node,
             is_mounted,
         };
-        let command = Command::InPlace(Only(InPlaceCommand::Mount(mount)));
+        let command = Command::InPlace(InPlaceCommand::Mount(mount));
         catalog.propose(Caller::Node, command).await?;
     }
     Ok(())

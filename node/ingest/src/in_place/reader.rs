@@ -19,7 +19,7 @@ use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
 use node_base::runtime::{blocking, now};
 use node_storage::blob::bucket::Object;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use tokio::time::Instant;
 use tracing::{debug, info, warn};
@@ -139,7 +139,7 @@ impl Reader {
             self.failed.insert(video);
             let is_archived = self.is_archived(&path);
             if is_archived && self.catalog.read(Catalog::level) >= FormatLevel::THIRD {
-                self.propose_change(in_place(InPlaceCommand::Archived(Only(video))))
+                self.propose_change(in_place(InPlaceCommand::Archived(video)))
                     .await?;
             }
             // An archived object says nothing about the next one, so don't back off.
@@ -294,5 +294,5 @@ fn hash_file(path: &Path, previous_bytes: Option<u64>, hash: BlobHash) -> io::Re
 }
 
 const fn in_place(command: InPlaceCommand) -> Command {
-    Command::InPlace(Only(command))
+    Command::InPlace(command)
 }

@@ -8,7 +8,7 @@ use catalog::library::in_place::{AT_ONCE, FileState, FoundFile, FoundFiles, InPl
 use catalog::library::relink::{NewFile, NewFiles};
 use catalog::{Catalog, Command};
 use coordinator::raft;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, VideoId};
 use protocol::name::is_same;
 use protocol::upload::card::is_image;
@@ -84,12 +84,12 @@ impl Service {
         for files in batches::<NewFile>(files.collect(), |new| &new.file.path) {
             let folder = self.options.name.clone();
             let command = if can_relink {
-                InPlaceCommand::Added(Only(NewFiles { folder, files }))
+                InPlaceCommand::Added(NewFiles { folder, files })
             } else {
                 let files = files.into_iter().map(|new| new.file).collect();
                 InPlaceCommand::Found(FoundFiles { folder, files })
             };
-            let command = Command::InPlace(Only(command));
+            let command = Command::InPlace(command);
             self.catalog.propose(caller, command).await?;
         }
         Ok(())

@@ -12,7 +12,6 @@ use catalog::sequence::pack::PackState;
 use catalog::sequence::{Origin, SequenceCommand};
 use catalog::upload::OpenUpload;
 use node_storage::blob::{Store, fixture};
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, UploadId};
 use protocol::sequence::{Settings, pack};
 use protocol::time::Timestamp;
@@ -168,7 +167,8 @@ async fn a_pack_on_an_offline_node_neither_blocks_nor_overrides_a_later_one() {
         filename: "frames.tar".to_owned(),
         size_bytes: early.len() as u64,
         node,
-        sequence: Since(Some(world.video)),
+        sequence: Some(world.video),
+        ..Default::default()
     };
     world.propose(open.into_command(None, None)).await;
     let complete = CompleteUpload { upload, blob, node };

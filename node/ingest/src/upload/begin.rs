@@ -6,7 +6,6 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::upload::Upload;
 use node_base::runtime::{blocking, now};
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name;
 use protocol::time::Timestamp;
@@ -255,9 +254,9 @@ impl Handle {
             stage: Stage::Receiving,
             shape: begin.shape,
             owner: begin.owner,
-            deferred_place: Since(None),
-            is_terminated: Since(false),
-            sequence: Since(begin.sequence),
+            deferred_place: None,
+            is_terminated: false,
+            sequence: begin.sequence,
         };
         // A file made of parts reuses the disk space of those parts.
         if !matches!(meta.shape, Shape::Joined { .. }) {
@@ -327,7 +326,7 @@ impl Handle {
     fn is_in_other_project(&self, video: VideoId, project: ProjectId) -> bool {
         self.inner().catalogue.read(|catalogue| {
             let video = catalogue.video(video);
-            video.is_some_and(|video| *video.project != project)
+            video.is_some_and(|video| video.project != project)
         })
     }
 
@@ -361,7 +360,7 @@ impl Handle {
                 && meta.stage == Stage::Receiving
                 && meta.size_bytes == begin.size_bytes
                 && meta.owner == begin.owner
-                && *meta.sequence == begin.sequence
+                && meta.sequence == begin.sequence
                 && name::is_same(&meta.filename, filename)
                 && live.session().hash(0) == Some(&first)
                 && !self.is_in_other_project(meta.video, project)

@@ -59,10 +59,10 @@ impl Handle {
             blob: stored.blob,
             first_chunk,
         };
-        let matcher = self.matcher(*stored.project);
+        let matcher = self.matcher(stored.project);
         if self.catalogue().level() >= FormatLevel::THIRD && matcher.needs_hash(&place, file) {
             let live = Arc::clone(live);
-            return blocking(move || live.change_meta(|meta| *meta.deferred_place = Some(place)))
+            return blocking(move || live.change_meta(|meta| meta.deferred_place = Some(place)))
                 .await;
         }
         match matcher.destination(place, file).await {
@@ -78,7 +78,7 @@ impl Handle {
         blob: BlobHash,
     ) -> Result<(), Error> {
         let (meta, node) = (live.meta(), self.catalogue().node());
-        let Some(place) = meta.deferred_place.0 else {
+        let Some(place) = meta.deferred_place else {
             return Ok(());
         };
         let caller = self.catalogue().read(|all| uploader(all, meta.video, node));
@@ -124,7 +124,7 @@ impl Handle {
             return Ok(());
         }
         let catalogue = self.catalogue();
-        let project = catalogue.read(|all| Some(*all.video(video?)?.project));
+        let project = catalogue.read(|all| Some(all.video(video?)?.project));
         let project = project.unwrap_or_else(|| caller.project());
         let card = catalogue.read(|all| stored_id(all, place.card, project));
         // An empty file never replaces a stored one.

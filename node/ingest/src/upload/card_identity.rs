@@ -34,7 +34,7 @@ pub fn stored_id(catalog: &Catalog, card: CardId, project: ProjectId) -> CardId 
 
 fn is_in_project(catalog: &Catalog, card: CardId, project: ProjectId) -> bool {
     let mut files = catalog.files_of_card(card);
-    files.any(|(_, file)| *file.project == project)
+    files.any(|(_, file)| file.project == project)
 }
 
 /// The file that is stored at `path` on a card.

@@ -5,7 +5,6 @@ use catalog::upload::Upload;
 use node_base::runtime::{blocking, now};
 use node_cluster::node_status;
 use node_storage::blob::Fetcher;
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, ClusterId, NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::{FileKey, Layout, NodeUploadStatus, PEERS_MAX, PeerAddress};
@@ -204,9 +203,9 @@ impl Handle {
                 .inner()
                 .catalogue
                 .read(|catalogue| catalogue.owner(open.video)),
-            deferred_place: Since(None),
-            is_terminated: Since(false),
-            sequence: Since(video.pack().map(|pack| pack.sequence)),
+            deferred_place: None,
+            is_terminated: false,
+            sequence: video.pack().map(|pack| pack.sequence),
         };
         let layout = Layout::new(meta.size_bytes).ok_or(Error::Empty)?;
         let (spool, on_disk) = (self.inner().spool.clone(), meta.clone());

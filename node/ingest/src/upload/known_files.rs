@@ -161,7 +161,7 @@ impl Handle {
         let same_name = catalogue.read(|all| {
             let mut videos = all.videos_of_blob(&blob);
             let found = videos.find(|video| {
-                video.filename == adopt.filename && *video.project == caller.project()
+                video.filename == adopt.filename && video.project == caller.project()
             });
             found.map(|video| video.id)
         });
@@ -174,7 +174,7 @@ impl Handle {
             filename: adopt.filename,
             size_bytes: adopt.size_bytes,
             node: catalogue.node(),
-            sequence: protocol::format_level::Since(None),
+            ..Default::default()
         };
         let is_stored =
             store_duplicate(catalogue, &self.inner().blobs, caller, open, blob, None).await?;

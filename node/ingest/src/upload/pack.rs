@@ -28,7 +28,7 @@ impl Handle {
             let why = "an upload can't belong to both a card and an image sequence";
             return Err(Error::Invalid(why.to_owned()));
         }
-        let project = catalogue.read(|all| Some(*all.video(sequence)?.project));
+        let project = catalogue.read(|all| Some(all.video(sequence)?.project));
         let project = project.filter(|it| *it != caller.project());
         Ok(project.map_or(caller, |it| caller.in_project(catalogue.node(), it)))
     }

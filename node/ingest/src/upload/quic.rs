@@ -9,7 +9,6 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{Stream, TryStreamExt};
 use protocol::error_code::ErrorCode;
-use protocol::format_level::Since;
 use protocol::id::UploadId;
 use protocol::upload::{
     Answer, CHUNK_SIZE, Finish, Known, Open, Opened, PROOF_LABEL, Put, REQUEST_MAX, Refused,
@@ -117,7 +116,7 @@ impl Peer {
             Ok(Request::Empty(empty)) => {
                 let owner = empty.secret.map(|secret| self.handle.token_of(&secret));
 
-                match self.handle.caller(owner, *empty.project) {
+                match self.handle.caller(owner, empty.project) {
                     Ok(caller) => {
                         let filed = self.handle.file_empty(caller, &empty.place, owner);
                         filed.await.map(|()| Answer::Filed)
@@ -150,7 +149,7 @@ impl Peer {
 
     async fn open(&self, open: Open) -> Result<Answer, Error> {
         let owner = open.secret.map(|secret| self.handle.token_of(&secret));
-        let caller = self.handle.caller(owner, *open.project)?;
+        let caller = self.handle.caller(owner, open.project)?;
         let opened = self.handle.begin(
             caller,
             Begin {
@@ -162,7 +161,7 @@ impl Peer {
                 first: open.first,
                 owner,
                 place: open.place,
-                sequence: *open.sequence,
+                sequence: open.sequence,
                 ..Begin::default()
             },
         );
@@ -186,11 +185,9 @@ impl Peer {
             finished: opened.finished,
             expires_at: opened.expires_at,
             copies: self.handle.expected_copies(&live),
-            storage: Since(
-                opened
-                    .finished
-                    .and_then(|_| self.handle.storage(live.video())),
-            ),
+            storage: opened
+                .finished
+                .and_then(|_| self.handle.storage(live.video())),
         }))
     }
 
@@ -226,7 +223,7 @@ impl Peer {
             found.map_or(Answer::Unknown, |(video, was_there)| Answer::Known {
                 video,
                 was_there,
-                storage: Since(self.handle.storage(video)),
+                storage: self.handle.storage(video),
             }),
         )
     }
@@ -247,7 +244,7 @@ impl Peer {
         };
         let video = live.video();
         self.handle.wait_for_copies(video).await;
-        let storage = Since(self.handle.storage(video));
+        let storage = self.handle.storage(video);
         let mut uploads = self.uploads.lock().expect("no holder panics");
         uploads.remove(&finish.upload);
         Ok(Answer::Finished {

@@ -15,7 +15,6 @@ use catalog::upload::Upload;
 use catalog::upload::resume::IngestCommand;
 use node_base::runtime::{blocking, now};
 use node_storage::blob;
-use protocol::format_level::Only;
 use protocol::id::{NodeId, UploadId};
 use protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
@@ -233,7 +232,7 @@ impl Service {
                 Err(error) => Err(error),
             },
             Stage::Finished(_) if self.handle.has_item(meta.video) => Ok(()),
-            Stage::Finished(_) if *meta.is_terminated => self.terminate(live).await,
+            Stage::Finished(_) if meta.is_terminated => self.terminate(live).await,
             Stage::Finished(_) if self.has_expired(expires_at) => self.handle.remove(live).await,
             Stage::Finished(_) => Ok(()),
             Stage::Receiving if !is_registered => {
@@ -268,7 +267,7 @@ impl Service {
 
     /// Records that the client has terminated a finished upload while there was no majority.
     async fn terminate(&self, live: &Arc<ActiveUpload>) -> Result<(), Error> {
-        let upload = Only(live.upload());
+        let upload = live.upload();
         let terminate = Command::Ingest(IngestCommand::Terminate { upload });
         match self.handle.propose(Caller::Node, terminate).await {
             Ok(()) | Err(Error::Catalogue(coordinator::raft::Error::Rejected(_))) => {

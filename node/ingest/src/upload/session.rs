@@ -11,9 +11,8 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
 use catalog::upload::OpenUpload;
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::Place;
@@ -22,7 +21,7 @@ use protocol::upload::{ChunkHash, ChunkMap, FileKey, Layout};
 use super::shape::Shape;
 
 /// Metadata of an upload, and the stage of its completion.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Meta {
     pub upload: UploadId,
     /// Changes if the complete upload repairs a video whose original was lost.
@@ -40,11 +39,14 @@ pub struct Meta {
     /// API token whose quota the upload counts against.
     pub owner: Option<BlobHash>,
     /// A path on a card that may already have this file, which only its hash can tell.
-    pub deferred_place: Since<3, Option<Place>>,
+    #[since(3)]
+    pub deferred_place: Option<Place>,
     /// The client has terminated the finished upload, and the catalogue doesn't know that yet.
-    pub is_terminated: Since<3, bool>,
+    #[since(3)]
+    pub is_terminated: bool,
     /// If set, the file is a pack of frames for this image sequence.
-    pub sequence: Since<3, Option<VideoId>>,
+    #[since(3)]
+    pub sequence: Option<VideoId>,
 }
 
 impl Meta {
@@ -72,7 +74,7 @@ impl Meta {
 }
 
 /// Stage of an upload. Stored on disk, so new variants must be appended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Stage {
     Receiving = 0,

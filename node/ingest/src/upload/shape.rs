@@ -9,7 +9,7 @@
     clippy::iter_over_hash_type
 )]
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::UploadId;
 use protocol::upload::{FILE_SIZE_MAX, Layout};
 
@@ -17,7 +17,7 @@ use protocol::upload::{FILE_SIZE_MAX, Layout};
 pub const PARTS_MAX: usize = 256;
 
 /// Kind of an upload. Stored on disk, so new variants must be appended.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Shape {
     /// A file whose length is known.

@@ -6,7 +6,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::upload::card::CardCommand;
 use node_base::listing::stable_files;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{CardId, ProjectId};
 use tracing::warn;
 
@@ -49,7 +49,7 @@ impl Service {
                 (all.level() >= FormatLevel::THIRD && old.contains(&card.name)).then_some(card.id)
             });
             let Some(card) = card else { continue };
-            let rename = Command::Card(CardCommand::Rename(Only((card, name))));
+            let rename = Command::Card(CardCommand::Rename(card, name));
             if let Err(error) = catalogue.propose(Caller::Node, rename).await {
                 warn!(%card, %error, "cannot rename a card after its folder");
             }

@@ -92,7 +92,7 @@ impl Service {
         let content = file.content.filter(|_| !self.exists(video))?;
         self.handle.catalogue().read(|all| {
             let mut videos = all.videos_of_blob(&content);
-            let found = videos.find(|found| *found.project == self.caller.project());
+            let found = videos.find(|found| found.project == self.caller.project());
             found
                 .map(|found| found.id)
                 .filter(|_| all.trashed(video).is_none())

@@ -337,9 +337,7 @@ pub(super) async fn add_tags(
     let labels = ReviewCommand::Label(SetLabels {
         videos: vec![video],
         add_tags: tags.to_vec(),
-        remove_tags: Vec::new(),
-        add_bins: Vec::new(),
-        remove_bins: Vec::new(),
+        ..Default::default()
     });
     let reply = handle.try_propose(caller, Command::Review(labels));
     Ok(reply.await?.is_some())

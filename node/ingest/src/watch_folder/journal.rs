@@ -10,8 +10,8 @@ use std::io::{self, Read, Write};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 
-use bincode::{Decode, Encode};
 use node_base::listing::stable_files::FileStamp;
+use protocol::Record;
 use protocol::codec;
 use serde::{Deserialize, Serialize};
 
@@ -51,7 +51,7 @@ enum Name {
 }
 
 /// An entry of the legacy list for format level 1.
-#[derive(Encode, Decode)]
+#[derive(Record)]
 struct OldEntry {
     path: String,
     size_bytes: u64,

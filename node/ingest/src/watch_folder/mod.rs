@@ -36,7 +36,7 @@ use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::{self, FileStamp, StabilityTracker};
 use node_base::runtime::{blocking, now};
 use node_storage::mount::Mount;
-use protocol::format_level::{FormatLevel, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, VideoId};
 use protocol::name::is_same;
 use protocol::time::{Span, Timestamp};
@@ -461,8 +461,8 @@ impl Service {
             card: identified.card,
             name: folder.to_string_lossy().into_owned(),
             path: inside.to_owned(),
-            files: Since(identified.file_count),
-            expected: Since::default(),
+            files: identified.file_count,
+            expected: Default::default(),
         })
     }
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{BlobHash, VideoId};
 use protocol::sequence::name::Pattern;
 
@@ -20,7 +20,7 @@ const EXTENSION: &str = "frames";
 const DECODED_BYTES: usize = 256 << 20;
 
 /// The uploaded frames of one sequence.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(super) struct Sent {
     pub(super) video: VideoId,
     pub(super) frames: Frames,

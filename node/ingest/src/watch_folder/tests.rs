@@ -15,7 +15,6 @@ use coordinator::raft;
 use globset::GlobBuilder;
 use node_base::listing::filter::Filter;
 use node_storage::blob::Store;
-use protocol::format_level::Only;
 use protocol::id::{BlobHash, NodeId, PersonId, ProjectId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
@@ -218,10 +217,8 @@ async fn videos_get_the_tags_of_their_folder_once() {
         .read(|all| all.videos().map(|video| video.id).collect());
     let untag = ReviewCommand::Label(SetLabels {
         videos,
-        add_tags: Vec::new(),
         remove_tags: vec!["Day 4".to_owned()],
-        add_bins: Vec::new(),
-        remove_bins: Vec::new(),
+        ..Default::default()
     });
     let done = world
         .catalogue
@@ -247,21 +244,20 @@ async fn a_folder_waits_for_its_project_and_imports_into_it() {
         UserCommand::CreateUser(CreateUser {
             person: PersonId::from_uuid(uuid::Uuid::from_u128(8)),
             name: "ana".to_owned(),
-            full_name: String::new(),
             is_admin: true,
-            invitation: None,
+            ..Default::default()
         }),
         UserCommand::CreateProject(CreateProject {
             project,
             name: "Coast".to_owned(),
         }),
     ] {
-        let create = Command::People(Only(create));
+        let create = Command::People(create);
         world.catalogue.propose(Caller::Node, create).await.unwrap();
     }
     node.settle(100).await;
     let projects = world.catalogue.read(|all| {
-        let videos = all.videos().map(|video| *video.project);
+        let videos = all.videos().map(|video| video.project);
         videos.collect::<Vec<_>>()
     });
     assert_eq!(projects, [project]);
@@ -646,14 +642,13 @@ async fn a_held_file_is_moved_once_it_is_restored() {
     let admin = UserCommand::CreateUser(CreateUser {
         person: PersonId::from_uuid(uuid::Uuid::from_u128(8)),
         name: "ana".to_owned(),
-        full_name: String::new(),
         is_admin: true,
-        invitation: None,
+        ..Default::default()
     });
-    propose(Command::People(Only(admin))).await.unwrap();
+    propose(Command::People(admin)).await.unwrap();
     let name = "Coast".to_owned();
     let create = UserCommand::CreateProject(CreateProject { project, name });
-    propose(Command::People(Only(create))).await.unwrap();
+    propose(Command::People(create)).await.unwrap();
     let announce = node_storage::blob::fixture::announce(NodeId(1), "");
     propose(announce).await.unwrap();
     let mut node = world.start(|options| {
@@ -674,7 +669,7 @@ async fn a_held_file_is_moved_once_it_is_restored() {
             quota_bytes: Some(bytes),
             ..ChangeProject::default()
         };
-        Command::People(Only(UserCommand::ChangeProject(change)))
+        Command::People(UserCommand::ChangeProject(change))
     };
     propose(set_quota(1)).await.unwrap();
     let item = world.catalogue.pending().own_items().remove(0);
@@ -688,7 +683,7 @@ async fn a_held_file_is_moved_once_it_is_restored() {
 
     propose(set_quota(100)).await.unwrap();
     let video = item.as_file().unwrap().video;
-    let restore = Command::Trash(Only(TrashCommand::Restore { video }));
+    let restore = Command::Trash(TrashCommand::Restore { video });
     propose(restore).await.unwrap();
     node.service.step(&mut node.journal, at(60)).await;
     assert!(world.path("taken/a.mov").exists());

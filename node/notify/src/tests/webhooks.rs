@@ -94,7 +94,7 @@ fn webhook_id() -> WebhookId {
 }
 
 async fn propose(catalog: &Handle, command: NotifyCommand) {
-    let command = Command::Notify(Only(command));
+    let command = Command::Notify(command);
     catalog.propose(Caller::Node, command).await.unwrap();
 }
 

@@ -15,7 +15,6 @@ use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::blocking;
 use node_storage::origin::{self, Origin};
-use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, GuestId, NodeId, ProjectId, ShareId, VideoId};
 use protocol::time::{Span, Timestamp};
 use serde::{Deserialize, Serialize};
@@ -73,7 +72,7 @@ impl From<&Entry> for Line {
             project: entry.project,
             video: entry.video,
             seal: entry.seal,
-            is_of_project: *entry.is_of_project,
+            is_of_project: entry.is_of_project,
         }
     }
 }
@@ -94,7 +93,7 @@ impl From<Line> for Entry {
             project: line.project,
             video: line.video,
             seal: line.seal,
-            is_of_project: Since(line.is_of_project),
+            is_of_project: line.is_of_project,
         }
     }
 }
@@ -319,7 +318,7 @@ async fn archive(
 
 /// Lets the catalogue drop the entries up to `last`.
 async fn forget(catalog: &Handle, last: u64) -> anyhow::Result<()> {
-    let note = Command::AuditCommand(Only(AuditCommand::Archived { last }));
+    let note = Command::AuditCommand(AuditCommand::Archived { last });
     catalog.propose(Caller::Node, note).await?;
     Ok(())
 }
@@ -343,11 +342,10 @@ mod tests {
             let user = UserCommand::CreateUser(CreateUser {
                 person: PersonId::derived(Timestamp::from_millis(1), number, 0),
                 name: format!("person {number}"),
-                full_name: String::new(),
                 is_admin: true,
-                invitation: None,
+                ..Default::default()
             });
-            let create = catalog.propose(Caller::Client(by), Command::People(Only(user)));
+            let create = catalog.propose(Caller::Client(by), Command::People(user));
             create.await.unwrap();
         }
         catalog

@@ -169,8 +169,8 @@ impl DesiredFiles {
 impl Rules {
     pub(super) fn includes(&self, video: &Video) -> bool {
         match self.project {
-            Some(project) => *video.project == project,
-            None => !self.sealed.contains(&*video.project),
+            Some(project) => video.project == project,
+            None => !self.sealed.contains(&video.project),
         }
     }
 }

@@ -20,7 +20,6 @@ use coordinator::raft::Handle;
 use media::hls::names;
 use node_storage::blob;
 use node_storage::origin::Origin;
-use protocol::format_level::Only;
 use protocol::id::{BlobHash, CardId, ClipId, NodeId, ProxyId, UploadId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
@@ -89,13 +88,13 @@ impl Cluster {
             filename: path.rsplit('/').next().unwrap().to_owned(),
             size_bytes: path.len() as u64,
             node: ME,
-            sequence: protocol::format_level::Since(None),
+            ..Default::default()
         });
         self.propose(open).await;
         if let Some((card, name)) = card {
             let place = Place {
-                files: protocol::format_level::Since(None),
-                expected: protocol::format_level::Since::default(),
+                files: None,
+                expected: Default::default(),
                 card: CardId::from_uuid(Uuid::from_u128(card)),
                 name: name.to_owned(),
                 path: path.to_owned(),
@@ -132,12 +131,12 @@ impl Cluster {
             node: ME,
             is_mounted: true,
         });
-        self.propose(Command::InPlace(Only(mount))).await;
+        self.propose(Command::InPlace(mount)).await;
         self.found_at(video, path).await;
         let render = InPlaceCommand::Render {
             videos: vec![video],
         };
-        self.propose(Command::InPlace(Only(render))).await;
+        self.propose(Command::InPlace(render)).await;
         let result = JobResult::Probe(Box::new(probe()));
         self.finish(video, |kind| kind == Kind::Probe, result).await;
         video
@@ -157,7 +156,7 @@ impl Cluster {
             folder: "san".to_owned(),
             files: vec![file],
         });
-        self.propose(Command::InPlace(Only(found))).await;
+        self.propose(Command::InPlace(found)).await;
     }
 
     /// Makes an edit proxy with `content`.
@@ -283,7 +282,7 @@ impl Cluster {
     }
 
     pub(super) async fn trash(&self, command: TrashCommand) {
-        self.propose(Command::Trash(Only(command))).await;
+        self.propose(Command::Trash(command)).await;
     }
 }
 

@@ -16,7 +16,6 @@ use node_base::delivery_journal::dir::Dir;
 use node_base::delivery_journal::record::{Entry, File, OnCard, Source, Subject};
 use node_base::delivery_journal::{self, Claim, Journals};
 use node_storage::blob::Fetcher;
-use protocol::format_level::Only;
 use protocol::id::{BlobHash, CardId, ClusterId, GenerationId, ProjectId, ProxyId, VideoId};
 use protocol::time::Timestamp;
 use tokio::sync::watch;
@@ -478,15 +477,14 @@ async fn what_a_crash_left_is_removed_or_recognised() {
 #[tokio::test]
 async fn a_sealed_project_is_delivered_only_by_name_and_keeps_its_files() {
     let world = World::new().await;
-    let people = async |command| world.cluster.propose(Command::People(Only(command))).await;
+    let people = async |command| world.cluster.propose(Command::People(command)).await;
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
     people(UserCommand::CreateUser(
         catalog::access::users::CreateUser {
             person: protocol::id::PersonId::from_uuid(uuid::Uuid::from_u128(8)),
             name: "admin".to_owned(),
-            full_name: String::new(),
             is_admin: true,
-            invitation: None,
+            ..Default::default()
         },
     ))
     .await;

@@ -70,7 +70,7 @@ impl Setup {
         // Reports age by the wall clock. These stay current however slowly the test runs.
         let at = now() + protocol::time::Span::from_secs(3600);
         let mut own = StatusReport::empty(fixture::ME, at);
-        own.publish_problem.0 = Some("the origin is not responding".to_owned());
+        own.publish_problem = Some("the origin is not responding".to_owned());
         let reports = [(fixture::ME, own), (other, StatusReport::empty(other, at))];
         self.statuses.send_replace(Arc::new(reports.into()));
     }

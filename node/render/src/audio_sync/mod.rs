@@ -22,7 +22,7 @@ use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::blocking;
 use node_storage::origin::Origin;
 use protocol::cluster::node_status::PauseReason;
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, VideoId};
 use protocol::media::probe::Probe;
 use tokio::sync::watch;
@@ -219,7 +219,7 @@ impl Service {
                 places,
             });
             self.catalog
-                .propose(Caller::Node, Command::SyncedSound(Only(found)))
+                .propose(Caller::Node, Command::SyncedSound(found))
                 .await?;
             if is_last {
                 return Ok(());
@@ -266,7 +266,7 @@ impl Service {
             start_ns,
             found_by,
             is_sure: certainty == Certainty::Sure && conflict.is_none(),
-            conflict: Since(conflict.filter(|_| stores_conflicts)),
+            conflict: conflict.filter(|_| stores_conflicts),
         }))
     }
 }

@@ -23,7 +23,7 @@ use node_base::runtime::{Reading, blocking};
 use node_storage::bandwidth::{Link, Meter};
 use protocol::cluster::result::{Offer, Reply, Request};
 use protocol::failure::Failure;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::http::job::LogLine;
 use protocol::id::{GenerationId, JobId, NodeId};
 use protocol::job::Unit;
@@ -347,13 +347,13 @@ impl Receiver {
         totals: UnitTotals,
     ) -> Result<Reply, Abort> {
         let catalog = &self.inbox.catalog;
-        let command = Command::Pool(Only(PoolCommand::AcceptResult(AcceptResult {
+        let command = Command::Pool(PoolCommand::AcceptResult(AcceptResult {
             job: offer.job,
             epoch: offer.epoch,
             worker,
             holder: catalog.node(),
             totals,
-        })));
+        }));
         // If this fails, the folder stays in the outbox until its generation is finished, because
         // the proposal may still commit and another attempt may rely on the folder.
         match catalog.propose(Caller::Node, command).await {

@@ -17,7 +17,7 @@ use node_base::runtime::Reading;
 use node_storage::blob::fixture;
 use protocol::cluster::alpn::RESULT;
 use protocol::cluster::result::{Offer, Reply, Request};
-use protocol::format_level::{FormatLevels, Only};
+use protocol::format_level::FormatLevels;
 use protocol::http::job::LogLine;
 use protocol::id::{BlobHash, GenerationId, JobId, NodeId};
 use protocol::job::Unit;
@@ -61,7 +61,7 @@ async fn admit_worker(catalog: &raft::Handle, host: &str) -> NodeId {
         host: host.to_owned(),
         levels: FormatLevels::OWN,
     });
-    match propose(catalog, Command::Pool(Only(admit))).await {
+    match propose(catalog, Command::Pool(admit)).await {
         catalog::Reply::NodeAdmitted { node, .. } => node,
         other => panic!("{other:?}"),
     }
@@ -77,7 +77,7 @@ async fn world(disk_reserve_bytes: u64) -> World {
 
     let catalog = raft::Handle::in_memory(RECEIVER);
     let (_, uploaded) = fixture::upload(1, BlobHash::of(b"a"), 1000, RECEIVER);
-    let token = Command::Pool(Only(PoolCommand::CreateToken {
+    let token = Command::Pool(PoolCommand::CreateToken {
         pool: ChangePool {
             name: "night".to_owned(),
             site: Some("farm".to_owned()),
@@ -86,7 +86,7 @@ async fn world(disk_reserve_bytes: u64) -> World {
         },
         token: BlobHash::of(b"token"),
         expires_at: None,
-    }));
+    });
     let announce = fixture::announce(RECEIVER, &address);
     for command in [announce, token].into_iter().chain(uploaded) {
         propose(&catalog, command).await;

@@ -246,7 +246,8 @@ mod tests {
             objects: 0,
             size_bytes: 0,
             frames: 0,
-            bad_frames: protocol::format_level::Since(0),
+            bad_frames: 0,
+            ..Default::default()
         };
         let finish = Command::FinishJob(FinishJob {
             job,

@@ -346,8 +346,8 @@ impl AttemptContext {
         }
         match (output, attempt.unit) {
             (Output::Probe(mut probe), None) => {
-                let recording = std::mem::take(&mut *probe.found.recording);
-                *probe.found.recording = kept(recording, self.keep_location);
+                let recording = std::mem::take(&mut probe.found.recording);
+                probe.found.recording = kept(recording, self.keep_location);
                 verify::facts(&probe).map_err(Failure::from)?;
                 Ok(JobResult::Probe(probe))
             }

@@ -10,7 +10,7 @@ use coordinator::raft;
 use futures::future::join_all;
 use node_base::config::YieldPolicy;
 use protocol::cluster::node_status::{Hold, PauseReason};
-use protocol::format_level::{FormatLevel, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::JobId;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};
@@ -138,7 +138,7 @@ async fn status_reported(mut rest: watch::Receiver<Option<PauseReason>>) {
 pub(super) async fn release(catalogue: &raft::Handle, jobs: Vec<(JobId, u32)>, reason: &str) {
     // Below format level 3 the field can't be encoded, and a job has only one attempt.
     let has_duplicates = catalogue.read(Catalog::level) >= FormatLevel::THIRD;
-    let node = Since(has_duplicates.then_some(catalogue.node()));
+    let node = has_duplicates.then_some(catalogue.node());
     let assigned = assigned(catalogue);
     let mut releases = Vec::new();
     for (job, epoch) in jobs {

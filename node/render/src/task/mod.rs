@@ -135,7 +135,7 @@ impl AttemptTask {
                     },
                     (Unit::Proxy, _) => proxy(catalog, video, generation, resources)?,
                     (_, Some(source)) => {
-                        on_demand_task(catalog, record, source, *job.urgency, resources)?
+                        on_demand_task(catalog, record, source, job.urgency, resources)?
                     }
                     (unit, None) => task(catalog, job, record, unit, resources)?,
                 };
@@ -358,7 +358,7 @@ fn proxy(
     let mut preset = proxy.preset.clone();
     let lut = match preset.lut {
         Some(lut) => Some(catalog.lut(lut).ok_or_else(|| missing("its LUT"))?.as_ref()),
-        None if *preset.look => colour_transform::of_video(catalog, video),
+        None if preset.look => colour_transform::of_video(catalog, video),
         None => None,
     };
     preset.lut = lut.map(Lut::hash);
@@ -368,7 +368,7 @@ fn proxy(
         let png = catalog.logo(hash).ok_or_else(|| missing("its logo"))?;
         task.logo = Some(png.to_vec());
     }
-    if *preset.synced_sound {
+    if preset.synced_sound {
         task.recording = recording(catalog, video).map(|(_, recording)| Box::new(recording));
     }
     Ok(Task::Proxy(Box::new(task)))
@@ -403,7 +403,7 @@ pub(super) fn ladder(
         .ok_or_else(|| missing("its piece"))?;
     resources.encoder.ok_or_else(no_encoder)?;
     let whole = frames.start == 0 && frames.end == probe.video.frames;
-    let kept = generation.keeps_top() && !*generation.is_lazy;
+    let kept = generation.keeps_top() && !generation.is_lazy;
     let (kept, renditions) = match generation.up_front().split_first() {
         Some((top, rest)) if kept => (Some(top.clone()), rest.to_vec()),
         _ => (None, generation.up_front().to_vec()),

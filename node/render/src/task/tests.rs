@@ -8,7 +8,6 @@ use catalog::render::on_demand::{RequestSegment, Viewer};
 use catalog::sequence::update::Update;
 use coordinator::raft::Handle;
 use node_storage::blob::fixture;
-use protocol::format_level::{Only, Since};
 use protocol::id::NodeId;
 use protocol::media::Lazy;
 use protocol::time::Timestamp;
@@ -43,7 +42,7 @@ impl Library {
     async fn new(probe: Probe, lazy: Lazy) -> Self {
         let catalog = Handle::in_memory(NODE);
         let mut settings = catalog.read(|c| c.settings().clone());
-        settings.ladder.lazy = Since(lazy);
+        settings.ladder.lazy = lazy;
         let (_, uploaded) = fixture::upload(1, BlobHash::of(b"a"), 1, NODE);
         let setup = [
             Command::SetSettings { settings },
@@ -82,14 +81,14 @@ impl Library {
     }
 
     async fn request(&self, stream: Stream, segment: u32, prefetch: u8) {
-        let request = DeliveryCommand::RequestSegment(Only(RequestSegment {
+        let request = DeliveryCommand::RequestSegment(RequestSegment {
             generation: self.generation,
             stream,
             segment,
             viewer: Viewer(1),
             prefetch,
             abandoned: Vec::new(),
-        }));
+        });
         let request = Command::Delivery(request);
         self.catalog.propose(Caller::Node, request).await.unwrap();
     }
@@ -218,7 +217,7 @@ async fn the_pieces_of_an_update_share_all_threads() {
     generation.pieces.truncate(10);
     for (inherited, threads) in [(9, 8), (8, 4), (0, 2)] {
         let pieces = (0..inherited).map(Unit::Piece);
-        *generation.update = Some(Box::new(Update {
+        generation.update = Some(Box::new(Update {
             probe: source(),
             changed: Vec::new(),
             base: None,

@@ -16,7 +16,6 @@ use node_render::{Preflight, handover};
 use node_storage::bandwidth::Link;
 use node_storage::blob;
 use protocol::cluster::alpn::{self, Protocol};
-use protocol::format_level::Only;
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};
@@ -253,10 +252,10 @@ async fn idle_timeout(
 
 /// Removes this worker from its pool, which requeues its jobs.
 async fn leave(catalog: &raft::Handle, mut refusal: node_cluster::RefusalReason) {
-    let command = Command::Pool(Only(PoolCommand::RemoveWorker {
+    let command = Command::Pool(PoolCommand::RemoveWorker {
         node: catalog.node(),
         why: Departure::Left,
-    }));
+    });
     let removed = async {
         tokio::select! {
             reply = catalog.propose(Caller::Node, command) => reply.is_ok(),

@@ -42,7 +42,7 @@ impl Members {
         let nodes =
             || (catalog.nodes()).filter(|node| node.site == site && node.removed_at.is_none());
         let mut arbiters: Vec<_> = nodes()
-            .filter(|node| !node.id.is_pool_worker() && !*node.no_replica)
+            .filter(|node| !node.id.is_pool_worker() && !node.no_replica)
             .map(|node| (node.role == Role::Worker, node.id))
             .collect();
         arbiters.sort_unstable();

@@ -13,7 +13,6 @@ use coordinator::raft::Handle;
 use futures::future::join_all;
 use node_base::authority::Identity;
 use protocol::cluster::alpn::{BANDWIDTH, BLOB, Protocol};
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, NodeId};
 use quinn::Endpoint;
 use testkit::cluster::voter;
@@ -98,7 +97,7 @@ async fn set_sites(catalog: &Handle, names: &[&str], bytes_per_s: u64) {
         schedule: Vec::new(),
     };
     let settings = Settings {
-        sites: Since(names.iter().map(site).collect()),
+        sites: names.iter().map(site).collect(),
         ..Settings::default()
     };
     let set = catalog.propose(Caller::Node, Command::SetSettings { settings });

@@ -34,7 +34,7 @@ pub fn upload(
         filename: "a.mov".to_owned(),
         size_bytes,
         node,
-        sequence: protocol::format_level::Since(None),
+        ..Default::default()
     });
     let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
     (video, [open, complete])

@@ -19,7 +19,7 @@ use node_base::runtime::blocking;
 use protocol::blob::{
     Credit, InPlaceFrame, MESSAGE_MAX, PART_BYTES, Pacing, RangeResponse, ReadRange,
 };
-use protocol::format_level::{FormatLevel, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
 use quinn::{Connection, RecvStream, SendStream};
 use tokio::sync::{Semaphore, watch};
@@ -107,11 +107,11 @@ impl Peer {
             blob,
             offset,
             length,
-            pacing: Since(Pacing {
+            pacing: Pacing {
                 class,
                 needs_credit,
-            }),
-            frame: Since(frame),
+            },
+            frame,
         };
         frames::write_frame_at(level, &mut send, &request, FRAME_TIMEOUT).await?;
         if !needs_credit {

@@ -10,7 +10,7 @@ use node_base::runtime::blocking;
 use protocol::blob::{
     Credit, InPlaceFrame, MESSAGE_MAX, PART_BYTES, Pacing, RangeResponse, ReadRange,
 };
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
 use quinn::{Connection, RecvStream, SendStream, VarInt};
 use tokio_util::sync::CancellationToken;
@@ -140,7 +140,7 @@ async fn read_frame(
     let range = begin..end.min(frame.size_bytes);
     match sequence::in_place::read(store, catalog, frame, range).await {
         Some(Ok(bytes)) => Ok((frame.size_bytes, bytes)),
-        Some(Err(sequence::Error::Changed(_))) => Err(RangeResponse::Changed(Only(()))),
+        Some(Err(sequence::Error::Changed(_))) => Err(RangeResponse::Changed),
         Some(Err(sequence::Error::Unavailable(_))) | None => Err(RangeResponse::Missing),
     }
 }
@@ -155,7 +155,7 @@ async fn send_range(
     mut receive: RecvStream,
 ) -> Result<(), frames::Error> {
     let want: ReadRange = frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await?;
-    let found = match *want.frame {
+    let found = match want.frame {
         Some(frame) => read_frame(&store, catalog, node, frame, &want).await,
         None => (read_original(&store, catalog, node, want).await).ok_or(RangeResponse::Missing),
     };

@@ -93,7 +93,6 @@ mod tests {
     use std::sync::Arc;
 
     use catalog::upload::offline::EmptyFile;
-    use protocol::format_level::Since;
     use protocol::id::{BlobHash, CardId, NodeId};
     use protocol::time::Timestamp;
     use protocol::upload::card::Place;
@@ -107,8 +106,8 @@ mod tests {
                 card: CardId::of_key("A001"),
                 name: "A001".to_owned(),
                 path: name.to_string(),
-                files: Since(Some(version.into())),
-                expected: Since::default(),
+                files: Some(version.into()),
+                expected: Default::default(),
             },
             by: None,
             at: Timestamp::default(),

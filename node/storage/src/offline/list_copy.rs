@@ -49,7 +49,7 @@ impl ListPeers {
         catalog.read(|all| {
             let (video, site) = (all.video(video)?, &all.node(me)?.site);
             let policy = all.policy(&Holding {
-                project: *video.project,
+                project: video.project,
                 source: Source::Uploaded,
                 intact: Vec::new(),
                 damaged: Vec::new(),

@@ -6,12 +6,13 @@
     clippy::iter_over_hash_type
 )]
 
-use bincode::{Decode, Encode};
 use catalog::upload::offline::{File, Item, ItemId};
+use protocol::Record;
 use protocol::id::BlobHash;
+use protocol::record::{Decode, Encode};
 
 /// Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Request {
     Update(Update),
     /// Asks whether the node has any items of its own.
@@ -26,7 +27,7 @@ pub enum Request {
 }
 
 /// One page of changes to the sender's own items.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Update {
     /// Counts the updates. Number 0 starts a listing of all items.
     pub sequence: u64,
@@ -39,7 +40,7 @@ pub struct Update {
 }
 
 /// Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub enum Response {
     Done,
     /// The update was out of sequence, or the copy failed.
@@ -55,7 +56,7 @@ mod tests {
     use std::fmt::Debug;
 
     use protocol::codec;
-    use protocol::format_level::{FormatLevel, Only};
+    use protocol::format_level::FormatLevel;
     use testkit::golden::Golden;
     use testkit::world::{offline_file, video_id};
 
@@ -106,8 +107,8 @@ mod tests {
     #[test]
     fn the_bytes_of_messages_never_change() {
         let mut golden = Golden::read(FOLDER);
-        golden.check("offline_requests", &Only::<3, _>(requests()));
-        golden.check("offline_responses", &Only::<3, _>(responses()));
+        golden.check_since(3, "offline_requests", &requests());
+        golden.check_since(3, "offline_responses", &responses());
         golden.finish(&[EMPTY, EMPTY, LEVEL_3]);
     }
 

@@ -133,7 +133,7 @@ impl Building {
             name: rung.name.clone(),
             resolution: rung.resolution,
             frame_rate: rung.frame_rate(rate),
-            codec: *rung.codec,
+            codec: rung.codec,
         };
         Planned {
             videos: generation.renditions.iter().enumerate().map(kbps).collect(),

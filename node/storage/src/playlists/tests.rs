@@ -1,7 +1,6 @@
 //! Tests the playlists of one video, piece by piece and when it is complete.
 
 use catalog::render::units::Units;
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::media::manifest::{Object, Segment, Subtitles, TextSegment, Track, TrackKind};
 use protocol::media::{FrameRange, Rendition as Rung, Resolution};
@@ -39,8 +38,8 @@ fn generation(frames: u64, segment: u32) -> Generation {
             height,
         },
         video_kbps: 800,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     };
     Generation {
         id: GenerationId::derived(Timestamp::from_millis(1), 1, 1),
@@ -49,22 +48,15 @@ fn generation(frames: u64, segment: u32) -> Generation {
         renditions: vec![rung("720p", 720), rung("360p", 360)],
         gop_frames: 60,
         segment_frames: segment,
-        cuts: Vec::new(),
-        encoded_because: String::new(),
         audio_kbps: 128,
         sound: vec![FrameRange {
             start: 0,
             end: frames,
         }],
         pieces,
-        units: Units::default(),
         stage: Stage::Building,
         has_subtitles: true,
-        is_lazy: Since(false),
-        rendered_offline_on: Since(None),
-        stringout: Since(None),
-        source: Since(None),
-        update: Since(None),
+        ..Default::default()
     }
 }
 
@@ -220,7 +212,7 @@ fn players_begin_with_the_rendition_that_has_a_segment() {
 #[test]
 fn a_reduced_frame_rate_does_not_change_the_target_duration() {
     let mut generation = generation(400, 180);
-    generation.renditions[1].skipped = Since(1);
+    generation.renditions[1].skipped = 1;
     let mut manifests = manifests(&generation, 1);
     let piece = manifests.get_mut(&Unit::Piece(0)).unwrap();
     piece.tracks.remove(0);

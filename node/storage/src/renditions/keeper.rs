@@ -181,7 +181,7 @@ impl Service {
         let count = if rule.projects.is_empty() { 0 } else { BATCH };
         let batch: Vec<(VideoId, bool)> = self.catalog.read(|catalog| {
             let videos = catalog.videos_after(after).take(count);
-            (videos.map(|video| (video.id, rule.projects.contains(&*video.project)))).collect()
+            (videos.map(|video| (video.id, rule.projects.contains(&video.project)))).collect()
         });
         let mut state = self.state();
         state.scan = (batch.last()).map_or(Scan::Done, |(last, _)| Scan::After(Some(*last)));

@@ -56,10 +56,10 @@ impl Lookup {
             nodes.extend(storage_nodes(catalog, site).map(|node| node.id));
             Order::LocalFirst
         } else if catalog.is_waiting_to_sync(generation.video) {
-            nodes.extend(*generation.rendered_offline_on);
+            nodes.extend(generation.rendered_offline_on);
             Order::LocalOnly
         } else {
-            let node = catalog.node((*generation.rendered_offline_on)?);
+            let node = catalog.node(generation.rendered_offline_on?);
             let node = node.filter(|node| node.removed_at.is_none())?;
             nodes.push(node.id);
             if node.site == *site {

@@ -80,7 +80,9 @@ impl Rule {
             let video = generation.video.as_uuid().as_bytes();
             BlobHash::of(&[video.as_slice(), node.0.to_be_bytes().as_slice()].concat())
         };
-        let renderer = (*generation.rendered_offline_on).filter(|it| self.fetchers.contains(it));
+        let renderer = generation
+            .rendered_offline_on
+            .filter(|it| self.fetchers.contains(it));
         renderer.or_else(|| self.fetchers.iter().copied().min_by_key(hash))
     }
 }
@@ -103,7 +105,7 @@ pub(super) fn storage_nodes<'a>(
 /// Whether the project of `generation` wants it at `site`.
 pub(super) fn is_wanted_at(catalog: &Catalog, generation: &Generation, site: &str) -> bool {
     let video = catalog.original(generation.video);
-    video.is_some_and(|video| (catalog.site_rules(*video.project).renditions).contains(site))
+    video.is_some_and(|video| (catalog.site_rules(video.project).renditions).contains(site))
         && generation.stage != Stage::Retired
         && generation.has_playlists()
 }

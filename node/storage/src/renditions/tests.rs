@@ -12,7 +12,7 @@ use media::hls::names;
 use node_base::authority::Identity;
 use protocol::cluster::alpn::RENDITION;
 use protocol::cluster::node_status::StatusReport;
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, PersonId, ProjectId};
 use protocol::media::Resolution;
 use protocol::media::manifest::{Manifest, Object, Still};
@@ -175,24 +175,23 @@ fn a_node_that_is_gone_or_full_leaves_its_renditions_to_another() {
     let name = "Show".to_owned();
     let rule = UserCommand::ChangeProject(ChangeProject {
         project,
-        sites: Since(SiteRulesChange {
+        sites: SiteRulesChange {
             renditions: Some(["lyon".to_owned()].into()),
             ..SiteRulesChange::default()
-        }),
+        },
         ..ChangeProject::default()
     });
     let rules = [
         UserCommand::CreateUser(CreateUser {
             person: PersonId::from_uuid(uuid::Uuid::from_u128(1)),
             name: "admin".to_owned(),
-            full_name: String::new(),
             is_admin: true,
-            invitation: None,
+            ..Default::default()
         }),
         UserCommand::CreateProject(CreateProject { project, name }),
         rule,
     ];
-    for command in (nodes.into_iter()).chain(rules.map(|it| Command::People(Only(it)))) {
+    for command in (nodes.into_iter()).chain(rules.map(|it| Command::People(it))) {
         world.apply(at_ms(0), command).reply.unwrap();
     }
     add(&mut world, 1, "a.mov", 0);

@@ -10,7 +10,6 @@ use catalog::sequence::{Origin, SequenceCommand};
 use coordinator::raft::Handle;
 use node_base::authority::Identity;
 use protocol::cluster::alpn::BLOB;
-use protocol::format_level::Only;
 use protocol::id::{BlobHash, NodeId};
 use protocol::sequence::Settings;
 use protocol::sequence::list::{Frame, FrameList, Location};
@@ -52,7 +51,7 @@ async fn catalog(node: NodeId, address: &str) -> Handle {
     for command in [
         fixture::announce(MOUNTER, address),
         fixture::announce(ME, "127.0.0.1:1"),
-        Command::InPlace(Only(mount)),
+        Command::InPlace(mount),
         open.into(),
     ] {
         let reply = catalog.propose(Caller::Node, command).await;

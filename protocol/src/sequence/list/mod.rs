@@ -2,15 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
-
 use super::name::Pattern;
 use super::pack::{Ignored, Member};
 use super::{FRAMES_MAX, FrameNumber, NumberRange};
+use crate::Record;
 use crate::id::BlobHash;
 
 /// The files of a sequence. Every change makes a new list.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct FrameList {
     pub pattern: Pattern,
     /// The packs that the frames refer to, oldest first.
@@ -21,7 +20,7 @@ pub struct FrameList {
 }
 
 /// One file of a sequence.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Frame {
     pub number: FrameNumber,
     pub size_bytes: u64,
@@ -31,7 +30,7 @@ pub struct Frame {
 }
 
 /// Where the bytes of a frame are. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub enum Location {
     /// In the pack at this position of [`FrameList::packs`].
     Packed { pack: u32, offset: u64 },

@@ -9,19 +9,19 @@ mod typed;
 use std::fmt;
 use std::ops::Range;
 
-use bincode::{Decode, Encode};
-
 pub use self::group::{Arrival, Group, Grouped, group};
 pub use self::shot::Version;
 pub use self::typed::{Error, Selection};
 use super::{Format, FrameNumber};
+
+use crate::Record;
 
 /// Most digits in a frame number. Longer numbers are timestamps or IDs.
 const DIGITS: usize = 9;
 const SEPARATORS: [char; 4] = ['.', '_', '-', ' '];
 
 /// What the file names of one sequence have in common, such as `sh010.####.exr`.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Record)]
 pub struct Pattern {
     pub prefix: String,
     /// Minimum number of characters of the frame number, including a minus sign.

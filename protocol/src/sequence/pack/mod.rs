@@ -7,9 +7,8 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 use std::ops::Range;
 
-use bincode::{Decode, Encode};
-
 use super::{FILE_MAX_BYTES, FRAMES_MAX, FrameNumber};
+use crate::Record;
 use crate::id::BlobHash;
 
 pub const BLOCK_BYTES: usize = 512;
@@ -110,7 +109,7 @@ pub struct Index {
 }
 
 /// The uploaded files that are not frames of their sequence.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Ignored {
     pub files: u64,
     /// The name that sorts first, shortened.

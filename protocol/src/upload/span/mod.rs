@@ -10,8 +10,7 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-
+use crate::Record;
 use crate::media::probe::{Ends, Probe};
 use names::Name;
 
@@ -32,7 +31,7 @@ const OVERLAP_FRAMES: u64 = 8;
 const GAP_FRAMES: u64 = 3;
 
 /// What the probe of a single file says about joining it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Edges {
     pub ends: Ends,
     /// Duration of a frame at 90 kHz.
@@ -43,7 +42,7 @@ impl Edges {
     /// `None` if the file can't be joined, or was probed by an older version.
     pub fn of(probe: &Probe) -> Option<Self> {
         Some(Self {
-            ends: (*probe.found.ends)?,
+            ends: probe.found.ends?,
             frame_ticks: probe.video.frame_rate.frame_to_ns(9) / 100_000,
         })
     }
@@ -64,7 +63,7 @@ impl Edges {
 }
 
 /// The content of a P2 or Sony metadata file. Clips are identified by a hash of their UMID.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ClipMetadata {
     /// The clip that the file describes.
     pub clip: Option<u64>,

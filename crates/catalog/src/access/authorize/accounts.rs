@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{PersonId, ProjectId};
 
 use super::{Authorization, Requirement};
@@ -128,7 +128,7 @@ impl Catalog {
 
     fn on_move(&self, moved: &MoveVideos) -> Authorization {
         let videos = moved.videos.iter().filter_map(|id| self.video(*id));
-        let mut projects: BTreeSet<_> = videos.map(|video| *video.project).collect();
+        let mut projects: BTreeSet<_> = videos.map(|video| video.project).collect();
         projects.remove(&moved.to);
         let also = projects
             .iter()
@@ -169,12 +169,10 @@ impl Catalog {
             }
             AccessCommand::RevokeToken { name } => of_token(Action::TokenRevoke, name),
             AccessCommand::SetQuota(set) => Authorization::admin(Action::TokenQuota, &set.name),
-            AccessCommand::ReplaceSecret(Only(replace)) => {
-                of_token(Action::TokenRenew, &replace.name)
-            }
-            AccessCommand::SetScope(Only(scope)) => of_token(Action::TokenScope, &scope.name),
+            AccessCommand::ReplaceSecret(replace) => of_token(Action::TokenRenew, &replace.name),
+            AccessCommand::SetScope(scope) => of_token(Action::TokenScope, &scope.name),
             AccessCommand::OpenUpload(_) => Authorization::nothing(),
-            AccessCommand::UploadLink(Only(command)) => self.on_upload_link(command),
+            AccessCommand::UploadLink(command) => self.on_upload_link(command),
             AccessCommand::SetBranding(_) => Authorization::admin(Action::BrandingChange, ""),
         }
     }

@@ -38,7 +38,7 @@ use crate::review::inbox::Reader;
 use crate::review::review_link::ShareCommand;
 use crate::upload::card::{AddFile, CardCommand, Slot};
 use crate::upload::resume::IngestCommand;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 
 /// The permission that a command needs, and its audit log entry.
 #[derive(Debug)]
@@ -101,10 +101,10 @@ impl Authorization {
 
     pub(crate) fn on(video: &Video, act: Permission, action: Action) -> Self {
         Self {
-            needs: Requirement::In(act, [*video.project].into()),
+            needs: Requirement::In(act, [video.project].into()),
             action: Some(action),
             subject: video.filename.clone(),
-            project: *video.project,
+            project: video.project,
             video: Some(video.id),
             ..Self::nothing()
         }
@@ -210,9 +210,9 @@ impl Catalog {
         if may {
             return Ok(());
         }
-        Err(Rejection::Denied(Only(
+        Err(Rejection::Denied(
             "your account has no right to do this".to_owned(),
-        )))
+        ))
     }
 
     /// Checks a guest's command. Guests can comment and approve if their review link allows it, and
@@ -308,7 +308,7 @@ impl Catalog {
                 Authorization::needing(Requirement::Parts)
             }
             Command::Card(CardCommand::File(file)) => self.on_card_file(by, file),
-            Command::Trash(Only(command)) => self.on_trash(*command),
+            Command::Trash(command) => self.on_trash(*command),
             Command::CreateClip(clip) => Authorization {
                 subject: format!("{} ({})", clip.name, self.name_of(clip.video)),
                 ..self.on_video(clip.video, Permission::Edit, Action::ClipCreate)
@@ -326,30 +326,29 @@ impl Catalog {
                 })
             }
             Command::Delivery(
-                DeliveryCommand::RenderAllRenditions(Only(video))
-                | DeliveryCommand::RetryJoin(Only(video)),
+                DeliveryCommand::RenderAllRenditions(video) | DeliveryCommand::RetryJoin(video),
             ) => self.on_video(*video, Permission::Edit, Action::VideoRender),
             Command::Delivery(DeliveryCommand::AddKey(_)) => {
                 Authorization::admin(Action::KeysRotate, String::new())
             }
             Command::Access(command) => self.on_access(command),
-            Command::People(Only(command)) => self.on_users(command),
-            Command::AuditCommand(Only(note)) => self.on_audit_command(*note),
-            Command::Share(Only(command)) => self.on_share(by, command),
-            Command::Notify(Only(command)) => self.on_notify(command),
-            Command::Rule(Only(command)) => self.on_rule(command),
-            Command::SetLook(Only(set)) => self.on_colour_transform(set),
-            Command::SyncedSound(Only(AudioSyncCommand::Settle(settle))) => {
+            Command::People(command) => self.on_users(command),
+            Command::AuditCommand(note) => self.on_audit_command(*note),
+            Command::Share(command) => self.on_share(by, command),
+            Command::Notify(command) => self.on_notify(command),
+            Command::Rule(command) => self.on_rule(command),
+            Command::SetLook(set) => self.on_colour_transform(set),
+            Command::SyncedSound(AudioSyncCommand::Settle(settle)) => {
                 self.on_audio_sync_choice(settle)
             }
             Command::SetSettings { .. } => {
                 Authorization::admin(Action::SettingsChange, String::new())
             }
             Command::Cluster(command) => on_cluster(self, command),
-            Command::Pool(Only(command)) => self.on_pool(command),
-            Command::Sequence(Only(command)) => self.on_sequence(by, command),
-            Command::ChangeFields(Only(change)) => self.on_fields(change),
-            Command::Stringout(Only(command)) => self.on_stringout(by, command),
+            Command::Pool(command) => self.on_pool(command),
+            Command::Sequence(command) => self.on_sequence(by, command),
+            Command::ChangeFields(change) => self.on_fields(change),
+            Command::Stringout(command) => self.on_stringout(by, command),
             Command::AnnounceNode { .. }
             | Command::CompleteUpload(_)
             | Command::AbortUpload { .. }
@@ -371,7 +370,7 @@ impl Catalog {
             )
             | Command::InPlace(_)
             | Command::Card(CardCommand::Rename(_))
-            | Command::SyncedSound(Only(AudioSyncCommand::Found(_)))
+            | Command::SyncedSound(AudioSyncCommand::Found(_))
             | Command::RaiseLevel(_) => Authorization::needing(Requirement::Node),
         }
     }
@@ -432,7 +431,7 @@ impl Catalog {
         };
         let authorization = self.on_video(settle.video, Permission::Edit, action);
         let recording = self.video(settle.recording);
-        let projects = recording.map(|recording| *recording.project);
+        let projects = recording.map(|recording| recording.project);
         Authorization {
             subject: format!(
                 "{} ({})",
@@ -494,17 +493,17 @@ impl Catalog {
                 of_trashed(video, Permission::Manage, Action::VideoPurge).silent()
             }
             TrashCommand::DeleteThread(_) | TrashCommand::DeleteClip(_) => Authorization::nothing(),
-            TrashCommand::RestoreClip(Only((video, clip))) => {
+            TrashCommand::RestoreClip(video, clip) => {
                 let name = (self.trashed_clip(video, clip)).map_or("", |one| &one.clip.name);
                 Authorization {
                     subject: format!("{name} ({})", self.name_of(video)),
                     ..self.on_video(video, Permission::Edit, Action::ClipRestore)
                 }
             }
-            TrashCommand::RestoreThread(Only((video, marker))) => {
+            TrashCommand::RestoreThread(video, marker) => {
                 let author = self
                     .trashed_thread(video, marker)
-                    .and_then(|one| *one.marker.by);
+                    .and_then(|one| one.marker.by);
                 self.by_author(video, author, Action::CommentRestore)
             }
         }
@@ -515,7 +514,7 @@ impl Catalog {
             return Authorization::nothing();
         };
         let files = self.files_of_card(id);
-        let projects: BTreeSet<ProjectId> = files.map(|(_, video)| *video.project).collect();
+        let projects: BTreeSet<ProjectId> = files.map(|(_, video)| video.project).collect();
         Authorization {
             also: others(&projects, Action::CardDelete),
             project: projects.first().copied().unwrap_or_default(),
@@ -541,11 +540,9 @@ impl Catalog {
                 .is_none_or(|video| video.blob.is_some())
                 .then_some(Action::CardFile)
         };
-        let project = replaced
-            .or(video)
-            .map_or(by.project, |video| *video.project);
+        let project = replaced.or(video).map_or(by.project, |video| video.project);
         let other = video
-            .map(|video| *video.project)
+            .map(|video| video.project)
             .filter(|own| *own != project);
         Authorization {
             action,
@@ -571,13 +568,12 @@ impl Catalog {
                     self.on_video(proxy.video, Permission::Edit, Action::ProxyDelete)
                 })
             }
-            ProxyCommand::SavePreset { preset }
-            | ProxyCommand::SavePresetWithLogo(Only((preset, _))) => {
+            ProxyCommand::SavePreset { preset } | ProxyCommand::SavePresetWithLogo(preset, _) => {
                 Authorization::admin(Action::PresetSave, &preset.name)
             }
             ProxyCommand::DeletePreset { name } => Authorization::admin(Action::PresetDelete, name),
             ProxyCommand::SaveLut { lut } => Authorization::admin(Action::LutSave, &lut.name),
-            ProxyCommand::SaveLutPart(Only(part)) => {
+            ProxyCommand::SaveLutPart(part) => {
                 let authorization = Authorization::admin(Action::LutSave, &part.name);
                 if self.level >= FormatLevel::THIRD && self.completes_lut(part) {
                     authorization
@@ -595,26 +591,24 @@ impl Catalog {
         };
         let of_bin = |bin, action| {
             self.bin(bin).map_or_else(Authorization::nothing, |bin| {
-                in_project(*bin.project, action, &bin.name)
+                in_project(bin.project, action, &bin.name)
             })
         };
         match command {
             ReviewCommand::Label(labels) => self.on_videos(&labels.videos, Action::VideoLabel),
-            ReviewCommand::Annotate(Only(change)) => self.on_annotation(change),
-            ReviewCommand::MarkRead(Only(mark)) => Authorization::needing(match mark.reader {
+            ReviewCommand::Annotate(change) => self.on_annotation(change),
+            ReviewCommand::MarkRead(mark) => Authorization::needing(match mark.reader {
                 Reader::User(user) => Requirement::Own(user),
                 Reader::Named(_) => Requirement::Admin,
             }),
             ReviewCommand::CreateBin(bin) => in_project(by.project, Action::BinCreate, &bin.name),
             ReviewCommand::RenameBin(bin) => of_bin(bin.bin, Action::BinRename),
-            ReviewCommand::MoveBin(Only(moved)) => of_bin(moved.bin, Action::BinMove),
+            ReviewCommand::MoveBin(moved) => of_bin(moved.bin, Action::BinMove),
             ReviewCommand::DeleteBin { bin } => of_bin(*bin, Action::BinDelete),
-            ReviewCommand::SaveSearch(Only(search)) => {
+            ReviewCommand::SaveSearch(search) => {
                 in_project(by.project, Action::SearchSave, &search.name)
             }
-            ReviewCommand::DeleteSearch {
-                search: Only(search),
-            } => self
+            ReviewCommand::DeleteSearch { search } => self
                 .search(*search)
                 .map_or_else(Authorization::nothing, |search| {
                     in_project(search.project, Action::SearchDelete, &search.name)
@@ -653,14 +647,14 @@ impl Catalog {
             ReviewCommand::DeleteComment { comment } => {
                 self.on_comment(*comment, Action::CommentDelete)
             }
-            ReviewCommand::Draw(Only(draw)) => {
+            ReviewCommand::Draw(draw) => {
                 let marker = self.marker(draw.marker);
                 marker.map_or_else(Authorization::nothing, |marker| {
                     self.on_video(marker.video, Permission::Comment, Action::CommentDraw)
                 })
             }
             ReviewCommand::DeleteStroke {
-                stroke: Only((marker, stroke)),
+                stroke: (marker, stroke),
             } => {
                 let stroke = self.stroke(*marker, *stroke);
                 let author = stroke.and_then(|stroke| stroke.by);
@@ -669,16 +663,16 @@ impl Catalog {
                         self.by_author(marker.video, author, Action::CommentDraw)
                     })
             }
-            ReviewCommand::AddVersion(Only(add)) => {
+            ReviewCommand::AddVersion(add) => {
                 self.on_video(add.video, Permission::Edit, Action::VideoVersion)
             }
-            ReviewCommand::RemoveVersion { video: Only(video) } => {
+            ReviewCommand::RemoveVersion { video } => {
                 self.on_video(*video, Permission::Edit, Action::VideoVersion)
             }
-            ReviewCommand::SetApproval(Only(set)) => {
+            ReviewCommand::SetApproval(set) => {
                 self.on_video(set.video, Permission::Comment, Action::VerdictSet)
             }
-            ReviewCommand::RequestApproval(Only(ask)) => {
+            ReviewCommand::RequestApproval(ask) => {
                 self.on_video(ask.video, Permission::Edit, Action::VerdictAsk)
             }
             ReviewCommand::CarryComments(_) => Authorization::needing(Requirement::Node),
@@ -699,7 +693,7 @@ impl Catalog {
 
     fn on_videos(&self, ids: &[VideoId], action: Action) -> Authorization {
         let videos = ids.iter().filter_map(|id| self.video(*id));
-        let projects: BTreeSet<ProjectId> = videos.map(|video| *video.project).collect();
+        let projects: BTreeSet<ProjectId> = videos.map(|video| video.project).collect();
         let subject = match ids {
             [one] => self.name_of(*one).to_owned(),
             many => format!("{} videos", many.len()),
@@ -830,14 +824,14 @@ impl Catalog {
         let Some(marker) = self.marker(id) else {
             return Authorization::nothing();
         };
-        self.by_author(marker.video, *marker.by, action)
+        self.by_author(marker.video, marker.by, action)
     }
 
     fn on_comment(&self, id: protocol::id::CommentId, action: Action) -> Authorization {
         let Some(comment) = self.comment(id) else {
             return Authorization::nothing();
         };
-        self.by_author(comment.video, *comment.by, action)
+        self.by_author(comment.video, comment.by, action)
     }
 
     fn by_author(&self, video: VideoId, author: Option<AuthorId>, action: Action) -> Authorization {
@@ -864,7 +858,7 @@ impl Catalog {
 
 fn on_cluster(catalog: &Catalog, command: &ClusterCommand) -> Authorization {
     match command {
-        ClusterCommand::Ca(Only(CaCommand::Rotate)) => Authorization::admin(Action::CaRotate, ""),
+        ClusterCommand::Ca(CaCommand::Rotate) => Authorization::admin(Action::CaRotate, ""),
         ClusterCommand::Ca(_) | ClusterCommand::HoldsCaKey(_) => {
             Authorization::needing(Requirement::Node)
         }

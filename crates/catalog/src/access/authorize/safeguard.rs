@@ -4,7 +4,7 @@
 //! same result. Below that, the proposing node runs them against its own replica, in
 //! [`Catalog::proposals`].
 
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, ProjectId, VideoId};
 use protocol::review_link::Download;
 use protocol::upload::card;
@@ -40,10 +40,10 @@ impl Catalog {
                 let library = is_empty.then_some(ProjectId::LIBRARY);
                 self.require(&rights(), Permission::Edit, library)
             }
-            Command::People(Only(UserCommand::RemoveProject { project })) => {
+            Command::People(UserCommand::RemoveProject { project }) => {
                 // Sidecar files of cards also keep a project from being removed. Without it, they
                 // would no longer be protected by its deletion lock or by its being sealed.
-                if self.videos().any(|file| *file.project == *project) {
+                if self.videos().any(|file| file.project == *project) {
                     return Err(Rejection::WrongState {
                         what: "the project".to_owned(),
                         state: "not empty; move or delete its videos and forget its cards first"
@@ -53,11 +53,11 @@ impl Catalog {
                 Ok(())
             }
             Command::Review(command) => self.check_review(by, command),
-            Command::Share(Only(ShareCommand::Change(change))) => {
+            Command::Share(ShareCommand::Change(change)) => {
                 self.check_share_change(&rights(), change)
             }
             // From format level 4, `review::link_guard` covers this and every other change.
-            Command::Stringout(Only(StringoutCommand::Edit(id, _)))
+            Command::Stringout(StringoutCommand::Edit(id, _))
                 if self.level < FormatLevel::FOURTH =>
             {
                 // Guests see every edit, so editing could publish any video of the project.
@@ -72,7 +72,7 @@ impl Catalog {
             Command::Access(AccessCommand::CreateToken(token)) => {
                 self.check_grant(&rights(), token.scope.as_ref(), None)
             }
-            Command::Access(AccessCommand::SetScope(Only(set))) => {
+            Command::Access(AccessCommand::SetScope(set)) => {
                 let before = self.named_token(&set.name)?.scope.as_ref();
                 self.check_grant(&rights(), set.scope.as_ref(), before)
             }
@@ -94,12 +94,12 @@ impl Catalog {
         };
         let thread = |id| {
             self.marker(id)
-                .map(|it| (it.video, it.frames, *it.is_shared))
+                .map(|it| (it.video, it.frames, it.is_shared))
         };
         let target = match command {
             ReviewCommand::CreateMarker(new) => Some((new.video, new.frames, true)),
             ReviewCommand::CreateComment(reply) => thread(reply.marker),
-            ReviewCommand::Draw(Only(draw)) => thread(draw.marker),
+            ReviewCommand::Draw(draw) => thread(draw.marker),
             ReviewCommand::ChangeMarker(change) => {
                 thread(change.marker).map(|(video, frames, is_shared)| {
                     (video, change.frames.unwrap_or(frames), is_shared)
@@ -143,7 +143,7 @@ impl Catalog {
 
     fn check_card_file(&self, by: Option<Actor>, file: &AddFile) -> Result<(), Rejection> {
         let rights = self.rights_of(by);
-        let project_of = |id: VideoId| self.video(id).map(|video| *video.project);
+        let project_of = |id: VideoId| self.video(id).map(|video| video.project);
         let own = file.video.and_then(project_of);
         let own = own.or_else(|| by.map(|by| by.project));
         let replaced = self.file_at(&Slot::of(&file.place));
@@ -159,7 +159,7 @@ impl Catalog {
         // Refuse if the caller can see none of the card's existing files. Clients choose card ids,
         // so this id may belong to a card in another project.
         let mut others = self.files_of_card(file.place.card).peekable();
-        if others.peek().is_some() && !others.any(|(_, other)| rights.sees(*other.project)) {
+        if others.peek().is_some() && !others.any(|(_, other)| rights.sees(other.project)) {
             return Err(denied("you don't have permission to change this card"));
         }
         let path = &file.place.path;
@@ -181,17 +181,17 @@ impl Catalog {
                 let marker = self.marker(change.marker);
                 let text = change.text.as_ref();
                 let edited = marker.filter(|marker| text.is_some_and(|text| *text != marker.text));
-                self.check_author(by, edited.and_then(|marker| *marker.by))
+                self.check_author(by, edited.and_then(|marker| marker.by))
             }
             ReviewCommand::ChangeComment(change) => {
                 let edited = self.comment(change.comment);
                 let edited = edited.filter(|comment| comment.text != change.text);
-                self.check_author(by, edited.and_then(|comment| *comment.by))
+                self.check_author(by, edited.and_then(|comment| comment.by))
             }
-            ReviewCommand::Draw(Only(draw)) => self.check_points(by, draw),
+            ReviewCommand::Draw(draw) => self.check_points(by, draw),
             ReviewCommand::Label(labels) => self.check_bins(by, labels.add_bins.iter().copied()),
-            ReviewCommand::CreateBin(bin) => self.check_bins(by, *bin.parent),
-            ReviewCommand::MoveBin(Only(moved)) => self.check_bins(by, moved.parent),
+            ReviewCommand::CreateBin(bin) => self.check_bins(by, bin.parent),
+            ReviewCommand::MoveBin(moved) => self.check_bins(by, moved.parent),
             _ => Ok(()),
         }
     }
@@ -213,7 +213,7 @@ impl Catalog {
         bins: impl IntoIterator<Item = BinId>,
     ) -> Result<(), Rejection> {
         let mut bins = bins.into_iter().filter_map(|id| self.bin(id));
-        match bins.find(|bin| !self.rights_of(by).sees(*bin.project)) {
+        match bins.find(|bin| !self.rights_of(by).sees(bin.project)) {
             Some(bin) => Err(Rejection::NotFound {
                 what: format!("bin {}", bin.id),
             }),
@@ -233,16 +233,8 @@ impl Catalog {
         let only_ends = *change
             == ChangeShare {
                 share: change.share,
-                title: None,
-                welcome: None,
-                items: None,
-                passphrase: None,
-                ends_at: None,
                 is_ended: Some(true),
-                comments: None,
-                verdicts: None,
-                downloads: None,
-                options: Since::default(),
+                ..Default::default()
             };
         let project = share.filter(|_| !only_ends).map(|share| share.project);
         self.require(rights, Permission::DownloadOriginal, project)
@@ -271,5 +263,5 @@ impl Catalog {
 }
 
 pub(crate) fn denied(why: &str) -> Rejection {
-    Rejection::Denied(Only(why.to_owned()))
+    Rejection::Denied(why.to_owned())
 }

@@ -17,7 +17,7 @@ const BURST: Span = Span::from_secs(600);
 
 impl Catalog {
     pub(super) fn on_upload(&self, by: &Actor, open: &OpenUpload) -> Authorization {
-        let Some(id) = *open.sequence else {
+        let Some(id) = open.sequence else {
             return self.on_new_video(by, open.video, &open.filename);
         };
         // Check the permission for a sequence in the trash too, because the refusal names it.

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::id::{BlobHash, GroupId, PersonId, ProjectId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -16,7 +15,7 @@ use crate::outcome::{Rejection, Reply};
 use crate::placement::SiteRulesChange;
 
 /// Changes to users, groups and projects. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum UserCommand {
     CreateUser(CreateUser) = 0,
@@ -55,7 +54,7 @@ pub enum UserCommand {
 }
 
 /// Adds a user. Once the first user exists, sign-in is required.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct CreateUser {
     pub person: PersonId,
     pub name: String,
@@ -65,7 +64,7 @@ pub struct CreateUser {
 }
 
 /// Changes a user. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeUser {
     pub person: PersonId,
     pub name: Option<String>,
@@ -76,14 +75,14 @@ pub struct ChangeUser {
 }
 
 /// Issues an invitation link for choosing a password, and revokes the user's previous one.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Invite {
     pub person: PersonId,
     pub invitation: Invitation,
 }
 
 /// Sets a user's password.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 pub struct SetPassword {
     pub person: PersonId,
     /// The password hash as a PHC string, computed by the node that received the request.
@@ -102,7 +101,7 @@ impl fmt::Debug for SetPassword {
 }
 
 /// Signs a browser in, or creates a personal token.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct SignIn {
     /// Hash of the secret in the cookie or token.
     pub credential: BlobHash,
@@ -113,17 +112,18 @@ pub struct SignIn {
     pub is_by_directory: bool,
     /// Hash of the identity provider's session id. The provider's logout token uses this id to say
     /// which session to revoke.
-    pub sso_session: Since<3, Option<BlobHash>>,
+    #[since(3)]
+    pub sso_session: Option<BlobHash>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CreateProject {
     pub project: ProjectId,
     pub name: String,
 }
 
 /// Changes a project. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeProject {
     pub project: ProjectId,
     pub name: Option<String>,
@@ -141,12 +141,14 @@ pub struct ChangeProject {
     /// The new default preset for edit proxies. An empty name clears it.
     pub preset: Option<String>,
     /// Replaces the pools that can render the project while it is sealed.
-    pub pools: Since<3, Option<BTreeSet<String>>>,
-    pub sites: Since<3, SiteRulesChange>,
+    #[since(3)]
+    pub pools: Option<BTreeSet<String>>,
+    #[since(3)]
+    pub sites: SiteRulesChange,
 }
 
 /// Sets the role of a project member, or removes the member.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct SetMember {
     pub project: ProjectId,
     pub member: Member,
@@ -154,7 +156,7 @@ pub struct SetMember {
 }
 
 /// Moves videos into another project.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct MoveVideos {
     pub videos: Vec<VideoId>,
     pub to: ProjectId,

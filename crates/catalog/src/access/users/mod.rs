@@ -13,8 +13,7 @@ mod user;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Only;
+use protocol::Record;
 use protocol::id::{BlobHash, GroupId, PersonId, ProjectId};
 use protocol::role::AccessLevel;
 
@@ -49,7 +48,7 @@ pub(crate) struct UserTables {
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum UserRecord {
     Person(Person) = 0,
@@ -57,8 +56,10 @@ pub enum UserRecord {
     Project(Project) = 2,
     Credential(Credential) = 3,
     /// A project that was removed while sealed.
-    WasSealed(Only<3, ProjectId>) = 4,
-    Branding(Only<3, Branding>) = 5,
+    #[since(3)]
+    WasSealed(ProjectId) = 4,
+    #[since(3)]
+    Branding(Branding) = 5,
 }
 
 impl UserTables {
@@ -72,12 +73,8 @@ impl UserTables {
             .chain(groups)
             .chain(projects)
             .chain(credentials.map(UserRecord::Credential))
-            .chain(branding.map(|it| UserRecord::Branding(Only(it))))
-            .chain(
-                self.were_sealed
-                    .iter()
-                    .map(|id| UserRecord::WasSealed(Only(*id))),
-            )
+            .chain(branding.map(|it| UserRecord::Branding(it)))
+            .chain(self.were_sealed.iter().map(|id| UserRecord::WasSealed(*id)))
     }
 
     pub(crate) fn load(&mut self, record: UserRecord) {
@@ -89,8 +86,8 @@ impl UserTables {
                 self.groups.insert(group.id, group);
             }
             UserRecord::Project(project) => self.put_project(project),
-            UserRecord::Branding(Only(branding)) => self.branding = branding,
-            UserRecord::WasSealed(Only(project)) => {
+            UserRecord::Branding(branding) => self.branding = branding,
+            UserRecord::WasSealed(project) => {
                 self.were_sealed.insert(project);
             }
             UserRecord::Credential(credential) => {

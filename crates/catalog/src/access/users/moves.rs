@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Since};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, ProjectId, ShareId, VideoId};
 use protocol::time::Timestamp;
 
@@ -23,7 +23,7 @@ use crate::outcome::{Effect, Rejection, Reply};
 pub const MOVED_MAX: usize = 200;
 
 /// State that a moved video keeps from its previous projects.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Moved {
     pub video: VideoId,
     /// The latest end of a deletion lock in the video's previous projects.
@@ -59,7 +59,7 @@ impl Catalog {
     /// The bins and active review links that would lose a video in this move.
     pub fn left_by(&self, plan: &MovePlan, now: Timestamp) -> (BTreeSet<BinId>, Vec<ShareId>) {
         let videos = plan.videos.iter().filter_map(|id| self.video(*id));
-        let projects: BTreeSet<ProjectId> = videos.clone().map(|video| *video.project).collect();
+        let projects: BTreeSet<ProjectId> = videos.clone().map(|video| video.project).collect();
         let bins = videos.flat_map(|video| video.labels.bins.iter().copied());
         let links = self.shares().filter(|share| {
             projects.contains(&share.project)
@@ -74,7 +74,7 @@ impl Catalog {
 
     /// The time until which a video's original can't be permanently deleted. It may be in the past.
     pub fn locked_until(&self, video: &Video) -> Option<Timestamp> {
-        let project = self.project(*video.project);
+        let project = self.project(video.project);
         let own = self
             .moved
             .get(&video.id)
@@ -98,7 +98,7 @@ impl Catalog {
         let moving = if keeps_context {
             self.with_card_files(self.with_versions(&videos, to))
         } else {
-            let is_elsewhere = |id: &VideoId| self.video(*id).is_some_and(|one| *one.project != to);
+            let is_elsewhere = |id: &VideoId| self.video(*id).is_some_and(|one| one.project != to);
             videos.into_iter().filter(is_elsewhere).collect()
         };
         let coming = moving.iter().filter_map(|id| self.video(*id));
@@ -117,7 +117,7 @@ impl Catalog {
                 Vec::new()
             };
             self.log_move(context, &video, to);
-            video.project = Since(to);
+            video.project = to;
             video.labels.bins = bins.into_iter().collect();
             video.labels.tags = self.spelled(to, &video.labels.tags);
             if self.video(id).is_some() {
@@ -138,7 +138,7 @@ impl Catalog {
         if let Some(by) = context.by.filter(|_| is_logged) {
             let mut entry = Authorization::on(video, Permission::Manage, Action::VideoMove);
             entry.project = to;
-            entry.also.push((*video.project, Action::VideoMoveOut));
+            entry.also.push((video.project, Action::VideoMoveOut));
             self.write_audit_log(context, by.who, entry);
         }
     }
@@ -148,15 +148,13 @@ impl Catalog {
     /// stack that spans two projects.
     fn with_versions(&self, named: &[VideoId], to: ProjectId) -> BTreeSet<VideoId> {
         let named = named.iter().filter_map(|id| self.video(*id));
-        let stacks = named
-            .filter(|video| *video.project != to)
-            .flat_map(|video| {
-                let versions = self.versions_with_trashed(video.id).into_iter();
-                versions.filter(|id| {
-                    self.original(*id)
-                        .is_some_and(|one| one.project == video.project)
-                })
-            });
+        let stacks = named.filter(|video| video.project != to).flat_map(|video| {
+            let versions = self.versions_with_trashed(video.id).into_iter();
+            versions.filter(|id| {
+                self.original(*id)
+                    .is_some_and(|one| one.project == video.project)
+            })
+        });
         stacks.collect()
     }
 
@@ -168,7 +166,7 @@ impl Catalog {
         for video in videos.iter().filter_map(|id| self.video(*id)) {
             for slot in &video.slots {
                 let on_card = self.files_of_card(slot.card).filter(|(path, file)| {
-                    let is_own = *video.shown_from == Some(file.id)
+                    let is_own = video.shown_from == Some(file.id)
                         || (file.slots.len() == 1 && is_named_after(path, &slot.path));
                     file.is_kept && file.project == video.project && is_own
                 });
@@ -187,7 +185,7 @@ impl Catalog {
         let bins = bins.chain(video.labels.bins.iter().copied());
         let (rejoined, left): (Vec<_>, Vec<_>) = bins
             .filter_map(|id| self.bin(id))
-            .partition(|bin| *bin.project == to);
+            .partition(|bin| bin.project == to);
         let bins: BTreeSet<BinId> = left.iter().map(|bin| bin.id).collect();
         let rejoined = rejoined.iter().map(|bin| bin.id);
         let rejoined = rejoined.filter(|bin| self.count_in_bin(*bin) < VIDEOS_PER_BIN_MAX);

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Since};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::{GroupId, PersonId, ProjectId};
 use protocol::name::folded;
 use protocol::role::AccessLevel;
@@ -36,7 +36,7 @@ const COPIES_MAX: u32 = 16;
     clippy::struct_excessive_bools,
     reason = "each is a setting of its own"
 )]
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Project {
     pub id: ProjectId,
     /// Unique regardless of case.
@@ -65,12 +65,14 @@ pub struct Project {
     /// The default preset for edit proxies.
     pub preset: Option<String>,
     /// The pools that can render it while it is sealed.
-    pub pools: Since<3, BTreeSet<String>>,
-    pub sites: Since<3, SiteRules>,
+    #[since(3)]
+    pub pools: BTreeSet<String>,
+    #[since(3)]
+    pub sites: SiteRules,
 }
 
 /// A member of a project.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Member {
     Person(PersonId) = 0,
@@ -83,19 +85,10 @@ impl Project {
             id,
             name,
             created_at,
-            members: BTreeMap::new(),
-            viewers_download: false,
             editors_download_originals: true,
             editors_share: true,
-            is_sealed: false,
-            is_closed: false,
-            locked_until: None,
-            quota_bytes: None,
-            copies: None,
             share: SHARE_DEFAULT,
-            preset: None,
-            pools: Since::default(),
-            sites: Since::default(),
+            ..Default::default()
         }
     }
 }
@@ -147,7 +140,7 @@ impl Catalog {
         let mut project = Project::new(id, name, context.at);
         // The creator of a project becomes its manager.
         if let Some(Principal::Account(account)) = context.by.map(|by| by.who)
-            && let Some(user) = self.api_tokens.get(&account).and_then(|one| *one.person)
+            && let Some(user) = self.api_tokens.get(&account).and_then(|one| one.person)
         {
             let user = Member::Person(user);
             project.members.insert(user, AccessLevel::Manager);
@@ -208,13 +201,13 @@ impl Catalog {
             }
             project.preset = Some(name).filter(|name| !name.is_empty());
         }
-        if let Since(Some(pools)) = command.pools {
+        if let Some(pools) = command.pools {
             for name in &pools {
                 self.pool_or_refuse(name)?;
             }
-            project.pools = Since(pools);
+            project.pools = pools;
         }
-        project.sites = Since(self.changed_site_rules(&old.sites, command.sites.0)?);
+        project.sites = self.changed_site_rules(&old.sites, command.sites)?;
         if project == old {
             return Ok(Reply::Already);
         }
@@ -236,7 +229,7 @@ impl Catalog {
         if id == ProjectId::LIBRARY {
             return Err(refused("the one of all other videos"));
         }
-        let in_trash = self.trash().any(|one| *one.video.project == id);
+        let in_trash = self.trash().any(|one| one.video.project == id);
         if self.count_in_project(id) > 0 || in_trash {
             return Err(refused(
                 "not empty; move or delete its videos first, in the trash too",
@@ -244,7 +237,7 @@ impl Catalog {
         }
         self.release_stringouts_of(id)?;
         let bins: Vec<_> = (self.bins.values())
-            .filter(|bin| *bin.project == id)
+            .filter(|bin| bin.project == id)
             .map(|bin| bin.id)
             .collect();
         for bin in bins {

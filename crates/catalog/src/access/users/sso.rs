@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{BlobHash, PersonId};
 
 use super::command::CreateUser;
@@ -21,7 +21,7 @@ const IDENTITY_MAX_BYTES: usize = 512;
 
 /// An account at an identity provider. It is identified by issuer and subject, because names and
 /// email addresses can be reassigned to another user.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 pub struct Identity {
     pub issuer: String,
     pub subject: String,
@@ -36,7 +36,7 @@ impl fmt::Debug for Identity {
 }
 
 /// The identity provider's claims about a user who is signing in.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SsoSignIn {
     pub identity: Identity,
     /// The user to link to this identity. If `None`, the user who already has it is used, or a new
@@ -65,7 +65,7 @@ impl Catalog {
     /// Finds the identity that signed in with the given session at the identity provider `issuer`.
     pub fn identity_in_session(&self, issuer: &str, session: BlobHash) -> Option<&Identity> {
         let mut credentials = self.people.credentials.values();
-        let credential = credentials.find(|one| *one.sso_session == Some(session))?;
+        let credential = credentials.find(|one| one.sso_session == Some(session))?;
         let mut identities = self.person(credential.person)?.identities.iter();
         identities.find(|identity| identity.issuer == issuer)
     }
@@ -147,8 +147,7 @@ impl Catalog {
                     person: new,
                     name,
                     full_name: full_name.clone(),
-                    is_admin: false,
-                    invitation: None,
+                    ..Default::default()
                 },
             )?;
         }

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::id::{BlobHash, GroupId, PersonId, UploadId};
 use protocol::name::folded;
 use protocol::time::{Span, Timestamp};
@@ -32,7 +31,7 @@ const CREDENTIALS_MAX: usize = 50;
 const INVITATION_MAX: Span = Span::from_secs(30 * 24 * 3600);
 
 /// A user.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, Default, PartialEq, Eq, Record)]
 pub struct Person {
     pub id: PersonId,
     /// The sign-in name, such as an email address. Unique regardless of case.
@@ -62,7 +61,7 @@ impl fmt::Debug for Person {
 }
 
 /// A single-use link that lets a user choose a password.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Invitation {
     /// Hash of its secret.
     pub hash: BlobHash,
@@ -70,7 +69,7 @@ pub struct Invitation {
 }
 
 /// A named group of users.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Group {
     pub id: GroupId,
     /// Unique regardless of case.
@@ -81,7 +80,7 @@ pub struct Group {
 }
 
 /// A browser session or a personal token.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Credential {
     /// Hash of its secret.
     pub hash: BlobHash,
@@ -94,7 +93,8 @@ pub struct Credential {
     pub is_by_directory: bool,
     /// Hash of the identity provider's session id. The provider's logout token uses this id to say
     /// which session to revoke.
-    pub sso_session: Since<3, Option<BlobHash>>,
+    #[since(3)]
+    pub sso_session: Option<BlobHash>,
 }
 
 /// Returns the hash that identifies a user's account. Uploads are charged to the account, as they
@@ -176,12 +176,9 @@ impl Catalog {
             name,
             full_name,
             is_admin,
-            is_disabled: false,
-            password: None,
             invitation: invitation.map(|invitation| checked(context, invitation)),
             created_at: context.at,
-            identities: Vec::new(),
-            is_admin_by_sso: false,
+            ..Default::default()
         };
         self.open_library(context);
         self.api_tokens.insert(
@@ -365,6 +362,7 @@ impl Catalog {
             valid_until,
             is_by_directory,
             sso_session,
+            ..Default::default()
         };
         self.people.credentials.insert(hash, credential);
         Ok(Reply::Done)

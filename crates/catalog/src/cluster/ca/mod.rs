@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId, ProjectId};
 use protocol::time::Timestamp;
 
@@ -25,14 +25,14 @@ use crate::snapshot::Record;
 pub const FOUNDER: NodeId = NodeId(1);
 
 /// A node reports whether it has the key of the CA that issued its certificate.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct HoldsCaKey {
     pub node: NodeId,
     pub holds: bool,
 }
 
 /// The commands of a rotation. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum CaCommand {
     /// Records the hash of a node's public key. It can't be changed afterwards.
@@ -53,7 +53,7 @@ pub enum CaCommand {
 }
 
 /// A node has stored its part of a stage.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Confirm {
     pub node: NodeId,
     pub stage: Stage,
@@ -64,7 +64,7 @@ pub struct Confirm {
 }
 
 /// The certificates of a CA that replaces another.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct NewCa {
     pub certificate_pem: String,
     /// The same CA, cross-signed by the previous one for clients that trust only that. Empty if the
@@ -79,7 +79,7 @@ impl NewCa {
 }
 
 /// The stages of a rotation. Append only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub enum Stage {
     #[default]
     Idle = 0,
@@ -123,7 +123,7 @@ pub enum Step {
 }
 
 /// The replicated state of the CA.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct CaState {
     pub stage: Stage,
     /// The CA of the latest rotation; `None` if the cluster has only had its first one.
@@ -162,7 +162,7 @@ impl CaState {
 
     /// The snapshot record; there is none until format level 4 has changed the state.
     pub(crate) fn record(&self) -> Option<Record> {
-        (*self != Self::default()).then(|| Record::Ca(Only(self.clone())))
+        (*self != Self::default()).then(|| Record::Ca(self.clone()))
     }
 }
 

@@ -45,7 +45,7 @@ impl Cluster {
     }
 
     fn propose(&mut self, command: CaCommand) -> Reply {
-        self.apply(Command::Cluster(ClusterCommand::Ca(Only(command))))
+        self.apply(Command::Cluster(ClusterCommand::Ca(command)))
     }
 
     /// Lets the `online` nodes take their steps, for more rounds than a rotation needs.
@@ -61,7 +61,7 @@ impl Cluster {
                     continue;
                 }
                 Some(Step::Report) => {
-                    let report = ClusterCommand::HoldsCaKey(Only(HoldsCaKey { node, holds }));
+                    let report = ClusterCommand::HoldsCaKey(HoldsCaKey { node, holds });
                     self.apply(Command::Cluster(report));
                     continue;
                 }
@@ -110,7 +110,7 @@ impl Cluster {
     }
 
     fn remove(&mut self, id: u64) {
-        let remove = ClusterCommand::RemoveLostNode(Only(NodeId(id)));
+        let remove = ClusterCommand::RemoveLostNode(NodeId(id));
         self.apply(Command::Cluster(remove));
     }
 }
@@ -193,7 +193,7 @@ fn a_rotation_replaces_a_lost_key() {
 #[test]
 fn join_tokens_are_revoked_and_old_pool_tokens_are_waited_for() {
     let pool_token = |number| {
-        Command::Pool(Only(PoolCommand::CreateToken {
+        Command::Pool(PoolCommand::CreateToken {
             pool: ChangePool {
                 name: "night".to_owned(),
                 site: None,
@@ -202,7 +202,7 @@ fn join_tokens_are_revoked_and_old_pool_tokens_are_waited_for() {
             },
             token: key_of(number),
             expires_at: None,
-        }))
+        })
     };
     let mut cluster = Cluster::new(FormatLevel::FOURTH);
     cluster.apply(pool_token(1));
@@ -220,10 +220,7 @@ fn join_tokens_are_revoked_and_old_pool_tokens_are_waited_for() {
     assert_eq!(old, [("night", key_of(1))]);
 
     let (pool, token) = ("night".to_owned(), key_of(1));
-    cluster.apply(Command::Pool(Only(PoolCommand::RevokeToken {
-        pool,
-        token,
-    })));
+    cluster.apply(Command::Pool(PoolCommand::RevokeToken { pool, token }));
     cluster.run(&ALL);
     assert_eq!(cluster.progress(), (Stage::Idle, vec![]));
     assert!(cluster.catalog.ca.rotated_at.is_some());

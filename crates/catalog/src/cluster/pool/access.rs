@@ -25,7 +25,7 @@ impl Catalog {
     /// Whether the pool can render the projects of the job's video and of every file that the job
     /// reads.
     pub fn pool_can_run(&self, pool: &Pool, job: &Job) -> bool {
-        let can_render = |video: &Video| self.pool_can_render(pool, *video.project);
+        let can_render = |video: &Video| self.pool_can_render(pool, video.project);
         self.video(job.video).is_some_and(|video| can_render(video))
             && self.sources_of(job).all(can_render)
             && !self.reads_origin(job)
@@ -65,7 +65,7 @@ impl Catalog {
         let uses_recording = match unit {
             Unit::Clip => self.reads_original(job),
             Unit::Proxy => (self.proxy_of_generation(generation))
-                .is_some_and(|proxy| *proxy.preset.synced_sound),
+                .is_some_and(|proxy| proxy.preset.synced_sound),
             Unit::Piece(_) | Unit::Audio(_) | Unit::Stills | Unit::Subtitles => false,
         };
         uses_recording.then(|| self.active_recording(job.video))?

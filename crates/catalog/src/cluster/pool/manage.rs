@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, NodeId, ProjectId};
 use protocol::time::Timestamp;
 
@@ -51,7 +50,8 @@ impl Catalog {
             PoolToken {
                 created_at,
                 expires_at,
-                addresses: Since(self.addresses_for_pool_token()),
+                addresses: self.addresses_for_pool_token(),
+                ..Default::default()
             },
         );
         limits::at_most(
@@ -137,11 +137,8 @@ impl Catalog {
         )?;
         Ok(Pool {
             name: name.to_owned(),
-            site: String::new(),
-            projects: None,
-            workers_max: None,
             created_at,
-            tokens: BTreeMap::new(),
+            ..Default::default()
         })
     }
 

@@ -10,8 +10,8 @@ mod worker;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevels, Since};
+use protocol::Record;
+use protocol::format_level::FormatLevels;
 use protocol::id::{BlobHash, JobId, NodeId, ProjectId};
 use protocol::time::Timestamp;
 
@@ -26,7 +26,7 @@ use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
 
 /// A group of workers with the same permissions.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Pool {
     pub name: String,
     pub site: String,
@@ -38,13 +38,14 @@ pub struct Pool {
     pub tokens: BTreeMap<BlobHash, PoolToken>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct PoolToken {
     pub created_at: Timestamp,
     /// When it stops admitting workers. Workers that have joined stay.
     pub expires_at: Option<Timestamp>,
     /// The addresses that its text lists; empty if it was created below format level 4.
-    pub addresses: Since<4, Vec<String>>,
+    #[since(4)]
+    pub addresses: Vec<String>,
 }
 
 impl PoolToken {
@@ -54,7 +55,7 @@ impl PoolToken {
 }
 
 /// The membership of a running worker. Its node record has the rest.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct PoolWorker {
     pub node: NodeId,
     pub pool: String,
@@ -66,7 +67,7 @@ pub struct PoolWorker {
 }
 
 /// Changes to pools and their workers. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum PoolCommand {
     /// Adds a token, and creates the pool if it doesn't exist.
@@ -95,7 +96,7 @@ pub enum PoolCommand {
 }
 
 /// Changes a pool. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ChangePool {
     pub name: String,
     pub site: Option<String>,
@@ -106,7 +107,7 @@ pub struct ChangePool {
 }
 
 /// Admits a worker with a pool token and assigns its node id.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct AdmitWorker {
     pub token: BlobHash,
     /// Hash of the worker's public key.
@@ -117,7 +118,7 @@ pub struct AdmitWorker {
 }
 
 /// Why a worker is removed. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Departure {
     /// It is shutting down. Its attempts don't count against their jobs.
@@ -127,7 +128,7 @@ pub enum Departure {
 }
 
 /// Finishes a worker's job: `holder` has verified the result and stored it in its outbox.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AcceptResult {
     pub job: JobId,
     pub epoch: u32,
@@ -137,7 +138,7 @@ pub struct AcceptResult {
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum PoolRecord {
     Pool(Pool) = 0,

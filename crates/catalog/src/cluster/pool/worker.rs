@@ -1,6 +1,5 @@
 //! Pure: admits and removes pool workers, and stores their announcements.
 
-use protocol::format_level::Since;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
@@ -55,7 +54,7 @@ impl Catalog {
         let record = Node {
             name: self.worker_name(&host, node),
             site: pool.site.clone(),
-            no_replica: Since(true),
+            no_replica: true,
             ..Node::admitted(node, role, context.at)
         };
         let worker = PoolWorker {
@@ -64,6 +63,7 @@ impl Catalog {
             token,
             key,
             joined_at: context.at,
+            ..Default::default()
         };
         self.pools.workers.insert(node, worker);
         self.pools.last_worker = Some(node);

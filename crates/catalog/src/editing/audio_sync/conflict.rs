@@ -1,7 +1,6 @@
 //! Pure: finds metadata that contradicts a match between an audio recording and a video.
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Only;
+use protocol::Record;
 use protocol::media::probe::Probe;
 use protocol::time::Timestamp;
 
@@ -11,7 +10,7 @@ const EAST_MS: i64 = (14 * 60 + 30) * MINUTE_MS;
 const WEST_MS: i64 = (11 * 60 + 30) * MINUTE_MS;
 
 /// Why a match has to be confirmed. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Conflict {
     Date = 0,
@@ -22,7 +21,8 @@ pub enum Conflict {
     /// Only the timecode matches, and another recording matches by waveform.
     OtherRecording = 4,
     /// The uploader of the recording isn't permitted to change the video's audio.
-    Uploader(Only<4, ()>) = 5,
+    #[since(4)]
+    Uploader = 5,
 }
 
 impl Conflict {

@@ -13,8 +13,8 @@ mod take;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
 
@@ -31,7 +31,7 @@ pub const AT_ONCE: usize = 200;
 const PER_VIDEO_MAX: usize = 64;
 
 /// A confirmed or possible match between an audio recording and a video.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub struct SyncedSound {
     pub video: VideoId,
     pub recording: VideoId,
@@ -42,15 +42,18 @@ pub struct SyncedSound {
     /// Whether the video plays with this recording. A video uses at most one.
     pub is_used: bool,
     /// Whether no user has decided on the match, so that a better one can replace it.
-    pub is_automatic: Since<3, bool>,
+    #[since(3)]
+    pub is_automatic: bool,
     /// Why the match is doubtful, if something contradicts it.
-    pub conflict: Since<3, Option<Conflict>>,
+    #[since(3)]
+    pub conflict: Option<Conflict>,
 }
 
 /// How the offset of a recording was determined. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum FoundBy {
+    #[default]
     Timecode = 0,
     /// Synced by waveform: the camera's audio matches the recording.
     Listening = 1,
@@ -58,10 +61,11 @@ pub enum FoundBy {
 }
 
 /// Whether a recording belongs to a video. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum SyncState {
     /// Uncertain, so a user has to confirm it.
+    #[default]
     Doubtful = 0,
     Right = 1,
     /// A user has rejected the match.
@@ -69,7 +73,7 @@ pub enum SyncState {
 }
 
 /// Changes to audio sync. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum AudioSyncCommand {
     /// The leader has searched for the videos that match a recording.
@@ -79,7 +83,7 @@ pub enum AudioSyncCommand {
 }
 
 /// The matches found so far for a recording.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct AudioMatches {
     pub recording: VideoId,
     /// All videos up to this id have been compared with the recording.
@@ -88,17 +92,18 @@ pub struct AudioMatches {
 }
 
 /// A matching video, and the recording's offset in it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AudioMatch {
     pub video: VideoId,
     pub start_ns: i64,
     pub found_by: FoundBy,
     pub is_sure: bool,
-    pub conflict: Since<3, Option<Conflict>>,
+    #[since(3)]
+    pub conflict: Option<Conflict>,
 }
 
 /// Confirms, corrects or rejects the match between a recording and a video.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct DecideAudioMatch {
     pub video: VideoId,
     pub recording: VideoId,
@@ -108,7 +113,7 @@ pub struct DecideAudioMatch {
 }
 
 /// A user's decision about a match. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Choice {
     /// The match is correct, and the video plays with the recording.
@@ -119,7 +124,7 @@ pub enum Choice {
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum AudioSyncRecord {
     Pair(SyncedSound) = 0,
@@ -262,8 +267,7 @@ impl Catalog {
                     found_by: place.found_by,
                     state,
                     is_used: place.is_sure && is_free,
-                    is_automatic: Since(false),
-                    conflict: Since(None),
+                    ..Default::default()
                 },
                 before,
             );
@@ -307,8 +311,7 @@ impl Catalog {
                 Choice::Wrong => SyncState::Wrong,
             },
             is_used: choice == Choice::Use,
-            is_automatic: Since(false),
-            conflict: Since(None),
+            ..Default::default()
         };
         if known == Some(pair) {
             return Ok(Reply::Already);
@@ -338,7 +341,7 @@ impl Catalog {
             let suggestion = SyncedSound {
                 state: SyncState::Doubtful,
                 is_used: false,
-                conflict: Since(pair.conflict.or(Some(Conflict::Uploader(Only(()))))),
+                conflict: pair.conflict.or(Some(Conflict::Uploader)),
                 ..pair
             };
             self.put_audio_match(context, suggestion, before);

@@ -1,6 +1,5 @@
 //! Pure: the audio of an image sequence, which is paired by its name and starts at the first frame.
 
-use protocol::format_level::Since;
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
 
@@ -11,7 +10,7 @@ use crate::context::Context;
 impl SyncedSound {
     /// Whether the recording was paired by its name, and no user has decided on it.
     pub fn is_by_name(&self) -> bool {
-        self.found_by == FoundBy::Person && *self.is_automatic
+        self.found_by == FoundBy::Person && self.is_automatic
     }
 }
 
@@ -25,7 +24,7 @@ impl Catalog {
     ) {
         let others: Vec<SyncedSound> = self.synced_sound.of_video(video).copied().collect();
         let is_decided = |pair: &SyncedSound| {
-            !*pair.is_automatic && (pair.state == SyncState::Right || pair.recording == recording)
+            !pair.is_automatic && (pair.state == SyncState::Right || pair.recording == recording)
         };
         if others.iter().any(is_decided) || self.check_offset(video, recording, 0).is_err() {
             return;
@@ -38,8 +37,8 @@ impl Catalog {
             found_by: FoundBy::Person,
             state: SyncState::Right,
             is_used: true,
-            is_automatic: Since(true),
-            conflict: Since(None),
+            is_automatic: true,
+            ..Default::default()
         };
         if self.hold_for_approval(context, pair) {
             return;

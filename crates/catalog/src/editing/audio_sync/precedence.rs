@@ -1,6 +1,5 @@
 //! Pure: decides which of a video's automatic matches it plays with (format level 3).
 
-use protocol::format_level::Since;
 use protocol::id::VideoId;
 
 use super::conflict::Conflict;
@@ -37,9 +36,9 @@ impl Catalog {
             } else {
                 SyncState::Doubtful
             },
-            is_used: false,
-            is_automatic: Since(true),
+            is_automatic: true,
             conflict: found.conflict,
+            ..Default::default()
         };
         if self.hold_for_approval(context, new) {
             return;
@@ -81,19 +80,19 @@ impl Catalog {
 /// Whether `one` is a sure waveform match, and `other` a sure, automatic timecode match.
 fn is_more_exact(one: &SyncedSound, other: &SyncedSound) -> bool {
     let is_sure = |pair: &SyncedSound, by| pair.state == SyncState::Right && pair.found_by == by;
-    is_sure(one, FoundBy::Listening) && is_sure(other, FoundBy::Timecode) && *other.is_automatic
+    is_sure(one, FoundBy::Listening) && is_sure(other, FoundBy::Timecode) && other.is_automatic
 }
 
 /// Whether a user has confirmed the match, or may have done so before format level 3.
 fn is_confirmed(pair: &SyncedSound) -> bool {
-    pair.state == SyncState::Right && !*pair.is_automatic
+    pair.state == SyncState::Right && !pair.is_automatic
 }
 
 fn outranked(pair: SyncedSound) -> SyncedSound {
     SyncedSound {
         state: SyncState::Doubtful,
         is_used: false,
-        conflict: Since(Some(Conflict::OtherRecording)),
+        conflict: Some(Conflict::OtherRecording),
         ..pair
     }
 }

@@ -44,7 +44,7 @@ impl Catalog {
         let videos = oldest
             .into_iter()
             .flat_map(|recording| self.videos_near(recording));
-        videos.map(|video| (video.id, video.project.0)).collect()
+        videos.map(|video| (video.id, video.project)).collect()
     }
 
     /// Returns the extra comparisons for videos and recordings that have `moved` to another project.

@@ -50,7 +50,7 @@ impl Catalog {
         }
         proxy.rendering = None;
         proxy.failure = None;
-        let (id, video, rule) = (proxy.id, proxy.video, *proxy.rule);
+        let (id, video, rule) = (proxy.id, proxy.video, proxy.rule);
         self.put_proxy(context, proxy);
         if let Some(rule) = rule {
             self.delete_outdated(context, rule, video, id);
@@ -66,14 +66,14 @@ impl Catalog {
         };
         let with_sound = self.proxies_of_video(video);
         let with_sound: Vec<Proxy> = with_sound
-            .filter(|proxy| *proxy.preset.synced_sound)
+            .filter(|proxy| proxy.preset.synced_sound)
             .map(|proxy| (**proxy).clone())
             .collect();
         for mut proxy in with_sound {
             if let Some(unfinished) = proxy.rendering.take() {
                 self.retire_generation(context, unfinished);
             }
-            let file = self.queue_file(context, video, frames, *proxy.rule);
+            let file = self.queue_file(context, video, frames, proxy.rule);
             proxy.rendering = Some(file);
             proxy.failure = None;
             self.refresh_placeholder_values(&mut proxy, context.at);

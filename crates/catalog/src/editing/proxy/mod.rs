@@ -9,10 +9,10 @@ mod overlays;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
 use imbl::OrdMap;
+use protocol::Record;
 use protocol::failure::Failure;
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, GenerationId, ProxyId, RuleId, VideoId};
 use protocol::job::Unit;
 use protocol::preset::template::Values;
@@ -28,7 +28,7 @@ use crate::outcome::{Effect, Rejection, Reply};
 use crate::render::job::{Job, Kind, Phase};
 
 /// An edit proxy.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Proxy {
     pub id: ProxyId,
     pub video: VideoId,
@@ -42,9 +42,11 @@ pub struct Proxy {
     /// Why the file could not be rendered; cleared by a retry.
     pub failure: Option<Failure>,
     /// The rule that created the proxy, if any.
-    pub rule: Since<2, Option<RuleId>>,
+    #[since(2)]
+    pub rule: Option<RuleId>,
     /// The values of the preset's placeholders when the proxy was last queued.
-    pub values: Since<3, Values>,
+    #[since(3)]
+    pub values: Values,
 }
 
 /// Status of an edit proxy; derived from its record and its job.
@@ -57,7 +59,7 @@ pub enum Status {
 }
 
 /// Changes to edit proxies, presets and LUTs. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum ProxyCommand {
     /// Makes an edit proxy of a video.
@@ -81,13 +83,15 @@ pub enum ProxyCommand {
         lut: BlobHash,
     } = 5,
     /// Saves a part of a LUT that is too large for one command.
-    SaveLutPart(Only<2, LutPart>) = 6,
+    #[since(2)]
+    SaveLutPart(LutPart) = 6,
     /// Saves a preset, and the PNG file of its logo.
-    SavePresetWithLogo(Only<3, (Preset, Vec<u8>)>) = 7,
+    #[since(3)]
+    SavePresetWithLogo(Preset, Vec<u8>) = 7,
 }
 
 /// Makes an edit proxy of a video.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CreateProxy {
     pub proxy: ProxyId,
     pub video: VideoId,
@@ -96,16 +100,18 @@ pub struct CreateProxy {
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum ProxyRecord {
     Proxy(Proxy) = 0,
     Preset(Preset) = 1,
     Lut(Lut) = 2,
     /// A part of a LUT. If the LUT is incomplete, the timestamp is the arrival of its newest part.
-    LutPart(Only<2, (Timestamp, LutPart)>) = 3,
+    #[since(2)]
+    LutPart(Timestamp, LutPart) = 3,
     /// The PNG file of a logo.
-    Logo(Only<3, Vec<u8>>) = 4,
+    #[since(3)]
+    Logo(Vec<u8>) = 4,
 }
 
 /// Edit proxies, presets and LUTs with their indexes.
@@ -157,11 +163,11 @@ impl ProxyTables {
             ProxyRecord::Preset(preset) => {
                 self.presets.insert(preset.name.clone(), preset);
             }
-            ProxyRecord::Logo(Only(png)) => {
+            ProxyRecord::Logo(png) => {
                 self.logos.insert(BlobHash::of(&png), png.into());
             }
             ProxyRecord::Lut(lut) => self.luts.load(lut),
-            ProxyRecord::LutPart(Only((at, part))) => {
+            ProxyRecord::LutPart(at, part) => {
                 self.luts.load_part(at, part);
             }
         }
@@ -171,7 +177,7 @@ impl ProxyTables {
         let proxies = self.proxies.values();
         let proxies = proxies.map(|proxy| ProxyRecord::Proxy((**proxy).clone()));
         let presets = self.presets.values().cloned().map(ProxyRecord::Preset);
-        let logos = (self.logos.values()).map(|png| ProxyRecord::Logo(Only(png.to_vec())));
+        let logos = (self.logos.values()).map(|png| ProxyRecord::Logo(png.to_vec()));
         proxies
             .chain(presets)
             .chain(logos)
@@ -258,13 +264,13 @@ impl Catalog {
             ProxyCommand::Create(command) => self.create_proxy(context, command),
             ProxyCommand::Delete { proxy } => self.delete_proxy(context, proxy),
             ProxyCommand::SavePreset { preset } => self.save_preset(context, preset, None),
-            ProxyCommand::SavePresetWithLogo(Only((preset, png))) => {
+            ProxyCommand::SavePresetWithLogo(preset, png) => {
                 self.save_preset_with_logo(context, preset, png)
             }
             ProxyCommand::DeletePreset { name } => self.delete_preset(&name),
             ProxyCommand::SaveLut { lut } => self.save_lut(*lut),
             ProxyCommand::DeleteLut { lut } => self.delete_lut(lut),
-            ProxyCommand::SaveLutPart(Only(part)) => self.save_lut_part(part),
+            ProxyCommand::SaveLutPart(part) => self.save_lut_part(part),
         }
     }
 
@@ -333,8 +339,8 @@ impl Catalog {
             rendering: Some(generation),
             rendered: None,
             failure: None,
-            rule: Since(rule),
-            values: Since(self.placeholder_values(&record, preset, context.at)),
+            rule,
+            values: self.placeholder_values(&record, preset, context.at),
         };
         self.put_proxy(context, proxy);
         Ok(())

@@ -69,7 +69,7 @@ impl Catalog {
             let value = match name {
                 "name" => video.stem(),
                 "project" => {
-                    let project = self.project(*video.project);
+                    let project = self.project(video.project);
                     project.map_or(LIBRARY_NAME, |it| &it.name).to_owned()
                 }
                 "version" => field.unwrap_or_else(|| self.version_label(video)),
@@ -116,7 +116,7 @@ impl Catalog {
     /// Gives a proxy that is rendered again the date of `at` and the video's current fields.
     pub(crate) fn refresh_placeholder_values(&self, proxy: &mut Proxy, at: Timestamp) {
         if let Some(video) = self.video(proxy.video) {
-            *proxy.values = self.placeholder_values(video, &proxy.preset, at);
+            proxy.values = self.placeholder_values(video, &proxy.preset, at);
         }
     }
 

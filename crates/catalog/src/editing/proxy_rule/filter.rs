@@ -121,7 +121,7 @@ impl Catalog {
                 let is_meant =
                     |id: BinId, name: &str| matches_glob(name, value) || value == id.to_string();
                 let bins = (self.bins())
-                    .filter(|bin| project.is_none_or(|project| project == *bin.project));
+                    .filter(|bin| project.is_none_or(|project| project == bin.project));
                 let bins: Vec<BinId> = (bins.filter(|bin| is_meant(bin.id, &bin.name)))
                     .flat_map(|bin| self.with_descendants(bin.id))
                     .collect();

@@ -9,8 +9,8 @@ mod forecast;
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Since};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ProjectId, ProxyId, RuleId, VideoId};
 use protocol::job::Priority;
 use protocol::name::folded;
@@ -41,7 +41,7 @@ const BATCH_MAX: usize = 100;
 const WAITING_MAX: u64 = 1_000;
 
 /// A rule, which creates an edit proxy for each matching video.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Rule {
     pub id: RuleId,
     /// Unique regardless of case.
@@ -61,13 +61,15 @@ pub struct Rule {
     /// Priority of the jobs that the rule queues.
     pub priority: Priority,
     /// The account that last saved the rule. The rule can't change review links that it can't.
-    pub saved_by: Since<4, Option<BlobHash>>,
+    #[since(4)]
+    pub saved_by: Option<BlobHash>,
     /// When a client last saved the rule, which approves the edits of videos until then.
-    pub saved_at: Since<4, Timestamp>,
+    #[since(4)]
+    pub saved_at: Timestamp,
 }
 
 /// Changes to rules. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum RuleCommand {
     Put(Box<PutRule>) = 0,
@@ -80,7 +82,7 @@ pub enum RuleCommand {
 }
 
 /// Creates a rule, or replaces the one with this id.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct PutRule {
     pub rule: RuleId,
     pub name: String,
@@ -94,7 +96,7 @@ pub struct PutRule {
 }
 
 /// Makes the edit proxies of a rule for some videos.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ApplyRule {
     pub rule: RuleId,
     pub revision: u32,
@@ -128,7 +130,7 @@ impl Catalog {
     pub fn proxy_counts_by_rule(&self) -> BTreeMap<RuleId, ProxyCounts> {
         let mut made: BTreeMap<RuleId, ProxyCounts> = BTreeMap::new();
         for proxy in self.proxies() {
-            let Some(rule) = *proxy.rule else { continue };
+            let Some(rule) = proxy.rule else { continue };
             let made = made.entry(rule).or_default();
             if proxy.failure.is_some() {
                 made.failed += 1;
@@ -252,8 +254,9 @@ impl Catalog {
             }),
             preset,
             priority,
-            saved_by: Since(by.as_ref().and_then(authorize::account)),
-            saved_at: Since(by.map(|_| context.at).unwrap_or_default()),
+            saved_by: by.as_ref().and_then(authorize::account),
+            saved_at: by.map(|_| context.at).unwrap_or_default(),
+            ..Default::default()
         };
         if known == Some(&rule) {
             return Ok(Reply::Already);
@@ -321,7 +324,7 @@ impl Catalog {
 
     /// Sets the priority of the jobs that a rule has queued.
     fn prioritise_rule(&mut self, context: &mut Context, rule: RuleId, priority: Priority) {
-        let its_own = self.proxies().filter(|proxy| *proxy.rule == Some(rule));
+        let its_own = self.proxies().filter(|proxy| proxy.rule == Some(rule));
         let jobs = its_own.filter_map(|proxy| self.job_of_proxy(proxy.video, proxy.rendering?));
         let waiting = jobs.filter(|job| job.state == State::Waiting);
         for mut job in waiting.cloned().collect::<Vec<Job>>() {
@@ -340,7 +343,7 @@ impl Catalog {
         newest: ProxyId,
     ) {
         let outdated = self.proxies_of_video(video).filter(|proxy| {
-            *proxy.rule == Some(rule) && proxy.id != newest && !self.is_of_other_rule(proxy, rule)
+            proxy.rule == Some(rule) && proxy.id != newest && !self.is_of_other_rule(proxy, rule)
         });
         let outdated: Vec<ProxyId> = outdated.map(|proxy| proxy.id).collect();
         for proxy in outdated {

@@ -5,7 +5,7 @@
 
 use std::ops::RangeInclusive;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::VideoId;
 use protocol::media::{FrameRange, FrameRate, Resolution};
 
@@ -26,7 +26,7 @@ const SIDES: RangeInclusive<u32> = 16..=4096;
 const ITEM_NAME_BYTES: usize = 400;
 
 /// An edit. Fields that are `None` stay unchanged. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Edit {
     Set {
@@ -49,7 +49,7 @@ pub enum Edit {
 }
 
 /// An item to add.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct NewItem {
     pub video: VideoId,
     pub name: String,
@@ -59,7 +59,7 @@ pub struct NewItem {
 }
 
 /// Changes an item. The points are frames of the version that it shows now.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeItem {
     pub item: u32,
     pub name: Option<String>,
@@ -119,7 +119,7 @@ impl Catalog {
         let following = stringout.items.split_off(position);
         for new in items {
             let video = self.video(new.video);
-            let video = video.filter(|video| *video.project == stringout.project);
+            let video = video.filter(|video| video.project == stringout.project);
             let video = video.ok_or_else(|| Rejection::NotFound {
                 what: format!("video {} in the string-out's project", new.video),
             })?;

@@ -9,7 +9,7 @@ pub mod timeline;
 
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{GenerationId, ProjectId, StringoutId, VideoId};
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::time::Timestamp;
@@ -25,7 +25,7 @@ use crate::outcome::{Effect, Rejection, Reply};
 pub const STRINGOUTS_MAX: usize = 10_000;
 
 /// A string-out.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Stringout {
     pub id: StringoutId,
     pub project: ProjectId,
@@ -45,14 +45,14 @@ pub struct Stringout {
 }
 
 /// When a string-out was moved to the trash, and when it expires.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Trashed {
     pub deleted_at: Timestamp,
     pub kept_until: Timestamp,
 }
 
 /// An item of a string-out.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Item {
     pub id: u32,
     pub video: VideoId,
@@ -67,7 +67,7 @@ pub struct Item {
 }
 
 /// Changes to string-outs. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum StringoutCommand {
     /// Creates a string-out in the request's project, and applies the edits to it.

@@ -7,9 +7,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, GenerationId, StringoutId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::media::FrameRange;
@@ -36,14 +35,14 @@ const AUDIO_KBPS: u32 = 256;
 const WINDOW: usize = 200;
 
 /// Describes a generation that belongs to timelines. Its only unit is a [`Unit::Clip`].
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Recipe {
     pub key: BlobHash,
     pub content: Content,
 }
 
 /// Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Content {
     /// Encoded video, and audio as PCM.
@@ -53,7 +52,7 @@ pub enum Content {
 }
 
 /// The audio of a timeline. It is silent where there is no input.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Audio {
     pub format: Format,
     /// The timeline's duration.
@@ -63,7 +62,7 @@ pub struct Audio {
 }
 
 /// A published piece, and the position of its audio on the timeline.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AudioInput {
     pub video: VideoId,
     pub generation: GenerationId,
@@ -378,7 +377,7 @@ impl Catalog {
             gop_frames: gops(1),
             segment_frames: gops(SEGMENT_GOPS),
             audio_kbps: AUDIO_KBPS,
-            stringout: Since(Some(Box::new(step.recipe))),
+            stringout: Some(Box::new(step.recipe)),
             ..Generation::of_file(generation, step.video, unit, frames, context.at)
         };
         self.put_generation(context, generation);

@@ -5,7 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
+use bincode::Encode;
+use protocol::Record;
 use protocol::id::{BlobHash, ClipId, ProjectId, StringoutId, VideoId};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, FrameRate, Resolution};
@@ -27,7 +28,7 @@ const DEFAULT_FORMAT: Format = Format {
 };
 
 /// The object that a timeline is resolved from. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum TimelineId {
     Stringout(StringoutId) = 0,
@@ -137,7 +138,7 @@ impl Catalog {
         &self,
         videos: &BTreeSet<VideoId>,
     ) -> impl Iterator<Item = &Stringout> {
-        let project_of = |id: &VideoId| Some(*self.video(*id)?.project);
+        let project_of = |id: &VideoId| Some(self.video(*id)?.project);
         let projects: BTreeSet<_> = videos.iter().filter_map(project_of).collect();
         self.stringouts()
             .filter(move |it| projects.contains(&it.project) && it.trashed.is_none())
@@ -174,7 +175,7 @@ impl Catalog {
         Some(Timeline {
             id,
             name: clip.name.clone(),
-            project: *video.project,
+            project: video.project,
             format,
             items: vec![item],
         })
@@ -227,7 +228,7 @@ impl Catalog {
         item: &Item,
     ) -> Option<(&Video, FrameRange, FrameRate)> {
         let usable = |id: VideoId| {
-            let video = self.video(id).filter(|video| *video.project == project)?;
+            let video = self.video(id).filter(|video| video.project == project)?;
             Some((video.as_ref(), &footage_probe(video)?.video))
         };
         let (video, track) = if item.follows_newest {

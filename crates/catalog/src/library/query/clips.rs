@@ -4,6 +4,7 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use protocol::Record;
 use protocol::id::{ClipId, ProjectId};
 use protocol::name::fold_for_search;
 
@@ -38,7 +39,7 @@ pub enum ClipOrder {
 }
 
 /// The sort key of a subclip; opaque to clients.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, bincode::Encode, bincode::Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct ClipCursor {
     name: String,
     number: u64,
@@ -50,7 +51,7 @@ impl Catalog {
     pub fn page_of_clips(&self, query: &ClipQuery) -> Page<Arc<Clip>, ClipCursor> {
         let text = fold_for_search(&query.text);
         let is_visible = |video: &&Arc<Video>| {
-            (query.projects.as_ref()).is_none_or(|projects| projects.contains(&*video.project))
+            (query.projects.as_ref()).is_none_or(|projects| projects.contains(&video.project))
         };
         let mut keys = Vec::new();
         for (video, clips) in &self.index.clips.by_video {

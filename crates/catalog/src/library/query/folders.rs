@@ -26,7 +26,7 @@ impl Catalog {
         projects: Option<&BTreeSet<ProjectId>>,
     ) -> BTreeMap<String, u64> {
         let is_seen =
-            |video: &&Video| projects.is_none_or(|projects| projects.contains(&*video.project));
+            |video: &&Video| projects.is_none_or(|projects| projects.contains(&video.project));
         let mut found: BTreeMap<String, u64> = BTreeMap::new();
         let Some(folder) = folder else {
             for storage in self.folders() {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Bound;
 use std::sync::Arc;
 
+use protocol::Record;
 use protocol::id::{GenerationId, JobId, NodeId, ProjectId, VideoId};
 use protocol::job::Unit;
 use protocol::time::Timestamp;
@@ -27,7 +28,7 @@ pub struct JobQuery {
 }
 
 /// Position in a list of jobs; opaque to clients.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, bincode::Encode, bincode::Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct JobCursor {
     pub created_at: Timestamp,
     pub id: JobId,
@@ -50,7 +51,7 @@ impl Catalog {
         let phase = query.video.and(query.phase);
         let projects = query.projects.as_ref();
         let sees = |job: &Job| {
-            let project = self.video(job.video).map(|video| *video.project);
+            let project = self.video(job.video).map(|video| video.project);
             projects.is_none_or(|seen| project.is_some_and(|project| seen.contains(&project)))
         };
         let is_plain = phase.is_none() && projects.is_none();

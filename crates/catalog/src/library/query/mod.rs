@@ -11,6 +11,7 @@ mod matches;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use protocol::Record;
 use protocol::id::{BinId, CardId, NodeId, ProjectId, VideoId};
 use protocol::media::FrameRate;
 use protocol::name::{fold_for_search, without_accents};
@@ -143,7 +144,7 @@ impl VideoOrder {
 }
 
 /// Position in a list: sort key and id of an item; opaque to clients.
-#[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct VideoCursor {
     /// Time or duration in milliseconds, or the folded name.
     pub key: String,

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::{ClipId, MarkerId, VideoId};
 use protocol::media::FrameRange;
 use protocol::time::Timestamp;
@@ -38,7 +38,7 @@ pub(crate) enum Item {
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum ItemRecord {
     /// A thread without its replies. They have separate records, because together they may exceed
@@ -46,7 +46,8 @@ pub enum ItemRecord {
     Thread(Box<TrashedThread>) = 0,
     /// A reply. In a snapshot, it comes after the record of its thread.
     Reply(Comment) = 1,
-    Clip(Only<4, Box<TrashedClip>>) = 2,
+    #[since(4)]
+    Clip(Box<TrashedClip>) = 2,
 }
 
 impl Item {
@@ -95,7 +96,7 @@ impl Item {
                 let first = std::iter::once(ItemRecord::Thread(thread));
                 first.chain(replies.map(ItemRecord::Reply)).collect()
             }
-            Self::Clip(it) => vec![ItemRecord::Clip(Only(Box::new(TrashedClip::clone(it))))],
+            Self::Clip(it) => vec![ItemRecord::Clip(Box::new(TrashedClip::clone(it)))],
         }
     }
 }
@@ -185,7 +186,7 @@ impl Catalog {
     pub(crate) fn load_item_record(&mut self, record: ItemRecord) {
         match record {
             ItemRecord::Thread(thread) => self.load_item(Item::Thread(Arc::from(thread))),
-            ItemRecord::Clip(Only(clip)) => self.load_item(Item::Clip(Arc::from(clip))),
+            ItemRecord::Clip(clip) => self.load_item(Item::Clip(Arc::from(clip))),
             ItemRecord::Reply(reply) => {
                 let key = (reply.video, ItemId::Thread(reply.marker));
                 if let Some(Item::Thread(thread)) = self.trashed_items.get_mut(&key) {

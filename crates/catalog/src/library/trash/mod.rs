@@ -15,8 +15,8 @@ mod thread;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::{CardId, ClipId, GenerationId, MarkerId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
@@ -51,7 +51,7 @@ pub use thread::TrashedThread;
 pub const KEPT_FOR: Span = Span::from_secs(30 * 24 * 3600);
 
 /// Changes to the trash. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum TrashCommand {
     /// Moves a video into the trash. An unfinished upload is deleted at once.
@@ -61,17 +61,21 @@ pub enum TrashCommand {
     /// Permanently deletes a video that is in the trash.
     Delete { video: VideoId } = 2,
     /// Restores a comment with its replies and drawings, or a single reply.
-    RestoreThread(Only<3, (VideoId, MarkerId)>) = 3,
+    #[since(3)]
+    RestoreThread(VideoId, MarkerId) = 3,
     /// Deletes a comment thread in the trash permanently.
-    DeleteThread(Only<3, (VideoId, MarkerId)>) = 4,
+    #[since(3)]
+    DeleteThread(VideoId, MarkerId) = 4,
     /// Restores a subclip.
-    RestoreClip(Only<4, (VideoId, ClipId)>) = 5,
+    #[since(4)]
+    RestoreClip(VideoId, ClipId) = 5,
     /// Deletes a subclip in the trash permanently.
-    DeleteClip(Only<4, (VideoId, ClipId)>) = 6,
+    #[since(4)]
+    DeleteClip(VideoId, ClipId) = 6,
 }
 
 /// A video in the trash.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Trashed {
     pub video: Video,
     pub deleted_at: Timestamp,
@@ -82,11 +86,12 @@ pub struct Trashed {
     /// Cards that were removed with the video because it was their last file.
     cards: Vec<Card>,
     /// Set for an upload from a disconnected site that waits for a manager. It never expires.
-    pub held: Since<3, Option<Box<Held>>>,
+    #[since(3)]
+    pub held: Option<Box<Held>>,
 }
 
 /// A record that belonged to a video in the trash.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 enum Part {
     Generation(Generation) = 0,
@@ -99,10 +104,10 @@ enum Part {
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct TrashRecord(Stored);
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 enum Stored {
     Video(Box<Trashed>) = 0,
@@ -134,7 +139,7 @@ impl Catalog {
     /// The command that deletes a video. It uses the trash if the format level has one.
     pub fn deletion(&self, video: VideoId) -> Command {
         if self.level > FormatLevel::FIRST {
-            Command::Trash(Only(TrashCommand::Put { video }))
+            Command::Trash(TrashCommand::Put { video })
         } else {
             Command::DeleteVideo { video }
         }
@@ -157,8 +162,8 @@ impl Catalog {
             TrashCommand::Put { video } => self.trash_video(context, video),
             TrashCommand::Restore { video } => {
                 let trashed = self.trashed_or_refuse(video)?;
-                let held = trashed.held.0.clone();
-                let mut project = *trashed.video.project;
+                let held = trashed.held.clone();
+                let mut project = trashed.video.project;
                 if held.is_some() {
                     project = self.existing_project(project);
                 }
@@ -175,18 +180,16 @@ impl Catalog {
                 self.trashed_or_refuse(video)?;
                 self.purge(context, context.by, Target::Video(video))
             }
-            TrashCommand::RestoreThread(Only((video, marker))) => {
+            TrashCommand::RestoreThread(video, marker) => {
                 self.restore_thread(context, video, marker)
             }
-            TrashCommand::DeleteThread(Only((video, marker))) => {
+            TrashCommand::DeleteThread(video, marker) => {
                 self.thread_or_refuse(video, marker)?;
                 let target = Target::Item(video, ItemId::Thread(marker));
                 self.purge(context, context.by, target)
             }
-            TrashCommand::RestoreClip(Only((video, clip))) => {
-                self.restore_clip(context, video, clip)
-            }
-            TrashCommand::DeleteClip(Only((video, clip))) => {
+            TrashCommand::RestoreClip(video, clip) => self.restore_clip(context, video, clip),
+            TrashCommand::DeleteClip(video, clip) => {
                 self.trashed_clip_or_refuse(video, clip)?;
                 self.purge(context, context.by, Target::Item(video, ItemId::Clip(clip)))
             }
@@ -215,9 +218,8 @@ impl Catalog {
             id: card.id,
             name: card.name.clone(),
             created_at: card.created_at,
-            empty: BTreeSet::new(),
             files: card.files,
-            expected: Since::default(),
+            ..Default::default()
         };
         // This can only fail if the video doesn't exist.
         drop(self.put_into_trash(context, id));
@@ -258,7 +260,7 @@ impl Catalog {
             kept_until,
             charge: self.charge(id).copied(),
             cards: Vec::new(),
-            held: Since(None),
+            held: None,
             video,
         };
         self.move_to_trash(context, trashed);
@@ -272,7 +274,7 @@ impl Catalog {
         if let Some(bundle) = self.trash.get_mut(&id) {
             let trashed = &mut Arc::make_mut(bundle).trashed;
             trashed.kept_until = HELD_UNTIL;
-            trashed.held = Since(Some(Box::new(held)));
+            trashed.held = Some(Box::new(held));
         }
     }
 
@@ -368,7 +370,7 @@ impl Catalog {
         // started again.
         video.upload = (video.upload).filter(|upload| self.video_of_upload(*upload).is_none());
         self.settle_in_place(&mut video);
-        video.labels.tags = self.spelled(*video.project, &video.labels.tags);
+        video.labels.tags = self.spelled(video.project, &video.labels.tags);
         for part in &parts {
             if let Part::Generation(generation) = &**part {
                 self.put_generation(context, generation.clone());

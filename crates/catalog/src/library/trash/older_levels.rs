@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 
 use super::item::Item;
 use crate::Catalog;
@@ -24,7 +24,7 @@ impl Catalog {
             return Ok(());
         }
         let video = match command {
-            Command::People(Only(UserCommand::RemoveProject { project })) => {
+            Command::People(UserCommand::RemoveProject { project }) => {
                 return self.check_no_stringouts(*project);
             }
             Command::DeleteClip { clip } => self.clip(*clip).map(|it| it.video),

@@ -63,7 +63,7 @@ impl Catalog {
             self.wake_videos_of_recording(context, id);
             context.wake(Effect::VideoDeleted {
                 video: id,
-                project: *old.project,
+                project: old.project,
             });
         }
     }

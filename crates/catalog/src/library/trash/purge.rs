@@ -90,7 +90,7 @@ impl Catalog {
         let video = self.original(id).ok_or_else(|| Rejection::NotFound {
             what: format!("video {id}"),
         })?;
-        self.require(&rights, act, [*video.project])?;
+        self.require(&rights, act, [video.project])?;
         self.check_lock(video, at)?;
         self.check_not_a_part(video)?;
         let action = match (item, by) {
@@ -216,7 +216,7 @@ impl Catalog {
 
     /// Refuses while the video's project, or a project that it was moved from, has a deletion lock.
     pub(super) fn check_lock(&self, video: &Video, at: Timestamp) -> Result<(), Rejection> {
-        self.check_project_lock(*video.project, at)?;
+        self.check_project_lock(video.project, at)?;
         match self.locked_until(video).filter(|until| at < *until) {
             Some(until) => Err(Rejection::WrongState {
                 what: format!("video {:?}", video.filename),

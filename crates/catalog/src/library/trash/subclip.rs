@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::format_level::FormatLevel;
 use protocol::id::{ClipId, VideoId};
 use protocol::time::Timestamp;
@@ -15,7 +15,7 @@ use crate::editing::subclip::Clip;
 use crate::outcome::{Rejection, Reply};
 
 /// A subclip in the trash.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct TrashedClip {
     /// It has no rendered file, because that can be rendered again.
     pub clip: Clip,

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::{FormatLevel, Since};
+use protocol::Record;
+use protocol::format_level::FormatLevel;
 use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::time::Timestamp;
 
@@ -19,7 +19,7 @@ use crate::review::comment::{Comment, Marker, WITHDRAWN_TEXT};
 use crate::review::drawing::Stroke;
 
 /// A comment in the trash, with its replies and drawings.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct TrashedThread {
     pub marker: Marker,
     pub replies: Vec<Comment>,
@@ -30,7 +30,8 @@ pub struct TrashedThread {
     pub kept_until: Timestamp,
     /// Set for a reply that was deleted on its own. `marker` then has the reply's ID, text and
     /// author, and the frames of this parent comment.
-    pub reply_to: Since<4, Option<MarkerId>>,
+    #[since(4)]
+    pub reply_to: Option<MarkerId>,
 }
 
 impl TrashedThread {
@@ -102,11 +103,11 @@ impl Catalog {
                 resolved: None,
                 by: reply.by,
                 is_shared: reply.is_shared,
-                carried: Since(None),
+                carried: None,
                 ..self.marker_or_refuse(parent)?
             };
             let mut thread = self.whole_thread(context.at, context.by, marker);
-            *thread.reply_to = Some(parent);
+            thread.reply_to = Some(parent);
             self.put_thread(context, thread)?;
         }
         self.remove_reply(id);
@@ -128,7 +129,7 @@ impl Catalog {
             deleted_at: at,
             deleted_by: by.map(|by| by.who),
             kept_until: self.kept_until(at),
-            reply_to: Since(None),
+            reply_to: None,
         }
     }
 
@@ -146,7 +147,7 @@ impl Catalog {
     fn withdraw(&mut self, context: &mut Context, mut marker: Marker) -> Result<(), Rejection> {
         let mut thread = self.whole_thread(context.at, context.by, marker.clone());
         let drawings = std::mem::take(&mut thread.drawings).into_iter();
-        let (own, others): (Vec<_>, Vec<_>) = drawings.partition(|one| one.by == *marker.by);
+        let (own, others): (Vec<_>, Vec<_>) = drawings.partition(|one| one.by == marker.by);
         (thread.replies, thread.drawings) = (Vec::new(), own);
         self.put_thread(context, thread)?;
         self.take_strokes(marker.id);
@@ -157,7 +158,7 @@ impl Catalog {
         marker.edited_at = Some(context.at);
         // Hide the comment from guests unless it has shared replies. Otherwise the placeholder
         // would reveal that it has internal replies.
-        *marker.is_shared &= self.has_shared_replies(marker.id);
+        marker.is_shared &= self.has_shared_replies(marker.id);
         self.put_marker(context, marker);
         Ok(())
     }
@@ -209,7 +210,7 @@ impl Catalog {
                 state: "in the trash".to_owned(),
             });
         }
-        if let Some(parent) = *thread.reply_to {
+        if let Some(parent) = thread.reply_to {
             if self.marker(parent).is_some() {
                 return self.restore_reply(context, thread.marker, parent);
             }
@@ -220,7 +221,7 @@ impl Catalog {
                 });
             }
             // The parent is gone, so the reply becomes a comment. Guests may never have seen it.
-            *thread.marker.is_shared = false;
+            thread.marker.is_shared = false;
         }
         let mut replies = thread.replies.iter();
         let live = self.marker(id);
@@ -273,6 +274,7 @@ impl Catalog {
             edited_at: trashed.edited_at,
             by: trashed.by,
             is_shared: trashed.is_shared,
+            ..Default::default()
         };
         self.put_comment(context, reply);
         Ok(Reply::Done)

@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::Since;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 use protocol::media::FrameRange;
@@ -50,7 +49,7 @@ impl Catalog {
         let generation = context.generation_id();
         let kind = Kind::Unit { generation, unit };
         let job = Job {
-            urgency: Since(new.urgency),
+            urgency: new.urgency,
             ..Job::new(context.job_id(), parent.video, kind, context.at)
         };
         self.put_job(context, job);
@@ -70,19 +69,13 @@ impl Catalog {
             renditions,
             gop_frames: parent.gop_frames,
             segment_frames: parent.segment_frames,
-            cuts: Vec::new(),
-            encoded_because: String::new(),
             audio_kbps: parent.audio_kbps,
             sound,
             pieces,
             units: [(unit, UnitState::Pending)].into(),
             stage: Stage::Building,
-            has_subtitles: false,
-            source: Since(Some(Box::new(source))),
-            is_lazy: Since(false),
-            rendered_offline_on: Since(None),
-            stringout: Since(None),
-            update: Since(None),
+            source: Some(Box::new(source)),
+            ..Default::default()
         };
         self.put_generation(context, render);
     }
@@ -90,7 +83,7 @@ impl Catalog {
     /// Stores a render whose unit has been published, and removes its job.
     pub(crate) fn publish_render(&mut self, context: &mut Context, mut render: Generation) {
         let job = self.job_of_render(&render);
-        if let Some(source) = &mut render.source.0 {
+        if let Some(source) = &mut render.source {
             source.rendered_on = job.and_then(|job| job.last_node.zip(job.processor()));
         }
         render.stage = Stage::Published;
@@ -117,7 +110,7 @@ impl Catalog {
         if failure.class == FailureClass::Cancelled {
             self.retire_generation(context, generation);
         } else if let Ok(mut render) = self.generation_or_refuse(generation) {
-            if let Some(source) = &mut render.source.0 {
+            if let Some(source) = &mut render.source {
                 source.failure = Some((context.at, failure));
             }
             self.settle_render(context, render);

@@ -10,7 +10,7 @@ mod request;
 use std::ops::Range;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::Failure;
 use protocol::format_level::FormatLevel;
@@ -25,7 +25,7 @@ pub use lifecycle::{ATTEMPTS_MAX, CACHED_MAX};
 pub use request::{PER_CLUSTER_MAX, PER_VIDEO_MAX, PER_VIEWER_MAX, PREFETCH_MAX, RequestSegment};
 
 /// The renditions that are rendered together on demand. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record)]
 pub enum Stream {
     /// The video rendition at this position in the parent's renditions.
     Video(u16),
@@ -34,11 +34,11 @@ pub enum Stream {
 }
 
 /// A keyed hash of the caller, by which on-demand work is limited and shared.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Record)]
 pub struct Viewer(pub u64);
 
 /// The part of its parent that an on-demand render covers.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct OnDemand {
     pub parent: GenerationId,
     pub stream: Stream,
@@ -57,7 +57,7 @@ pub struct OnDemand {
 impl Generation {
     /// The details of an on-demand render; `None` for other generations.
     pub fn on_demand(&self) -> Option<&OnDemand> {
-        self.source.0.as_deref()
+        self.source.as_deref()
     }
 
     pub fn is_on_demand(&self) -> bool {

@@ -7,8 +7,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::format_level::Since;
+use protocol::Record;
 use protocol::id::GenerationId;
 use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};
@@ -45,7 +44,7 @@ const RETRY_AFTER: Span = Span::from_secs(60);
 const STALE_AFTER: Span = Span::from_secs(120);
 
 /// A viewer is loading a segment of a full playlist.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct RequestSegment {
     /// The parent generation.
     pub generation: GenerationId,
@@ -137,13 +136,13 @@ impl Catalog {
             return;
         };
         let job = self.job_of_render(&render).map(|job| (**job).clone());
-        let (Some(mut job), Some(source)) = (job, &mut render.source.0) else {
+        let (Some(mut job), Some(source)) = (job, &mut render.source) else {
             return;
         };
         source.is_shared |= source.viewer != viewer;
-        if *job.urgency == Urgency::Prefetch {
+        if job.urgency == Urgency::Prefetch {
             source.viewer = viewer;
-            job.urgency = Since(Urgency::Requested);
+            job.urgency = Urgency::Requested;
             self.put_job(context, job);
         }
         self.put_generation(context, render);
@@ -172,7 +171,7 @@ impl<'a> Unfinished<'a> {
     }
 
     fn is_prefetch(&self) -> bool {
-        *self.job.urgency == Urgency::Prefetch
+        self.job.urgency == Urgency::Prefetch
     }
 }
 

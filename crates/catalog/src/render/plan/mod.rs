@@ -5,9 +5,9 @@ mod pieces;
 mod renditions;
 mod sequence;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::{FormatLevel, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
@@ -35,7 +35,7 @@ const NODES_PER_GPU_MAX: u64 = 4;
 const UNLIMITED_POOL_WORKERS: u32 = 300;
 
 /// The machines that a video is planned for.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 struct Renderers {
     /// Permanent nodes that render.
     nodes: u64,
@@ -46,7 +46,7 @@ struct Renderers {
 }
 
 /// Everything besides the probe result that a plan depends on.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct PlanInputs {
     ladder: Ladder,
     renderers: Renderers,
@@ -154,16 +154,11 @@ fn generation(
         cuts,
         encoded_because,
         audio_kbps: ladder.audio_kbps,
-        sound: Vec::new(),
         has_subtitles: !probe.subtitles.is_empty(),
         pieces,
         units: [].into(),
         stage: Stage::Building,
-        source: Since(None),
-        is_lazy: Since(false),
-        rendered_offline_on: Since(None),
-        stringout: Since(None),
-        update: Since(None),
+        ..Default::default()
     };
     generation.sound = if probe.audio.is_empty() {
         Vec::new()
@@ -217,7 +212,7 @@ impl Catalog {
             merge_for_slots: slots.filter(|_| level >= FormatLevel::THIRD),
         };
         let mut planned = self.plan_inputs(renderers).plan(id, video, at, probe)?;
-        planned.is_lazy = Since(is_lazy && planned.renditions.len() > 1);
+        planned.is_lazy = is_lazy && planned.renditions.len() > 1;
         Ok(planned)
     }
 
@@ -231,7 +226,7 @@ impl Catalog {
     fn plan_inputs(&self, renderers: Renderers) -> PlanInputs {
         let (ladder, level) = (self.settings.ladder.clone(), self.level());
         PlanInputs {
-            has_av1: level >= FormatLevel::new(2) && *ladder.av1 && self.encodes_av1(),
+            has_av1: level >= FormatLevel::new(2) && ladder.av1 && self.encodes_av1(),
             ladder,
             renderers,
             level,
@@ -252,7 +247,7 @@ impl Catalog {
     /// The number of workers that the pools that can render `video` can have. Their current workers
     /// don't matter, because a farm usually starts workers only after jobs are queued.
     fn possible_pool_workers(&self, video: VideoId) -> u64 {
-        let project = self.video(video).map(|video| *video.project);
+        let project = self.video(video).map(|video| video.project);
         self.pools()
             .filter(|pool| project.is_some_and(|project| self.pool_can_render(pool, project)))
             .map(|pool| u64::from(pool.workers_max.unwrap_or(UNLIMITED_POOL_WORKERS)))

@@ -2,7 +2,6 @@
 
 use std::ops::RangeInclusive;
 
-use protocol::format_level::Since;
 use protocol::media::{FrameRate, Ladder, Rendition, Resolution, Rung, VideoCodec};
 use protocol::stringout::Format;
 
@@ -27,8 +26,8 @@ pub(super) fn renditions(ladder: &Ladder, source: Resolution, rate: FrameRate) -
                 name: format!("{}p", rung.height),
                 resolution,
                 video_kbps: bit_rate(rung, resolution, rate),
-                skipped: Since(0),
-                codec: Since::default(),
+                skipped: 0,
+                codec: Default::default(),
             }
         })
         .collect();
@@ -44,8 +43,8 @@ pub(super) fn renditions(ladder: &Ladder, source: Resolution, rate: FrameRate) -
         name: format!("{}p", class_of(resolution)),
         resolution,
         video_kbps: bit_rate(lowest, resolution, rate),
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     }]
 }
 
@@ -57,8 +56,8 @@ pub(crate) fn stringout_renditions(Format { size, rate }: Format) -> Vec<Renditi
         name: format!("{}p", class_of(resolution)),
         resolution,
         video_kbps: bit_rate(&Rung { height, video_kbps }, resolution, rate).max(1_000),
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     };
     let small = (class_of(size) >= 720).then(|| rendition(fit(size, 480), 480, 1_400));
     std::iter::once(rendition(size, 2160, 40_000))
@@ -94,7 +93,7 @@ pub(crate) fn add_reduced_frame_rate(renditions: &mut Vec<Rendition>, rate: Fram
     let same = &renditions[index];
     let slower = Rendition {
         name: format!("{}{}", same.name, (num + den * step / 2) / (den * step)),
-        skipped: Since(narrow(step - 1)),
+        skipped: narrow(step - 1),
         ..same.clone()
     };
     renditions.insert(index + 1, slower);
@@ -117,7 +116,7 @@ pub(super) fn add_av1(renditions: &mut Vec<Rendition>) {
     let twin = |rendition: &Rendition| Rendition {
         name: format!("{}av1", rendition.name),
         video_kbps: (rendition.video_kbps * 2 / 3).max(VIDEO_KBPS_MIN),
-        codec: Since(VideoCodec::Av1),
+        codec: VideoCodec::Av1,
         ..rendition.clone()
     };
     let with_twin = |rendition: Rendition| {
@@ -265,7 +264,7 @@ mod tests {
             add_reduced_frame_rate(&mut all, rate);
             let names: Vec<&str> = all.iter().map(|rendition| &*rendition.name).collect();
             assert_eq!(names.join(" "), expected);
-            let slower = all.iter().find(|rendition| rendition.skipped.0 > 0);
+            let slower = all.iter().find(|rendition| rendition.skipped > 0);
             slower.map(|slower| slower.frame_rate(rate).to_string())
         };
         let hd = (1920, 1080);

@@ -35,7 +35,6 @@ pub mod view;
 use crate::command::{AssignJob, DuplicateJob, LoseUnit, ReleaseJob};
 use std::collections::BTreeMap;
 
-use protocol::format_level::{Only, Since};
 use protocol::id::{GenerationId, JobId, NodeId, UploadId};
 use protocol::job::Unit;
 use protocol::time::Timestamp;
@@ -123,7 +122,7 @@ impl From<Decision> for Command {
                 job,
                 node,
                 lease_until,
-                placement: Since(placement),
+                placement,
             }),
             Decision::Duplicate {
                 job,
@@ -131,13 +130,13 @@ impl From<Decision> for Command {
                 node,
                 lease_until,
                 placement,
-            } => Self::DuplicateJob(Only(DuplicateJob {
+            } => Self::DuplicateJob(DuplicateJob {
                 job,
                 epoch,
                 node,
                 lease_until,
                 placement,
-            })),
+            }),
             Decision::ExpireUpload { upload } => Self::AbortUpload { upload },
             Decision::LoseUnit {
                 generation,
@@ -157,12 +156,12 @@ impl From<Decision> for Command {
                 job,
                 epoch,
                 reason,
-                node: Since(node),
+                node,
             }),
-            Decision::RemoveWorker { node } => Self::Pool(Only(PoolCommand::RemoveWorker {
+            Decision::RemoveWorker { node } => Self::Pool(PoolCommand::RemoveWorker {
                 node,
                 why: Departure::Lost,
-            })),
+            }),
         }
     }
 }

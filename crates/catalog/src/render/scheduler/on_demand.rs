@@ -206,7 +206,7 @@ pub fn on_demand_obstacle(
     now: Timestamp,
 ) -> Option<String> {
     let video = catalog.video(video)?;
-    let excluded = &catalog.site_rules(*video.project).excluded;
+    let excluded = &catalog.site_rules(video.project).excluded;
     let footage = catalog.footage(video);
     let holders = catalog.holders(footage);
     let nodes = catalog.members();

@@ -141,8 +141,8 @@ pub enum Project {
 impl Project {
     fn of(catalog: &Catalog, video: VideoId) -> Self {
         if let Some(video) = catalog.video(video) {
-            if *video.project != ProjectId::LIBRARY {
-                return Self::Named(*video.project);
+            if video.project != ProjectId::LIBRARY {
+                return Self::Named(video.project);
             }
             if let Some(bin) = video.labels.bins.first() {
                 return Self::Bin(*bin);
@@ -393,10 +393,10 @@ impl NodeView {
                 software
             },
             gpus: Gpus::of(gpus),
-            throughputs: measured.map_or_else(Vec::new, |report| report.throughputs.0.clone()),
+            throughputs: measured.map_or_else(Vec::new, |report| report.throughputs.clone()),
             rest: report.and_then(|report| report.rest),
-            hold: report.and_then(|report| *report.hold),
-            publish_problem: measured.and_then(|report| report.publish_problem.0.clone()),
+            hold: report.and_then(|report| report.hold),
+            publish_problem: measured.and_then(|report| report.publish_problem.clone()),
             barred: BTreeMap::new(),
             load: Load::default(),
         }
@@ -520,7 +520,7 @@ impl View {
         node: NodeId,
         now: Timestamp,
     ) -> bool {
-        if *generation.rendered_offline_on != Some(node) || !self.nodes.contains_key(&node) {
+        if generation.rendered_offline_on != Some(node) || !self.nodes.contains_key(&node) {
             return false;
         }
         let mut jobs = catalog.jobs_of_video(generation.video);
@@ -648,11 +648,11 @@ impl View {
             lease_until,
             started_at: job.started_at.unwrap_or_default(),
             priority: job.priority,
-            placement: *job.placement,
+            placement: job.placement,
             progress_permille: progress.permille(),
             is_forbidden: is_forbidden(node),
         };
-        if let Some(duplicate) = &job.duplicate.0 {
+        if let Some(duplicate) = &job.duplicate {
             let second = RunningJob {
                 node: duplicate.node,
                 lease_until: duplicate.lease_until,
@@ -704,7 +704,7 @@ impl WaitingJob {
     ) -> Self {
         let created_at = catalog.video(job.video).map(|video| video.created_at);
         let video = catalog.video(job.video);
-        let rules = video.map(|video| catalog.site_rules(*video.project));
+        let rules = video.map(|video| catalog.site_rules(video.project));
         // The job is placed near its first file. Site rules put the parts at the same sites.
         let video = video.map(|video| catalog.footage(video));
         let original_bytes = catalog.inputs_of(job).map(Video::media_bytes).sum();
@@ -753,7 +753,7 @@ fn queued_on_demand(catalog: &Catalog) -> impl Iterator<Item = &Arc<Job>> {
 
 /// Whether pool workers can connect to `node`, and it can check their permissions.
 fn serves_pools(node: &Node) -> bool {
-    !*node.no_replica && !node.address.is_empty()
+    !node.no_replica && !node.address.is_empty()
 }
 
 /// False if `job` needs a synced recording that only nodes without a replica can read.
@@ -776,7 +776,7 @@ fn encodes_av1(catalog: &Catalog, job: &Job) -> bool {
     };
     catalog.generation(generation).is_some_and(|generation| {
         let mut renditions = generation.up_front().iter();
-        renditions.any(|rendition| *rendition.codec == VideoCodec::Av1)
+        renditions.any(|rendition| rendition.codec == VideoCodec::Av1)
     })
 }
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::Failure;
-use protocol::format_level::{FormatLevel, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::media::probe::Probe;
@@ -24,7 +24,7 @@ use crate::render::plan::PlanInputs;
 pub const ADOPT_WITHIN: Span = Span::from_secs(600);
 
 /// A render on a disconnected node.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Render {
     pub generation: GenerationId,
     pub video: VideoId,
@@ -106,7 +106,7 @@ impl Catalog {
             return false;
         };
         generation.created_at = context.at;
-        generation.rendered_offline_on = Since(Some(node));
+        generation.rendered_offline_on = Some(node);
         for probe_job in self.job_ids_of_video(video.id) {
             self.remove_job(context, probe_job);
         }

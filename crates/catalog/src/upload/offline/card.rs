@@ -27,7 +27,7 @@ impl Catalog {
     /// Records the file count of `place`, and that the client's folder has the content `expected`
     /// there. The stored file isn't outdated if that content is on a second card.
     pub(super) fn apply_report(&mut self, place: &Place, expected: Option<BlobHash>) {
-        self.raise_file_count(place.card, *place.files);
+        self.raise_file_count(place.card, place.files);
         let Some(hash) = expected else { return };
         let slot = Slot::of(place);
         let blob_on = |card: CardId| {
@@ -61,11 +61,11 @@ impl Catalog {
         for number in 1..=CARDS_TRIED {
             let tried = on_numbered_card(place, number);
             let stored = self.file_at(&Slot::of(&tried)).filter(|id| {
-                (self.video(*id)).is_some_and(|it| it.blob == Some(blob) && *it.project == project)
+                (self.video(*id)).is_some_and(|it| it.blob == Some(blob) && it.project == project)
             });
             if stored.is_some() {
-                self.raise_file_count(place.card, *place.files);
-                self.raise_file_count(tried.card, *place.files);
+                self.raise_file_count(place.card, place.files);
+                self.raise_file_count(tried.card, place.files);
                 return stored;
             }
             if self.is_path_free(&tried, Some(uploaded_at)) {
@@ -89,7 +89,7 @@ impl Catalog {
         uploaded_at: Option<Timestamp>,
     ) {
         // The count applies even if the card already has this path.
-        self.raise_file_count(place.card, *place.files);
+        self.raise_file_count(place.card, place.files);
         let known = video.and_then(|id| self.video(id));
         if known.is_some_and(|video| video.slots.iter().any(|slot| slot.path == place.path)) {
             return;

@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::codec;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, GenerationId, NodeId};
 use protocol::job::Unit;
 
@@ -23,7 +23,7 @@ const COMMAND_BYTES: usize = 62 << 10;
 const UNITS_PER_STEP: usize = 1_000;
 
 /// One step of a sync. Applying it again changes nothing. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum SyncStep {
     /// Imports a complete upload.
@@ -91,7 +91,7 @@ impl Item {
                 free_bytes = COMMAND_BYTES.saturating_sub(size_bytes);
             }
         }
-        let command = |steps| Command::Offline(Only(steps));
+        let command = |steps| Command::Offline(steps);
         commands.into_iter().map(command).collect()
     }
 }

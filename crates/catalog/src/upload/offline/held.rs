@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::Place;
@@ -22,7 +22,7 @@ pub const HELD_UNTIL: Timestamp = Timestamp::from_millis(253_370_764_800_000);
 const EMPTY_FILES_PER_UPLOAD: usize = 500;
 
 /// Why an upload is held, and where it goes when it is restored.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Held {
     pub reason: HoldReason,
     pub place: Option<Place>,
@@ -31,7 +31,7 @@ pub struct Held {
 }
 
 /// Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum HoldReason {
     NoPermission = 0,
@@ -88,7 +88,7 @@ impl Catalog {
         let open = self
             .video(file.video)
             .filter(|_| self.has_open_upload(file));
-        let project = open.map_or_else(|| file.project(), |video| *video.project);
+        let project = open.map_or_else(|| file.project(), |video| video.project);
         let account = (file.by.as_ref().and_then(authorize::account))
             .or(file.token)
             .or_else(|| self.owner(open?.id));
@@ -141,7 +141,7 @@ impl Catalog {
                 && held.empty_files.len() < EMPTY_FILES_PER_UPLOAD
         };
         let carrier = self.trash().find(|one| {
-            *one.video.project == empty.project() && one.held.as_deref().is_some_and(has_room)
+            one.video.project == empty.project() && one.held.as_deref().is_some_and(has_room)
         });
         let carrier = carrier.map(|one| one.video.id);
         if let Some(held) = carrier.and_then(|id| self.held_mut(id)) {
@@ -154,8 +154,8 @@ impl Catalog {
         let Ok(mut video) = self.video_or_refuse(id) else {
             return;
         };
-        let project = self.existing_project(*video.project);
-        *video.project = project;
+        let project = self.existing_project(video.project);
+        video.project = project;
         let (blob, uploaded_at) = (video.blob, video.created_at);
         self.put_video(context, video);
         let Some((place, blob)) = held.place.zip(blob) else {

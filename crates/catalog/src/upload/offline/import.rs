@@ -132,7 +132,7 @@ impl Catalog {
             filename: file.filename.clone(),
             size_bytes,
             node: file.node,
-            sequence: protocol::format_level::Since(None),
+            ..Default::default()
         };
         let at = file.at.min(context.at);
         self.create_upload(context, open, key, file.project(), at);
@@ -174,7 +174,7 @@ impl Catalog {
         if (self.offline.receipts.insert(report.receipt_key(), None)).is_some() {
             return false;
         }
-        self.apply_report(&report.place, *report.place.expected);
+        self.apply_report(&report.place, report.place.expected);
         true
     }
 

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::Failure;
 use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, VideoId};
 use protocol::time::Timestamp;
@@ -14,7 +14,7 @@ use crate::access::caller::Actor;
 use crate::access::users::{self, Person};
 
 /// Something that a disconnected node has accepted. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 #[expect(clippy::large_enum_variant, reason = "nearly all items are files")]
 pub enum Item {
@@ -25,7 +25,7 @@ pub enum Item {
 }
 
 /// Identifies an item on all nodes. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum ItemId {
     File(VideoId) = 0,
@@ -38,7 +38,7 @@ pub enum ItemId {
 }
 
 /// An upload, finished or not.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct File {
     pub upload: UploadId,
     pub video: VideoId,
@@ -65,7 +65,7 @@ pub struct File {
 }
 
 /// An empty file on a card.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct EmptyFile {
     pub place: Place,
     pub by: Option<Actor>,
@@ -76,7 +76,7 @@ pub struct EmptyFile {
 
 /// A client's file count for a card, and its hash of a file that the card already has. A report never
 /// adds a path or a card.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CardReport {
     pub place: Place,
     pub at: Timestamp,
@@ -85,7 +85,7 @@ pub struct CardReport {
 }
 
 /// A session that was created with a password or through single sign-on.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SignIn {
     pub session: users::SignIn,
     /// [`Self::password_of`] the user at the time of the sign-in.

@@ -13,8 +13,8 @@ mod import;
 mod item;
 mod view;
 
-use bincode::{Decode, Encode};
 use imbl::OrdMap;
+use protocol::Record;
 use protocol::id::{BlobHash, VideoId};
 
 pub use adopt::{ADOPT_WITHIN, Render};
@@ -26,7 +26,7 @@ use crate::Catalog;
 
 /// Records that an item was imported. It is never deleted, so that a late second import can't bring
 /// back a deleted video or a revoked session.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Receipt {
     pub key: BlobHash,
     /// The video that an uploaded file became.

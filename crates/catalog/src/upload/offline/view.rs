@@ -2,7 +2,6 @@
 //! ordinary records. It is never stored or replicated.
 
 use imbl::OrdSet;
-use protocol::format_level::Since;
 use protocol::id::VideoId;
 
 use super::{File, Item, Render};
@@ -101,7 +100,7 @@ impl Catalog {
         match item {
             Item::File(file) => self.show_file(context, file),
             Item::EmptyFile(empty) => self.put_on_card(context, None, None, &empty.place, None),
-            Item::CardReport(report) => self.apply_report(&report.place, *report.place.expected),
+            Item::CardReport(report) => self.apply_report(&report.place, report.place.expected),
             Item::SignIn(sign_in) => self.add_session(context, sign_in),
         }
     }
@@ -147,7 +146,7 @@ impl Catalog {
         let Ok(mut generation) = render.plan() else {
             return;
         };
-        generation.rendered_offline_on = Since(Some(file.node));
+        generation.rendered_offline_on = Some(file.node);
         for (&unit, &totals) in &render.finished {
             if generation.units.contains_key(&unit) {
                 let state = UnitState::Published { totals };

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::Since;
 use protocol::id::VideoId;
 use protocol::job::Priority;
 use protocol::media::probe::Probe;
@@ -290,7 +289,7 @@ impl Catalog {
             planned.err().map(|failure| failure.message)
         };
         // A file that was in the trash when the probe started is missing from its result.
-        let has_all = u64::from(*probe.found.parts) == count(video.span().joining.len());
+        let has_all = u64::from(probe.found.parts) == count(video.span().joining.len());
         let refusal = if has_all && self.probed_run(&video).is_some() {
             obstacle.map(Refusal::permanent)
         } else {
@@ -315,7 +314,7 @@ impl Catalog {
             add_labels(&mut video.labels, &file.labels);
             video.annotation.merge(&file.annotation);
             if let Some(fields) = protocol::fields::merged(&video.fields, &file.fields) {
-                *video.fields = fields;
+                video.fields = fields;
             }
             self.absorb(context, id, file);
         }
@@ -337,7 +336,7 @@ impl Catalog {
             // The proxy exists, and its preset suited a file of the same format.
             drop(self.delete_proxy(context, old.id));
             let new = context.proxy_id();
-            drop(self.queue_proxy(context, new, id, &old.preset, *old.rule));
+            drop(self.queue_proxy(context, new, id, &old.preset, old.rule));
         }
         context.wake(Effect::BinsChanged);
     }
@@ -368,8 +367,8 @@ impl Catalog {
             failure: None,
             is_kept: true,
             labels: Labels::default(),
-            rules: Since::default(),
-            spanned: Since(Some(Box::new(span))),
+            rules: BTreeMap::new(),
+            spanned: Some(Box::new(span)),
             ..file
         };
         self.put_video(context, part);

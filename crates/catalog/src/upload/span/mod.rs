@@ -14,7 +14,7 @@ mod sources;
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::Failure;
 use protocol::format_level::FormatLevel;
 use protocol::id::{CardId, VideoId};
@@ -35,7 +35,7 @@ pub const PARTS_MAX: usize = 255;
 pub const HELD_FOR: Span = Span::from_secs(600);
 
 /// The role of a card file in a spanned recording.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Spanned {
     /// The files that the video is rendered from after its own, in playback order.
     pub parts: Vec<VideoId>,
@@ -64,7 +64,7 @@ pub struct Spanned {
 }
 
 /// How an NLE that doesn't join a recording sees one of its files.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct FileTiming {
     pub frames: u64,
     pub start_timecode: Option<String>,
@@ -86,7 +86,7 @@ static UNSPANNED: Spanned = Spanned {
 };
 
 /// The leader has read a clip metadata file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SetClipMetadata {
     pub file: VideoId,
     pub metadata: ClipMetadata,
@@ -205,7 +205,7 @@ impl Catalog {
         file.span_mut().owners.remove(&owner);
         let is_free = !file.is_part();
         if is_free {
-            *file.spanned = None;
+            file.spanned = None;
         }
         self.put_video(context, file.clone());
         is_free.then_some(file)

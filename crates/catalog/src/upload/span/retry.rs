@@ -1,6 +1,6 @@
 //! Pure: records why files could not be joined, and tries again if the cause may have passed.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::VideoId;
 
@@ -10,7 +10,7 @@ use crate::library::video::Video;
 use crate::outcome::{Rejection, Reply};
 
 /// Why a file was not added to a video.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(super) struct Refusal {
     pub(super) reason: String,
     /// The video that the file can be added to on a retry; `None` if the files don't fit.

@@ -6,7 +6,6 @@ use catalog::editing::audio_sync::{
     SyncState, SyncedSound,
 };
 use catalog::snapshot::Record;
-use protocol::format_level::{Only, Since};
 use testkit::world::video_id;
 
 pub(super) fn commands() -> Vec<Command> {
@@ -18,7 +17,7 @@ pub(super) fn commands() -> Vec<Command> {
             start_ns: -1_500_000_000,
             found_by: FoundBy::Listening,
             is_sure: true,
-            conflict: Since(None),
+            conflict: None,
         }],
     });
     let settle = AudioSyncCommand::Settle(DecideAudioMatch {
@@ -29,7 +28,7 @@ pub(super) fn commands() -> Vec<Command> {
     });
     let commands = [found, settle].into_iter();
     commands
-        .map(|command| Command::SyncedSound(Only(command)))
+        .map(|command| Command::SyncedSound(command))
         .collect()
 }
 
@@ -47,13 +46,11 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         start_ns: -1_500_000_000,
         found_by: FoundBy::Person,
         state: SyncState::Wrong,
-        is_used: false,
-        is_automatic: Since(false),
-        conflict: Since(None),
+        ..Default::default()
     });
     let until = AudioSyncRecord::Until(video_id(4), video_id(5));
     vec![
-        ("synced_sound", Record::SyncedSound(Only(pair))),
-        ("synced_sound_until", Record::SyncedSound(Only(until))),
+        ("synced_sound", Record::SyncedSound(pair)),
+        ("synced_sound_until", Record::SyncedSound(until)),
     ]
 }

@@ -4,7 +4,6 @@ use catalog::Command;
 use catalog::cluster::ca::{CaCommand, CaState, Confirm, HoldsCaKey, NewCa, Stage};
 use catalog::cluster::membership::ClusterCommand;
 use catalog::snapshot::Record;
-use protocol::format_level::Only;
 use protocol::id::NodeId;
 use testkit::world::{at_ms, blob};
 
@@ -39,8 +38,8 @@ pub(super) fn commands() -> Vec<Command> {
         }),
         CaCommand::Advance,
     ];
-    let report = ClusterCommand::HoldsCaKey(Only(HoldsCaKey { node, holds: true }));
-    let commands = rotation.map(|command| ClusterCommand::Ca(Only(command)));
+    let report = ClusterCommand::HoldsCaKey(HoldsCaKey { node, holds: true });
+    let commands = rotation.map(|command| ClusterCommand::Ca(command));
     let commands = commands.into_iter().chain([report]);
     commands.map(Command::Cluster).collect()
 }
@@ -56,5 +55,5 @@ pub(super) fn records() -> [(&'static str, Record); 1] {
         removed: 300,
         old_tokens: [blob(2)].into(),
     };
-    [("ca", Record::Ca(Only(state)))]
+    [("ca", Record::Ca(state))]
 }

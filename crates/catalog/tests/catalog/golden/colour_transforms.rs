@@ -3,7 +3,6 @@
 use catalog::Command;
 use catalog::editing::colour_transform::{Camera, Look, SetLook, TransformScope};
 use catalog::snapshot::Record;
-use protocol::format_level::Only;
 use testkit::world::{blob, video_id};
 
 use super::project_id;
@@ -17,14 +16,14 @@ fn camera() -> TransformScope {
 }
 
 pub(super) fn command() -> Command {
-    Command::SetLook(Only(SetLook {
+    Command::SetLook(SetLook {
         of: camera(),
         look: Some(Look::Lut(blob(1))),
-    }))
+    })
 }
 
 pub(super) fn records() -> Vec<(&'static str, Record)> {
-    let record = |of, look| Record::Look(Only((of, look)));
+    let record = |of, look| Record::Look(of, look);
     vec![
         (
             "look_of_camera",

@@ -8,7 +8,6 @@ use catalog::library::in_place::{
 use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::video::Video;
 use catalog::snapshot::Record;
-use protocol::format_level::{Only, Since};
 use protocol::id::NodeId;
 use testkit::world::{at_ms, blob, video_id};
 
@@ -53,10 +52,10 @@ pub(super) fn commands() -> Vec<Command> {
                 video,
                 state: state(),
                 hash: blob(1),
-                essence: Since::default(),
+                essence: None,
             }],
         },
-        InPlaceCommand::Added(Only(NewFiles {
+        InPlaceCommand::Added(NewFiles {
             folder: folder(),
             files: vec![NewFile {
                 file: FoundFile {
@@ -71,13 +70,11 @@ pub(super) fn commands() -> Vec<Command> {
                     prefix: Some(blob(3)),
                 }),
             }],
-        })),
-        InPlaceCommand::Archived(Only(video)),
+        }),
+        InPlaceCommand::Archived(video),
     ];
     let commands = commands.into_iter();
-    commands
-        .map(|command| Command::InPlace(Only(command)))
-        .collect()
+    commands.map(|command| Command::InPlace(command)).collect()
 }
 
 pub(super) const fn name_of(command: &InPlaceCommand) -> &'static str {
@@ -104,15 +101,13 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
             since: at_ms(1),
             why: Loss::Replaced,
         }),
-        essence: Since::default(),
-        follows: Since::default(),
-        is_archived: Since::default(),
+        ..Default::default()
     };
     let video = Video {
-        in_place: Since(Some(Box::new(place))),
-        shown_from: Since::default(),
-        damaged_copies: Since::default(),
-        spanned: Since::default(),
+        in_place: Some(Box::new(place)),
+        shown_from: None,
+        damaged_copies: Vec::new(),
+        spanned: None,
         ..super::video()
     };
     let left_out = IgnoredFile {
@@ -122,10 +117,10 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     };
     let folder = InPlaceRecord::Folder(Folder { name, nodes });
     vec![
-        ("folder", Record::InPlace(Only(folder))),
+        ("folder", Record::InPlace(folder)),
         (
             "left_out",
-            Record::InPlace(Only(InPlaceRecord::IgnoredFile(left_out))),
+            Record::InPlace(InPlaceRecord::IgnoredFile(left_out)),
         ),
         ("video_in_place", Record::Video(video)),
     ]

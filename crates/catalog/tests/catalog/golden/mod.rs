@@ -53,7 +53,7 @@ use catalog::upload::resume::{
 use catalog::upload::{OpenUpload, Upload};
 use catalog::{Catalog, Rejection, Reply, Stamp};
 use protocol::failure::FailureClass;
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{
     ClipId, GenerationId, GroupId, JobId, NodeId, PersonId, ProjectId, SearchId, VideoId,
 };
@@ -156,7 +156,7 @@ const fn totals() -> UnitTotals {
         objects: 37,
         size_bytes: 123_456_789,
         frames: 1500,
-        bad_frames: Since(0),
+        bad_frames: 0,
     }
 }
 
@@ -185,12 +185,12 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::DuplicateJob(_) => "duplicate_job",
         Command::Offline(_) => "offline",
         Command::ClipMetadata(_) => "clip_metadata",
-        Command::Sequence(Only(command)) => sequence::name_of(command),
+        Command::Sequence(command) => sequence::name_of(command),
         Command::ChangeFields(_) => "change_fields",
-        Command::Stringout(Only(command)) => stringouts::name_of(command),
-        Command::Transaction(Only(command)) => transactions::name_of(command),
+        Command::Stringout(command) => stringouts::name_of(command),
+        Command::Transaction(command) => transactions::name_of(command),
         Command::Expect(_) => "expect",
-        Command::Pool(Only(command)) => pools::name_of(command),
+        Command::Pool(command) => pools::name_of(command),
         Command::RenewLease(_) => "renew_lease",
         Command::FinishJob(FinishJob {
             result: JobResult::Probe(_),
@@ -249,8 +249,8 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             CardCommand::Rename(_) => "card_rename",
         },
         Command::RaiseLevel(_) => "raise_level",
-        Command::People(Only(command)) => name_of_people_command(command),
-        Command::Trash(Only(command)) => match command {
+        Command::People(command) => name_of_people_command(command),
+        Command::Trash(command) => match command {
             TrashCommand::Put { .. } => "trash_put",
             TrashCommand::Restore { .. } => "trash_restore",
             TrashCommand::Delete { .. } => "trash_delete",
@@ -259,18 +259,18 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             TrashCommand::RestoreClip(_) => "trash_restore_clip",
             TrashCommand::DeleteClip(_) => "trash_delete_clip",
         },
-        Command::AuditCommand(Only(note)) => name_of_note(*note),
-        Command::Share(Only(command)) => match command {
+        Command::AuditCommand(note) => name_of_note(*note),
+        Command::Share(command) => match command {
             ShareCommand::Create(_) => "share_create",
             ShareCommand::Change(_) => "share_change",
             ShareCommand::Delete { .. } => "share_delete",
             ShareCommand::Visited { .. } => "share_visited",
             ShareCommand::Lead(_) => "share_lead",
         },
-        Command::Notify(Only(command)) => name_of_notify_command(command),
-        Command::Rule(Only(command)) => rules::name_of(command),
-        Command::InPlace(Only(command)) => in_place::name_of(command),
-        Command::SyncedSound(Only(command)) => audio_sync::name_of(command),
+        Command::Notify(command) => name_of_notify_command(command),
+        Command::Rule(command) => rules::name_of(command),
+        Command::InPlace(command) => in_place::name_of(command),
+        Command::SyncedSound(command) => audio_sync::name_of(command),
         Command::SetLook(_) => "set_look",
         Command::Access(command) => match command {
             AccessCommand::CreateToken(_) => "access_create_token",
@@ -279,7 +279,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             AccessCommand::OpenUpload(_) => "access_open_upload",
             AccessCommand::ReplaceSecret(_) => "access_replace_secret",
             AccessCommand::SetScope(_) => "access_set_scope",
-            AccessCommand::UploadLink(Only(command)) => upload_links::name(command),
+            AccessCommand::UploadLink(command) => upload_links::name(command),
             AccessCommand::SetBranding(_) => "set_branding",
         },
     }
@@ -299,7 +299,7 @@ const fn name_of_cluster_command(command: &ClusterCommand) -> &'static str {
         ClusterCommand::MarkDamaged(_) => "cluster_mark_damaged",
         ClusterCommand::RetireCopy(_) => "cluster_retire_copy",
         ClusterCommand::HoldsCaKey(_) => "cluster_holds_ca_key",
-        ClusterCommand::Ca(Only(command)) => ca::name_of(command),
+        ClusterCommand::Ca(command) => ca::name_of(command),
     }
 }
 
@@ -392,6 +392,7 @@ fn group() -> Group {
         name: "Ton".to_owned(),
         members: [person_id()].into(),
         directory_name: Some("ton".to_owned()),
+        ..Default::default()
     }
 }
 
@@ -418,13 +419,14 @@ fn people_commands() -> [UserCommand; 16] {
             full_name: "Ana Sá".to_owned(),
             is_admin: true,
             invitation: Some(invitation()),
+            ..Default::default()
         }),
         UserCommand::ChangeUser(ChangeUser {
             person,
-            name: None,
             full_name: Some("Ana".to_owned()),
             is_admin: Some(false),
             is_disabled: Some(true),
+            ..Default::default()
         }),
         UserCommand::RemoveUser { person },
         UserCommand::Invite(Invite {
@@ -442,7 +444,7 @@ fn people_commands() -> [UserCommand; 16] {
             label: "Firefox".to_owned(),
             valid_until: at_ms(86_400_000),
             is_by_directory: true,
-            sso_session: Since(None),
+            ..Default::default()
         }),
         UserCommand::SignOut {
             credential: blob(10),
@@ -455,9 +457,7 @@ fn people_commands() -> [UserCommand; 16] {
         }),
         UserCommand::ChangeProject(ChangeProject {
             project,
-            name: None,
             viewers_download: Some(true),
-            editors_download_originals: None,
             editors_share: Some(false),
             is_sealed: Some(false),
             is_closed: Some(true),
@@ -466,8 +466,7 @@ fn people_commands() -> [UserCommand; 16] {
             copies: Some(3),
             share: Some(20),
             preset: Some("prores-lt".to_owned()),
-            pools: Since(None),
-            sites: Since::default(),
+            ..Default::default()
         }),
         UserCommand::RemoveProject { project },
         UserCommand::SetMember(SetMember {
@@ -514,7 +513,7 @@ fn people_records() -> Vec<(&'static str, Record)> {
         done.reply.expect("accepted");
     };
     for number in [0, 5, 7, 9, 12, 14] {
-        apply(Command::People(Only(people_commands()[number].clone())));
+        apply(Command::People(people_commands()[number].clone()));
     }
     let (upload, video) = (upload_id(1), video_id(3));
     apply(Command::OpenUpload(OpenUpload {
@@ -523,24 +522,22 @@ fn people_records() -> Vec<(&'static str, Record)> {
         filename: "a.mov".to_owned(),
         size_bytes: 1,
         node: NodeId(1),
-        sequence: Since(None),
+        ..Default::default()
     }));
     apply(Command::CompleteUpload(CompleteUpload {
         upload,
         blob: blob(1),
         node: NodeId(1),
     }));
-    apply(Command::Trash(Only(TrashCommand::Put { video })));
+    apply(Command::Trash(TrashCommand::Put { video }));
     apply(Command::Review(save_search()));
     let mut found = BTreeMap::new();
     for record in world.catalog.records() {
         let name = match &record {
-            Record::People(Only(UserRecord::Person(_))) => "person",
-            Record::People(Only(UserRecord::Group(_))) => "group",
-            Record::People(Only(UserRecord::Project(project))) if project.id == project_id() => {
-                "project"
-            }
-            Record::People(Only(UserRecord::Credential(_))) => "credential",
+            Record::People(UserRecord::Person(_)) => "person",
+            Record::People(UserRecord::Group(_)) => "group",
+            Record::People(UserRecord::Project(project)) if project.id == project_id() => "project",
+            Record::People(UserRecord::Credential(_)) => "credential",
             Record::Trash(_) if found.contains_key("trash_video") => "trash_part",
             Record::Trash(_) => "trash_video",
             Record::History(_) => "history",
@@ -578,7 +575,7 @@ fn commands() -> Vec<Command> {
             filename: "Ünïcode 名.mov".to_owned(),
             size_bytes: 1 << 33,
             node: NodeId(1),
-            sequence: Since(None),
+            ..Default::default()
         }),
         Command::CompleteUpload(CompleteUpload {
             upload: upload_id(1),
@@ -621,7 +618,7 @@ fn commands() -> Vec<Command> {
             job,
             epoch,
             reason: "the lease lapsed".to_owned(),
-            node: Since(None),
+            ..Default::default()
         }),
         Command::RetryJob { job },
         Command::CancelJob { job },
@@ -654,29 +651,29 @@ fn commands() -> Vec<Command> {
         priority: Priority::High,
     })));
     commands.extend(commands_of_people(video));
-    commands.push(Command::RaiseLevel(Only(RaiseLevel {
+    commands.push(Command::RaiseLevel(RaiseLevel {
         to: FormatLevel::new(2),
         nodes: [NodeId(1), NodeId(300)].into(),
-    })));
+    }));
     commands
 }
 
 /// Commands for users, the trash, and auditing read access.
 fn commands_of_people(video: VideoId) -> impl Iterator<Item = Command> {
-    let users = people_commands().map(|command| Command::People(Only(command)));
+    let users = people_commands().map(|command| Command::People(command));
     let trash = [
         TrashCommand::Put { video },
         TrashCommand::Restore { video },
         TrashCommand::Delete { video },
     ];
-    let trash = trash.map(|command| Command::Trash(Only(command)));
+    let trash = trash.map(|command| Command::Trash(command));
     let notes = [
         AuditCommand::Original { video },
         AuditCommand::Backup,
         AuditCommand::Keys,
         AuditCommand::Archived { last: 300 },
     ];
-    let notes = notes.map(|note| Command::AuditCommand(Only(note)));
+    let notes = notes.map(|note| Command::AuditCommand(note));
     users.into_iter().chain(trash).chain(notes)
 }
 
@@ -686,8 +683,8 @@ fn card_commands() -> [CardCommand; 2] {
         CardCommand::File(AddFile {
             video: Some(video_id(3)),
             place: Place {
-                files: Since(None),
-                expected: Since::default(),
+                files: None,
+                expected: Default::default(),
                 card,
                 name: "A001 名".to_owned(),
                 path: "CLIP/C0001.MP4".to_owned(),
@@ -704,25 +701,25 @@ fn access_commands() -> [AccessCommand; 6] {
             token: blob(1),
             name: name.clone(),
             quota_bytes: Some(500 << 30),
-            scope: Since(None),
+            ..Default::default()
         }),
         AccessCommand::RevokeToken { name: name.clone() },
         AccessCommand::SetQuota(SetQuota {
             name: name.clone(),
             quota_bytes: None,
         }),
-        AccessCommand::SetScope(Only(SetScope {
+        AccessCommand::SetScope(SetScope {
             name: name.clone(),
             scope: Some(Scope {
                 projects: Some([(project_id(), AccessLevel::Viewer)].into()),
                 valid_until: Some(at_ms(5)),
             }),
-        })),
-        AccessCommand::ReplaceSecret(Only(ReplaceSecret {
+        }),
+        AccessCommand::ReplaceSecret(ReplaceSecret {
             name,
             token: blob(2),
             previous_until: at_ms(86_400_000),
-        })),
+        }),
         AccessCommand::OpenUpload(OpenCharged {
             token: blob(1),
             open: OpenUpload {
@@ -731,7 +728,7 @@ fn access_commands() -> [AccessCommand; 6] {
                 filename: "a.mov".to_owned(),
                 size_bytes: 1 << 33,
                 node: NodeId(1),
-                sequence: Since(None),
+                ..Default::default()
             },
             key: None,
         }),
@@ -752,7 +749,7 @@ fn cluster_commands() -> [ClusterCommand; 7] {
             name: "edge-2".to_owned(),
             site: "berlin".to_owned(),
             address: "10.0.0.2:7443".to_owned(),
-            levels: Since::default(),
+            levels: Default::default(),
         }),
         ClusterCommand::PlaceNode(PlaceNode {
             node,
@@ -780,7 +777,7 @@ fn ingest_commands() -> [IngestCommand; 6] {
                 filename: "a.mov".to_owned(),
                 size_bytes: 1 << 33,
                 node,
-                sequence: Since(None),
+                ..Default::default()
             },
             key: file_key(1),
         }),
@@ -791,9 +788,7 @@ fn ingest_commands() -> [IngestCommand; 6] {
             donor: Some(NodeId(1)),
         }),
         IngestCommand::Gathered(Gathered { upload, node }),
-        IngestCommand::Terminate {
-            upload: Only(upload),
-        },
+        IngestCommand::Terminate { upload },
         IngestCommand::Mirror(MirrorUpload {
             upload,
             node,
@@ -822,9 +817,9 @@ fn preset() -> Preset {
             timecode: true,
             name: false,
         },
-        look: Since::default(),
-        synced_sound: Since::default(),
-        overlays: Since::default(),
+        look: false,
+        synced_sound: false,
+        overlays: None,
     }
 }
 
@@ -853,8 +848,8 @@ fn proxy_commands() -> [ProxyCommand; 8] {
             lut: Box::new(lut()),
         },
         ProxyCommand::DeleteLut { lut: lut().hash() },
-        ProxyCommand::SaveLutPart(Only(lut().parts().remove(0))),
-        ProxyCommand::SavePresetWithLogo(Only(crate::proxy::review_files::with_logo("own-2", 1))),
+        ProxyCommand::SaveLutPart(lut().parts().remove(0)),
+        ProxyCommand::SavePresetWithLogo(crate::proxy::review_files::with_logo("own-2", 1)),
     ]
 }
 
@@ -867,23 +862,20 @@ fn proxy() -> Proxy {
         rendering: None,
         rendered: Some(generation_id()),
         failure: Some(failure(FailureClass::Input)),
-        rule: Since::default(),
-        values: Since::default(),
+        rule: None,
+        values: Default::default(),
     }
 }
 
 fn proxy_records() -> [(&'static str, Record); 5] {
     [
-        ("logo", Record::Proxy(ProxyRecord::Logo(Only(vec![1, 2])))),
+        ("logo", Record::Proxy(ProxyRecord::Logo(vec![1, 2]))),
         ("proxy", Record::Proxy(ProxyRecord::Proxy(proxy()))),
         ("preset", Record::Proxy(ProxyRecord::Preset(preset()))),
         ("lut", Record::Proxy(ProxyRecord::Lut(lut()))),
         (
             "lut_part",
-            Record::Proxy(ProxyRecord::LutPart(Only((
-                at_ms(0),
-                lut().parts().remove(0),
-            )))),
+            Record::Proxy(ProxyRecord::LutPart(at_ms(0), lut().parts().remove(0))),
         ),
     ]
 }
@@ -898,11 +890,12 @@ fn review_commands() -> [ReviewCommand; 14] {
             remove_tags: vec!["day 3".to_owned()],
             add_bins: vec![bin],
             remove_bins: vec![bin_id(2)],
+            ..Default::default()
         }),
         ReviewCommand::CreateBin(CreateBin {
             bin,
             name: "Dailies".to_owned(),
-            parent: Since(None),
+            ..Default::default()
         }),
         ReviewCommand::RenameBin(RenameBin {
             bin,
@@ -920,8 +913,7 @@ fn review_commands() -> [ReviewCommand; 14] {
             colour: Colour::Magenta,
             text: text.clone(),
             author: author.clone(),
-            is_shared: Since::default(),
-            carried: Since::default(),
+            ..Default::default()
         }),
         ReviewCommand::ChangeMarker(ChangeMarker {
             marker,
@@ -930,8 +922,7 @@ fn review_commands() -> [ReviewCommand; 14] {
             text: Some(text.clone()),
             resolved: Some(true),
             by: author.clone(),
-            previous: Since(None),
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         ReviewCommand::DeleteMarker { marker },
         ReviewCommand::CreateComment(CreateComment {
@@ -939,32 +930,31 @@ fn review_commands() -> [ReviewCommand; 14] {
             marker,
             text: text.clone(),
             author,
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         ReviewCommand::ChangeComment(ChangeComment {
-            is_shared: Since(None),
             comment,
             text,
-            previous: Since(None),
+            ..Default::default()
         }),
         ReviewCommand::DeleteComment { comment },
-        ReviewCommand::MoveBin(Only(MoveBin {
+        ReviewCommand::MoveBin(MoveBin {
             bin,
             parent: Some(bin_id(2)),
-        })),
+        }),
         save_search(),
         ReviewCommand::DeleteSearch {
-            search: Only(SearchId::derived(at_ms(0), 1, 30)),
+            search: SearchId::derived(at_ms(0), 1, 30),
         },
     ]
 }
 
 fn save_search() -> ReviewCommand {
-    ReviewCommand::SaveSearch(Only(SaveSearch {
+    ReviewCommand::SaveSearch(SaveSearch {
         search: SearchId::derived(at_ms(0), 1, 30),
         name: "Night 名".to_owned(),
         query: "q=night&tag=Take".to_owned(),
-    }))
+    })
 }
 
 fn delivery_commands() -> [DeliveryCommand; 3] {
@@ -995,6 +985,7 @@ fn clip_commands() -> Vec<Command> {
                 end: 70_000,
             },
             mode: Mode::Instant,
+            ..Default::default()
         }),
         Command::ChangeClip(ChangeClip {
             clip: clip_id(),
@@ -1046,7 +1037,6 @@ fn video() -> Video {
         copies: vec![NodeId(1), NodeId(2)],
         probe: Some(Box::new(full_probe())),
         published: Some(generation_id()),
-        building: None,
         failure: Some(Box::new(failure(FailureClass::Internal))),
         status: Status::Ready,
         labels: Labels {
@@ -1058,20 +1048,7 @@ fn video() -> Video {
             path: "CLIP/C0001.MP4".to_owned(),
         }]
         .into(),
-        is_kept: false,
-        is_upload_terminated: Since(false),
-        project: Since::default(),
-        rules: Since::default(),
-        in_place: Since::default(),
-        shown_from: Since::default(),
-        damaged_copies: Since::default(),
-        spanned: Since::default(),
-        sequence: Since(None),
-        pack: Since(None),
-        fields: Since::default(),
-        annotation: Since::default(),
-        added_by: Since::default(),
-        edited: Since::default(),
+        ..Default::default()
     }
 }
 
@@ -1083,8 +1060,8 @@ fn rendition() -> Rendition {
             height: 720,
         },
         video_kbps: 2800,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: Default::default(),
     }
 }
 
@@ -1108,7 +1085,6 @@ fn generation() -> Generation {
             start: 0,
             end: 1500,
         }],
-        has_subtitles: false,
         pieces: vec![FrameRange {
             start: 0,
             end: 1500,
@@ -1120,11 +1096,7 @@ fn generation() -> Generation {
         ]
         .into(),
         stage: Stage::Building,
-        source: Since::default(),
-        is_lazy: Since::default(),
-        rendered_offline_on: Since::default(),
-        stringout: Since(None),
-        update: Since(None),
+        ..Default::default()
     }
 }
 
@@ -1142,14 +1114,11 @@ fn records() -> Vec<(&'static str, Record)> {
         lost_attempts: 2,
         created_at: at_ms(0),
         started_at: Some(at_ms(1)),
-        finished_at: None,
         not_before: at_ms(2),
         failure: Some(failure(FailureClass::Crashed)),
         last_node: Some(NodeId(2)),
         priority: Priority::Low,
-        placement: Since::default(),
-        duplicate: Since::default(),
-        urgency: Since::default(),
+        ..Default::default()
     };
     let running = State::Running {
         node: NodeId(2),
@@ -1180,6 +1149,7 @@ fn records() -> Vec<(&'static str, Record)> {
                     is_complete: true,
                 }),
                 donor: Some(NodeId(3)),
+                ..Default::default()
             }),
         ),
         ("generation", Record::Generation(generation())),
@@ -1193,7 +1163,7 @@ fn records() -> Vec<(&'static str, Record)> {
         ("token", token()),
         ("signing_key", signing_key()),
         ("wish", wish()),
-        ("level", Record::FormatLevel(Only(FormatLevel::new(2)))),
+        ("level", Record::FormatLevel(FormatLevel::new(2))),
     ]
     .into_iter()
     .chain(access_records())
@@ -1221,10 +1191,10 @@ fn access_records() -> [(&'static str, Record); 5] {
                 quota_bytes: Some(500 << 30),
                 used_bytes: 1 << 33,
                 created_at: at_ms(0),
-                previous: Since::default(),
-                person: Since::default(),
-                scope: Since::default(),
-                upload_link: Since::default(),
+                previous: None,
+                person: None,
+                scope: None,
+                upload_link: None,
             }),
         ),
         (
@@ -1250,9 +1220,9 @@ fn clip() -> Clip {
         mode: Mode::Smart,
         created_at: at_ms(0),
         rendering: Some(generation_id()),
-        rendered: None,
         failure: Some(failure(FailureClass::Crashed)),
         rank: Some(3),
+        ..Default::default()
     }
 }
 
@@ -1261,12 +1231,11 @@ fn notes() -> [(&'static str, Record); 4] {
         (
             "card",
             Record::Card(Card {
-                files: Since(None),
-                expected: Since::default(),
                 id: card_id(1),
                 name: "A001 名".to_owned(),
                 created_at: at_ms(0),
                 empty: ["LAST.TXT".to_owned()].into(),
+                ..Default::default()
             }),
         ),
         (
@@ -1275,8 +1244,7 @@ fn notes() -> [(&'static str, Record); 4] {
                 id: bin_id(1),
                 name: "Dailies".to_owned(),
                 created_at: at_ms(0),
-                project: Since::default(),
-                parent: Since::default(),
+                ..Default::default()
             }),
         ),
         (
@@ -1294,9 +1262,7 @@ fn notes() -> [(&'static str, Record); 4] {
                     at: at_ms(2),
                     by: "Jan".to_owned(),
                 }),
-                by: Since::default(),
-                is_shared: Since::default(),
-                carried: Since::default(),
+                ..Default::default()
             }),
         ),
         (
@@ -1306,11 +1272,8 @@ fn notes() -> [(&'static str, Record); 4] {
                 video: video_id(3),
                 marker: marker_id(2),
                 text: "Heller".to_owned(),
-                author: String::new(),
                 created_at: at_ms(0),
-                edited_at: None,
-                by: Since::default(),
-                is_shared: Since::default(),
+                ..Default::default()
             }),
         ),
     ]
@@ -1326,7 +1289,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(rules::commands());
     commands.extend(in_place::commands());
     let name = (protocol::id::CardId::of_key("A001"), "A002 名".to_owned());
-    commands.push(Command::Card(CardCommand::Rename(Only(name))));
+    commands.push(Command::Card(CardCommand::Rename(name)));
     commands.extend(audio_sync::commands());
     commands.push(colour_transforms::command());
     commands.extend(safety::commands());
@@ -1365,7 +1328,7 @@ fn stored_bytes_never_change() {
     let request = Request {
         id: Some(request_id()),
         once: Some(once()),
-        by: Since::default(),
+        by: None,
         command: Command::RetryJob { job: job_id() },
     };
     golden.check("request", &request);
@@ -1374,7 +1337,7 @@ fn stored_bytes_never_change() {
         project: project_id(),
     };
     let asked = Request {
-        by: Since(Some(by)),
+        by: Some(by),
         ..request
     };
     golden.check("request_by_somebody", &asked);

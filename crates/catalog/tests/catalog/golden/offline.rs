@@ -5,7 +5,7 @@ use catalog::access::users;
 use catalog::snapshot::Record;
 use catalog::upload::offline::{EmptyFile, File, Item, Receipt, SignIn};
 use catalog::{Catalog, Command};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::job::Unit;
 use protocol::upload::card::Place;
@@ -21,8 +21,8 @@ pub(super) fn command() -> Command {
         card: card_id(1),
         name: "A001 名".to_owned(),
         path: "CLIP/1.MP4".to_owned(),
-        files: Since(Some(2)),
-        expected: Since::default(),
+        files: Some(2),
+        expected: Default::default(),
     };
     let by = Some(Actor {
         who: Principal::Account(blob(2)),
@@ -55,8 +55,7 @@ pub(super) fn command() -> Command {
             person: person(1),
             label: "Firefox".to_owned(),
             valid_until: at_ms(9),
-            is_by_directory: false,
-            sso_session: Since(None),
+            ..Default::default()
         },
         password: blob(5),
         at,
@@ -69,12 +68,12 @@ pub(super) fn command() -> Command {
         Item::SignIn(sign_in),
     ] {
         for command in item.commands(node, true, true) {
-            if let Command::Offline(Only(steps)) = command {
+            if let Command::Offline(steps) = command {
                 all.extend(steps);
             }
         }
     }
-    Command::Offline(Only(all))
+    Command::Offline(all)
 }
 
 pub(super) fn records() -> [(&'static str, Record); 2] {
@@ -93,7 +92,7 @@ pub(super) fn records() -> [(&'static str, Record); 2] {
         video: Some(video_id(3)),
     };
     [
-        ("receipt", Record::Receipt(Only(receipt))),
+        ("receipt", Record::Receipt(receipt)),
         ("held_upload", held.expect("the upload is held")),
     ]
 }

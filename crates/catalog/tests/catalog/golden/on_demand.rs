@@ -8,7 +8,6 @@ use catalog::render::on_demand::{OnDemand, RequestSegment, Stream, Viewer};
 use catalog::snapshot::Record;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::FailureClass;
-use protocol::format_level::{Only, Since};
 use protocol::id::NodeId;
 use protocol::worker::Urgency;
 use testkit::world::{at_ms, failure, video_id};
@@ -23,9 +22,9 @@ pub(super) fn commands() -> [Command; 3] {
         abandoned: vec![7],
     };
     [
-        DeliveryCommand::RequestSegment(Only(request)),
-        DeliveryCommand::RenderAllRenditions(Only(video_id(3))),
-        DeliveryCommand::RetryJoin(Only(video_id(3))),
+        DeliveryCommand::RequestSegment(request),
+        DeliveryCommand::RenderAllRenditions(video_id(3)),
+        DeliveryCommand::RetryJoin(video_id(3)),
     ]
     .map(Command::Delivery)
 }
@@ -45,18 +44,18 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         match record {
             Record::Generation(generation) => {
                 let lazy = Generation {
-                    is_lazy: Since(true),
+                    is_lazy: true,
                     ..generation.clone()
                 };
                 let render = Generation {
-                    source: Since(Some(Box::new(source.clone()))),
+                    source: Some(Box::new(source.clone())),
                     ..generation
                 };
                 records.push(("generation_lazy", Record::Generation(lazy)));
                 records.push(("generation_on_demand", Record::Generation(render)));
             }
             Record::Job(job) if name == "job_running" => {
-                let urgency = Since(Urgency::Requested);
+                let urgency = Urgency::Requested;
                 records.push(("job_requested", Record::Job(Job { urgency, ..job })));
             }
             _ => {}

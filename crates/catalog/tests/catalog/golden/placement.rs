@@ -4,11 +4,10 @@ use catalog::Command;
 use catalog::command::AssignJob;
 use catalog::render::job::{Estimate, Placement, SpeedBasis};
 use protocol::cluster::throughput::Processor;
-use protocol::format_level::Since;
 use protocol::id::NodeId;
 use testkit::world::at_ms;
 
-const PLACEMENT: Since<3, Option<Placement>> = Since(Some(Placement {
+const PLACEMENT: Option<Placement> = Some(Placement {
     processor: Processor::Gpu,
     basis: SpeedBasis::Measured,
     estimate_ms: 2100,
@@ -17,7 +16,7 @@ const PLACEMENT: Since<3, Option<Placement>> = Since(Some(Placement {
         processor: Processor::Cpu,
         ms: 9000,
     }),
-}));
+});
 
 pub(super) fn command() -> Command {
     Command::AssignJob(AssignJob {

@@ -12,7 +12,7 @@ use catalog::command::{DuplicateJob, ReleaseJob};
 use catalog::placement::{MarkDamaged, RetireCopy, SiteRulesChange};
 use catalog::render::job::{Duplicate, Job};
 use catalog::snapshot::Record;
-use protocol::format_level::{FormatLevel, FormatLevels, Only, Since};
+use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::NodeId;
 use protocol::job::Progress;
 use testkit::world::{at_ms, blob, node};
@@ -81,31 +81,29 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         lease_until: at_ms(15_000),
         placement: None,
     };
-    let of_pools = of_pools
-        .into_iter()
-        .map(|command| Command::Pool(Only(command)));
+    let of_pools = of_pools.into_iter().map(|command| Command::Pool(command));
     of_pools.chain([
-        Command::DuplicateJob(Only(duplicate)),
-        Command::ClipMetadata(Only(catalog::upload::span::SetClipMetadata {
+        Command::DuplicateJob(duplicate),
+        Command::ClipMetadata(catalog::upload::span::SetClipMetadata {
             file: testkit::world::video_id(3),
             metadata: protocol::upload::span::ClipMetadata {
                 clip: Some(1),
                 links: vec![(1, 2)],
                 audio_files: 4,
             },
-        })),
-        Command::Cluster(ClusterCommand::RevokeToken(Only(token))),
-        Command::Cluster(ClusterCommand::RemoveLostNode(Only(NodeId(2)))),
-        Command::Cluster(ClusterCommand::MarkDamaged(Only(MarkDamaged {
+        }),
+        Command::Cluster(ClusterCommand::RevokeToken(token)),
+        Command::Cluster(ClusterCommand::RemoveLostNode(NodeId(2))),
+        Command::Cluster(ClusterCommand::MarkDamaged(MarkDamaged {
             node: NodeId(2),
             blobs: vec![blob(1)],
-        }))),
-        Command::Cluster(ClusterCommand::RetireCopy(Only(RetireCopy {
+        })),
+        Command::Cluster(ClusterCommand::RetireCopy(RetireCopy {
             video: testkit::world::video_id(1),
             blob: blob(1),
             node: NodeId(2),
             keepers: [NodeId(1), NodeId(3)].into(),
-        }))),
+        })),
     ])
 }
 
@@ -113,28 +111,29 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
 pub(super) fn extended_commands() -> [(&'static str, Command); 3] {
     let sites = UserCommand::ChangeProject(ChangeProject {
         project: project_id(),
-        sites: Since(SiteRulesChange {
+        sites: SiteRulesChange {
             originals: Some(["berlin".to_owned()].into()),
             excluded: Some(["oslo".to_owned()].into()),
             renditions: None,
-        }),
+        },
         ..ChangeProject::default()
     });
     let release = ReleaseJob {
         job: job_id(),
         epoch: 4,
         reason: "the node was shut down".to_owned(),
-        node: Since(Some(WORKER)),
+        node: Some(WORKER),
+        ..Default::default()
     };
     let allow = UserCommand::ChangeProject(ChangeProject {
         project: project_id(),
-        pools: Since(Some(["night".to_owned()].into())),
+        pools: Some(["night".to_owned()].into()),
         ..ChangeProject::default()
     });
     [
         ("command_release_attempt", Command::ReleaseJob(release)),
-        ("command_site_rules", Command::People(Only(sites))),
-        ("command_allow_pool", Command::People(Only(allow))),
+        ("command_site_rules", Command::People(sites)),
+        ("command_allow_pool", Command::People(allow)),
     ]
 }
 
@@ -142,10 +141,10 @@ pub(super) fn records() -> [(&'static str, Record); 6] {
     let token = PoolToken {
         created_at: at_ms(0),
         expires_at: Some(at_ms(1)),
-        addresses: Since::default(),
+        ..Default::default()
     };
     let with_addresses = PoolToken {
-        addresses: Since(vec!["10.0.0.1:7443".to_owned()]),
+        addresses: vec!["10.0.0.1:7443".to_owned()],
         ..token.clone()
     };
     let pool = Pool {
@@ -155,6 +154,7 @@ pub(super) fn records() -> [(&'static str, Record); 6] {
         workers_max: Some(300),
         created_at: at_ms(0),
         tokens: [(blob(1), token)].into(),
+        ..Default::default()
     };
     let with_addresses = PoolRecord::Pool(Pool {
         tokens: [(blob(1), with_addresses)].into(),
@@ -166,6 +166,7 @@ pub(super) fn records() -> [(&'static str, Record); 6] {
         token: blob(1),
         key: blob(2),
         joined_at: at_ms(0),
+        ..Default::default()
     };
     let Some((_, Record::Job(running))) = super::records()
         .into_iter()
@@ -173,27 +174,24 @@ pub(super) fn records() -> [(&'static str, Record); 6] {
     else {
         panic!("there is a sample of a running job");
     };
-    let duplicate = Since(Some(Duplicate {
+    let duplicate = Some(Duplicate {
         node: WORKER,
         lease_until: at_ms(20_000),
         started_at: at_ms(5000),
         progress: Progress { done: 2, total: 3 },
         placement: None,
-    }));
-    let instance = Since(Some(Instance {
+    });
+    let instance = Some(Instance {
         started_at: at_ms(0),
         nonce: 0x1234_5678_9abc_def0,
-    }));
+    });
     [
-        ("pool", Record::Pool(Only(PoolRecord::Pool(pool)))),
-        ("pool_token_addresses", Record::Pool(Only(with_addresses))),
-        (
-            "pool_worker",
-            Record::Pool(Only(PoolRecord::Worker(worker))),
-        ),
+        ("pool", Record::Pool(PoolRecord::Pool(pool))),
+        ("pool_token_addresses", Record::Pool(with_addresses)),
+        ("pool_worker", Record::Pool(PoolRecord::Worker(worker))),
         (
             "last_pool_worker",
-            Record::Pool(Only(PoolRecord::LastWorker(WORKER))),
+            Record::Pool(PoolRecord::LastWorker(WORKER)),
         ),
         (
             "job_duplicated",

@@ -17,7 +17,6 @@ use catalog::review::review_link::{
 use catalog::review::version::{AddVersion, Stack};
 use catalog::review::{ReviewCommand, ReviewRecord};
 use catalog::snapshot::Record;
-use protocol::format_level::{Only, Since};
 use protocol::id::{GuestId, ShareId, StackId, StrokeId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -78,29 +77,29 @@ fn asked() -> RequestApproval {
 pub(super) fn commands() -> Vec<Command> {
     let (video, marker, share) = (video_id(3), marker_id(2), share_id());
     let review = [
-        ReviewCommand::Draw(Only(Draw {
+        ReviewCommand::Draw(Draw {
             stroke: stroke_id(),
             marker,
             shape: Shape::Arrow,
             colour: Colour::Yellow,
             width: 300,
             points: vec![Point(0, 65_535), Point(300, 1)],
-        })),
+        }),
         ReviewCommand::DeleteStroke {
-            stroke: Only((marker, stroke_id())),
+            stroke: (marker, stroke_id()),
         },
-        ReviewCommand::AddVersion(Only(AddVersion {
+        ReviewCommand::AddVersion(AddVersion {
             video,
             onto: video_id(4),
             stack: stack_id(),
-        })),
-        ReviewCommand::RemoveVersion { video: Only(video) },
-        ReviewCommand::SetApproval(Only(SetApproval {
+        }),
+        ReviewCommand::RemoveVersion { video },
+        ReviewCommand::SetApproval(SetApproval {
             video,
             name: "Ruth".to_owned(),
             decision: Some(Decision::NeedsChanges),
-        })),
-        ReviewCommand::CarryComments(Only(CarryComments {
+        }),
+        ReviewCommand::CarryComments(CarryComments {
             from: video_id(4),
             to: video,
             notes: vec![CarriedComment {
@@ -109,18 +108,18 @@ pub(super) fn commands() -> Vec<Command> {
                 frames: Some(FrameRange { start: 3, end: 400 }),
                 is_sure: true,
             }],
-        })),
-        ReviewCommand::RequestApproval(Only(asked())),
-        ReviewCommand::Annotate(Only(Annotate {
+        }),
+        ReviewCommand::RequestApproval(asked()),
+        ReviewCommand::Annotate(Annotate {
             videos: vec![video_id(3)],
             rating: Some(4),
             description: Some("Pier".to_owned()),
-        })),
-        ReviewCommand::MarkRead(Only(MarkRead {
+        }),
+        ReviewCommand::MarkRead(MarkRead {
             reader: Reader::User(person_id()),
             until: Some(at_ms(5)),
             posts: vec![(Post::Comment(marker_id(2)), true)],
-        })),
+        }),
     ];
     let shares = [
         ShareCommand::Create(Box::new(CreateShare {
@@ -132,22 +131,20 @@ pub(super) fn commands() -> Vec<Command> {
             passphrase: Some(passphrase()),
             ends_at: Some(at_ms(9)),
             comments: true,
-            options: Since::default(),
+            options: Default::default(),
             verdicts: false,
             downloads: Download::ALL.into(),
         })),
         ShareCommand::Change(Box::new(ChangeShare {
             share,
             title: Some("Cut 4".to_owned()),
-            welcome: None,
             items: Some(items()),
             passphrase: Some(None),
             ends_at: Some(None),
             is_ended: Some(true),
-            comments: None,
-            options: Since::default(),
             verdicts: Some(true),
             downloads: Some([Download::Proxy].into()),
+            ..Default::default()
         })),
         ShareCommand::Delete { share },
         ShareCommand::Visited {
@@ -163,7 +160,7 @@ pub(super) fn commands() -> Vec<Command> {
         }),
     ];
     let review = review.into_iter().map(Command::Review);
-    let shares = shares.map(|command| Command::Share(Only(command)));
+    let shares = shares.map(|command| Command::Share(command));
     review.chain(shares).collect()
 }
 
@@ -182,7 +179,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 ends_at: None,
                 ended_at: Some(at_ms(9)),
                 comments: true,
-                options: Since::default(),
+                options: Default::default(),
                 verdicts: true,
                 downloads: [Download::Original].into(),
                 created_at: at_ms(0),
@@ -244,17 +241,17 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ("ask_for_verdict", ReviewRecord::Asked(asked())),
         (
             "inbox",
-            ReviewRecord::Inbox(Only((
+            ReviewRecord::Inbox(
                 Reader::Named("Sam".to_owned()),
                 ReadState {
                     until: at_ms(5),
                     exceptions: [(at_ms(6), Post::Comment(marker_id(2)))].into(),
                 },
-            ))),
+            ),
         ),
     ];
     records
         .into_iter()
-        .map(|(name, record)| (name, Record::Review(Only(record))))
+        .map(|(name, record)| (name, Record::Review(record)))
         .collect()
 }

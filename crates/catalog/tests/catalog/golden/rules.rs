@@ -7,7 +7,6 @@ use catalog::editing::proxy::{Proxy, ProxyRecord};
 use catalog::editing::proxy_rule::{ApplyRule, PutRule, Rule, RuleCommand};
 use catalog::library::video::Video;
 use catalog::snapshot::Record;
-use protocol::format_level::{Only, Since};
 use protocol::id::RuleId;
 use protocol::job::Priority;
 use testkit::world::{at_ms, video_id};
@@ -43,9 +42,7 @@ pub(super) fn commands() -> Vec<Command> {
         }),
     ];
     let commands = commands.into_iter();
-    commands
-        .map(|command| Command::Rule(Only(command)))
-        .collect()
+    commands.map(|command| Command::Rule(command)).collect()
 }
 
 pub(super) const fn name_of(command: &RuleCommand) -> &'static str {
@@ -60,40 +57,37 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     let rule = Rule {
         id: rule_id(),
         name: "Dailies 名".to_owned(),
-        project: None,
         filter: filter(),
         preset: "prores-proxy".to_owned(),
-        is_on: false,
         since: Some(at_ms(1)),
         created_at: at_ms(0),
         revision: 300,
         priority: Priority::Low,
-        saved_by: Since(None),
-        saved_at: Since::default(),
+        ..Default::default()
     };
     let account = Some(testkit::world::blob(7));
     let saved = Rule {
-        saved_by: Since(account),
-        saved_at: Since(at_ms(2)),
+        saved_by: account,
+        saved_at: at_ms(2),
         ..rule.clone()
     };
     let added = Video {
-        added_by: Since(account),
-        edited: Since(account.map(|it| Box::new((it, at_ms(3))))),
+        added_by: account,
+        edited: account.map(|it| Box::new((it, at_ms(3)))),
         ..super::video()
     };
     let video = Video {
-        rules: Since([(rule_id(), 300)].into()),
+        rules: [(rule_id(), 300)].into(),
         ..super::video()
     };
     let proxy = ProxyRecord::Proxy(Proxy {
-        rule: Since(Some(rule_id())),
+        rule: Some(rule_id()),
         ..super::proxy()
     });
     vec![
-        ("rule_saved_by", Record::Rule(Only(saved))),
+        ("rule_saved_by", Record::Rule(saved)),
         ("video_added_by", Record::Video(added)),
-        ("rule", Record::Rule(Only(rule))),
+        ("rule", Record::Rule(rule)),
         ("video_with_rule", Record::Video(video)),
         ("proxy_of_rule", Record::Proxy(proxy)),
     ]

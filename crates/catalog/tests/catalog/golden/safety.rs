@@ -9,7 +9,6 @@ use catalog::editing::bulk_add::Addition;
 use catalog::library::trash::{ItemRecord, TrashCommand, TrashedClip, TrashedThread};
 use catalog::review::comment::{Comment, Marker};
 use catalog::snapshot::Record;
-use protocol::format_level::{Only, Since};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
@@ -21,27 +20,28 @@ use crate::model::generate::new_marker;
 const FRAMES: FrameRange = FrameRange { start: 1, end: 300 };
 
 pub(super) fn commands() -> [Command; 5] {
-    let thread = Only((video_id(3), marker_id(2)));
-    let subclip = Only((video_id(3), clip_id(1)));
+    let thread = (video_id(3), marker_id(2));
+    let subclip = (video_id(3), clip_id(1));
     let clip = CreateClip {
         clip: clip_id(1),
         video: video_id(3),
         name: "Take 名".to_owned(),
         frames: FRAMES,
         mode: Mode::Smart,
+        ..Default::default()
     };
     let marker = Addition::Marker(new_marker(2, video_id(3)), Vec::new());
     [
-        Command::Trash(Only(TrashCommand::RestoreThread(thread))),
-        Command::Trash(Only(TrashCommand::DeleteThread(thread))),
-        Command::Trash(Only(TrashCommand::RestoreClip(subclip))),
-        Command::Trash(Only(TrashCommand::DeleteClip(subclip))),
-        Command::Add(Only(vec![Addition::Clip(clip), marker])),
+        Command::Trash(TrashCommand::RestoreThread(thread)),
+        Command::Trash(TrashCommand::DeleteThread(thread)),
+        Command::Trash(TrashCommand::RestoreClip(subclip)),
+        Command::Trash(TrashCommand::DeleteClip(subclip)),
+        Command::Add(vec![Addition::Clip(clip), marker]),
     ]
 }
 
 pub(super) fn records() -> [(&'static str, Record); 7] {
-    let by = Since(Some(AuthorId::Token(Only(blob(1)))));
+    let by = Some(AuthorId::Token(blob(1)));
     let marker = Marker {
         id: marker_id(2),
         video: video_id(3),
@@ -50,22 +50,18 @@ pub(super) fn records() -> [(&'static str, Record); 7] {
         text: "Too dark 名".to_owned(),
         author: "Robot".to_owned(),
         created_at: at_ms(0),
-        edited_at: None,
-        resolved: None,
         by,
-        is_shared: Since(true),
-        carried: Since(None),
+        is_shared: true,
+        ..Default::default()
     };
     let reply = Comment {
         id: comment_id(3),
         video: video_id(3),
         marker: marker_id(2),
         text: "Agreed".to_owned(),
-        author: String::new(),
         created_at: at_ms(1),
-        edited_at: None,
         by,
-        is_shared: Since(false),
+        ..Default::default()
     };
     let thread = TrashedThread {
         marker,
@@ -74,10 +70,10 @@ pub(super) fn records() -> [(&'static str, Record); 7] {
         deleted_at: at_ms(2),
         deleted_by: Some(Principal::Account(blob(1))),
         kept_until: at_ms(3),
-        reply_to: Since(None),
+        reply_to: None,
     };
     let single_reply = TrashedThread {
-        reply_to: Since(Some(marker_id(1))),
+        reply_to: Some(marker_id(1)),
         ..thread.clone()
     };
     let subclip = TrashedClip {
@@ -100,30 +96,30 @@ pub(super) fn records() -> [(&'static str, Record); 7] {
         project: project_id(),
         video: None,
         seal: blob(2),
-        is_of_project: Since(true),
+        is_of_project: true,
     };
     [
         (
             "trashed_thread",
-            Record::TrashedItem(Only(ItemRecord::Thread(Box::new(thread)))),
+            Record::TrashedItem(ItemRecord::Thread(Box::new(thread))),
         ),
         (
             "trashed_reply",
-            Record::TrashedItem(Only(ItemRecord::Reply(reply))),
+            Record::TrashedItem(ItemRecord::Reply(reply)),
         ),
         (
             "trashed_single_reply",
-            Record::TrashedItem(Only(ItemRecord::Thread(Box::new(single_reply)))),
+            Record::TrashedItem(ItemRecord::Thread(Box::new(single_reply))),
         ),
         (
             "trashed_clip",
-            Record::TrashedItem(Only(ItemRecord::Clip(Only(Box::new(subclip))))),
+            Record::TrashedItem(ItemRecord::Clip(Box::new(subclip))),
         ),
-        ("moved", Record::Moved(Only(moved))),
+        ("moved", Record::Moved(moved)),
         (
             "was_sealed",
-            Record::People(Only(UserRecord::WasSealed(Only(project_id())))),
+            Record::People(UserRecord::WasSealed(project_id())),
         ),
-        ("entry_of_project", Record::History(Only(entry))),
+        ("entry_of_project", Record::History(entry)),
     ]
 }

@@ -7,7 +7,6 @@ use catalog::sequence::pack::{Pack, PackState};
 use catalog::sequence::update::Update;
 use catalog::sequence::{Contents, Origin, SequenceCommand};
 use catalog::snapshot::Record;
-use protocol::format_level::{Only, Since};
 use protocol::id::{NodeId, ProjectId};
 use protocol::job::Unit;
 use protocol::media::FrameRate;
@@ -114,8 +113,8 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     }
     let video = (**world.catalog.video(video_id(3)).expect("opened")).clone();
     let mut pack = video.clone();
-    *pack.sequence = None;
-    *pack.pack = Some(Box::new(Pack {
+    pack.sequence = None;
+    pack.pack = Some(Box::new(Pack {
         sequence: video.id,
         number: 2,
         state: PackState::Merged {
@@ -123,10 +122,10 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         },
     }));
     let mut with_fields = video.clone();
-    *with_fields.fields = [("shot".to_owned(), "sh010".to_owned())].into();
+    with_fields.fields = [("shot".to_owned(), "sh010".to_owned())].into();
     with_fields.annotation.rating = 4;
     with_fields.annotation.description.push_str("Pier");
-    let defaults = Only((ProjectId::LIBRARY, settings()));
+    let defaults = (ProjectId::LIBRARY, settings());
     let mut records = vec![
         ("video_sequence", Record::Video(video)),
         ("video_pack", Record::Video(pack)),
@@ -135,13 +134,13 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     ];
     for (_, record) in super::records() {
         if let Record::Generation(generation) = record {
-            let update = Since(Some(Box::new(Update {
+            let update = Some(Box::new(Update {
                 probe: header_probe_of_size(1001, 1920, 1080),
                 changed: vec![range(3, 4)],
                 base: Some(super::generation_id()),
                 inherited: [Unit::Stills].into(),
                 is_forced: false,
-            })));
+            }));
             let generation = Generation {
                 update,
                 ..generation

@@ -6,7 +6,6 @@ use catalog::editing::stringout::render::{Audio, AudioInput, Content, Recipe};
 use catalog::editing::stringout::timeline::TimelineId;
 use catalog::editing::stringout::{Item, Stringout, StringoutCommand, Trashed};
 use catalog::snapshot::Record;
-use protocol::format_level::{Only, Since};
 use protocol::id::{ProjectId, StringoutId};
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::stringout::{Conform, Format, Piece};
@@ -81,7 +80,7 @@ pub(super) fn commands() -> [Command; 8] {
         StringoutCommand::Advance(TimelineId::Subclip(clip_id(1))),
         StringoutCommand::Prune(vec![super::generation_id()]),
     ]
-    .map(|command| Command::Stringout(Only(command)))
+    .map(|command| Command::Stringout(command))
 }
 
 pub(super) fn records() -> Vec<(&'static str, Record)> {
@@ -132,11 +131,11 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 _ => None,
             });
         let (mut generation, key) = (found.expect("a sample"), blob(1));
-        generation.stringout = Since(Some(Box::new(Recipe { key, content })));
+        generation.stringout = Some(Box::new(Recipe { key, content }));
         Record::Generation(generation)
     };
     vec![
-        ("stringout", Record::Stringout(Only(stringout))),
+        ("stringout", Record::Stringout(stringout)),
         ("stringout_piece", generation(piece)),
         ("stringout_audio", generation(audio)),
     ]

@@ -4,7 +4,6 @@ use catalog::Command;
 use catalog::expectation::{Expectation, Subject};
 use catalog::snapshot::Record;
 use catalog::transaction::{Chunk, TransactionCommand};
-use protocol::format_level::Only;
 use testkit::world::{at_ms, blob, clip_id};
 
 fn chunk() -> Chunk {
@@ -28,13 +27,13 @@ pub(super) fn commands() -> [Command; 4] {
         TransactionCommand::Stage(chunk()).into(),
         TransactionCommand::Commit(chunk()).into(),
         TransactionCommand::Discard(blob(1)).into(),
-        Command::Expect(Only(Expectation {
+        Command::Expect(Expectation {
             subject: Subject::Frames(clip_id(1)),
             value: "5-10".to_owned(),
-        })),
+        }),
     ]
 }
 
 pub(super) fn records() -> [(&'static str, Record); 1] {
-    [("staged", Record::Staged(Only((at_ms(1), chunk()))))]
+    [("staged", Record::Staged(at_ms(1), chunk()))]
 }

@@ -9,7 +9,6 @@ use catalog::snapshot::Record;
 use catalog::upload::link::{
     ChangeUploadLink, CreateUploadLink, UploadLink, UploadLinkCommand, link_account,
 };
-use protocol::format_level::{Only, Since};
 use protocol::id::UploadLinkId;
 use testkit::world::at_ms;
 
@@ -28,7 +27,7 @@ pub(super) fn name(command: &UploadLinkCommand) -> &'static str {
 }
 
 pub(super) fn commands() -> [Command; 4] {
-    let link = |command| AccessCommand::UploadLink(Only(command));
+    let link = |command| AccessCommand::UploadLink(command);
     [
         link(UploadLinkCommand::Create(Box::new(CreateUploadLink {
             id: id(),
@@ -48,10 +47,10 @@ pub(super) fn commands() -> [Command; 4] {
             is_disabled: Some(true),
         }))),
         link(UploadLinkCommand::Delete(id())),
-        AccessCommand::SetBranding(Only(SetBranding {
+        AccessCommand::SetBranding(SetBranding {
             studio: Some("Studio 名".to_owned()),
             logo: Some(vec![0xff, 0xd8, 0xff]),
-        })),
+        }),
     ]
     .map(Command::Access)
 }
@@ -76,17 +75,17 @@ pub(super) fn records() -> [(&'static str, Record); 2] {
         quota_bytes: Some(link.limit_bytes),
         used_bytes: 9,
         created_at: at_ms(0),
-        previous: Since(None),
-        person: Since(None),
-        scope: Since(None),
-        upload_link: Since(Some(Box::new(link))),
+        previous: None,
+        person: None,
+        scope: None,
+        upload_link: Some(Box::new(link)),
     };
-    let branding = UserRecord::Branding(Only(Branding {
+    let branding = UserRecord::Branding(Branding {
         studio: "Studio 名".to_owned(),
         logo: vec![0xff, 0xd8, 0xff],
-    }));
+    });
     [
         ("upload_link", Record::ApiToken(account)),
-        ("branding", Record::People(Only(branding))),
+        ("branding", Record::People(branding)),
     ]
 }

@@ -10,7 +10,6 @@ use catalog::notify::webhook::{
 use catalog::notify::{NotifyCommand, NotifyRecord};
 use catalog::playback::Secret;
 use catalog::snapshot::Record;
-use protocol::format_level::Only;
 use protocol::id::{MessageId, ShareId, WebhookId};
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};
@@ -76,7 +75,7 @@ pub(super) fn commands() -> Vec<Command> {
     ];
     commands
         .into_iter()
-        .map(|command| Command::Notify(Only(command)))
+        .map(|command| Command::Notify(command))
         .collect()
 }
 
@@ -184,6 +183,6 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     ];
     records
         .into_iter()
-        .map(|(name, record)| (name, Record::Notify(Only(record))))
+        .map(|(name, record)| (name, Record::Notify(record)))
         .collect()
 }

@@ -7,7 +7,6 @@ use catalog::render::job::{Job, Kind, State};
 use catalog::sequence::command::{OpenSequence, SetFrames};
 use catalog::sequence::{Contents, Origin, SequenceCommand};
 use catalog::{Catalog, Command};
-use protocol::format_level::Only;
 use protocol::id::{NodeId, VideoId};
 use protocol::media::probe::VideoTrack;
 use protocol::sequence::Settings;
@@ -49,7 +48,7 @@ impl Studio {
             }
         }
         for due in before.due_rule_applications() {
-            self.attempt(Command::Rule(Only(RuleCommand::Apply(due))));
+            self.attempt(Command::Rule(RuleCommand::Apply(due)));
         }
         self.complete_uploads();
         // Some jobs keep waiting, for other nodes and for viewers who ask for a segment.

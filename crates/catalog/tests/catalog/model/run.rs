@@ -15,7 +15,7 @@ use catalog::sequence::SequenceCommand;
 use catalog::transaction::Transaction;
 use catalog::upload::link::{is_link_account, link_account};
 use catalog::{Catalog, Command, Rejection, Reply};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{GuestId, ProjectId};
 use protocol::time::Span;
 use testkit::world::{at_ms, clip_id};
@@ -187,9 +187,9 @@ impl<'a> Run<'a> {
         let is_of_node =
             source != Source::Client || (is_purge(command) && self.studio.rng.one_in(3));
         let reply = self.apply((!is_of_node).then_some(caller), command);
-        if let (Command::Sequence(Only(SequenceCommand::Open(open))), Ok(_)) = (command, reply) {
+        if let (Command::Sequence(SequenceCommand::Open(open)), Ok(_)) = (command, reply) {
             let mut pack = self.studio.generator(caller).upload();
-            *pack.sequence = Some(open.video);
+            pack.sequence = Some(open.video);
             drop(self.apply(Some(caller), &Command::OpenUpload(pack)));
         }
     }
@@ -204,7 +204,7 @@ impl<'a> Run<'a> {
         // This part is too large for one chunk. It has no effect, because its subclip doesn't exist.
         parts.extend(self.studio.rng.maybe(4, |_| {
             let (subject, value) = (Subject::Frames(clip_id(0)), "0".repeat(70_000));
-            Command::Expect(Only(Expectation { subject, value }))
+            Command::Expect(Expectation { subject, value })
         }));
         let salt = self.studio.rng.fresh().to_le_bytes();
         let Ok(transaction) = Transaction::new(self.studio.catalog.level(), &salt, &parts) else {
@@ -299,7 +299,7 @@ fn situations(step: &Step<'_>) -> Vec<Situation> {
             Situation::SharedSubclipChangeRefused
         }
         (
-            Some(Command::People(Only(UserCommand::RemoveProject { .. }))),
+            Some(Command::People(UserCommand::RemoveProject { .. })),
             Err(Rejection::WrongState { state, .. }),
         ) if state.contains("string-outs") => Situation::ProjectWithStringoutsKept,
         (Some(Command::Review(ReviewCommand::CreateMarker(_))), Ok(_)) if is_by_guest => {
@@ -332,7 +332,7 @@ fn is_held(pair: &SyncedSound) -> bool {
 
 /// Whether a command was refused because it would change a review link.
 fn is_for_guests(reply: &Result<Reply, Rejection>) -> bool {
-    matches!(reply, Err(Rejection::Denied(Only(why))) if why.contains("what guests get"))
+    matches!(reply, Err(Rejection::Denied(why)) if why.contains("what guests get"))
 }
 
 const fn is_upload(command: &Command) -> bool {
@@ -345,13 +345,11 @@ const fn is_upload(command: &Command) -> bool {
 const fn is_purge(command: &Command) -> bool {
     matches!(
         command,
-        Command::Trash(Only(
+        Command::Trash(
             TrashCommand::Delete { .. }
                 | TrashCommand::DeleteThread(_)
                 | TrashCommand::DeleteClip(_)
-        )) | Command::Stringout(Only(catalog::editing::stringout::StringoutCommand::Purge(
-            _
-        )))
+        ) | Command::Stringout(catalog::editing::stringout::StringoutCommand::Purge(_))
     )
 }
 
@@ -365,11 +363,9 @@ fn is_risky(sample: &Command) -> bool {
             | Command::ChangeClip(_)
             | Command::DeleteClip { .. }
             | Command::Stringout(_)
-            | Command::Sequence(Only(SequenceCommand::Open(_)))
-            | Command::Share(Only(ShareCommand::Change(_)))
-            | Command::People(Only(
-                UserCommand::MoveVideos(_) | UserCommand::ChangeProject(_)
-            ))
+            | Command::Sequence(SequenceCommand::Open(_))
+            | Command::Share(ShareCommand::Change(_))
+            | Command::People(UserCommand::MoveVideos(_) | UserCommand::ChangeProject(_))
             | Command::Review(
                 ReviewCommand::CreateMarker(_)
                     | ReviewCommand::CreateComment(_)

@@ -17,7 +17,7 @@ use catalog::sequence::SequenceCommand;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::link::{CreateUploadLink, UploadLinkCommand};
 use catalog::{Catalog, Command, Rejection, Reply, Stamp};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{StringoutId, UploadLinkId, VideoId};
 use protocol::media::FrameRange;
 use protocol::review_link::Download;
@@ -133,7 +133,7 @@ impl Studio {
     }
 
     pub(crate) fn people(&mut self, command: UserCommand) {
-        self.must(None, Command::People(Only(command)));
+        self.must(None, Command::People(command));
     }
 
     /// Advances the catalogue's time by `span`.
@@ -141,7 +141,7 @@ impl Studio {
         self.now = self.now + span;
         self.must(
             None,
-            Command::AuditCommand(Only(AuditCommand::Archived { last: 0 })),
+            Command::AuditCommand(AuditCommand::Archived { last: 0 }),
         );
     }
 
@@ -235,22 +235,25 @@ impl Studio {
     fn share_selections(&mut self, number: u64) -> VideoId {
         let [video, latest] = [None; 2].map(|path| self.upload(number, path));
         let (by, bin) = (Some(user(EDITOR, number)), bin_id(number));
-        let (name, parent) = (self.rng.name(), Since(None));
+        let (name, parent) = (self.rng.name(), None);
         let label = SetLabels {
             videos: vec![video],
-            add_tags: Vec::new(),
-            remove_tags: Vec::new(),
             add_bins: vec![bin],
-            remove_bins: Vec::new(),
+            ..Default::default()
         };
         let clip = CreateClip {
             clip: clip_id(number),
             video: latest,
             name: self.rng.name(),
             frames: FrameRange { start: 5, end: 10 },
-            mode: Mode::default(),
+            ..Default::default()
         };
-        let create = ReviewCommand::CreateBin(CreateBin { bin, name, parent });
+        let create = ReviewCommand::CreateBin(CreateBin {
+            bin,
+            name,
+            parent,
+            ..Default::default()
+        });
         self.must(by, Command::Review(create));
         self.must(by, Command::Review(ReviewCommand::Label(label)));
         self.must(by, Command::CreateClip(clip));
@@ -292,7 +295,7 @@ impl Studio {
         let shot = open.video;
         self.must(Some(by), SequenceCommand::Open(Box::new(open)).into());
         let mut pack = self.generator(by).upload();
-        *pack.sequence = Some(shot);
+        pack.sequence = Some(shot);
         self.must(Some(by), Command::OpenUpload(pack));
         self.share(number, vec![ShareItem::NewestOf(shot)], None);
         let create = UploadLinkCommand::Create(Box::new(CreateUploadLink {
@@ -304,7 +307,7 @@ impl Studio {
             expires_at: at_ms(0) + days(90),
             limit_bytes: 1000,
         }));
-        let create = Command::Access(AccessCommand::UploadLink(Only(create)));
+        let create = Command::Access(AccessCommand::UploadLink(create));
         self.must(Some(user(MANAGER, number)), create);
     }
 
@@ -316,15 +319,15 @@ impl Studio {
             name,
             edits,
         };
-        self.must(Some(by), Command::Stringout(Only(create)));
+        self.must(Some(by), Command::Stringout(create));
         stringout
     }
 
     /// Creates a review link that offers every download.
     fn share(&mut self, number: u64, items: Vec<ShareItem>, options: Option<ShareOptions>) {
         let mut link = new_share(self.rng.fresh(), items, Download::ALL.into());
-        *link.options = options.unwrap_or_default();
-        let create = Command::Share(Only(ShareCommand::Create(Box::new(link))));
+        link.options = options.unwrap_or_default();
+        let create = Command::Share(ShareCommand::Create(Box::new(link)));
         self.must(Some(user(MANAGER, number)), create);
     }
 }
@@ -346,8 +349,8 @@ fn machine(in_project: u64) -> Actor {
 /// A path on the card of the project `number`.
 pub(super) fn place(number: u64, path: &str) -> Place {
     Place {
-        files: Since(None),
-        expected: Since::default(),
+        files: None,
+        expected: Default::default(),
         card: card_id(number),
         name: "card".to_owned(),
         path: path.to_owned(),

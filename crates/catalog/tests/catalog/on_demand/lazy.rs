@@ -9,7 +9,6 @@ use catalog::render::scheduler::estimate;
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command, Reply};
 use protocol::failure::FailureClass;
-use protocol::format_level::Only;
 use protocol::job::Unit;
 use protocol::media::{Lazy, Rendition};
 use testkit::world::video_id;
@@ -32,7 +31,7 @@ fn only_the_smallest_rendition_is_planned_in_longer_pieces() {
     };
     assert_eq!((bytes(&lazy), bytes(&full)), (400_000, 4_300_000));
     let uploaded = Farm::with(1, Lazy::InPlace, ten_minutes());
-    assert!(!*uploaded.parent().is_lazy);
+    assert!(!uploaded.parent().is_lazy);
 }
 
 #[test]
@@ -63,7 +62,7 @@ fn a_ready_video_renders_on_demand_after_its_jobs_were_pruned() {
 #[test]
 fn all_renditions_are_rendered_while_the_video_keeps_playing() {
     let mut farm = Farm::with(1, Lazy::Always, ten_minutes());
-    let all = || Command::Delivery(DeliveryCommand::RenderAllRenditions(Only(video_id(1))));
+    let all = || Command::Delivery(DeliveryCommand::RenderAllRenditions(video_id(1)));
     let video = |farm: &Farm| (**farm.catalog().video(video_id(1)).unwrap()).clone();
     assert!(farm.apply(all()).is_err());
     farm.publish(farm.parent);

@@ -10,7 +10,6 @@ use catalog::snapshot::Record;
 use catalog::{Catalog, Command, Rejection, Reply, invariant};
 use proptest::prelude::*;
 use protocol::failure::FailureClass;
-use protocol::format_level::Only;
 use protocol::id::{GenerationId, NodeId};
 use protocol::media::Lazy;
 use testkit::world::{at_ms, probe, some_command, video_id};
@@ -88,10 +87,10 @@ fn a_cancelled_or_trashed_video_is_not_rendered_on_demand() {
     farm.must(Command::RetryJob { job });
 
     let video = video_id(1);
-    farm.must(Command::Trash(Only(TrashCommand::Put { video })));
+    farm.must(Command::Trash(TrashCommand::Put { video }));
     assert!(farm.send(farm.request(1, TOP, 7, 0)).is_err());
     assert_eq!(farm.catalog().generations_in(Stage::Retired).count(), 2);
-    farm.must(Command::Trash(Only(TrashCommand::Restore { video })));
+    farm.must(Command::Trash(TrashCommand::Restore { video }));
     farm.load(1, TOP, 7, 0);
     assert_eq!(farm.renders(TOP), [(7, 7)]);
     farm.world.assert_invariants();
@@ -132,7 +131,7 @@ fn the_oldest_render_is_evicted_from_a_full_cache() {
             created_at: at_ms(farm.now_ms),
             ..(*oldest).clone()
         };
-        other.source.0.as_mut().unwrap().segments = segment..segment + 1;
+        other.source.as_mut().unwrap().segments = segment..segment + 1;
         Record::Generation(other)
     });
     let records: Vec<Record> = farm.catalog().records().chain(others).collect();
@@ -164,10 +163,10 @@ proptest! {
                         abandoned: vec![u32::from(twist % 20)],
                         ..farm.request((pick % 3).into(), stream, (pick % 22).into(), twist % 11)
                     };
-                    Command::Delivery(DeliveryCommand::RequestSegment(Only(request)))
+                    Command::Delivery(DeliveryCommand::RequestSegment(request))
                 }
                 2 if twist < 30 => {
-                    Command::Delivery(DeliveryCommand::RenderAllRenditions(Only(video_id(1))))
+                    Command::Delivery(DeliveryCommand::RenderAllRenditions(video_id(1)))
                 }
                 // Trash, the life cycle of jobs, and publishing.
                 _ => some_command(farm.catalog(), at_ms(farm.now_ms), 4 + verb / 16, pick, twist),

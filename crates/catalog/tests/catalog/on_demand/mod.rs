@@ -18,7 +18,7 @@ use catalog::render::scheduler::{Decision, View, plan};
 use catalog::{Catalog, Command, Rejection, Reply};
 use protocol::cluster::node_status::StatusReport;
 use protocol::failure::FailureClass;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId};
 use protocol::media::Lazy;
 use protocol::media::probe::Probe;
@@ -51,7 +51,7 @@ impl Farm {
             log: Vec::new(),
         };
         let mut settings = world.catalog.settings().clone();
-        *settings.ladder.lazy = lazy;
+        settings.ladder.lazy = lazy;
         let announcements = (1..=nodes).map(|id| Command::AnnounceNode {
             node: Box::new(node(id)),
         });
@@ -102,9 +102,7 @@ impl Farm {
     /// Applies a request, and checks that `request_changes` doesn't hide a change.
     fn send(&mut self, request: RequestSegment) -> Result<Reply, Rejection> {
         let changes = self.catalog().request_changes(&request);
-        let reply = self.apply(Command::Delivery(DeliveryCommand::RequestSegment(Only(
-            request,
-        ))));
+        let reply = self.apply(Command::Delivery(DeliveryCommand::RequestSegment(request)));
         assert!(changes || reply == Ok(Reply::Already), "{reply:?}");
         reply
     }

@@ -159,6 +159,6 @@ fn requests_for_what_does_not_exist_are_refused() {
         ));
     }
     let mut unseekable = Farm::with(1, Lazy::Always, probe(1920, 1080, 15_000, true));
-    assert!(!*unseekable.parent().is_lazy);
+    assert!(!unseekable.parent().is_lazy);
     assert!(unseekable.send(unseekable.request(1, TOP, 0, 0)).is_err());
 }

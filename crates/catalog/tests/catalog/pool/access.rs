@@ -11,7 +11,7 @@ use catalog::render::job::Work;
 use catalog::review::ReviewCommand;
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
@@ -49,9 +49,7 @@ fn a_worker_is_sent_only_its_own_jobs() {
     farm.must(Command::Review(ReviewCommand::Label(SetLabels {
         videos: vec![video_id(1)],
         add_tags: vec!["Unannounced sequel".to_owned()],
-        remove_tags: Vec::new(),
-        add_bins: Vec::new(),
-        remove_bins: Vec::new(),
+        ..Default::default()
     })));
     farm.must(limit(&[project(1), project(2)]));
     assert!(farm.readable(worker).is_empty());
@@ -119,18 +117,15 @@ fn a_synced_recording_needs_its_own_project_to_allow_the_pool() {
     let (piece, worker, video) = (farm.piece(1, 1), farm.admit(1), video_id(1));
     farm.piece(2, 2);
     farm.must(seal(2, &[]));
-    farm.insert(Record::SyncedSound(Only(AudioSyncRecord::Pair(
-        SyncedSound {
-            video,
-            recording: video_id(2),
-            start_ns: 0,
-            found_by: FoundBy::Timecode,
-            state: SyncState::Right,
-            is_used: true,
-            is_automatic: Since(false),
-            conflict: Since(None),
-        },
-    ))));
+    farm.insert(Record::SyncedSound(AudioSyncRecord::Pair(SyncedSound {
+        video,
+        recording: video_id(2),
+        start_ns: 0,
+        found_by: FoundBy::Timecode,
+        state: SyncState::Right,
+        is_used: true,
+        ..Default::default()
+    })));
     // A piece doesn't read the recording.
     farm.must(farm.assign(piece, worker));
     assert_eq!(farm.readable(worker), [1]);
@@ -142,6 +137,7 @@ fn a_synced_recording_needs_its_own_project_to_allow_the_pool() {
         name: "Take".to_owned(),
         frames: FrameRange { start: 0, end: 10 },
         mode: Mode::Encode,
+        ..Default::default()
     }));
     farm.must(Command::RenderClip { clip: clip_id(1) });
     let clip = farm.queued(1, Work::Clip);
@@ -161,7 +157,7 @@ fn a_worker_reads_the_camera_proxy_instead_of_the_raw_file() {
     let (job, worker) = (farm.upload(1, 1), farm.admit(1));
     farm.upload(2, 2);
     farm.insert(Record::Video(Video {
-        shown_from: Since(Some(video_id(2))),
+        shown_from: Some(video_id(2)),
         ..Video::clone(farm.catalog.video(video_id(1)).unwrap())
     }));
     farm.must(farm.assign(job, worker));

@@ -5,7 +5,6 @@ use catalog::command::DuplicateJob;
 use catalog::render::job::{Placement, SpeedBasis, State};
 use catalog::{Command, Reply};
 use protocol::cluster::throughput::Processor;
-use protocol::format_level::Only;
 use protocol::id::{JobId, NodeId};
 use testkit::world::at_ms;
 
@@ -17,7 +16,7 @@ fn race() -> (Farm, JobId, NodeId) {
     let (job, worker) = (farm.piece(1, 1), farm.admit(1));
     farm.must(farm.assign(job, VOTER));
     farm.now = at_ms(5000);
-    farm.must(Command::DuplicateJob(Only(DuplicateJob {
+    farm.must(Command::DuplicateJob(DuplicateJob {
         job,
         epoch: 1,
         node: worker,
@@ -28,7 +27,7 @@ fn race() -> (Farm, JobId, NodeId) {
             estimate_ms: 1000,
             runner_up: None,
         }),
-    })));
+    }));
     (farm, job, worker)
 }
 

@@ -23,7 +23,7 @@ use catalog::request_dedup::{RequestId, SessionId};
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Rejection, Reply, Request, Stamp, invariant};
 use protocol::failure::FailureClass;
-use protocol::format_level::{FormatLevel, FormatLevels, Only, Since};
+use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::{JobId, NodeId, ProjectId};
 use protocol::job::Progress;
 use protocol::role::AccessLevel;
@@ -131,7 +131,7 @@ impl Farm {
             filename: format!("{number}.mov"),
             size_bytes: 1,
             node: VOTER,
-            sequence: Since(None),
+            ..Default::default()
         });
         let by = Caller::Node.in_project(VOTER, project(in_project)).by();
         self.apply_by(by, open).expect("new");
@@ -180,13 +180,13 @@ impl Farm {
     }
 
     fn duplicate(&self, job: JobId, node: NodeId) -> Command {
-        Command::DuplicateJob(Only(DuplicateJob {
+        Command::DuplicateJob(DuplicateJob {
             job,
             epoch: self.job(job).epoch,
             node,
             lease_until: self.now + LEASE,
             placement: None,
-        }))
+        })
     }
 
     fn renew(&self, job: JobId, node: NodeId, lease: Span) -> Command {
@@ -240,17 +240,18 @@ impl Farm {
             job,
             epoch: self.job(job).epoch,
             reason: "test".to_owned(),
-            node: Since(node),
+            node,
+            ..Default::default()
         })
     }
 }
 
 fn pool(command: PoolCommand) -> Command {
-    Command::Pool(Only(command))
+    Command::Pool(command)
 }
 
 fn people(command: UserCommand) -> Command {
-    Command::People(Only(command))
+    Command::People(command)
 }
 
 fn announce(node: Node) -> Command {
@@ -296,7 +297,7 @@ fn seal(number: u64, pools: &[&str]) -> Command {
     people(UserCommand::ChangeProject(ChangeProject {
         project: project(number),
         is_sealed: Some(true),
-        pools: Since(Some(pools.iter().copied().map(str::to_owned).collect())),
+        pools: Some(pools.iter().copied().map(str::to_owned).collect()),
         ..ChangeProject::default()
     }))
 }
@@ -331,7 +332,7 @@ fn request(node: NodeId, number: u64, command: Command) -> Request {
             answered_below: number,
         }),
         once: None,
-        by: Since(None),
+        by: None,
         command,
     }
 }
@@ -443,7 +444,7 @@ fn administrators_manage_pools_and_a_sealed_project_sees_their_changes() {
         },
         PoolCommand::RemovePool { pool: pool() },
     ] {
-        farm.apply_by(admin, Command::Pool(Only(command))).unwrap();
+        farm.apply_by(admin, Command::Pool(command)).unwrap();
     }
     let entries = farm.catalog.audit_entries_after(before);
     let entries: Vec<_> = entries

@@ -8,7 +8,6 @@ use catalog::render::job::Work;
 use catalog::sequence::command::{OpenSequence, SetFrames};
 use catalog::sequence::{Contents, Origin, SequenceCommand};
 use catalog::{Catalog, Command};
-use protocol::format_level::Only;
 use protocol::id::{NodeId, VideoId};
 use protocol::sequence::Settings;
 use testkit::world::{blob, video_id};
@@ -84,11 +83,11 @@ fn a_worker_finds_and_reads_the_packs_and_the_lut_of_its_sequence() {
 fn a_worker_finds_the_nodes_that_mount_its_sequence() {
     let mut farm = Farm::new();
     let storage = "farm".to_owned();
-    farm.must(Command::InPlace(Only(InPlaceCommand::Mount(Mount {
+    farm.must(Command::InPlace(InPlaceCommand::Mount(Mount {
         folder: storage.clone(),
         node: LEARNER,
         is_mounted: true,
-    }))));
+    })));
     let open = SequenceCommand::Open(Box::new(OpenSequence {
         video: video_id(1),
         pattern: pattern("sh010"),

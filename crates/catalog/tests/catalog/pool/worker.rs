@@ -7,7 +7,7 @@ use catalog::command::AssignJob;
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::State;
 use catalog::{Command, Reply, invariant};
-use protocol::format_level::{FormatLevels, Only, Since};
+use protocol::format_level::FormatLevels;
 use protocol::id::NodeId;
 use protocol::time::Span;
 use testkit::world::{at_ms, blob, bytes_of, node, video_id};
@@ -82,7 +82,7 @@ fn pool_workers_take_no_room_id_or_name_from_permanent_nodes() {
         name: farm.catalog.members().last().unwrap().name.clone(),
         site: String::new(),
         address: String::new(),
-        levels: Since(FormatLevels::OWN),
+        levels: FormatLevels::OWN,
     }));
     assert_eq!(admitted(farm.apply(join)), NodeId(3));
 }
@@ -216,9 +216,9 @@ fn a_video_from_the_trash_has_no_job_on_a_removed_worker() {
     let mut farm = Farm::new();
     let (job, worker, video) = (farm.piece(1, 1), farm.admit(1), video_id(1));
     farm.must(farm.assign(job, worker));
-    farm.must(Command::Trash(Only(TrashCommand::Put { video })));
+    farm.must(Command::Trash(TrashCommand::Put { video }));
     farm.must(remove(worker, Departure::Left));
-    farm.must(Command::Trash(Only(TrashCommand::Restore { video })));
+    farm.must(Command::Trash(TrashCommand::Restore { video }));
     assert_eq!(farm.job(job).state, State::Waiting);
 }
 

@@ -2,7 +2,6 @@
 
 use catalog::editing::colour_transform::{Look, SetLook, TransformScope};
 use catalog::{Command, Rejection, Reply};
-use protocol::format_level::Only;
 use protocol::id::ProjectId;
 use protocol::media::probe::Probe;
 use testkit::world::{World, add, at_ms, blob, complete, finish_probe, node, probe, video_id};
@@ -27,7 +26,7 @@ impl Library {
     }
 
     fn set(&mut self, of: TransformScope, look: Option<Look>) -> Result<Reply, Rejection> {
-        let command = Command::SetLook(Only(SetLook { of, look }));
+        let command = Command::SetLook(SetLook { of, look });
         let reply = self.0.apply(at_ms(2000), command).reply;
         self.0.assert_invariants();
         reply

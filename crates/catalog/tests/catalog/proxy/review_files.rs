@@ -4,7 +4,7 @@ use catalog::cluster::format_level::RaiseLevel;
 use catalog::command::{Command, RenameVideo};
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::{Rejection, Reply};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
 use protocol::preset::overlays::{Logo, Position};
 use protocol::preset::{EditCodec, Overlays, Preset};
@@ -27,7 +27,7 @@ fn raise_to_level_3(world: &mut World) {
     apply(world, Command::AnnounceNode { node }).expect("new");
     for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
         let nodes = [NodeId(1)].into();
-        apply(world, Command::RaiseLevel(Only(RaiseLevel { to, nodes }))).expect("the next one");
+        apply(world, Command::RaiseLevel(RaiseLevel { to, nodes })).expect("the next one");
     }
 }
 
@@ -73,7 +73,7 @@ fn a_logo_is_kept_while_a_preset_uses_it() {
         preset: preset.clone(),
     };
     assert!(change(&mut world, without_file.clone()).is_err());
-    let save = |parts| ProxyCommand::SavePresetWithLogo(Only(parts));
+    let save = |parts| ProxyCommand::SavePresetWithLogo(parts);
     assert!(change(&mut world, save((preset.clone(), with_logo("a", 2).1))).is_err());
     change(&mut world, save((preset, png.clone()))).unwrap();
     assert_eq!(change(&mut world, without_file), Ok(Reply::Already));

@@ -9,7 +9,6 @@ use catalog::library::tags::SetLabels;
 use catalog::render::job::{Job, Kind};
 use catalog::review::ReviewCommand;
 use catalog::{Rejection, Reply};
-use protocol::format_level::Only;
 use protocol::id::RuleId;
 use protocol::job::{Priority, Unit};
 use testkit::world::{
@@ -60,7 +59,7 @@ impl Library {
 
     fn put(&mut self, rule: PutRule) {
         let put = RuleCommand::Put(Box::new(rule));
-        let put = self.apply(Command::Rule(Only(put)));
+        let put = self.apply(Command::Rule(put));
         put.expect("a sound rule");
     }
 
@@ -84,7 +83,7 @@ impl Library {
                 return commands;
             }
             for one in due {
-                let command = Command::Rule(Only(RuleCommand::Apply(one)));
+                let command = Command::Rule(RuleCommand::Apply(one));
                 assert_eq!(self.apply(command), Ok(Reply::Done));
                 commands += 1;
             }
@@ -194,9 +193,7 @@ fn another_preset_makes_everything_again_and_deletes_the_old_files_at_last() {
     let label = ReviewCommand::Label(SetLabels {
         videos: vec![video_id(2)],
         add_tags: vec!["VFX".to_owned()],
-        remove_tags: Vec::new(),
-        add_bins: Vec::new(),
-        remove_bins: Vec::new(),
+        ..Default::default()
     });
     library.apply(Command::Review(label)).unwrap();
     library.settle();

@@ -16,28 +16,22 @@ fn carried(from: u64, to: u64, notes: &[(u64, u64, Option<u64>)]) -> Command {
         }),
         is_sure: false,
     };
-    Command::Review(ReviewCommand::CarryComments(Only(CarryComments {
+    Command::Review(ReviewCommand::CarryComments(CarryComments {
         from: video_id(from),
         to: video_id(to),
         notes: notes.iter().map(note).collect(),
-    })))
+    }))
 }
 
 fn apart(video: u64) -> Command {
-    let video = Only(video_id(video));
+    let video = video_id(video);
     Command::Review(ReviewCommand::RemoveVersion { video })
 }
 
 fn changed_marker(number: u64) -> ChangeMarker {
     ChangeMarker {
         marker: marker_id(number),
-        frames: None,
-        colour: None,
-        text: None,
-        resolved: None,
-        by: String::new(),
-        previous: Since::default(),
-        is_shared: Since::default(),
+        ..Default::default()
     }
 }
 
@@ -53,20 +47,19 @@ fn reply(number: u64, marker: u64) -> Command {
         comment: CommentId::derived(at_ms(0), number, 44),
         marker: marker_id(marker),
         text: "Yes".to_owned(),
-        author: String::new(),
-        is_shared: Since::default(),
+        ..Default::default()
     }))
 }
 
 fn drawn(marker: u64) -> Command {
-    Command::Review(ReviewCommand::Draw(Only(Draw {
+    Command::Review(ReviewCommand::Draw(Draw {
         stroke: StrokeId::derived(at_ms(0), marker, 45),
         marker: marker_id(marker),
         shape: Shape::Pen,
         colour: Colour::Red,
         width: 9,
         points: vec![Point(1, 2)],
-    })))
+    }))
 }
 
 impl World {

@@ -50,7 +50,7 @@ fn studio(level: FormatLevel) -> World {
     let mut world = World::cinema();
     for to in (2..=level.number()).map(FormatLevel::new) {
         let nodes = [NODE].into();
-        world.must(None, Command::RaiseLevel(Only(RaiseLevel { to, nodes })));
+        world.must(None, Command::RaiseLevel(RaiseLevel { to, nodes }));
     }
     world.people(UserCommand::ChangeProject(ChangeProject {
         project: project(1),
@@ -69,22 +69,22 @@ fn studio(level: FormatLevel) -> World {
             video: video_id(1),
             name: "Select".to_owned(),
             frames: FrameRange { start: 5, end: 10 },
-            mode: protocol::subclip::Mode::default(),
+            ..Default::default()
         }),
         Command::Review(ReviewCommand::CreateBin(CreateBin {
             bin: bin_id(1),
             name: "Client".to_owned(),
-            parent: Since(None),
+            ..Default::default()
         })),
         into_bin(3),
-        Command::Stringout(Only(StringoutCommand::Create {
+        Command::Stringout(StringoutCommand::Create {
             stringout: StringoutId::LEAST,
             name: "Selects".to_owned(),
             edits: vec![Edit::Add {
                 items: vec![item],
                 before: None,
             }],
-        })),
+        }),
     ] {
         world.must(Some(editor()), command);
     }
@@ -94,17 +94,15 @@ fn studio(level: FormatLevel) -> World {
 fn into_bin(video: u64) -> Command {
     Command::Review(ReviewCommand::Label(SetLabels {
         videos: vec![video_id(video)],
-        add_tags: Vec::new(),
-        remove_tags: Vec::new(),
         add_bins: vec![bin_id(1)],
-        remove_bins: Vec::new(),
+        ..Default::default()
     }))
 }
 
 fn link(items: Vec<ShareItem>, options: ShareOptions) -> Command {
     let mut command = share(1, items);
-    if let Command::Share(Only(ShareCommand::Create(new))) = &mut command {
-        *new.options = options;
+    if let Command::Share(ShareCommand::Create(new)) = &mut command {
+        new.options = options;
     }
     command
 }
@@ -152,7 +150,7 @@ impl World {
             filename: name.to_owned(),
             size_bytes: 1,
             node: NODE,
-            sequence: Since(None),
+            ..Default::default()
         };
         self.must(Some(by), Command::OpenUpload(open));
         let complete = CompleteUpload {
@@ -210,7 +208,7 @@ impl World {
             expires_at: at_ms(1_000_000),
             limit_bytes: 1000,
         }));
-        let create = catalog::access::api_token::AccessCommand::UploadLink(Only(create));
+        let create = catalog::access::api_token::AccessCommand::UploadLink(create);
         self.must(Some(user(MANAGER)), Command::Access(create));
         Actor {
             who: Principal::Account(link_account(id)),
@@ -248,7 +246,7 @@ fn changes() -> Vec<(Command, Command)> {
         video: video_id(1),
         preset: Preset::built_in().remove(0).name,
     }));
-    let trash = Command::Trash(Only(TrashCommand::Put { video: video_id(1) }));
+    let trash = Command::Trash(TrashCommand::Put { video: video_id(1) });
     vec![
         (link(vec![ShareItem::Clip(clip_id(1))], restricted), widen),
         (share(1, vec![ShareItem::Bin(bin_id(1))]), into_bin(4)),
@@ -330,7 +328,7 @@ fn an_unprobed_version_cannot_join_a_shared_stringout() {
         filename: "v2.mov".to_owned(),
         size_bytes: 1,
         node: NODE,
-        sequence: Since(None),
+        ..Default::default()
     };
     world.must(Some(editor()), Command::OpenUpload(open));
     assert!(is_denied(&world.editor(stacked(11, 3))));
@@ -353,7 +351,7 @@ fn audio_from_an_upload_link_waits_for_confirmation() {
         start_ns: None,
         choice: Choice::Use,
     });
-    world.must(Some(editor()), Command::SyncedSound(Only(confirm)));
+    world.must(Some(editor()), Command::SyncedSound(confirm));
     assert_eq!(world.audio(10), Some(video_id(12)));
 }
 
@@ -367,14 +365,14 @@ fn a_waveform_match_waits_only_if_it_would_change_a_link() {
         start_ns: 0,
         found_by: FoundBy::Listening,
         is_sure: true,
-        conflict: Since(None),
+        conflict: None,
     });
     let found = AudioSyncCommand::Found(AudioMatches {
         recording: video_id(11),
         until: video_id(11),
         places: places.to_vec(),
     });
-    world.must(None, Command::SyncedSound(Only(found)));
+    world.must(None, Command::SyncedSound(found));
     assert_eq!([1, 3].map(|it| world.audio(it)), [None, Some(video_id(11))]);
 }
 
@@ -395,7 +393,7 @@ fn a_new_version_reaches_a_link_only_if_its_uploader_can_share() {
 
 fn rule(filter: &[(&str, &str)]) -> Command {
     let filter = filter.iter().map(|it| (it.0.to_owned(), it.1.to_owned()));
-    Command::Rule(Only(RuleCommand::Put(Box::new(PutRule {
+    Command::Rule(RuleCommand::Put(Box::new(PutRule {
         rule: RuleId::LEAST,
         name: "Dailies".to_owned(),
         project: Some(project(1)),
@@ -404,13 +402,13 @@ fn rule(filter: &[(&str, &str)]) -> Command {
         is_on: true,
         is_for_past: true,
         priority: protocol::job::Priority::Low,
-    }))))
+    })))
 }
 
 /// Applies the rule. Returns the numbers of proxies of the videos 1 and 3, and of skipped videos.
 fn apply_rule(world: &mut World) -> ([usize; 2], u64) {
     for due in world.catalog.due_rule_applications() {
-        world.must(None, Command::Rule(Only(RuleCommand::Apply(due))));
+        world.must(None, Command::Rule(RuleCommand::Apply(due)));
     }
     let all = &world.catalog;
     let proxies = [1, 3].map(|it| all.proxies_of_video(video_id(it)).count());

@@ -18,7 +18,6 @@ use catalog::review::review_link::{
 };
 use catalog::review::version::AddVersion;
 use catalog::{Catalog, Command, Rejection, Reply, Stamp};
-use protocol::format_level::{Only, Since};
 use protocol::id::{BinId, GuestId, NodeId, ShareId, StackId, StrokeId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -36,7 +35,7 @@ fn guest_id(number: u64) -> GuestId {
 }
 
 pub(crate) fn share(number: u64, items: Vec<ShareItem>) -> Command {
-    Command::Share(Only(ShareCommand::Create(Box::new(CreateShare {
+    Command::Share(ShareCommand::Create(Box::new(CreateShare {
         share: share_id(number),
         secret: ShareSecret([1; 16]),
         title: format!("Link {number}"),
@@ -45,30 +44,21 @@ pub(crate) fn share(number: u64, items: Vec<ShareItem>) -> Command {
         passphrase: None,
         ends_at: None,
         comments: true,
-        options: Since::default(),
+        options: Default::default(),
         verdicts: true,
         downloads: [Download::Proxy].into(),
-    }))))
+    })))
 }
 
 fn change(number: u64) -> ChangeShare {
     ChangeShare {
         share: share_id(number),
-        title: None,
-        welcome: None,
-        items: None,
-        passphrase: None,
-        ends_at: None,
-        is_ended: None,
-        comments: None,
-        options: Since::default(),
-        verdicts: None,
-        downloads: None,
+        ..Default::default()
     }
 }
 
 fn changed(change: ChangeShare) -> Command {
-    Command::Share(Only(ShareCommand::Change(Box::new(change))))
+    Command::Share(ShareCommand::Change(Box::new(change)))
 }
 
 pub(crate) fn pin(number: u64, video: u64, text: &str) -> Command {
@@ -79,38 +69,32 @@ pub(crate) fn pin(number: u64, video: u64, text: &str) -> Command {
         colour: Colour::Red,
         text: text.to_owned(),
         author: "Client".to_owned(),
-        is_shared: Since::default(),
-        carried: Since::default(),
+        ..Default::default()
     }))
 }
 
 fn reword(number: u64, text: &str) -> Command {
     Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
         marker: marker_id(number),
-        frames: None,
-        colour: None,
         text: Some(text.to_owned()),
-        resolved: None,
-        by: String::new(),
-        previous: Since::default(),
-        is_shared: Since::default(),
+        ..Default::default()
     }))
 }
 
 pub(crate) fn verdict(video: u64, decision: Option<Decision>) -> Command {
-    Command::Review(ReviewCommand::SetApproval(Only(SetApproval {
+    Command::Review(ReviewCommand::SetApproval(SetApproval {
         video: video_id(video),
         name: "Client".to_owned(),
         decision,
-    })))
+    }))
 }
 
 pub(crate) fn stacked(video: u64, onto: u64) -> Command {
-    Command::Review(ReviewCommand::AddVersion(Only(AddVersion {
+    Command::Review(ReviewCommand::AddVersion(AddVersion {
         video: video_id(video),
         onto: video_id(onto),
         stack: StackId::derived(at_ms(0), video * 100 + onto, 42),
-    })))
+    }))
 }
 
 impl World {
@@ -193,7 +177,7 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     assert_eq!(world.guest(1, 1, reword(1, "too dark")), Ok(Reply::Done));
     // A guest's comment is always visible to guests, even if the command marks it as internal.
     let marker = world.catalog.marker(marker_id(1)).expect("the marker");
-    assert!(*marker.is_shared);
+    assert!(marker.is_shared);
     // Guests have no other permissions.
     let rename = Command::RenameVideo(catalog::command::RenameVideo {
         video: video_id(1),
@@ -219,7 +203,7 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     assert!(is_denied(&world.guest(1, 1, approve)));
     assert_eq!(world.shows(1), []);
     // The approval outlives the review link.
-    let delete = Command::Share(Only(ShareCommand::Delete { share: share_id(1) }));
+    let delete = Command::Share(ShareCommand::Delete { share: share_id(1) });
     world.editor(delete).expect("deleted");
     let approvals = world.catalog.verdicts(video_id(1));
     assert_eq!(approvals[0].link.as_deref(), Some("Link 1"));
@@ -237,13 +221,15 @@ fn a_link_shows_what_its_items_are_at_that_moment() {
             remove_tags: vec![],
             add_bins,
             remove_bins,
+            ..Default::default()
         }))
     };
     for (bin, parent) in [(1, None), (2, Some(bin_id(1)))] {
         let create = ReviewCommand::CreateBin(catalog::library::bins::CreateBin {
             bin: bin_id(bin),
             name: format!("Bin {bin}"),
-            parent: Since(parent),
+            parent,
+            ..Default::default()
         });
         world.editor(Command::Review(create)).expect("a bin");
     }
@@ -260,7 +246,7 @@ fn a_link_shows_what_its_items_are_at_that_moment() {
     world.editor(in_bin(false)).expect("sorted");
     world.editor(stacked(5, 3)).expect("a new version");
     assert_eq!(world.shows(1), [video_id(1), video_id(5)]);
-    let put = |video| Command::Trash(Only(TrashCommand::Put { video }));
+    let put = |video| Command::Trash(TrashCommand::Put { video });
     world.editor(put(video_id(5))).expect("deleted");
     assert_eq!(world.shows(1), [video_id(1), video_id(3)]);
     world.people(UserCommand::MoveVideos(MoveVideos {
@@ -377,7 +363,7 @@ fn versions_are_stacked_taken_apart_and_survive_the_trash() {
     world.editor(stacked(3, 5)).expect("moved to the end");
     assert_eq!(versions(&world, 1), [1, 4, 5, 3]);
     assert!(world.by(0, stacked(2, 1)).is_err(), "another project");
-    let trash = |command| Command::Trash(Only(command));
+    let trash = |command| Command::Trash(command);
     let video = video_id(4);
     world
         .editor(trash(TrashCommand::Put { video }))
@@ -387,7 +373,7 @@ fn versions_are_stacked_taken_apart_and_survive_the_trash() {
         .editor(trash(TrashCommand::Restore { video }))
         .expect("back");
     assert_eq!(versions(&world, 1), [1, 4, 5, 3]);
-    let apart = Command::Review(ReviewCommand::RemoveVersion { video: Only(video) });
+    let apart = Command::Review(ReviewCommand::RemoveVersion { video });
     world.editor(apart).expect("taken apart");
     assert_eq!(versions(&world, 4), [4]);
     assert_eq!(versions(&world, 1), [1, 5, 3]);
@@ -406,14 +392,14 @@ fn drawings_of_two_authors_are_both_kept_and_restored_from_the_trash() {
     world.editor(share(1, vec![video(1)])).expect("a link");
     world.editor(pin(1, 1, "here")).expect("a marker");
     let draw = |number, points| {
-        Command::Review(ReviewCommand::Draw(Only(Draw {
+        Command::Review(ReviewCommand::Draw(Draw {
             stroke: StrokeId::derived(at_ms(0), number, 43),
             marker: marker_id(1),
             shape: Shape::Arrow,
             colour: Colour::Red,
             width: 300,
             points,
-        })))
+        }))
     };
     let line = vec![Point(0, 0), Point(65_535, 65_535)];
     world.editor(draw(1, line.clone())).expect("drawn");
@@ -422,11 +408,11 @@ fn drawings_of_two_authors_are_both_kept_and_restored_from_the_trash() {
     let strokes = |world: &World| world.catalog.strokes(marker_id(1)).count();
     assert_eq!(strokes(&world), 2);
     let erase = |number| {
-        let stroke = Only((marker_id(1), StrokeId::derived(at_ms(0), number, 43)));
+        let stroke = (marker_id(1), StrokeId::derived(at_ms(0), number, 43));
         Command::Review(ReviewCommand::DeleteStroke { stroke })
     };
     assert!(is_denied(&world.guest(1, 1, erase(1))));
-    let trash = |command| Command::Trash(Only(command));
+    let trash = |command| Command::Trash(command);
     let video = video_id(1);
     world
         .editor(trash(TrashCommand::Put { video }))
@@ -462,7 +448,7 @@ fn snapshots_keep_links_versions_and_approvals_and_a_restore_revokes_the_links()
     };
     for watched in [700, 300] {
         let visits = vec![visit(watched)];
-        let visited = Command::Share(Only(ShareCommand::Visited { visits }));
+        let visited = Command::Share(ShareCommand::Visited { visits });
         world.apply(None, visited).expect("counted");
     }
     let known = world.catalog.visit(share_id(1), guest_id(1));
@@ -475,9 +461,7 @@ fn snapshots_keep_links_versions_and_approvals_and_a_restore_revokes_the_links()
         frame: 12,
         is_playing: true,
     });
-    world
-        .apply(None, Command::Share(Only(lead)))
-        .expect("leads");
+    world.apply(None, Command::Share(lead)).expect("leads");
     let again = Catalog::from_records(world.catalog.records());
     assert_eq!(again, world.catalog);
     assert_eq!(bytes_of(&again), bytes_of(&world.catalog));

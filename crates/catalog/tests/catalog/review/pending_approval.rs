@@ -11,12 +11,12 @@ use super::*;
 use crate::users::person;
 
 fn ask(video: u64, who: PersonId, is_asked: bool) -> Command {
-    Command::Review(ReviewCommand::RequestApproval(Only(RequestApproval {
+    Command::Review(ReviewCommand::RequestApproval(RequestApproval {
         video: video_id(video),
         reviewer: Reviewer::Person(who),
         name: String::new(),
         is_asked,
-    })))
+    }))
 }
 
 impl World {
@@ -96,7 +96,7 @@ fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
     assert_eq!((world.awaited(3), state(&world, 3)), (vec![], None));
 
     // While the newest version is in the trash, the previous one is listed instead.
-    let trash = |command| Command::Trash(Only(command));
+    let trash = |command| Command::Trash(command);
     let video = video_id(3);
     world
         .editor(trash(TrashCommand::Put { video }))
@@ -144,9 +144,7 @@ fn a_video_does_not_wait_for_disabled_users() {
     world.people(UserCommand::ChangeUser(ChangeUser {
         person: reviewer,
         is_disabled: Some(true),
-        name: None,
-        full_name: None,
-        is_admin: None,
+        ..Default::default()
     }));
     assert!(world.awaited(1).is_empty());
 }

@@ -15,7 +15,7 @@ const ID: StringoutId = StringoutId::LEAST;
 const TIMELINE: TimelineId = TimelineId::Stringout(ID);
 
 fn command(command: StringoutCommand) -> Command {
-    Command::Stringout(Only(command))
+    Command::Stringout(command)
 }
 
 fn edit(edit: Edit) -> Command {
@@ -39,7 +39,7 @@ fn add(items: Vec<NewItem>) -> Command {
 }
 
 fn trash(world: &mut World, action: fn(VideoId) -> TrashCommand, video: u64) {
-    let command = Command::Trash(Only(action(video_id(video))));
+    let command = Command::Trash(action(video_id(video)));
     world.apply(None, command).expect("accepted");
 }
 

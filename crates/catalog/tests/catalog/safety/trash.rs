@@ -38,6 +38,7 @@ impl Studio {
             name: "Intro".to_owned(),
             frames: FRAMES,
             mode: Mode::Smart,
+            ..Default::default()
         };
         self.must(None, Command::CreateClip(clip));
         self.must(Some(user(REVIEWER, project)), comment(video));
@@ -59,7 +60,7 @@ fn delete_reply() -> Command {
 fn a_deleted_subclip_stays_until_its_expiry_and_the_end_of_the_lock() {
     for (project, periods) in [(OPEN, 1), (LOCKED, 3)] {
         let mut studio = at(FormatLevel::FOURTH);
-        let key = Only((studio.reviewed(project), clip_id(1)));
+        let key = (studio.reviewed(project), clip_id(1));
         let before = studio.catalog.clip(clip_id(1)).cloned();
         studio.by(EDITOR, delete_clip()).unwrap();
         assert_eq!(
@@ -88,7 +89,7 @@ fn a_deleted_reply_returns_to_its_thread_or_outlives_it() {
     let video = studio.reviewed(OPEN);
     let before = studio.catalog.comment(comment_id(1)).cloned();
     let id = MarkerId::from_uuid(*comment_id(1).as_uuid());
-    let restore = trash(TrashCommand::RestoreThread(Only((video, id))));
+    let restore = trash(TrashCommand::RestoreThread(video, id));
     studio.by(EDITOR, delete_reply()).unwrap();
     studio.by(EDITOR, restore.clone()).unwrap();
     assert_eq!(studio.catalog.comment(comment_id(1)).cloned(), before);
@@ -96,7 +97,7 @@ fn a_deleted_reply_returns_to_its_thread_or_outlives_it() {
     studio.by(EDITOR, delete_reply()).unwrap();
     studio.by(MANAGER, delete_comment()).unwrap();
     studio.by(EDITOR, restore.clone()).unwrap_err();
-    let purge = TrashCommand::DeleteThread(Only((video, marker_id(1))));
+    let purge = TrashCommand::DeleteThread(video, marker_id(1));
     studio.by(MANAGER, trash(purge)).unwrap();
     studio.by(EDITOR, restore).unwrap();
     assert_eq!(studio.catalog.marker(id).unwrap().text, "Internal");
@@ -109,13 +110,8 @@ fn a_comment_that_is_withdrawn_twice_keeps_both_texts() {
     studio.reviewed(OPEN);
     let edit = Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
         marker: marker_id(1),
-        frames: None,
-        colour: None,
         text: Some("Second".to_owned()),
-        resolved: None,
-        by: String::new(),
-        previous: Since(None),
-        is_shared: Since(None),
+        ..Default::default()
     }));
     for command in [delete_comment(), edit, delete_comment()] {
         studio.by(REVIEWER, command).unwrap();
@@ -136,9 +132,9 @@ fn unstacking_a_version_moves_its_carried_comments_to_the_trash() {
     }];
     let (from, to) = (onto, video);
     for command in [
-        ReviewCommand::AddVersion(Only(AddVersion { video, onto, stack })),
-        ReviewCommand::CarryComments(Only(CarryComments { from, to, notes })),
-        ReviewCommand::RemoveVersion { video: Only(video) },
+        ReviewCommand::AddVersion(AddVersion { video, onto, stack }),
+        ReviewCommand::CarryComments(CarryComments { from, to, notes }),
+        ReviewCommand::RemoveVersion { video },
     ] {
         studio.wait(protocol::time::Span::from_secs(1));
         studio.must(None, Command::Review(command));
@@ -188,11 +184,11 @@ fn a_project_with_stringouts_is_not_empty() {
             edits: Vec::new(),
         };
         for step in [create, StringoutCommand::Trash(id)] {
-            studio.by(MANAGER, Command::Stringout(Only(step))).unwrap();
+            studio.by(MANAGER, Command::Stringout(step)).unwrap();
             let refused = studio.by(MANAGER, remove.clone()).unwrap_err();
             assert!(refused.to_string().contains("string-outs"), "{refused}");
         }
-        let purge = Command::Stringout(Only(StringoutCommand::Purge(id)));
+        let purge = Command::Stringout(StringoutCommand::Purge(id));
         studio.by(MANAGER, purge).unwrap();
         assert_eq!(studio.last_action(), "stringout.purge");
         studio.by(MANAGER, remove.clone()).unwrap();
@@ -220,7 +216,8 @@ fn frames_from_another_user_are_logged_at_once() {
             filename: "frames.tar".to_owned(),
             size_bytes: 2048,
             node: NodeId(1),
-            sequence: Since(Some(video)),
+            sequence: Some(video),
+            ..Default::default()
         });
         studio.by(by, pack).unwrap();
         assert_eq!(studio.actions_on(video).len(), entries);

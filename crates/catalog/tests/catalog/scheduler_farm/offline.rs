@@ -26,7 +26,8 @@ fn adopted_units_are_lost_only_after_a_grace_period_and_if_they_can_be_rendered_
         objects: 3,
         size_bytes: 1000,
         frames: 0,
-        bad_frames: protocol::format_level::Since(0),
+        bad_frames: 0,
+        ..Default::default()
     };
     render.finished.insert(Unit::Stills, totals);
     let item = Item::File(File {

@@ -16,7 +16,7 @@ use catalog::snapshot::Record;
 use catalog::{Catalog, Command, Reply};
 use protocol::cluster::node_status::{Hold, PauseReason, StatusReport};
 use protocol::failure::FailureClass;
-use protocol::format_level::{FormatLevel, FormatLevels, Only, Since};
+use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::{BlobHash, NodeId};
 use protocol::job::Priority;
 use testkit::world::{self, World, at_ms, failure, fresh_reports, video_id};
@@ -203,17 +203,14 @@ fn cluster(slots: u16, frames: u64) -> World {
     announce(&mut world, voter(1, slots));
     for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
         let nodes = [NodeId(1)].into();
-        apply(
-            &mut world,
-            Command::RaiseLevel(Only(RaiseLevel { to, nodes })),
-        );
+        apply(&mut world, Command::RaiseLevel(RaiseLevel { to, nodes }));
     }
     let create = PoolCommand::CreateToken {
         pool: limit(0),
         token: BlobHash::of(b"token"),
         expires_at: None,
     };
-    apply(&mut world, Command::Pool(Only(create)));
+    apply(&mut world, Command::Pool(create));
     add_video(&mut world, 1, frames);
     world
 }
@@ -231,7 +228,7 @@ fn add_worker(world: &mut World, slots: u16) {
         host: "blade".to_owned(),
         levels: FormatLevels::OWN,
     });
-    let Reply::NodeAdmitted { node: id, .. } = apply(world, Command::Pool(Only(admit))) else {
+    let Reply::NodeAdmitted { node: id, .. } = apply(world, Command::Pool(admit)) else {
         panic!("the worker was not admitted");
     };
     announce(
@@ -250,7 +247,7 @@ fn reports(world: &World) -> Reports {
 
 fn with_problem(mut reports: Reports, id: u64) -> Reports {
     let report = reports.get_mut(&NodeId(id)).expect("the node reports");
-    report.publish_problem = Since(Some(PROBLEM.to_owned()));
+    report.publish_problem = Some(PROBLEM.to_owned());
     reports
 }
 
@@ -288,10 +285,7 @@ fn demand_follows_the_queue_the_slots_and_the_limit() {
         (pieces - 2).div_ceil(10),
         "busy workers count"
     );
-    apply(
-        &mut world,
-        Command::Pool(Only(PoolCommand::ChangePool(limit(3)))),
-    );
+    apply(&mut world, Command::Pool(PoolCommand::ChangePool(limit(3))));
     assert_eq!(wanted(&world), 3);
 
     let small = cluster(2, 50);
@@ -319,7 +313,7 @@ fn a_pool_without_a_token_says_so_and_wants_no_workers() {
         pool: "night".to_owned(),
         token: BlobHash::of(b"token"),
     };
-    apply(&mut world, Command::Pool(Only(revoke)));
+    apply(&mut world, Command::Pool(revoke));
     assert_eq!(wanted(&world), 0);
     assert_eq!(
         last_sentence(&View::of(&world.catalog, &reports(&world), at_ms(0))),
@@ -416,7 +410,7 @@ fn playlists_are_written_by_the_leader_unless_only_another_node_can() {
     assert_eq!(below_level_3, Some(NodeId(2)));
     for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
         let nodes = [NodeId(1), NodeId(2)].into();
-        let raise = Command::RaiseLevel(Only(RaiseLevel { to, nodes }));
+        let raise = Command::RaiseLevel(RaiseLevel { to, nodes });
         apply(&mut world, raise);
     }
     let writer =

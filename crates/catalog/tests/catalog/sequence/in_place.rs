@@ -5,7 +5,6 @@ use catalog::access::caller::Caller;
 use catalog::library::in_place::{InPlaceCommand, Mount};
 use catalog::library::trash::TrashCommand;
 use catalog::sequence::{Origin, SequenceCommand};
-use protocol::format_level::Only;
 use protocol::id::ProjectId;
 use protocol::media::FrameRate;
 use protocol::sequence::Settings;
@@ -17,11 +16,11 @@ use crate::users::project;
 pub(super) fn in_place() -> Shot {
     let mut shot = Shot::new();
     let storage = "farm".to_owned();
-    shot.must(Command::InPlace(Only(InPlaceCommand::Mount(Mount {
+    shot.must(Command::InPlace(InPlaceCommand::Mount(Mount {
         folder: storage.clone(),
         node: NODE,
         is_mounted: true,
-    }))));
+    })));
     shot.open(2, "sh020", Origin::InPlace { storage }, None);
     shot.write(1001..=1096);
     shot.settle();
@@ -65,9 +64,9 @@ fn scans_ignore_a_deleted_sequence_until_it_is_restored() {
         let state = (shot.world.catalog).ignored_sequence("farm", "renders", &pattern("sh020"));
         state.map(|it| it.size_bytes)
     };
-    shot.must(Command::Trash(Only(TrashCommand::Put { video })));
+    shot.must(Command::Trash(TrashCommand::Put { video }));
     assert_eq!(ignored(&shot), Some(96_000));
-    shot.must(Command::Trash(Only(TrashCommand::Restore { video })));
+    shot.must(Command::Trash(TrashCommand::Restore { video }));
     assert_eq!(ignored(&shot), None);
 }
 
@@ -79,7 +78,7 @@ fn a_shot_in_the_trash_keeps_its_frames_in_its_project() {
     shot.write([1001]);
     shot.settle();
     let video = shot.id;
-    shot.must(Command::Trash(Only(TrashCommand::Put { video })));
+    shot.must(Command::Trash(TrashCommand::Put { video }));
     // The storage's own project is another one than that of the shot.
     let caller = Caller::Node.in_project(NODE, project(1));
     let target = |storage: &str, name: &str| {

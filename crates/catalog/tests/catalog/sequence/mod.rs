@@ -17,7 +17,7 @@ use catalog::sequence::command::{OpenSequence, SetFrames};
 use catalog::sequence::{Contents, Origin, SequenceCommand, changed_ranges};
 use catalog::upload::OpenUpload;
 use catalog::{Command, Rejection, Reply};
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
@@ -69,7 +69,7 @@ pub(crate) fn header_probe_of_size(number: i64, width: u32, height: u32) -> Prob
     let mut found = probe(width, height, 1, false);
     "exr".clone_into(&mut found.video.codec);
     let space = ColourSpace::LinearRec709;
-    *found.found.sequence = Some(Box::new(SequenceProbe {
+    found.found.sequence = Some(Box::new(SequenceProbe {
         header: Header {
             format: Format::Exr,
             number,
@@ -117,7 +117,7 @@ impl Shot {
         shot.must(Command::AnnounceNode { node });
         for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
             let nodes = [NODE].into();
-            shot.must(Command::RaiseLevel(Only(RaiseLevel { to, nodes })));
+            shot.must(Command::RaiseLevel(RaiseLevel { to, nodes }));
         }
         shot.open(1, "sh010", Origin::Uploaded, None);
         shot
@@ -222,7 +222,8 @@ impl Shot {
             filename: name.to_owned(),
             size_bytes: 1000,
             node: NODE,
-            sequence: Since(sequence),
+            sequence,
+            ..Default::default()
         }))
     }
 

@@ -5,14 +5,13 @@ use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::sequence::SequenceCommand;
 use catalog::sequence::command::MergePacks;
-use protocol::format_level::Only;
 use protocol::id::{NodeId, VideoId};
 use testkit::world::{blob, node, video_id};
 
 use super::{NODE, Shot};
 
 const fn trash(command: TrashCommand) -> Command {
-    Command::Trash(Only(command))
+    Command::Trash(command)
 }
 
 fn pending(shot: &Shot) -> Vec<VideoId> {

@@ -7,7 +7,6 @@ use catalog::sequence::command::OpenSequence;
 use catalog::sequence::{Origin, SequenceCommand};
 use catalog::upload::OpenUpload;
 use catalog::{Command, Reply};
-use protocol::format_level::{Only, Since};
 use protocol::id::ProjectId;
 use protocol::sequence::Settings;
 use testkit::world::{blob, upload_id, video_id};
@@ -40,7 +39,8 @@ pub(crate) fn open_pack(number: u64, sequence: u64) -> Command {
         filename: "frames.tar".to_owned(),
         size_bytes: 1000,
         node: NODE,
-        sequence: Since(Some(video_id(sequence))),
+        sequence: Some(video_id(sequence)),
+        ..Default::default()
     })
 }
 
@@ -62,7 +62,7 @@ fn with_shot_in(number: u64) -> World {
 
 fn projects_of_packs(world: &World) -> Vec<ProjectId> {
     let packs = world.catalog.packs_of(video_id(SHOT));
-    packs.map(|pack| *pack.project).collect()
+    packs.map(|pack| pack.project).collect()
 }
 
 #[test]
@@ -85,7 +85,7 @@ fn packs_move_with_their_sequence_and_never_alone() {
     }
     let move_video = |number| {
         let (videos, to) = (vec![video_id(number)], project(2));
-        Command::People(Only(UserCommand::MoveVideos(MoveVideos { videos, to })))
+        Command::People(UserCommand::MoveVideos(MoveVideos { videos, to }))
     };
     assert_eq!(world.apply(None, move_video(10)), Ok(Reply::Already));
     assert_eq!(world.apply(None, move_video(SHOT)), Ok(Reply::Done));
@@ -102,7 +102,7 @@ fn frames_follow_a_moved_shot_only_for_its_editors() {
     assert_eq!(target(&world, Caller::Node), ProjectId::LIBRARY);
 
     let (videos, to) = (vec![video_id(SHOT)], project(1));
-    let moved = Command::People(Only(UserCommand::MoveVideos(MoveVideos { videos, to })));
+    let moved = Command::People(UserCommand::MoveVideos(MoveVideos { videos, to }));
     assert_eq!(world.apply(None, moved), Ok(Reply::Done));
     assert_eq!(target(&world, Caller::Node), project(1));
     assert_eq!(target(&world, caller(EDITOR)), project(1));
@@ -122,7 +122,7 @@ fn a_new_version_follows_a_moved_shot_of_the_same_storage() {
     }));
     world.apply(None, first.into()).unwrap();
     let (videos, to) = (vec![video_id(SHOT)], project(1));
-    let moved = Command::People(Only(UserCommand::MoveVideos(MoveVideos { videos, to })));
+    let moved = Command::People(UserCommand::MoveVideos(MoveVideos { videos, to }));
     assert_eq!(world.apply(None, moved), Ok(Reply::Done));
     let target = |storage: Option<&str>, name: &str| {
         (world.catalog).project_for_frames(Caller::Node, storage, "renders", &pattern(name))

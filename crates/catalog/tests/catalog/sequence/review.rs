@@ -9,7 +9,6 @@ use catalog::review::ReviewCommand;
 use catalog::review::approval::SetApproval;
 use catalog::review::comment::CreateMarker;
 use catalog::sequence::Origin;
-use protocol::format_level::{Only, Since};
 use protocol::id::VideoId;
 use protocol::job::Unit;
 use protocol::marker::Colour;
@@ -35,9 +34,7 @@ fn comment(shot: &mut Shot, index: u64) {
         frames: frames(index, index + 1),
         colour: Colour::ALL[0],
         text: "Too dark".to_owned(),
-        author: String::new(),
-        is_shared: Since(false),
-        carried: Since(None),
+        ..Default::default()
     })));
 }
 
@@ -53,7 +50,7 @@ fn render_clip(shot: &mut Shot, frames: FrameRange) {
         video: shot.id,
         name: "Impact".to_owned(),
         frames,
-        mode: Mode::default(),
+        ..Default::default()
     }));
     shot.must(Command::RenderClip { clip });
 }
@@ -118,13 +115,11 @@ fn files_with_changed_frames_are_rendered_again_once_the_shot_has_settled() {
 fn a_changed_frame_withdraws_approvals_but_not_requests_for_changes() {
     let mut shot = Shot::playing(1001, 1048);
     for (name, decision) in [("Ana", Decision::Approved), ("Ben", Decision::NeedsChanges)] {
-        shot.must(Command::Review(ReviewCommand::SetApproval(Only(
-            SetApproval {
-                video: shot.id,
-                name: name.to_owned(),
-                decision: Some(decision),
-            },
-        ))));
+        shot.must(Command::Review(ReviewCommand::SetApproval(SetApproval {
+            video: shot.id,
+            name: name.to_owned(),
+            decision: Some(decision),
+        })));
     }
     shot.write([1040]);
     shot.settle();
@@ -135,13 +130,11 @@ fn a_changed_frame_withdraws_approvals_but_not_requests_for_changes() {
 #[test]
 fn another_layer_withdraws_approvals_but_another_view_does_not() {
     let mut shot = Shot::playing(1001, 1048);
-    shot.must(Command::Review(ReviewCommand::SetApproval(Only(
-        SetApproval {
-            video: shot.id,
-            name: "Ana".to_owned(),
-            decision: Some(Decision::Approved),
-        },
-    ))));
+    shot.must(Command::Review(ReviewCommand::SetApproval(SetApproval {
+        video: shot.id,
+        name: "Ana".to_owned(),
+        decision: Some(Decision::Approved),
+    })));
     for (layer, approvals) in [(None, 1), (Some("depth".to_owned()), 0)] {
         let settings = Settings {
             view: Some(View::Aces1),
@@ -186,10 +179,10 @@ fn a_restored_version_stays_below_its_replacement() {
         shot.write([1001]);
         shot.settle();
         if number == 3 {
-            shot.must(Command::Trash(Only(TrashCommand::Put { video })));
+            shot.must(Command::Trash(TrashCommand::Put { video }));
         }
     }
-    shot.must(Command::Trash(Only(TrashCommand::Restore { video })));
+    shot.must(Command::Trash(TrashCommand::Restore { video }));
     assert_eq!(shot.world.catalog.versions(video), [2, 3, 4].map(video_id));
 }
 

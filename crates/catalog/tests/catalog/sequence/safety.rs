@@ -7,7 +7,6 @@ use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use catalog::library::query::VideoQuery;
 use catalog::library::trash::TrashCommand;
 use catalog::placement::SafetyFilter;
-use protocol::format_level::Only;
 use protocol::http::library::original::{SafetyState, SafetySummary};
 use protocol::id::{NodeId, VideoId};
 use testkit::world::node;
@@ -70,9 +69,9 @@ fn a_sequence_is_listed_and_counted_once_by_its_least_safe_pack() {
     assert_eq!(shot.listed_as(&[OTHER]), [SafetyState::Unreachable]);
 
     let video = shot.id;
-    shot.must(Command::Trash(Only(TrashCommand::Put { video })));
+    shot.must(Command::Trash(TrashCommand::Put { video }));
     assert_eq!(shot.summary().at_risk, 1);
-    shot.must(Command::Trash(Only(TrashCommand::Restore { video })));
+    shot.must(Command::Trash(TrashCommand::Restore { video }));
 
     // A new list has one copy at first, but it can be rebuilt.
     shot.add_copy(packs[1], OTHER);

@@ -104,7 +104,7 @@ fn a_frame_that_is_deleted_before_its_job_runs_leaves_the_piece_as_it_is() {
     shot.write_later([1040, 1090]);
     assert_eq!(shot.policy(1), FramePolicy::Strict);
     shot.miss_frame(1);
-    let update = shot.building().unwrap().update.0.unwrap();
+    let update = shot.building().unwrap().update.unwrap();
     assert!(update.inherited.contains(&Unit::Piece(1)));
     assert_eq!(update.changed, [range(1090, 1090)]);
     shot.step();

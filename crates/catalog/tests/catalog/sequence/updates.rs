@@ -13,7 +13,7 @@ use catalog::snapshot::Record;
 use catalog::{Command, Reply};
 use protocol::codec;
 use protocol::failure::FailureClass;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, WebhookId};
 use protocol::job::{Priority, Unit};
 use protocol::media::FrameRate;
@@ -105,7 +105,7 @@ fn a_frame_dirties_the_gap_and_the_bad_frames_that_hold_it() {
     for job in shot.due_jobs() {
         let mut result = result_of(&shot.world.catalog, &job);
         if let (JobResult::Unit(totals), Kind::Unit { unit, .. }) = (&mut result, job.kind) {
-            *totals.bad_frames = u32::from(unit == Unit::Piece(2));
+            totals.bad_frames = u32::from(unit == Unit::Piece(2));
         }
         shot.finish(&job, result);
     }
@@ -303,7 +303,7 @@ fn webhooks_hear_only_once_that_a_sequence_is_ready() {
         format: Format::Standard,
         secret: Secret([7; 32]),
     }));
-    shot.must(Command::Notify(Only(create)));
+    shot.must(Command::Notify(create));
     shot.write(1001..=1048);
     shot.settle();
     shot.write([1030]);

@@ -45,7 +45,7 @@ pub(super) fn decide(
     let aspect = plausible(aspect);
     video.pixel_aspect = aspect.unwrap_or((1, 1));
     video.rotation = metadata.orientation.degrees;
-    *video.geometry = Geometry {
+    video.geometry = Geometry {
         crop: crop.unwrap_or_default(),
         mirrored: metadata.orientation.mirrored,
         has_stream_aspect: reported.is_left_to_stream

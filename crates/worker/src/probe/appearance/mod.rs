@@ -53,7 +53,7 @@ impl Source<'_> {
         let codec = VideoCodec::named(&video.codec);
         if first.has_alpha_stream {
             if codec.is_some_and(VideoCodec::can_decode_alpha_stream) {
-                *video.alpha = Alpha::Straight;
+                video.alpha = Alpha::Straight;
                 // Only the demuxer reads the block additions that contain the alpha stream.
                 video.random_access = false;
             } else {
@@ -62,7 +62,7 @@ impl Source<'_> {
         } else if let Some(codec) = codec
             && alpha::is_in_frames(self.path, self.container, codec, first)?
         {
-            *video.alpha = if metadata.is_premultiplied {
+            video.alpha = if metadata.is_premultiplied {
                 Alpha::Premultiplied
             } else {
                 Alpha::Straight

@@ -224,7 +224,7 @@ fn choose_by_seeking(input: Input<'_>, description: &Pipeline) -> Result<gst::Sa
     // mxfdemux 1.22 sometimes aborts the process on a seek (`find_edit_entry`).
     let mut seekable = input.probe.container != "mxf";
     // tsdemux seeks by the clock, which the rewrite can slow down.
-    seekable &= *input.probe.found.programme != protocol::media::programme::Programme::Rewritten;
+    seekable &= input.probe.found.programme != protocol::media::programme::Programme::Rewritten;
     let mut found = false;
     for position in POSITIONS_PERMILLE.into_iter().filter(|_| seekable) {
         let at = (input.probe.video.frame_rate).frame_to_ns(input.probe.frames_before_hold())

@@ -44,7 +44,7 @@ pub(crate) fn element(video: &VideoTrack) -> String {
         text.push_str(" stream-par=true");
     }
     // Premultiplied colours are already those of the composite over black.
-    if *video.alpha == Alpha::Straight {
+    if video.alpha == Alpha::Straight {
         text.push_str(" composite=true");
         if colour::complete(video).full_range {
             text.push_str(" full-range=true");

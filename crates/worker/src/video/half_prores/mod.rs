@@ -46,7 +46,7 @@ pub(crate) fn decoded_size(video: &VideoTrack, largest: Resolution) -> Option<Re
     let is_supported = video.codec == "prores"
         && video.field_order == "progressive"
         // The element drops alpha, and a crop is counted in full-size pixels.
-        && *video.alpha != Alpha::Straight
+        && video.alpha != Alpha::Straight
         && video.geometry.crop.is_empty()
         && matches!(video.chroma.as_str(), "4:2:2" | "4:4:4")
         // Half of an odd size would include padding, and shift the image.

@@ -94,7 +94,7 @@ impl TextArea {
     pub(crate) fn of(video: &VideoTrack) -> Self {
         Self {
             coded: video.coded,
-            geometry: *video.geometry,
+            geometry: video.geometry,
             rotation: video.rotation % 360,
             pixel_aspect: video.pixel_aspect,
         }

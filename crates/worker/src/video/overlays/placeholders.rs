@@ -126,7 +126,7 @@ mod tests {
         };
         assert_eq!(shown(&probe), "0|00:00:00:00|0|99|23.976|Rec.709|");
         let space = ColourSpace::Acescg;
-        *probe.found.sequence = Some(Box::new(SequenceProbe {
+        probe.found.sequence = Some(Box::new(SequenceProbe {
             header: Header {
                 format: Format::Exr,
                 number: 1050,

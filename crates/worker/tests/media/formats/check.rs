@@ -4,7 +4,6 @@
 use std::path::{Path, PathBuf};
 
 use media::verify;
-use protocol::format_level::Since;
 use protocol::media::manifest::{Manifest, Track};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
@@ -227,8 +226,8 @@ impl<'a> Rendered<'a> {
                 }
                 .even(),
                 video_kbps: 6000,
-                skipped: Since(0),
-                codec: Since::default(),
+                skipped: 0,
+                codec: Default::default(),
             }],
             kept: None,
             cuts: Vec::new(),

@@ -6,7 +6,6 @@ mod machine;
 
 use std::path::{Path, PathBuf};
 
-use protocol::format_level::Since;
 use protocol::gpu::{Filters, Gpu};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Resolution};
@@ -93,7 +92,7 @@ fn only_gpu(machine: &Machine) -> Gpu {
     let decoders = gpu
         .decoders
         .iter()
-        .map(|it| (&*it.codec, it.bit_depth, it.size_max.width));
+        .map(|it| (&it.codec, it.bit_depth, it.size_max.width));
     assert!(
         decoders.eq([("h264", 8, 4096), ("hevc", 8, 8192), ("hevc", 10, 8192)]),
         "{gpu:?}"
@@ -118,7 +117,7 @@ fn every_encoder_conforms() {
     for (rendition, (width, height)) in task.renditions.iter_mut().zip([(426, 240), (320, 180)]) {
         rendition.resolution = Resolution { width, height };
     }
-    task.renditions[1].skipped = Since(1);
+    task.renditions[1].skipped = 1;
     check(&nvidia, &input, &task, None);
     for (machine, gpu) in [(&nvidia, nv_gpu), (&nvidia, cuda_gpu), (&va, va_gpu)] {
         let [decoded, uploaded, encoded] = usage(&check(machine, &input, &task, Some(&gpu)));

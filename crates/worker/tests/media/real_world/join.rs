@@ -192,8 +192,8 @@ impl Card {
         let video = &probe.video;
         assert_eq!((video.frames, video.variable_frame_rate), (FRAMES, false));
         assert!(video.random_access);
-        assert_eq!(probe.found.parts.0 as usize, self.files.len() - 1);
-        assert_eq!(probe.warnings.0, Vec::<String>::new());
+        assert_eq!(probe.found.parts as usize, self.files.len() - 1);
+        assert_eq!(probe.warnings, Vec::<String>::new());
         let note = format!("recorded in {} files", self.files.len());
         assert!(probe.remarks.iter().any(|remark| remark.contains(&note)));
         let [all, part] = [(0, FRAMES), (17, 44)].map(|(start, end)| FrameRange { start, end });
@@ -271,7 +271,7 @@ fn mpeg2_in_a_transport_stream_is_joined() {
 fn the_ends_of_transport_streams_show_which_continues_which() {
     let card = Card::transport_stream("m2ts", 192, &format!("{X264} -c:a ac3"));
     let ends = card.files.chunks(1).map(|file| {
-        let ends = card.probe(file).expect("readable").found.ends.0;
+        let ends = card.probe(file).expect("readable").found.ends;
         ends.expect("it could be joined")
     });
     let ends: Vec<_> = ends.collect();
@@ -321,7 +321,7 @@ fn aac_priming_and_longer_audio_do_not_add_up() {
     // Packets of AAC cannot be cut, so a file's audio can be off by half of one.
     let probe = card.check(512 + 16);
     let first = card.probe(&card.files[..1]).expect("readable");
-    assert!(first.found.recording.0.at.is_some());
+    assert!(first.found.recording.at.is_some());
     assert_eq!(probe.found.recording, first.found.recording);
     assert_eq!(timecode(&probe), Some(TIMECODE));
 }
@@ -370,7 +370,7 @@ fn files_with_different_formats_are_not_joined() {
         }
         let format = |file| {
             let ends = card.probe(std::slice::from_ref(file)).expect("readable");
-            ends.found.ends.0.expect("it could be joined").format
+            ends.found.ends.expect("it could be joined").format
         };
         for other in &card.files[1..] {
             assert_ne!(format(other), format(&card.files[0]));

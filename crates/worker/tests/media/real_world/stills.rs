@@ -163,7 +163,7 @@ fn refusal(filename: &str, bytes: &[u8]) -> String {
 
 #[track_caller]
 fn assert_warns(source: &Probe, text: &str) {
-    let warnings = &*source.warnings;
+    let warnings = &source.warnings;
     assert!(
         matches!(&warnings[..], [only] if only.contains(text)),
         "{warnings:?}"
@@ -231,7 +231,7 @@ fn the_date_and_camera_are_read_from_exif() {
     let exif = tiff(&exif_ifd[8..], &[&entries]);
     let bytes = encoded("jpg", &quartered(16, 16), &exif, &[]);
     let found = probe(&write(&folder(), "a.jpg", &bytes)).expect("readable");
-    let recording = &*found.found.recording;
+    let recording = &found.found.recording;
     assert_eq!(recording.camera.as_deref(), Some("SONY ILCE-1"));
     assert_eq!(recording.at.as_deref(), Some("2024-01-31T08:15:00+09:00"));
 }

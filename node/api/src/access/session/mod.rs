@@ -14,7 +14,7 @@ use coordinator::raft::idempotency::side_step;
 use node_auth::password::LENGTH;
 use node_base::authority;
 use protocol::api_token::Secret;
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::access::users::{Me, MyChange, MyProject, SignIn, SignInEntry, SignedIn};
 use protocol::http::problem::Problem;
@@ -172,16 +172,14 @@ pub(crate) async fn store(
         label: label.take(LABEL_MAX_CHARS).collect(),
         valid_until,
         is_by_directory: sign_in.is_by_directory,
-        sso_session: Since(
-            sign_in
-                .sso_session
-                .filter(|_| api.catalog.level() >= FormatLevel::THIRD),
-        ),
+        sso_session: sign_in
+            .sso_session
+            .filter(|_| api.catalog.level() >= FormatLevel::THIRD),
     };
     if offline_sign_in::is_open(api) {
         offline_sign_in::store(api, session).await?;
     } else {
-        let command = Command::People(Only(UserCommand::SignIn(session)));
+        let command = Command::People(UserCommand::SignIn(session));
         let stored = api.catalog.propose(Caller::Node, command).await;
         stored.map_err(|error| Error::from(error).during(Blocked::SignIn))?;
     }
@@ -191,7 +189,7 @@ pub(crate) async fn store(
 /// Revokes the session for the secret whose hash is `credential`.
 async fn revoke(api: &Api, credential: BlobHash) -> Result<(), Error> {
     if !offline_sign_in::end(api, credential).await? {
-        let command = Command::People(Only(UserCommand::SignOut { credential }));
+        let command = Command::People(UserCommand::SignOut { credential });
         api.catalog.propose(Caller::Node, command).await?;
     }
     Ok(())
@@ -324,16 +322,14 @@ pub(crate) async fn change_me(
     if let Some(full_name) = change.full_name {
         let change = UserCommand::ChangeUser(ChangeUser {
             person: id,
-            name: None,
             full_name: Some(full_name.trim().to_owned()),
-            is_admin: None,
-            is_disabled: None,
+            ..Default::default()
         });
-        commands.push(Command::People(Only(change)));
+        commands.push(Command::People(change));
     }
     let mut mail = change.mail.map(|choice| {
         let choose = NotifyCommand::ChooseMail { person: id, choice };
-        Command::Notify(Only(choose))
+        Command::Notify(choose)
     });
     if api.catalog.level() >= FormatLevel::FOURTH {
         commands.extend(mail.take());
@@ -394,7 +390,7 @@ async fn password_command(
         password,
         invitation,
     });
-    Ok(Command::People(Only(set)))
+    Ok(Command::People(set))
 }
 
 /// List your sessions

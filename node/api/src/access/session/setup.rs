@@ -9,7 +9,6 @@ use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::{CreateUser, Invitation, UserCommand, account_of};
 use catalog::{Catalog, Command};
 use protocol::api_token::Secret;
-use protocol::format_level::Only;
 use protocol::id::{BlobHash, PersonId, ProjectId};
 use protocol::time::Span;
 use serde::Deserialize;
@@ -78,13 +77,13 @@ async fn create(api: &Api, hash: BlobHash, entered: &SetupForm) -> Result<(), Er
     entered.password.check()?;
     let person = PersonId::from_uuid(uuid::Uuid::now_v7());
     let valid_until = api.catalog.now() + RETRY_FOR;
-    let create = Command::People(Only(UserCommand::CreateUser(CreateUser {
+    let create = Command::People(UserCommand::CreateUser(CreateUser {
         person,
         name: entered.name.trim().to_owned(),
         full_name: entered.full_name.trim().to_owned(),
         is_admin: true,
         invitation: Some(Invitation { hash, valid_until }),
-    })));
+    }));
     // An account that doesn't exist has permissions only while the cluster has no users. So `apply`
     // refuses this if another request was first, or if this node's replica is behind.
     let caller = Caller::Client(Actor {

@@ -120,7 +120,7 @@ pub(super) fn resolve(
     requested: &[NewStringoutItem],
 ) -> Result<(Option<ProjectId>, Vec<NewItem>), Error> {
     check_count(requested.len())?;
-    let visible = |id| catalog.video(id).filter(|it| access.0.sees(*it.project));
+    let visible = |id| catalog.video(id).filter(|it| access.0.sees(it.project));
     let mut items = Vec::new();
     for new in requested {
         let (videos, subclip) = match (new.video, new.clip, new.bin) {
@@ -131,7 +131,7 @@ pub(super) fn resolve(
                 (vec![subclip.video], Some(subclip))
             }
             (None, None, Some(id)) => {
-                let bin = catalog.bin(id).filter(|it| access.0.sees(*it.project));
+                let bin = catalog.bin(id).filter(|it| access.0.sees(it.project));
                 bin.ok_or_else(|| Error::bin_not_found(id))?;
                 let mut videos = catalog.videos_within_bin(id, usize::MAX);
                 videos.retain(|id| visible(*id).is_some_and(|it| footage_probe(it).is_some()));
@@ -145,7 +145,7 @@ pub(super) fn resolve(
         check_count(items.len() + videos.len())?;
         for id in videos {
             let video = visible(id).ok_or_else(|| Error::video_not_found(id))?;
-            if *project.get_or_insert(*video.project) != *video.project {
+            if *project.get_or_insert(video.project) != video.project {
                 return Err(invalid(format!(
                     "{:?} is in another project. A string-out can only contain videos from its own project.",
                     video.filename

@@ -14,7 +14,6 @@ use catalog::editing::stringout::edit::Edit;
 use catalog::editing::stringout::timeline::{Timeline, TimelineId};
 use catalog::editing::stringout::{self as record, StringoutCommand};
 use catalog::expectation::Subject;
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::stringout::{NewStringout, Stringout, StringoutChange};
 use protocol::http::problem::Problem;
@@ -112,7 +111,7 @@ pub(crate) async fn create_stringout(
         edits,
     };
     let caller = caller.in_project(api.catalog.node(), project);
-    let all = std::iter::once(Command::Stringout(Only(create))).chain(commands(id, later));
+    let all = std::iter::once(Command::Stringout(create)).chain(commands(id, later));
     api.catalog.propose_all(caller, all.collect()).await?;
     Ok((StatusCode::CREATED, shown(&api, id)?))
 }
@@ -174,7 +173,7 @@ pub(crate) async fn delete_stringout(
     Query(expected): Query<Expected>,
 ) -> Result<StatusCode, Error> {
     check_exists(&api, id)?;
-    let trash = Command::Stringout(Only(StringoutCommand::Trash(id)));
+    let trash = Command::Stringout(StringoutCommand::Trash(id));
     let guarded = expected.guard([Subject::Revision(id)], [trash]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -230,7 +229,7 @@ fn check_edits(api: &Api, stringout: record::Stringout, edits: &[Edit]) -> Resul
 }
 
 fn commands(id: StringoutId, edits: Vec<Edit>) -> impl Iterator<Item = Command> {
-    let command = move |edit| Command::Stringout(Only(StringoutCommand::Edit(id, edit)));
+    let command = move |edit| Command::Stringout(StringoutCommand::Edit(id, edit));
     edits.into_iter().map(command)
 }
 
@@ -248,7 +247,7 @@ async fn edit(
 }
 
 async fn propose(api: &Api, caller: Caller, command: StringoutCommand) -> Result<(), Error> {
-    let command = Command::Stringout(Only(command));
+    let command = Command::Stringout(command);
     api.catalog.propose(caller, command).await?;
     Ok(())
 }

@@ -46,17 +46,17 @@ impl CandidateVideos {
             let parts = parts(catalog, &wanted, video);
             let candidates: Vec<Candidate> = std::iter::once(found).chain(parts).collect();
             return Ok(Self {
-                ids: vec![(id, *video.project); candidates.len()],
+                ids: vec![(id, video.project); candidates.len()],
                 library: Library::of_chosen(candidates),
             });
         }
         let videos = catalog.videos();
         let videos = videos.filter(|video| !video.is_kept);
-        let videos = videos.filter(|video| catalog.permits(permissions, act, *video.project));
+        let videos = videos.filter(|video| catalog.permits(permissions, act, video.project));
         let (mut ids, mut candidates, mut unprobed) = (Vec::new(), Vec::new(), Vec::new());
         for video in videos {
             for part in parts(catalog, &wanted, video) {
-                ids.push((video.id, *video.project));
+                ids.push((video.id, video.project));
                 candidates.push(part);
             }
             let is_named = wanted.has_name(&media_name(video));
@@ -65,7 +65,7 @@ impl CandidateVideos {
             }
             match candidate(catalog, video) {
                 Some(found) => {
-                    ids.push((video.id, *video.project));
+                    ids.push((video.id, video.project));
                     candidates.push(found);
                 }
                 None if video.probe.is_none() => unprobed.push(video.filename.clone()),
@@ -138,7 +138,7 @@ fn media_name(video: &Video) -> Cow<'_, str> {
 /// Returns `None` if the video has not been probed, or if its frame rate has no timecode.
 fn candidate(catalog: &Catalog, video: &Video) -> Option<Candidate> {
     let probe = video.probe.as_deref()?;
-    let project = catalog.project(*video.project);
+    let project = catalog.project(video.project);
     Some(Candidate {
         filename: media_name(video).into_owned(),
         reel: model::reel(catalog, video, probe),

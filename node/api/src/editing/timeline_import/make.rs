@@ -7,7 +7,6 @@ use catalog::command::ChangeClip;
 use catalog::editing::bulk_add::Addition;
 use catalog::{Catalog, Command, Stamp};
 use node_base::runtime::blocking;
-use protocol::format_level::Only;
 use protocol::http::editing::timeline_import::{
     ImportCut, ImportCuts, ImportOutcome, ImportedClip, ImportedClips,
 };
@@ -98,7 +97,7 @@ impl Draft {
         let mut plan = Plan::new(new_id);
         let event = plan.add_event(&self.catalog, &source, cut, wanted.handles, wanted.mode)?;
         let additions = plan.into_additions();
-        self.apply(Command::Add(Only(additions.clone())))?;
+        self.apply(Command::Add(additions.clone()))?;
         self.additions.extend(additions);
         let to_render = event.clip.filter(|_| wanted.files);
         let error = to_render.and_then(|clip| self.render(&source, clip, wanted.mode).err());
@@ -147,7 +146,7 @@ impl Draft {
     }
 
     fn into_commands(self) -> Vec<Command> {
-        let add = (!self.additions.is_empty()).then_some(Command::Add(Only(self.additions)));
+        let add = (!self.additions.is_empty()).then_some(Command::Add(self.additions));
         add.into_iter().chain(self.renders).collect()
     }
 }

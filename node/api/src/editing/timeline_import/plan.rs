@@ -14,7 +14,6 @@ use catalog::review::comment::CreateMarker;
 use catalog::{Catalog, Command};
 use media::interchange::Marker;
 use media::interchange::read::markers::KnownComments;
-use protocol::format_level::{Only, Since};
 use protocol::http::editing::timeline_import::{ImportCut, ImportMarker, ImportOutcome};
 use protocol::id::{ClipId, MarkerId, VideoId};
 use protocol::media::FrameRange;
@@ -87,7 +86,7 @@ impl Plan {
     /// The command that creates everything atomically. If the catalogue rejects any item, nothing
     /// is created.
     pub(super) fn into_command(self) -> Command {
-        Command::Add(Only(self.into_additions()))
+        Command::Add(self.into_additions())
     }
 
     pub(super) fn into_additions(self) -> Vec<Addition> {
@@ -169,8 +168,7 @@ impl Plan {
                 colour: new.colour,
                 text: marker.text,
                 author: marker.author,
-                is_shared: Since(false),
-                carried: Since(None),
+                ..Default::default()
             };
             planned.push(Addition::Marker(create, Vec::new()));
         }

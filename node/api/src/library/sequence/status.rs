@@ -85,7 +85,7 @@ async fn bad_frames(api: &Api, id: VideoId, pieces_max: usize) -> Result<Vec<Bad
     };
     let units: Vec<Unit> = (generation.units.iter())
         .filter_map(|(unit, state)| match (unit, state) {
-            (Unit::Piece(_), UnitState::Published { totals }) if *totals.bad_frames > 0 => {
+            (Unit::Piece(_), UnitState::Published { totals }) if totals.bad_frames > 0 => {
                 Some(*unit)
             }
             _ => None,

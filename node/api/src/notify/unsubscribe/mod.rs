@@ -6,7 +6,6 @@ use axum::response::{Html, IntoResponse, Response};
 use catalog::Command;
 use catalog::notify::NotifyCommand;
 use node_notify::unsubscribe;
-use protocol::format_level::Only;
 use protocol::id::PersonId;
 use protocol::role::MailChoice;
 use serde::Deserialize;
@@ -48,7 +47,7 @@ pub(crate) async fn stop(
     api.catalog
         .propose(
             catalog::access::caller::Caller::Node,
-            Command::Notify(Only(choose)),
+            Command::Notify(choose),
         )
         .await?;
     let text = "<p>You can turn email notifications back on in your <a href=\"/account\">account settings</a>.</p>";

@@ -169,7 +169,7 @@ pub(super) fn unavailable(detail: impl Into<String>) -> Error {
 fn choose<'a>(generation: &'a Generation, name: Option<&str>) -> Result<&'a Rendition, Error> {
     let is_wanted = |it: &Rendition| match name {
         Some(name) => it.name == name,
-        None => *it.codec == VideoCodec::H264,
+        None => it.codec == VideoCodec::H264,
     };
     let complete = generation.up_front();
     if let Some(rendition) = complete.iter().find(|it| is_wanted(it)) {

@@ -13,7 +13,6 @@ use catalog::editing::stringout::render::Rendered;
 use catalog::editing::stringout::timeline::Timeline;
 use node_base::runtime::join;
 use node_ingest::upload::generated::GeneratedFile;
-use protocol::format_level::Only;
 use protocol::http::library::video::Video;
 use protocol::http::problem::Problem;
 use protocol::id::StringoutId;
@@ -92,7 +91,7 @@ pub(crate) async fn save_stringout_as_video(
                     of: TransformScope::Video(id),
                     look: Some(Look::Off),
                 };
-                let command = Command::SetLook(Only(no_lut));
+                let command = Command::SetLook(no_lut);
                 if let Err(error) = api.catalog.propose(Caller::Node, command).await {
                     warn!(video = %id, %error, "cannot turn off the LUT of a saved string-out");
                 }

@@ -62,7 +62,7 @@ pub(crate) fn is_active(catalog: &Catalog, generation: &Generation) -> bool {
     catalog.renders_on_demand(generation)
         && match generation.stage {
             Stage::Building => has_not_failed(),
-            Stage::Published => *generation.is_lazy,
+            Stage::Published => generation.is_lazy,
             Stage::Retired => false,
         }
 }
@@ -111,7 +111,7 @@ fn successor(catalog: &Catalog, old: &Generation) -> Option<GenerationId> {
     let has_same_segments = new.renditions == old.renditions
         && (new.gop_frames, new.segment_frames) == (old.gop_frames, old.segment_frames)
         && new.cuts == old.cuts;
-    (*old.is_lazy && new.id != old.id && has_same_segments).then_some(new.id)
+    (old.is_lazy && new.id != old.id && has_same_segments).then_some(new.id)
 }
 
 async fn own_file(

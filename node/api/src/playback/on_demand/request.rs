@@ -9,7 +9,6 @@ use catalog::render::on_demand::{self, RequestSegment, Stream};
 use catalog::render::scheduler::on_demand_obstacle;
 use catalog::{Catalog, Command};
 use node_storage::renditions::is_adopted;
-use protocol::format_level::Only;
 use protocol::id::VideoId;
 use protocol::job::Unit;
 use tracing::debug;
@@ -18,7 +17,7 @@ use super::{Client, plan};
 use crate::state::Api;
 
 pub(super) fn command(request: RequestSegment) -> Command {
-    Command::Delivery(DeliveryCommand::RequestSegment(Only(request)))
+    Command::Delivery(DeliveryCommand::RequestSegment(request))
 }
 
 /// Why no node can render any part of `video` now.

@@ -6,7 +6,6 @@ use catalog::Command;
 use catalog::editing::stringout::timeline::Timeline;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker, Marker};
-use protocol::format_level::{Only, Since};
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{NewNote, NewReply, NewStroke, NoteChange, ReviewNote};
 use protocol::id::{CommentId, MarkerId, StrokeId, VideoId};
@@ -46,11 +45,10 @@ pub(super) async fn create(
         marker,
         video,
         frames,
-        colour: Colour::default(),
         text: text(&new.text),
         author: guest.called(&api, &new.name)?,
-        is_shared: Since(true),
-        carried: Since(None),
+        is_shared: true,
+        ..Default::default()
     };
     guest
         .propose(&api, drawing::with_drawings(create, new.strokes))
@@ -91,13 +89,8 @@ pub(super) async fn change(
     let marker = note(&api, &guest)?;
     let change = ReviewCommand::ChangeMarker(ChangeMarker {
         marker,
-        frames: None,
-        colour: None,
         text: Some(text(&change.text)),
-        resolved: None,
-        by: String::new(),
-        previous: Since(None),
-        is_shared: Since(None),
+        ..Default::default()
     });
     guest.propose(&api, Command::Review(change)).await?;
     shown(&api, &guest, marker).map(axum::Json)
@@ -129,7 +122,7 @@ pub(super) async fn reply(
         marker,
         text: text(&new.text),
         author: guest.called(&api, &new.name)?,
-        is_shared: Since(true),
+        is_shared: true,
     });
     guest.propose(&api, Command::Review(create)).await?;
     shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
@@ -148,8 +141,7 @@ pub(super) async fn reword(
     let change = ReviewCommand::ChangeComment(ChangeComment {
         comment,
         text: text(&change.text),
-        is_shared: Since(None),
-        previous: Since(None),
+        ..Default::default()
     });
     guest.propose(&api, Command::Review(change)).await?;
     shown(&api, &guest, marker).map(axum::Json)
@@ -191,7 +183,7 @@ pub(super) async fn draw(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn erase(State(api): State<Api>, guest: Guest) -> Result<StatusCode, Error> {
     let stroke: StrokeId = guest.named("stroke")?;
-    let stroke = Only((note(&api, &guest)?, stroke));
+    let stroke = (note(&api, &guest)?, stroke);
     let delete = ReviewCommand::DeleteStroke { stroke };
     guest.propose(&api, Command::Review(delete)).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -207,7 +199,7 @@ fn note(api: &Api, guest: &Guest) -> Result<MarkerId, Error> {
 fn comment(api: &Api, guest: &Guest) -> Result<(MarkerId, CommentId), Error> {
     let id: CommentId = guest.named("comment")?;
     let marker = api.catalog.read(|catalog| {
-        let comment = catalog.comment(id).filter(|comment| *comment.is_shared);
+        let comment = catalog.comment(id).filter(|comment| comment.is_shared);
         comment.map(|comment| comment.marker)
     });
     let marker = marker.ok_or_else(|| Error::comment_not_found(id))?;
@@ -241,7 +233,7 @@ fn shown_on(
     on: Option<&Timeline>,
 ) -> Result<ReviewNote, Error> {
     let found = api.catalog.read(|catalog| {
-        let marker = catalog.marker(id).filter(|marker| *marker.is_shared)?;
+        let marker = catalog.marker(id).filter(|marker| marker.is_shared)?;
         if let Some(on) = on {
             return timeline::comment(catalog, guest, on, marker);
         }

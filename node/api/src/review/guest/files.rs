@@ -5,7 +5,6 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use catalog::Command;
 use catalog::access::audit_log::AuditCommand;
-use protocol::format_level::Only;
 use protocol::http::problem::Problem;
 use protocol::id::{ClipId, ProxyId, VideoId};
 use protocol::review_link::Download;
@@ -65,7 +64,7 @@ pub(super) async fn original(
     guest.check(&api, video)?;
     guest.check_download(&api, Download::Original, video)?;
     if original::needs_entry(&api, guest.who(), video, &headers) {
-        let note = Command::AuditCommand(Only(AuditCommand::Original { video }));
+        let note = Command::AuditCommand(AuditCommand::Original { video });
         let noted = guest.propose(&api, note).await;
         noted.map_err(|error| error.during(Blocked::Download))?;
     }

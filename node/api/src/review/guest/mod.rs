@@ -25,7 +25,6 @@ use catalog::access::caller::Caller;
 use catalog::review::ReviewCommand;
 use catalog::review::approval::SetApproval;
 use catalog::review::review_link::{Lead, ShareCommand};
-use protocol::format_level::Only;
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{
     self as body, NewVerdict, Progress, Review, ReviewVerdict,
@@ -112,7 +111,7 @@ async fn decide(
         name: guest.called(&api, &new.name)?,
         decision: new.decision,
     };
-    let set = Command::Review(ReviewCommand::SetApproval(Only(set)));
+    let set = Command::Review(ReviewCommand::SetApproval(set));
     guest.propose(&api, set).await?;
     let approvals = api
         .catalog
@@ -161,7 +160,7 @@ async fn lead(
     // It is safe to propose this as the node: the link has been validated, and the catalogue checks
     // the video again.
     api.catalog
-        .propose(Caller::Node, Command::Share(Only(lead)))
+        .propose(Caller::Node, Command::Share(lead))
         .await?;
     Ok(StatusCode::NO_CONTENT)
 }

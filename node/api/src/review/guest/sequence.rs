@@ -5,7 +5,6 @@ use axum::http::HeaderMap;
 use axum::response::Response;
 use catalog::Command;
 use catalog::access::audit_log::AuditCommand;
-use protocol::format_level::Only;
 use protocol::http::library::sequence::FrameStatus;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
@@ -49,7 +48,7 @@ pub(super) async fn frame(
     let response = frames::send(&api, video, number, &headers).await;
     let response = response.map_err(without_details)?;
     if !audit_log::has_download(&api, guest.who(), video) {
-        let note = Command::AuditCommand(Only(AuditCommand::Original { video }));
+        let note = Command::AuditCommand(AuditCommand::Original { video });
         let noted = guest.propose(&api, note).await;
         noted.map_err(|error| error.during(Blocked::Download))?;
     }

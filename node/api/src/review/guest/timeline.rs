@@ -137,7 +137,7 @@ pub(super) fn comment(
     timeline: &Timeline,
     marker: &Marker,
 ) -> Option<body::ReviewNote> {
-    let marker = Some(marker).filter(|it| *it.is_shared)?;
+    let marker = Some(marker).filter(|it| it.is_shared)?;
     let frames = timeline.locate(marker.video, marker.frames)?;
     let letterbox = letterbox(catalog, timeline, marker.video);
     let mut shown = view::note(catalog, guest, marker);

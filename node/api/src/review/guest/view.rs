@@ -104,7 +104,7 @@ fn video(
     };
     let notes = catalog
         .markers_of_video(id)
-        .filter(|marker| *marker.is_shared)
+        .filter(|marker| marker.is_shared)
         .filter(is_within);
     let peaks = |generation| match &clip {
         Some(_) => has_audio(catalog, generation).then(|| names::peaks_url(id, generation)),
@@ -177,7 +177,7 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
     let is_mine = |by: Option<AuthorId>| by == Some(AuthorId::Guest(guest.id));
     let comments = catalog
         .comments_of_marker(marker.id)
-        .filter(|comment| *comment.is_shared);
+        .filter(|comment| comment.is_shared);
     body::ReviewNote {
         id: marker.id,
         in_frame: marker.frames.start,
@@ -188,9 +188,9 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
         out_timecode: timecode(marker.frames.end),
         colour: marker.colour,
         text: public_text(catalog, &marker.text),
-        author: public_name(&marker.author, is_guest(*marker.by)),
-        is_guest: is_guest(*marker.by),
-        is_mine: is_mine(*marker.by),
+        author: public_name(&marker.author, is_guest(marker.by)),
+        is_guest: is_guest(marker.by),
+        is_mine: is_mine(marker.by),
         created_at: marker.created_at,
         edited_at: marker.edited_at,
         resolved_at: marker.resolved.as_ref().map(|resolved| resolved.at),
@@ -199,9 +199,9 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
             .map(|comment| body::ReviewComment {
                 id: comment.id,
                 text: public_text(catalog, &comment.text),
-                author: public_name(&comment.author, is_guest(*comment.by)),
-                is_guest: is_guest(*comment.by),
-                is_mine: is_mine(*comment.by),
+                author: public_name(&comment.author, is_guest(comment.by)),
+                is_guest: is_guest(comment.by),
+                is_mine: is_mine(comment.by),
                 created_at: comment.created_at,
                 edited_at: comment.edited_at,
             })

@@ -9,7 +9,6 @@ use std::time::Duration;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::review::review_link::{ShareCommand, Visit};
-use protocol::format_level::Only;
 use protocol::id::{GuestId, ShareId, VideoId};
 use protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
@@ -117,7 +116,7 @@ pub(crate) async fn run(api: Api, shutdown: CancellationToken) {
 
 /// Writes one batch to the catalogue, and returns whether that succeeded.
 async fn store(api: &Api, visits: Vec<Visit>) -> bool {
-    let visited = Command::Share(Only(ShareCommand::Visited { visits }));
+    let visited = Command::Share(ShareCommand::Visited { visits });
     let stored = api.catalog.propose(Caller::Node, visited).await;
     if let Err(error) = &stored {
         debug!(%error, "cannot store review link visits");

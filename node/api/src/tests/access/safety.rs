@@ -81,9 +81,7 @@ async fn guests_see_no_email_address() {
     node.people(UserCommand::ChangeUser(ChangeUser {
         person: person("editor"),
         name,
-        full_name: None,
-        is_admin: None,
-        is_disabled: None,
+        ..Default::default()
     }))
     .await;
     let comment = json!({ "in_frame": 0, "text": "Ask @eve@studio.example", "shared": true });

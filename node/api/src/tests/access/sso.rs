@@ -101,8 +101,8 @@ impl Fixture {
         let group = Group {
             id: GroupId::derived(Timestamp::from_millis(1), 1, 3),
             name: "Post".to_owned(),
-            members: BTreeSet::new(),
             directory_name: Some("post".to_owned()),
+            ..Default::default()
         };
         fixture.node.people(UserCommand::PutGroup { group }).await;
         fixture
@@ -219,10 +219,8 @@ async fn the_last_administrator_keeps_the_role_and_password_sessions() {
     let fixture = Fixture::with_admin(&["post"]).await;
     let demote = ChangeUser {
         person: person("admin"),
-        name: None,
-        full_name: None,
         is_admin: Some(false),
-        is_disabled: None,
+        ..Default::default()
     };
     fixture.node.people(UserCommand::ChangeUser(demote)).await;
     let credential = BlobHash::of(b"password session");
@@ -231,8 +229,7 @@ async fn the_last_administrator_keeps_the_role_and_password_sessions() {
         person: fixture.user().unwrap().id,
         label: "browser".to_owned(),
         valid_until: fixture.node.catalog.now() + Span::from_secs(3600),
-        is_by_directory: false,
-        sso_session: protocol::format_level::Since(None),
+        ..Default::default()
     };
     fixture.node.people(UserCommand::SignIn(session)).await;
     fixture.sign_in(json!({})).await.unwrap_err();

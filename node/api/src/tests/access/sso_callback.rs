@@ -230,7 +230,7 @@ async fn a_cli_token_ends_with_its_sso_session() {
         label: "browser".to_owned(),
         valid_until,
         is_by_directory: true,
-        sso_session: protocol::format_level::Since(None),
+        ..Default::default()
     }))
     .await;
     let token = format!("Bearer {browser}");

@@ -6,7 +6,6 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::ClusterCommand;
 use catalog::placement::MarkDamaged;
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::library::original::{OriginalFile, SafetyState, SafetySummary};
 use protocol::http::library::video::{ArchiveSummary, Video};
@@ -92,11 +91,7 @@ async fn a_video_without_its_original_keeps_its_renditions() {
         node: node.catalog.node(),
         blobs: vec![BlobHash::of(ORIGINAL)],
     };
-    propose(
-        &node,
-        Command::Cluster(ClusterCommand::MarkDamaged(Only(mark))),
-    )
-    .await;
+    propose(&node, Command::Cluster(ClusterCommand::MarkDamaged(mark))).await;
     let path = format!("/api/v1/videos/{id}");
     let answer = node
         .json(Method::POST, &format!("{path}/render"), "{}")

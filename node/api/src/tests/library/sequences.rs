@@ -8,7 +8,6 @@ use catalog::sequence::changed_ranges;
 use catalog::upload::OpenUpload;
 use media::hls::names;
 use node_storage::sequence::{ListChange, Reader};
-use protocol::format_level::Since;
 use protocol::http::Page;
 use protocol::http::library::sequence::{FrameFile, FrameStatus, OpenedSequence};
 use protocol::http::library::video::Video;
@@ -44,7 +43,7 @@ impl Node {
             .await;
         let space = ColourSpace::LinearRec709;
         let mut probe = ProbeBuilder::new(1920, 1036, 1).build();
-        *probe.found.sequence = Some(Box::new(SequenceProbe {
+        probe.found.sequence = Some(Box::new(SequenceProbe {
             header: Header {
                 format: Format::Exr,
                 number: 1001,
@@ -93,7 +92,8 @@ impl Node {
             filename: "frames.tar".to_owned(),
             size_bytes: bytes.len() as u64,
             node,
-            sequence: Since(Some(video)),
+            sequence: Some(video),
+            ..Default::default()
         });
         let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
         for command in [open, complete] {

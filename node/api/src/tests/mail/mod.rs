@@ -45,8 +45,7 @@ impl Studio {
                 person: person(role),
                 name: Some(format!("{role}@studio.example")),
                 full_name: Some(name.to_owned()),
-                is_admin: None,
-                is_disabled: None,
+                ..Default::default()
             }))
             .await;
         }

@@ -137,7 +137,8 @@ pub(crate) async fn render(
             objects: u32::try_from(manifest.objects().count()).unwrap(),
             size_bytes: manifest.size_bytes(),
             frames: manifest.frames.map_or(0, FrameRange::len),
-            bad_frames: protocol::format_level::Since(0),
+            bad_frames: 0,
+            ..Default::default()
         };
         let command = Command::FinishJob(FinishJob {
             job,

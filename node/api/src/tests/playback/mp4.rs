@@ -9,7 +9,6 @@ use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::render::Rendered;
 use catalog::editing::stringout::timeline::TimelineId;
 use node_ingest::upload::{self, spool::Spool};
-use protocol::format_level::{Only, Since};
 use protocol::http::editing::stringout::Stringout;
 use protocol::http::library::video::Video;
 use protocol::id::{BlobHash, StringoutId};
@@ -89,7 +88,7 @@ async fn a_video_downloads_with_all_frames_and_resumes() {
 async fn only_complete_renditions_can_be_downloaded() {
     let node = Node::new().await;
     let mut settings = Settings::default();
-    settings.ladder.lazy = Since(Lazy::Always);
+    settings.ladder.lazy = Lazy::Always;
     let command = Command::SetSettings { settings };
     node.catalog.propose(Caller::Node, command).await.unwrap();
     let lazy = add_video(&node, 1, fixture::long_probe()).await;
@@ -150,7 +149,7 @@ async fn rendered_stringout(node: &Node) -> (StringoutId, Rendered) {
         StringoutCommand::Render(id),
         StringoutCommand::Advance(timeline),
     ] {
-        let command = Command::Stringout(Only(command));
+        let command = Command::Stringout(command);
         node.catalog.propose(Caller::Node, command).await.unwrap();
         Box::pin(cmaf::render(node, video, |_, _| true)).await;
     }

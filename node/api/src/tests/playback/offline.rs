@@ -71,7 +71,8 @@ async fn disconnected() -> (Node, Item, Generation) {
             objects: u32::try_from(manifest.objects().count()).unwrap(),
             size_bytes: manifest.size_bytes(),
             frames: manifest.frames.map_or(0, FrameRange::len),
-            bad_frames: protocol::format_level::Since(0),
+            bad_frames: 0,
+            ..Default::default()
         };
         render.finished.insert(unit, totals);
     }

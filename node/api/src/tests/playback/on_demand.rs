@@ -10,7 +10,6 @@ use catalog::playback::{AddKey, DeliveryCommand, Secret};
 use catalog::render::on_demand::Stream;
 use futures::FutureExt as _;
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::{Only, Since};
 use protocol::http::library::video::Video;
 use protocol::http::playback::Grant;
 use protocol::job::Unit;
@@ -357,7 +356,7 @@ async fn trashing_a_video_ends_its_waiting_requests() {
 #[tokio::test]
 async fn a_lazy_video_renders_its_larger_renditions_when_they_are_watched() {
     let mut settings = Settings::default();
-    settings.ladder.lazy = Since(Lazy::Always);
+    settings.ladder.lazy = Lazy::Always;
     let it = Probed::with(settings).await;
     it.finish_video().await;
     let renditions = it.video().await.renditions.into_iter();
@@ -389,10 +388,10 @@ async fn a_lazy_video_renders_its_larger_renditions_when_they_are_watched() {
 #[tokio::test]
 async fn a_viewer_continues_when_all_renditions_of_a_lazy_video_are_rendered() {
     let mut settings = Settings::default();
-    settings.ladder.lazy = Since(Lazy::Always);
+    settings.ladder.lazy = Lazy::Always;
     let it = Probed::with(settings).await;
     it.finish_video().await;
-    let all = DeliveryCommand::RenderAllRenditions(Only(it.id));
+    let all = DeliveryCommand::RenderAllRenditions(it.id);
     it.propose(Command::Delivery(all)).await;
     let video = |c: &Catalog| Arc::clone(c.video(it.id).unwrap());
     let new = it.node.catalog.read(video).building.unwrap();

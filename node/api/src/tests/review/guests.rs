@@ -487,7 +487,6 @@ async fn spanned_recording(node: &Node) -> [VideoId; 2] {
     use catalog::render::job::{Kind, State};
     use catalog::upload::OpenUpload;
     use catalog::upload::card::{AddFile, CardCommand};
-    use protocol::format_level::Since;
     use protocol::id::{BlobHash, NodeId};
     use testkit::world::{at_ms, card_id, probe, upload_id, video_id};
 
@@ -505,12 +504,12 @@ async fn spanned_recording(node: &Node) -> [VideoId; 2] {
             filename: name.to_owned(),
             size_bytes: name.len() as u64,
             node: NodeId(1),
-            sequence: Since(None),
+            ..Default::default()
         };
         propose(catalog::Command::OpenUpload(open)).await;
         let place = protocol::upload::card::Place {
-            files: Since(None),
-            expected: Since::default(),
+            files: None,
+            expected: Default::default(),
             card: card_id(1),
             name: "A001".to_owned(),
             path: name.to_owned(),
@@ -534,8 +533,8 @@ async fn spanned_recording(node: &Node) -> [VideoId; 2] {
         Some((job.id, job.epoch + 1, all.inputs_of(job).count()))
     }) {
         let mut found = probe(320, 180, 100 * inputs as u64, true);
-        found.found.ends = Since((inputs == 1).then(protocol::media::probe::Ends::default));
-        found.found.parts = Since(u32::try_from(inputs - 1).unwrap());
+        found.found.ends = (inputs == 1).then(protocol::media::probe::Ends::default);
+        found.found.parts = u32::try_from(inputs - 1).unwrap();
         let assign = AssignJob::new(job, NodeId(1), at_ms(15_000));
         propose(catalog::Command::AssignJob(assign)).await;
         let result = JobResult::Probe(Box::new(found));

@@ -4,7 +4,6 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::review::ReviewCommand;
 use catalog::review::carry_comments::{CarriedComment, CarryComments};
-use protocol::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::stringout::Stringout;
 use protocol::http::review::inbox::InboxItem;
@@ -208,7 +207,7 @@ async fn the_inbox_opens_the_version_that_the_guest_sees() {
             frames: Some(FrameRange { start: 5, end: 6 }),
             is_sure: true,
         }];
-        let carry = ReviewCommand::CarryComments(Only(CarryComments { from, to, notes }));
+        let carry = ReviewCommand::CarryComments(CarryComments { from, to, notes });
         let carry = node.catalog.propose(Caller::Node, Command::Review(carry));
         carry.await.unwrap();
 

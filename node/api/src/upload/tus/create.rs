@@ -52,7 +52,7 @@ fn project(
         .unwrap_or_default();
     let catalogue = handle.catalogue();
     if let Ok(Some(sequence)) = metadata.sequence()
-        && let Some(project) = catalogue.read(|all| Some(*all.video(sequence)?.project))
+        && let Some(project) = catalogue.read(|all| Some(all.video(sequence)?.project))
     {
         return access.project(catalogue, Some(project));
     }

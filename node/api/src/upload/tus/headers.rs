@@ -13,7 +13,6 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use media::checksum::Algorithm;
 use node_ingest::upload::shape::PARTS_MAX;
-use protocol::format_level::Since;
 use protocol::id::{UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::Place;
@@ -386,8 +385,8 @@ impl Metadata {
             card: node_base::card_manifest::id_of_key(key),
             name: value("cardName").unwrap_or(key).clone(),
             path: value("cardPath")?.clone(),
-            files: Since(value("cardFiles").and_then(|files| files.parse().ok())),
-            expected: Since::default(),
+            files: value("cardFiles").and_then(|files| files.parse().ok()),
+            expected: Default::default(),
         })
     }
 }

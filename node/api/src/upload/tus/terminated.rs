@@ -9,7 +9,7 @@ use catalog::access::caller::Caller;
 use catalog::command::CompleteUpload;
 use catalog::upload::resume::IngestCommand;
 use coordinator::raft::{Error, Handle as Catalogue, idempotency};
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, UploadId};
 
 /// Key derivation context, so that these keys cannot collide with a client's idempotency key.
@@ -20,7 +20,7 @@ pub(super) fn is_terminated(catalogue: &Catalogue, upload: UploadId) -> bool {
     let key = key(upload);
     catalogue.read(|state| {
         let video = state.video_of_upload(upload);
-        video.is_some_and(|video| *video.is_upload_terminated) || state.asked(&key).is_some()
+        video.is_some_and(|video| video.is_upload_terminated) || state.asked(&key).is_some()
     })
 }
 
@@ -34,9 +34,7 @@ pub(super) async fn terminate_finished(
         return Ok(false);
     };
     if catalogue.level() > FormatLevel::FIRST {
-        let terminate = IngestCommand::Terminate {
-            upload: Only(upload),
-        };
+        let terminate = IngestCommand::Terminate { upload };
         catalogue
             .propose(Caller::Node, Command::Ingest(terminate))
             .await?;

@@ -120,7 +120,6 @@ mod tests {
     use catalog::access::users::{CreateUser, UserCommand, account_of};
     use catalog::playback::{AddKey, DeliveryCommand, Secret};
     use catalog::{Command, Stamp};
-    use protocol::format_level::Only;
     use protocol::id::PersonId;
 
     use super::*;
@@ -147,11 +146,10 @@ mod tests {
             let user = UserCommand::CreateUser(CreateUser {
                 person,
                 name: "ana".to_owned(),
-                full_name: String::new(),
                 is_admin: true,
-                invitation: None,
+                ..Default::default()
             });
-            apply(&mut state, 1, Command::People(Only(user)));
+            apply(&mut state, 1, Command::People(user));
             apply(&mut state, 2, add_key(0, 1));
             let issued = issue(&state, &account, upload, at).unwrap();
             apply(&mut state, 3, add_key(1, 2));

@@ -113,8 +113,7 @@ impl Studio {
             colour: Colour::Red,
             text: "Focus".to_owned(),
             author: "Ida".to_owned(),
-            is_shared: Since(false),
-            carried: Since(None),
+            ..Default::default()
         })))
         .await;
         video
@@ -154,9 +153,7 @@ async fn a_copy_is_merged_with_its_tags_when_the_source_is_deleted() {
         .propose(Command::Review(ReviewCommand::Label(SetLabels {
             videos: vec![copy],
             add_tags: vec!["archived".to_owned()],
-            remove_tags: Vec::new(),
-            add_bins: Vec::new(),
-            remove_bins: Vec::new(),
+            ..Default::default()
         })))
         .await;
     studio.remove("a.mp4");
@@ -180,7 +177,7 @@ async fn two_commented_copies_share_the_remaining_file() {
     for one in [video, copy] {
         assert_eq!(studio.file_of(one).as_deref(), Some("c.mp4"));
     }
-    let trash = |command| Command::Trash(Only(command));
+    let trash = |command| Command::Trash(command);
     studio
         .propose(trash(TrashCommand::Put { video: copy }))
         .await;

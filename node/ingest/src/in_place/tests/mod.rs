@@ -16,7 +16,6 @@ use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
 use node_storage::blob::Fetcher;
 use node_storage::origin::Origin;
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, NodeId, UploadId};
 
 use super::*;
@@ -275,7 +274,7 @@ async fn a_copy_with_another_time_is_recognised_by_its_content() {
         video: video.id,
         state: video.state_in_place().unwrap(),
         hash: BlobHash::of(b"one"),
-        essence: Since(None),
+        essence: None,
     };
     let files = vec![hashed];
     studio
@@ -400,7 +399,7 @@ async fn files_are_probed_while_uploads_fill_the_queue() {
             filename: format!("{id}.mov"),
             size_bytes: 16,
             node,
-            sequence: Since(None),
+            ..Default::default()
         });
         let blob = BlobHash::of(id.as_bytes());
         let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });

@@ -31,8 +31,8 @@ pub async fn add_to_card(
 ) -> Result<(), Error> {
     let catalog = &catalog.with_local_view();
     if catalog.level() < FormatLevel::THIRD {
-        *file.place.files = None;
-        *file.place.expected = None;
+        file.place.files = None;
+        file.place.expected = None;
     }
     let is_pending = file.video.is_some_and(|video| {
         catalog.pending().get(ItemId::File(video)).is_some()
@@ -71,8 +71,8 @@ async fn report(catalog: &raft::Handle, mut place: Place) -> Result<(), Error> {
     // The new report replaces the one for this path, so it must keep what only that one says.
     let merge = |old: Option<&Item>| {
         if let Some(Item::CardReport(old)) = old {
-            *place.files = (*place.files).max(*old.place.files);
-            *place.expected = (*place.expected).or(*old.place.expected);
+            place.files = place.files.max(old.place.files);
+            place.expected = place.expected.or(old.place.expected);
         }
         Some(item(place))
     };
@@ -127,7 +127,7 @@ async fn file_video(
         filename: video.filename.clone(),
         size_bytes: video.size_bytes,
         node,
-        sequence: protocol::format_level::Since(None),
+        ..Default::default()
     };
     let blob = video.blob.ok_or(NO_MAJORITY)?;
     let is_stored = store_duplicate(catalog, blobs, caller, open, blob, Some(place)).await?;

@@ -17,7 +17,6 @@ use catalog::upload::offline::{File, Item, ItemId};
 use catalog::{Catalog, Command, Reply};
 use coordinator::raft;
 use node_base::runtime::{blocking, now};
-use protocol::format_level::Since;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::upload::card::Place;
 use tracing::info;
@@ -64,7 +63,7 @@ async fn unless_offline<T>(
 
 /// The caller that uploaded a video, as far as the catalogue records it.
 pub(super) fn uploader(catalog: &Catalog, video: VideoId, node: NodeId) -> Option<Caller> {
-    let project = *catalog.video(video)?.project;
+    let project = catalog.video(video)?.project;
     Some(
         match catalog.owner(video).filter(|_| catalog.has_people()) {
             Some(owner) => Caller::Client(Actor {
@@ -87,7 +86,7 @@ fn continued(catalog: &Catalog, upload: UploadId, node: NodeId) -> Option<File> 
             name: card.name.clone(),
             path: slot.path.clone(),
             files: card.files,
-            expected: Since(None),
+            expected: None,
         })
     });
     Some(File {
@@ -349,7 +348,7 @@ impl Handle {
         if !is_finished || !(is_offline || self.has_item(meta.video)) {
             return Ok(false);
         }
-        blocking(move || live.change_meta(|meta| *meta.is_terminated = true)).await?;
+        blocking(move || live.change_meta(|meta| meta.is_terminated = true)).await?;
         Ok(true)
     }
 }

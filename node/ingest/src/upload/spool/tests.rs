@@ -3,7 +3,6 @@
 use std::sync::{LazyLock, Mutex};
 
 use proptest::prelude::*;
-use protocol::format_level::Since;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use protocol::upload::{CHUNK_SIZE, ChunkHash, Layout};
@@ -22,9 +21,9 @@ fn meta(size_bytes: u64) -> Meta {
         stage: Stage::Receiving,
         shape: Shape::Whole,
         owner: None,
-        deferred_place: Since(None),
-        is_terminated: Since(false),
-        sequence: Since(None),
+        deferred_place: None,
+        is_terminated: false,
+        sequence: None,
     }
 }
 

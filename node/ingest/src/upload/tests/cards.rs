@@ -2,7 +2,6 @@
 
 use node_base::card_manifest::id_of_key;
 use node_base::card_manifest::{CardManifest, ManifestFile};
-use protocol::format_level::Since;
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::upload::card::Place;
 
@@ -14,8 +13,8 @@ fn place(path: &str) -> Place {
         card: CardId::of_key("A001"),
         name: "A001".to_owned(),
         path: path.to_owned(),
-        files: Since(None),
-        expected: Since::default(),
+        files: None,
+        expected: Default::default(),
     }
 }
 

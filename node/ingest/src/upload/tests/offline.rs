@@ -5,7 +5,6 @@ use catalog::cluster::membership::ClusterCommand;
 use catalog::placement::MarkDamaged;
 use catalog::upload::card::CardCommand;
 use node_base::card_manifest::{CardManifest, ManifestFile};
-use protocol::format_level::{Only, Since};
 use protocol::id::{CardId, ProjectId, UploadId, VideoId};
 use protocol::upload::card::Place;
 
@@ -17,8 +16,8 @@ fn place(path: &str) -> Place {
         card: CardId::of_key("A001"),
         name: "A001".to_owned(),
         path: path.to_owned(),
-        files: Since(Some(4)),
-        expected: Since::default(),
+        files: Some(4),
+        expected: Default::default(),
     }
 }
 
@@ -181,7 +180,7 @@ async fn terminating_a_finished_upload_offline_keeps_its_video() {
     assert!(
         world
             .catalogue
-            .read(|all| *all.video(video).unwrap().is_upload_terminated)
+            .read(|all| all.video(video).unwrap().is_upload_terminated)
     );
     node.stop().await;
 }
@@ -198,7 +197,7 @@ async fn an_upload_on_an_unreachable_node_starts_again_here_under_the_same_id() 
         filename: "reel.mov".to_owned(),
         size_bytes: 100,
         node: NodeId(2),
-        sequence: Since(None),
+        ..Default::default()
     };
     let (video, key) = (open.video, Source::open(&path).unwrap().unwrap().key());
     let open = open.into_command(Some(key), None);
@@ -234,7 +233,7 @@ async fn a_card_is_uploaded_offline_with_its_sidecars_and_empty_files() {
             files,
             [("BACKUP/C1.XML", true), ("C1.MP4", false), ("C1.XML", true)]
         );
-        assert_eq!((card.empty.len(), *card.files), (1, Some(4)));
+        assert_eq!((card.empty.len(), card.files), (1, Some(4)));
     };
     node.handle.catalogue().read(check);
     world.catalogue.simulate_outage(false);
@@ -250,10 +249,10 @@ async fn uploading_a_lost_original_again_repairs_its_video_on_the_same_card() {
     let (path, blob) = world.file("C1.MP4", 100);
     let video = node.upload_to_card(&path, "C1.MP4").await.video;
     let (holder, blobs) = (NodeId(1), vec![blob]);
-    let damaged = ClusterCommand::MarkDamaged(Only(MarkDamaged {
+    let damaged = ClusterCommand::MarkDamaged(MarkDamaged {
         node: holder,
         blobs,
-    }));
+    });
     world
         .catalogue
         .propose(Caller::Node, Command::Cluster(damaged))
@@ -316,13 +315,13 @@ async fn a_file_count_never_becomes_an_empty_file() {
     let video = node.upload_to_card(&path, "C1.MP4").await.video;
     world.catalogue.simulate_outage(true);
     let counted = Place {
-        files: Since(Some(5)),
+        files: Some(5),
         ..place("C1.MP4")
     };
     let filed = node.handle.file(Caller::Node, Some(video), &counted);
     filed.await.unwrap();
     let card = counted.card;
-    let count = (node.handle.catalogue()).read(|all| *all.card(card).unwrap().files);
+    let count = (node.handle.catalogue()).read(|all| all.card(card).unwrap().files);
     assert_eq!(count, Some(5));
 
     world.catalogue.simulate_outage(false);

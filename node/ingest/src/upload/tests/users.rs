@@ -6,7 +6,6 @@ use catalog::access::users::{
     ChangeProject, CreateProject, CreateUser, Member, SetMember, SignIn, UserCommand,
 };
 use protocol::api_token::Secret;
-use protocol::format_level::Only;
 use protocol::id::{PersonId, ProjectId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -15,7 +14,7 @@ use super::*;
 
 impl World {
     async fn people(&self, command: UserCommand) {
-        let command = Command::People(Only(command));
+        let command = Command::People(command);
         self.catalogue.propose(Caller::Node, command).await.unwrap();
     }
 
@@ -29,9 +28,8 @@ impl World {
             UserCommand::CreateUser(CreateUser {
                 person,
                 name: format!("person {number}"),
-                full_name: String::new(),
                 is_admin: number == 1,
-                invitation: None,
+                ..Default::default()
             }),
             UserCommand::CreateProject(CreateProject {
                 project,
@@ -47,8 +45,7 @@ impl World {
                 person,
                 label: "test".to_owned(),
                 valid_until: Timestamp::from_millis(i64::MAX / 2),
-                is_by_directory: false,
-                sso_session: protocol::format_level::Since(None),
+                ..Default::default()
             }),
         ] {
             self.people(command).await;
@@ -154,7 +151,7 @@ async fn a_file_that_is_uploaded_to_two_projects_is_added_to_both() {
     for (video, wanted) in videos.into_iter().zip([project(1), project(2)]) {
         let found = world
             .catalogue
-            .read(|all| all.video(video).map(|video| *video.project));
+            .read(|all| all.video(video).map(|video| video.project));
         assert_eq!(found, Some(wanted));
         assert_eq!(upload(wanted).await, video, "a repeat adds nothing");
     }

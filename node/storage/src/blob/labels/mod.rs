@@ -141,11 +141,11 @@ fn sequence_part(catalog: &Catalog, video: &Video) -> Option<SequencePart> {
 fn entries(catalog: &Catalog, cluster: ClusterId, hash: &BlobHash) -> Vec<Entry> {
     let mut entries = Vec::new();
     for video in catalog.originals_of_blob(hash) {
-        let project = match catalog.project(*video.project) {
+        let project = match catalog.project(video.project) {
             Some(project) => project.name.clone(),
             // The default project has no record until the first user is created.
-            None if *video.project == ProjectId::LIBRARY => "Library".to_owned(),
-            None => (*video.project).to_string(),
+            None if video.project == ProjectId::LIBRARY => "Library".to_owned(),
+            None => video.project.to_string(),
         };
         let entry = |card| Entry {
             name: name_of(catalog, video),

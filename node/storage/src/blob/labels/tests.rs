@@ -122,8 +122,8 @@ async fn a_label_follows_its_video_and_is_removed_with_the_original() {
 
     node.rename(video, "b.mov").await;
     let place = Place {
-        files: protocol::format_level::Since(None),
-        expected: protocol::format_level::Since::default(),
+        files: None,
+        expected: Default::default(),
         card: CardId::of_key("card"),
         name: "A001".to_owned(),
         path: "CLIP/b.mov".to_owned(),

@@ -13,7 +13,7 @@ use catalog::placement::{DAMAGED_PER_COMMAND, MarkDamaged};
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
 use node_base::runtime::blocking;
-use protocol::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -126,7 +126,7 @@ pub(super) async fn audit(catalog: &Handle, store: &Store) -> Result<(), raft::E
 pub(super) async fn mark_damaged(catalog: &Handle, blobs: &[BlobHash]) -> Result<(), raft::Error> {
     for blobs in blobs.chunks(DAMAGED_PER_COMMAND) {
         let (node, blobs) = (catalog.node(), blobs.to_vec());
-        let mark = ClusterCommand::MarkDamaged(Only(MarkDamaged { node, blobs }));
+        let mark = ClusterCommand::MarkDamaged(MarkDamaged { node, blobs });
         catalog
             .propose(Caller::Node, Command::Cluster(mark))
             .await?;

@@ -23,7 +23,6 @@ use coordinator::raft::Handle;
 use futures::future::try_join_all;
 use futures::stream::{FuturesUnordered, StreamExt};
 use node_base::runtime::{blocking, now};
-use protocol::format_level::Only;
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Timestamp;
 use tokio::sync::broadcast::error::TryRecvError;
@@ -175,12 +174,12 @@ impl Options {
             .map(|keeper| verify::request(&self.verifier, *keeper, blob, task.size_bytes));
         let are_intact = try_join_all(requests).await?;
         ensure!(!are_intact.contains(&false), "another copy is damaged");
-        let retire = ClusterCommand::RetireCopy(Only(RetireCopy {
+        let retire = ClusterCommand::RetireCopy(RetireCopy {
             video,
             blob,
             node: self.catalog.node(),
             keepers: keepers.clone(),
-        }));
+        });
         let command = Command::Cluster(retire);
         self.catalog.propose(Caller::Node, command).await?;
         info!(%video, %blob, ?keepers, "removed a surplus copy of an original");

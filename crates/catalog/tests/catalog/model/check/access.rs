@@ -31,7 +31,7 @@ impl Step<'_> {
                 Command::Cluster(_)
                     | Command::Pool(_)
                     | Command::DeleteVideo { .. }
-                    | Command::Trash(Only(TrashCommand::Delete { .. }))
+                    | Command::Trash(TrashCommand::Delete { .. })
             )
         );
         for id in self.projects().filter(|id| !is_global && self.changes(*id)) {
@@ -72,7 +72,7 @@ impl Step<'_> {
             Some(
                 Command::Proxy(ProxyCommand::SaveLutPart(_))
                 | Command::Review(ReviewCommand::MarkRead(_))
-                | Command::Notify(Only(NotifyCommand::ChooseMail { .. })),
+                | Command::Notify(NotifyCommand::ChooseMail { .. }),
             ) => return true,
             _ => return false,
         };
@@ -98,7 +98,7 @@ impl Step<'_> {
 
     fn manages_video(&self, video: VideoId) -> bool {
         let video = self.before.original(video).expect("checked by the caller");
-        self.role(*video.project) == Some(AccessLevel::Manager)
+        self.role(video.project) == Some(AccessLevel::Manager)
     }
 
     fn is_author(&self, author: Option<AuthorId>) -> bool {
@@ -121,7 +121,7 @@ impl Step<'_> {
         self.before.comments().all(|reply| {
             self.after.comment(reply.id).is_some()
                 || self.after.video(reply.video).is_none()
-                || self.is_author(*reply.by)
+                || self.is_author(reply.by)
                 // Unstacking a version removes the comments that were copied to it.
                 || self.before.marker(reply.marker).is_some_and(|it| it.carried.is_some())
                 || self.manages_video(reply.video)
@@ -139,10 +139,10 @@ impl Step<'_> {
                 .comment(old.id)
                 .is_some_and(|new| new.text != old.text)
         });
-        let mut authors = markers.map(|one| *one.by).chain(replies.map(|one| *one.by));
+        let mut authors = markers.map(|one| one.by).chain(replies.map(|one| one.by));
         let restores = matches!(
             self.command,
-            Some(Command::Trash(Only(TrashCommand::RestoreThread(_))))
+            Some(Command::Trash(TrashCommand::RestoreThread(_)))
         );
         restores
             || authors.all(|by| matches!(by, None | Some(AuthorId::Token(_))) || self.is_author(by))
@@ -151,7 +151,7 @@ impl Step<'_> {
     fn keeps_stacks(&self) -> bool {
         let is_move = matches!(
             self.command,
-            Some(Command::People(Only(UserCommand::MoveVideos(_))))
+            Some(Command::People(UserCommand::MoveVideos(_)))
         );
         !is_move
             || self.before.videos().all(|video| {
@@ -187,7 +187,7 @@ impl Step<'_> {
     pub(super) fn is_about_accounts(&self) -> bool {
         matches!(
             self.command,
-            Some(Command::People(Only(UserCommand::RemoveUser { .. })))
+            Some(Command::People(UserCommand::RemoveUser { .. }))
         )
     }
 
@@ -196,12 +196,12 @@ impl Step<'_> {
         let is_in = |video| {
             self.before
                 .video(video)
-                .is_some_and(|one| *one.project == project)
+                .is_some_and(|one| one.project == project)
         };
         let has_clip = |one: &Addition| matches!(one, Addition::Clip(clip) if is_in(clip.video));
         let least = match self.command {
             Some(Command::People(_)) => AccessLevel::Manager,
-            Some(Command::Add(Only(additions))) if !additions.iter().any(has_clip) => {
+            Some(Command::Add(additions)) if !additions.iter().any(has_clip) => {
                 AccessLevel::Reviewer
             }
             _ if is_comment => AccessLevel::Reviewer,
@@ -253,7 +253,7 @@ impl Step<'_> {
 pub(in crate::model) const fn is_comment(command: &Command) -> bool {
     matches!(
         command,
-        Command::Trash(Only(TrashCommand::RestoreThread(_)))
+        Command::Trash(TrashCommand::RestoreThread(_))
             | Command::Review(
                 ReviewCommand::CreateMarker(_)
                     | ReviewCommand::ChangeMarker(_)
@@ -270,15 +270,13 @@ pub(in crate::model) const fn is_comment(command: &Command) -> bool {
 
 fn is_of_cluster(command: &Command) -> bool {
     match command {
-        Command::Notify(Only(NotifyCommand::CreateWebhook(new))) => new.project.is_none(),
-        Command::Rule(Only(catalog::editing::proxy_rule::RuleCommand::Put(put))) => {
-            put.project.is_none()
-        }
+        Command::Notify(NotifyCommand::CreateWebhook(new)) => new.project.is_none(),
+        Command::Rule(catalog::editing::proxy_rule::RuleCommand::Put(put)) => put.project.is_none(),
         Command::Proxy(command) => !matches!(
             command,
             ProxyCommand::Create(_) | ProxyCommand::Delete { .. }
         ),
-        Command::AuditCommand(Only(note)) => !matches!(
+        Command::AuditCommand(note) => !matches!(
             note,
             catalog::access::audit_log::AuditCommand::Original { .. }
         ),
@@ -295,7 +293,7 @@ fn is_of_cluster(command: &Command) -> bool {
 fn names_in(catalog: &Catalog, project: ProjectId) -> Vec<String> {
     let videos = catalog
         .originals_after(None)
-        .filter(|video| *video.project == project);
+        .filter(|video| video.project == project);
     let videos = videos.flat_map(|video| {
         let clips = catalog
             .clips_of_video(video.id)
@@ -304,7 +302,7 @@ fn names_in(catalog: &Catalog, project: ProjectId) -> Vec<String> {
     });
     let bins = catalog
         .bins()
-        .filter(|bin| *bin.project == project)
+        .filter(|bin| bin.project == project)
         .map(|bin| bin.name.clone());
     let links = catalog
         .shares()
@@ -319,7 +317,7 @@ fn names_in(catalog: &Catalog, project: ProjectId) -> Vec<String> {
 fn content(catalog: &Catalog, project: ProjectId) -> impl PartialEq {
     let videos = catalog
         .originals_after(None)
-        .filter(|it| *it.project == project);
+        .filter(|it| it.project == project);
     let videos: BTreeSet<_> = videos.map(|it| it.id).collect();
     let is_in = |video| videos.contains(&video);
     let settings = catalog
@@ -360,7 +358,7 @@ fn content(catalog: &Catalog, project: ProjectId) -> impl PartialEq {
         markers,
         catalog
             .bins()
-            .filter(|one| *one.project == project)
+            .filter(|one| one.project == project)
             .collect::<Vec<_>>(),
         catalog
             .shares()

@@ -72,7 +72,7 @@ impl Step<'_> {
             }
             Fact::Input(video, file) if was_shown(video) => self.ledger.uploaders.get(&file),
             Fact::Proxy(video, id) if was_shown(video) => {
-                let rule = (*self.after.proxy(id)?.rule)?;
+                let rule = self.after.proxy(id)?.rule?;
                 self.ledger.rule_authors.get(&rule)
             }
             _ => None,
@@ -142,7 +142,7 @@ impl Step<'_> {
         let mut written = after.markers().filter(is_written);
         let mut approved =
             (before.videos()).filter(|it| before.verdicts(it.id) != after.verdicts(it.id));
-        written.all(|it| link.comments && *it.is_shared && is_shown(it))
+        written.all(|it| link.comments && it.is_shared && is_shown(it))
             && approved.all(|it| link.verdicts && can_approve(it.id))
     }
 
@@ -161,7 +161,7 @@ impl Step<'_> {
 
 fn facts(catalog: &Catalog, link: &Share) -> Vec<Fact> {
     let offers = |kind| link.downloads.contains(&kind);
-    let (downloads, options) = (link.downloads.clone(), link.options.0.clone());
+    let (downloads, options) = (link.downloads.clone(), link.options.clone());
     let mut facts = vec![Fact::Terms(downloads, options, link.comments)];
     for (id, clip) in catalog.shared(link) {
         let video = catalog.video(id).expect("it is shared");
@@ -203,7 +203,7 @@ fn media_facts(catalog: &Catalog, video: &Video) -> Vec<Fact> {
     let files = catalog.packs_of(video.id).map(|it| it.id);
     let files = files.chain(video.span().parts.iter().copied());
     let files = files
-        .chain(*video.shown_from)
+        .chain(video.shown_from)
         .chain(audio.map(|it| it.recording));
     let mut facts = vec![Fact::Video(video.id)];
     facts.extend(files.map(|file| Fact::Input(video.id, file)));

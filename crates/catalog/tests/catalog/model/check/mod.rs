@@ -16,7 +16,6 @@ use catalog::idempotency::IdempotencyKey;
 use catalog::request_dedup::{RequestId, SessionId};
 use catalog::upload::offline::SyncStep;
 use catalog::{Catalog, Command, Rejection, Reply, Request, Stamp};
-use protocol::format_level::{Only, Since};
 use protocol::id::{BlobHash, ProjectId, RuleId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::{Span, Timestamp};
@@ -67,7 +66,7 @@ pub(super) struct Ledger {
 impl Ledger {
     pub(super) fn record(&mut self, before: &Catalog, after: &Catalog, by: Option<Principal>) {
         for video in after.originals_after(None) {
-            if let Some(until) = after.project(*video.project).and_then(|it| it.locked_until) {
+            if let Some(until) = after.project(video.project).and_then(|it| it.locked_until) {
                 let lock = self.locks.entry(video.id).or_insert(until);
                 *lock = until.max(*lock);
             }
@@ -122,7 +121,7 @@ impl Step<'_> {
     /// The client that is responsible for this step, even if a node relays it.
     pub(super) fn author(&self) -> Option<Principal> {
         let by = match self.command {
-            Some(Command::Offline(Only(steps))) => match steps.first()? {
+            Some(Command::Offline(steps)) => match steps.first()? {
                 SyncStep::File { file, .. } => file.by,
                 _ => None,
             },
@@ -175,7 +174,7 @@ pub(super) fn is_retry_harmless(
             request: blob(2),
             number: 0,
         }),
-        by: Since(by),
+        by,
         command: command.clone(),
     };
     let first = catalog.apply_once(next_stamp(&catalog), request.clone());

@@ -78,7 +78,7 @@ impl Step<'_> {
             rules.push((is_logged, Broken::DeletedWithoutEntry));
         }
         let mut originals = self.after.originals_after(None);
-        let has_projects = originals.all(|it| self.after.project(*it.project).is_some());
+        let has_projects = originals.all(|it| self.after.project(it.project).is_some());
         rules.push((has_projects, Broken::OriginalWithoutProject));
     }
 
@@ -102,7 +102,7 @@ impl Step<'_> {
         is_edited
             || trashed.is_some_and(|video| {
                 let mut copy = self.after.clone();
-                let restore = Command::Trash(Only(TrashCommand::Restore { video }));
+                let restore = Command::Trash(TrashCommand::Restore { video });
                 copy.apply(next_stamp(self.after), restore);
                 inventory(&copy).contains_key(key)
             })
@@ -117,7 +117,7 @@ fn inventory(catalog: &Catalog) -> BTreeMap<Key<'_>, Item> {
         };
         let item = Item {
             sort,
-            project: *owner.project,
+            project: owner.project,
             video: Some(video),
             id,
             kept_until: kept_until.max(catalog.trashed(video).map(|it| it.kept_until)),

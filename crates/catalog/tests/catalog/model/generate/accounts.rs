@@ -24,10 +24,10 @@ impl Generator<'_> {
         let token = blob(self.rng.fresh());
         // The samples all name the same API token.
         match command {
-            AccessCommand::CreateToken(it) => (it.token, *it.scope) = (token, scope),
+            AccessCommand::CreateToken(it) => (it.token, it.scope) = (token, scope),
             AccessCommand::SetQuota(it) => it.quota_bytes = Some(self.rng.fresh()),
-            AccessCommand::SetScope(Only(it)) => it.scope = scope,
-            AccessCommand::ReplaceSecret(Only(it)) => {
+            AccessCommand::SetScope(it) => it.scope = scope,
+            AccessCommand::ReplaceSecret(it) => {
                 (it.token, it.previous_until) = (token, self.catalog.at());
             }
             AccessCommand::OpenUpload(it) => {
@@ -36,16 +36,16 @@ impl Generator<'_> {
                     it.token = account;
                 }
             }
-            AccessCommand::UploadLink(Only(UploadLinkCommand::Create(it))) => {
+            AccessCommand::UploadLink(UploadLinkCommand::Create(it)) => {
                 it.id = UploadLinkId::derived(at_ms(0), self.rng.fresh(), 60);
                 (it.project, it.title) = (self.by.project, self.rng.name());
                 it.expires_at = self.catalog.at() + days(90);
             }
-            AccessCommand::UploadLink(Only(UploadLinkCommand::Change(it))) => {
+            AccessCommand::UploadLink(UploadLinkCommand::Change(it)) => {
                 it.id = self.rng.pick(self.catalog.upload_links())?.id;
                 (it.expires_at, it.is_disabled) = (None, self.rng.flag());
             }
-            AccessCommand::UploadLink(Only(UploadLinkCommand::Delete(id))) => {
+            AccessCommand::UploadLink(UploadLinkCommand::Delete(id)) => {
                 *id = self.rng.pick(self.catalog.upload_links())?.id;
             }
             AccessCommand::RevokeToken { .. } | AccessCommand::SetBranding(_) => {}
@@ -60,10 +60,10 @@ impl Generator<'_> {
             UserCommand::CreateUser(_) => create(self.rng.below(USERS + 1), false),
             UserCommand::ChangeUser(_) => UserCommand::ChangeUser(ChangeUser {
                 person,
-                name: None,
                 full_name: Some(self.rng.name()),
                 is_admin: self.rng.flag(),
                 is_disabled: self.rng.maybe(4, |rng| rng.one_in(3)),
+                ..Default::default()
             }),
             UserCommand::RemoveUser { .. } => UserCommand::RemoveUser { person },
             UserCommand::Invite(invite) => UserCommand::Invite(Invite { person, ..*invite }),
@@ -77,7 +77,7 @@ impl Generator<'_> {
                     id: self.rng.group(),
                     name: self.rng.name(),
                     members: [person].into(),
-                    directory_name: None,
+                    ..Default::default()
                 },
             },
             UserCommand::RemoveGroup { .. } => UserCommand::RemoveGroup {
@@ -91,7 +91,7 @@ impl Generator<'_> {
                 let (catalog, is_any) = (self.catalog, self.rng.one_in(4));
                 let projects = catalog.projects().map(|it| it.id);
                 let projects =
-                    projects.filter(|id| is_any || catalog.videos().all(|it| *it.project != *id));
+                    projects.filter(|id| is_any || catalog.videos().all(|it| it.project != *id));
                 UserCommand::RemoveProject {
                     project: self.rng.pick(projects)?,
                 }
@@ -103,9 +103,7 @@ impl Generator<'_> {
                 is_sealed: self.rng.flag(),
                 is_closed: self.rng.maybe(2, |rng| rng.one_in(6)),
                 locked_until: self.rng.maybe(4, |rng| now + days(1 + rng.below(60))),
-                pools: Since(
-                    (self.rng.pick(self.catalog.pools())).map(|pool| [pool.name.clone()].into()),
-                ),
+                pools: (self.rng.pick(self.catalog.pools())).map(|pool| [pool.name.clone()].into()),
                 ..ChangeProject::default()
             }),
             UserCommand::SetMember(_) => {

@@ -34,35 +34,36 @@ impl Generator<'_> {
             ReviewCommand::Label(_) => ReviewCommand::Label(SetLabels {
                 videos: self.videos()?,
                 add_tags: vec![self.rng.name()],
-                remove_tags: Vec::new(),
                 add_bins: self.bin().into_iter().collect(),
                 remove_bins: self
                     .bin()
                     .filter(|_| self.rng.one_in(4))
                     .into_iter()
                     .collect(),
+                ..Default::default()
             }),
             ReviewCommand::CreateBin(_) => ReviewCommand::CreateBin(CreateBin {
                 bin: bin_id(self.rng.fresh()),
                 name: self.rng.name(),
-                parent: Since(self.bin().filter(|_| self.rng.one_in(3))),
+                parent: self.bin().filter(|_| self.rng.one_in(3)),
+                ..Default::default()
             }),
             ReviewCommand::RenameBin(_) => ReviewCommand::RenameBin(RenameBin {
                 bin: self.bin()?,
                 name: self.rng.name(),
             }),
-            ReviewCommand::MoveBin(_) => ReviewCommand::MoveBin(Only(MoveBin {
+            ReviewCommand::MoveBin(_) => ReviewCommand::MoveBin(MoveBin {
                 bin: self.bin()?,
                 parent: self.bin().filter(|_| !self.rng.one_in(4)),
-            })),
+            }),
             ReviewCommand::DeleteBin { .. } => ReviewCommand::DeleteBin { bin: self.bin()? },
-            ReviewCommand::SaveSearch(_) => ReviewCommand::SaveSearch(Only(SaveSearch {
+            ReviewCommand::SaveSearch(_) => ReviewCommand::SaveSearch(SaveSearch {
                 search: self.search(),
                 name: self.rng.name(),
                 query: "q=a".to_owned(),
-            })),
+            }),
             ReviewCommand::DeleteSearch { .. } => ReviewCommand::DeleteSearch {
-                search: Only(self.search()),
+                search: self.search(),
             },
             ReviewCommand::OrderClips(_) => {
                 let clip = self.rng.pick(self.catalog.clips())?;
@@ -75,12 +76,10 @@ impl Generator<'_> {
             ReviewCommand::ChangeMarker(_) => ReviewCommand::ChangeMarker(ChangeMarker {
                 marker: self.marker()?,
                 frames: self.rng.maybe(4, Rng::frames),
-                colour: None,
                 text: self.rng.maybe(2, Rng::name),
                 resolved: self.rng.flag(),
-                by: String::new(),
-                previous: Since(None),
-                is_shared: Since(self.rng.flag()),
+                is_shared: self.rng.flag(),
+                ..Default::default()
             }),
             ReviewCommand::DeleteMarker { .. } => ReviewCommand::DeleteMarker {
                 marker: self.marker()?,
@@ -89,21 +88,20 @@ impl Generator<'_> {
                 comment: comment_id(self.rng.fresh()),
                 marker: self.marker()?,
                 text: self.rng.name(),
-                author: String::new(),
-                is_shared: Since(self.rng.one_in(2)),
+                is_shared: self.rng.one_in(2),
+                ..Default::default()
             }),
             ReviewCommand::ChangeComment(_) => ReviewCommand::ChangeComment(ChangeComment {
                 comment: self.reply()?,
                 text: self.rng.name(),
-                previous: Since(None),
-                is_shared: Since(None),
+                ..Default::default()
             }),
             ReviewCommand::DeleteComment { .. } => ReviewCommand::DeleteComment {
                 comment: self.reply()?,
             },
             ReviewCommand::Draw(_) => {
                 let marker = self.marker()?;
-                ReviewCommand::Draw(Only(self.drawing(marker)))
+                ReviewCommand::Draw(self.drawing(marker))
             }
             ReviewCommand::DeleteStroke { .. } => {
                 let strokes = self
@@ -112,41 +110,41 @@ impl Generator<'_> {
                     .flat_map(|one| self.catalog.strokes(one.id));
                 let stroke = self.rng.pick(strokes)?;
                 ReviewCommand::DeleteStroke {
-                    stroke: Only((stroke.marker, stroke.id)),
+                    stroke: (stroke.marker, stroke.id),
                 }
             }
-            ReviewCommand::AddVersion(_) => ReviewCommand::AddVersion(Only(AddVersion {
+            ReviewCommand::AddVersion(_) => ReviewCommand::AddVersion(AddVersion {
                 video: self.new_version()?,
                 onto: self.older_version()?,
                 stack: StackId::derived(at_ms(0), self.rng.fresh(), 30),
-            })),
+            }),
             ReviewCommand::RemoveVersion { .. } => ReviewCommand::RemoveVersion {
-                video: Only(self.video()?),
+                video: self.video()?,
             },
-            ReviewCommand::SetApproval(_) => ReviewCommand::SetApproval(Only(SetApproval {
+            ReviewCommand::SetApproval(_) => ReviewCommand::SetApproval(SetApproval {
                 video: self.video()?,
                 name: "Sam".to_owned(),
                 decision: self.rng.maybe(2, |_| Decision::Approved),
-            })),
-            ReviewCommand::RequestApproval(Only(ask)) => {
-                ReviewCommand::RequestApproval(Only(RequestApproval {
+            }),
+            ReviewCommand::RequestApproval(ask) => {
+                ReviewCommand::RequestApproval(RequestApproval {
                     video: self.video()?,
                     reviewer: catalog::review::approval::Reviewer::Person(self.rng.user()),
                     ..ask.clone()
-                }))
+                })
             }
-            ReviewCommand::Annotate(Only(sample)) => ReviewCommand::Annotate(Only(Annotate {
+            ReviewCommand::Annotate(sample) => ReviewCommand::Annotate(Annotate {
                 videos: vec![self.video()?, self.video()?],
                 rating: sample.rating,
                 description: self.rng.maybe(2, Rng::name),
-            })),
-            ReviewCommand::MarkRead(_) => ReviewCommand::MarkRead(Only(MarkRead {
+            }),
+            ReviewCommand::MarkRead(_) => ReviewCommand::MarkRead(MarkRead {
                 reader: Reader::User(self.rng.user()),
                 until: Some(self.catalog.at()),
                 posts: Vec::new(),
-            })),
+            }),
             ReviewCommand::CarryComments(_) => {
-                ReviewCommand::CarryComments(Only(self.carried_comments()?))
+                ReviewCommand::CarryComments(self.carried_comments()?)
             }
         })
     }
@@ -172,16 +170,11 @@ impl Generator<'_> {
             ShareCommand::Change(change) => {
                 **change = ChangeShare {
                     share: link?.id,
-                    title: None,
-                    welcome: None,
                     items: self.rng.maybe(2, |_| vec![item]),
-                    passphrase: None,
-                    ends_at: None,
                     is_ended: self.rng.flag(),
                     comments: self.rng.flag(),
-                    options: Since::default(),
-                    verdicts: None,
                     downloads: self.rng.maybe(4, |_| downloads),
+                    ..Default::default()
                 };
             }
             ShareCommand::Delete { share } => *share = link?.id,
@@ -200,11 +193,11 @@ impl Generator<'_> {
             TrashCommand::Restore { video } | TrashCommand::Delete { video } => {
                 *video = self.rng.pick(self.catalog.trash())?.video.id;
             }
-            TrashCommand::RestoreThread(Only(id)) | TrashCommand::DeleteThread(Only(id)) => {
+            TrashCommand::RestoreThread(id) | TrashCommand::DeleteThread(id) => {
                 let marker = &self.rng.pick(self.catalog.trashed_threads())?.marker;
                 *id = (marker.video, marker.id);
             }
-            TrashCommand::RestoreClip(Only(id)) | TrashCommand::DeleteClip(Only(id)) => {
+            TrashCommand::RestoreClip(id) | TrashCommand::DeleteClip(id) => {
                 let clip = &self.rng.pick(self.catalog.trashed_clips())?.clip;
                 *id = (clip.video, clip.id);
             }
@@ -304,7 +297,7 @@ impl Generator<'_> {
                 it.video = self.video().filter(|_| !self.rng.one_in(3));
                 it.place = place(number, path);
             }
-            CardCommand::Delete { card } | CardCommand::Rename(Only((card, _))) => {
+            CardCommand::Delete { card } | CardCommand::Rename(card, _) => {
                 *card = card_id(number);
             }
         }

@@ -24,7 +24,7 @@ use catalog::transaction::TransactionCommand;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use protocol::codec;
-use protocol::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, ClipId, JobId, ProjectId, ShareId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -68,7 +68,7 @@ impl<'a> Generator<'a> {
             Command::SetSettings { settings } => {
                 settings.clone_from(self.catalog.settings());
                 settings.copies = self.rng.pick(1..3)?;
-                *settings.trash_kept_for = Some(days(1 + self.rng.below(40)));
+                settings.trash_kept_for = Some(days(1 + self.rng.below(40)));
             }
             Command::OpenUpload(open) => *open = self.any_upload(),
             Command::CompleteUpload(it) => {
@@ -80,7 +80,7 @@ impl<'a> Generator<'a> {
                 let job = self.job_in(|state| *state == State::Waiting)?;
                 *it = AssignJob::new(job, self.member()?, self.tomorrow());
             }
-            Command::DuplicateJob(Only(it)) => {
+            Command::DuplicateJob(it) => {
                 (it.job, it.epoch, _) = self.attempt()?;
                 (it.node, it.lease_until) = (self.member()?, self.tomorrow());
             }
@@ -113,7 +113,7 @@ impl<'a> Generator<'a> {
             }
             Command::RenameVideo(it) => (it.video, it.filename) = (self.video()?, self.rng.name()),
             Command::DeleteVideo { video }
-            | Command::AuditCommand(Only(AuditCommand::Original { video })) => {
+            | Command::AuditCommand(AuditCommand::Original { video }) => {
                 *video = self.video()?;
             }
             Command::CreateClip(it) => *it = self.new_clip()?,
@@ -126,17 +126,17 @@ impl<'a> Generator<'a> {
                 };
             }
             Command::DeleteClip { clip } | Command::RenderClip { clip } => *clip = self.clip()?,
-            Command::Add(Only(additions)) => {
+            Command::Add(additions) => {
                 let marker = self.new_marker()?;
                 let drawings = vec![self.drawing(marker.marker), self.drawing(marker.marker)];
                 let clip = Addition::Clip(self.new_clip()?);
                 *additions = vec![Addition::Marker(marker, drawings), clip];
             }
-            Command::ChangeFields(Only(it)) => {
+            Command::ChangeFields(it) => {
                 it.video = self.video()?;
                 it.changes = [("shot".to_owned(), self.rng.maybe(2, Rng::name))].into();
             }
-            Command::SetLook(Only(it)) => {
+            Command::SetLook(it) => {
                 it.of = if self.rng.one_in(2) {
                     TransformScope::Video(self.video()?)
                 } else {
@@ -144,12 +144,12 @@ impl<'a> Generator<'a> {
                 };
                 it.look = self.rng.maybe(2, |_| Look::Off);
             }
-            Command::Expect(Only(it)) => {
+            Command::Expect(it) => {
                 it.subject = Subject::Rating(self.video()?);
                 it.value = u8::from(self.rng.one_in(3)).to_string();
             }
-            Command::ClipMetadata(Only(it)) => it.file = self.file(|it| !it.slots.is_empty())?.id,
-            Command::AuditCommand(Only(AuditCommand::Archived { last })) => {
+            Command::ClipMetadata(it) => it.file = self.file(|it| !it.slots.is_empty())?.id,
+            Command::AuditCommand(AuditCommand::Archived { last }) => {
                 *last = self.catalog.audit_entries_after(0).next()?.number;
             }
             Command::Offline(_) => *command = self.offline_upload()?,
@@ -158,25 +158,25 @@ impl<'a> Generator<'a> {
             Command::Cluster(it) => self.cluster(it)?,
             Command::Delivery(it) => self.delivery(it)?,
             Command::Ingest(it) => self.ingest(it)?,
-            Command::InPlace(Only(it)) => self.in_place(it)?,
-            Command::Notify(Only(it)) => self.notify(it)?,
-            Command::People(Only(it)) => *it = self.people(it)?,
-            Command::Pool(Only(it)) => self.pool(it)?,
+            Command::InPlace(it) => self.in_place(it)?,
+            Command::Notify(it) => self.notify(it)?,
+            Command::People(it) => *it = self.people(it)?,
+            Command::Pool(it) => self.pool(it)?,
             Command::Proxy(it) => self.proxy(it)?,
             Command::Review(it) => *it = self.review(it)?,
-            Command::Rule(Only(it)) => self.rule(it)?,
-            Command::Sequence(Only(it)) => self.sequence(it)?,
-            Command::Share(Only(it)) => self.share(it)?,
-            Command::Stringout(Only(it)) => self.stringout(it)?,
-            Command::SyncedSound(Only(it)) => self.audio_sync(it)?,
-            Command::Trash(Only(it)) => self.trash(it)?,
+            Command::Rule(it) => self.rule(it)?,
+            Command::Sequence(it) => self.sequence(it)?,
+            Command::Share(it) => self.share(it)?,
+            Command::Stringout(it) => self.stringout(it)?,
+            Command::SyncedSound(it) => self.audio_sync(it)?,
+            Command::Trash(it) => self.trash(it)?,
             // These samples are parts of an incomplete transaction. `Run` builds complete ones.
-            Command::Transaction(Only(
+            Command::Transaction(
                 TransactionCommand::Stage(_)
                 | TransactionCommand::Commit(_)
                 | TransactionCommand::Discard(_),
-            ))
-            | Command::AuditCommand(Only(AuditCommand::Backup | AuditCommand::Keys))
+            )
+            | Command::AuditCommand(AuditCommand::Backup | AuditCommand::Keys)
             | Command::RaiseLevel(_) => {}
         }
         Some(())
@@ -190,7 +190,7 @@ impl<'a> Generator<'a> {
             filename: self.rng.name(),
             size_bytes: 1,
             node: NODE,
-            sequence: Since(None),
+            ..Default::default()
         }
     }
 
@@ -198,7 +198,7 @@ impl<'a> Generator<'a> {
     fn any_upload(&mut self) -> OpenUpload {
         let mut open = self.upload();
         match (self.rng.below(4), self.shot()) {
-            (0, Some((shot, _))) => *open.sequence = Some(shot),
+            (0, Some((shot, _))) => open.sequence = Some(shot),
             (1 | 2, Some((_, name))) => open.filename = format!("{name}.wav"),
             _ => {}
         }
@@ -211,7 +211,7 @@ impl<'a> Generator<'a> {
             video: self.video()?,
             name: self.rng.name(),
             frames: self.rng.frames(),
-            mode: Mode::default(),
+            ..Default::default()
         })
     }
 
@@ -235,12 +235,12 @@ impl<'a> Generator<'a> {
     /// Like [`Self::nearby`], for items that belong to a video.
     fn on_video<T>(&mut self, items: impl Iterator<Item = (VideoId, T)>) -> Option<T> {
         let catalog = self.catalog;
-        self.nearby(items.filter_map(|(video, it)| Some((*catalog.original(video)?.project, it))))
+        self.nearby(items.filter_map(|(video, it)| Some((catalog.original(video)?.project, it))))
     }
 
     fn file(&mut self, is_wanted: impl Fn(&Video) -> bool) -> Option<&'a Video> {
         let files = self.catalog.videos().filter(|it| is_wanted(it));
-        self.nearby(files.map(|it| (*it.project, &**it)))
+        self.nearby(files.map(|it| (it.project, &**it)))
     }
 
     /// Picks a video. Packs are rare, because few commands accept them.
@@ -269,7 +269,7 @@ impl<'a> Generator<'a> {
     }
 
     fn bin(&mut self) -> Option<BinId> {
-        self.nearby(self.catalog.bins().map(|it| (*it.project, it.id)))
+        self.nearby(self.catalog.bins().map(|it| (it.project, it.id)))
     }
 
     fn tomorrow(&self) -> Timestamp {
@@ -286,11 +286,9 @@ pub(crate) fn new_marker(number: u64, video: VideoId) -> CreateMarker {
         marker: marker_id(number),
         video,
         frames: FrameRange { start: 0, end: 1 },
-        colour: Colour::default(),
         text: format!("n{number}x"),
-        author: String::new(),
-        is_shared: Since(true),
-        carried: Since(None),
+        is_shared: true,
+        ..Default::default()
     }
 }
 
@@ -308,7 +306,7 @@ pub(crate) fn new_share(
         passphrase: None,
         ends_at: None,
         comments: true,
-        options: Since::default(),
+        options: Default::default(),
         verdicts: true,
         downloads,
     }

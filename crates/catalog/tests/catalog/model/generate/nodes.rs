@@ -58,16 +58,16 @@ impl Source {
             | Command::ClipMetadata(_)
             | Command::InPlace(_)
             | Command::RaiseLevel(_)
-            | Command::AuditCommand(Only(AuditCommand::Archived { .. }))
+            | Command::AuditCommand(AuditCommand::Archived { .. })
             | Command::Card(CardCommand::Rename(_))
             | Command::Cluster(
                 ClusterCommand::HoldsCaKey(_)
-                | ClusterCommand::Ca(Only(
+                | ClusterCommand::Ca(
                     CaCommand::RecordKey { .. }
                     | CaCommand::Create { .. }
                     | CaCommand::Confirm(_)
                     | CaCommand::Advance,
-                )),
+                ),
             )
             | Command::Delivery(
                 DeliveryCommand::WantUnit(_) | DeliveryCommand::RequestSegment(_),
@@ -78,18 +78,18 @@ impl Source {
                 | IngestCommand::Gathered(_)
                 | IngestCommand::Terminate { .. },
             )
-            | Command::People(Only(
+            | Command::People(
                 UserCommand::SignIn(_)
                 | UserCommand::SignOut { .. }
                 | UserCommand::SsoSignOut { .. },
-            ))
-            | Command::Pool(Only(
+            )
+            | Command::Pool(
                 PoolCommand::AdmitWorker(_)
                 | PoolCommand::RemoveWorker { .. }
                 | PoolCommand::AcceptResult(_),
-            ))
+            )
             | Command::Review(ReviewCommand::CarryComments(_))
-            | Command::Sequence(Only(
+            | Command::Sequence(
                 SequenceCommand::SetFrames(_)
                 | SequenceCommand::RefusePack { .. }
                 | SequenceCommand::MergePacks(_)
@@ -97,10 +97,10 @@ impl Source {
                 | SequenceCommand::Locate { .. }
                 | SequenceCommand::UnitsCopied { .. }
                 | SequenceCommand::UnitsNotCopied { .. },
-            ))
-            | Command::Share(Only(ShareCommand::Visited { .. } | ShareCommand::Lead(_)))
-            | Command::Stringout(Only(StringoutCommand::Advance(_) | StringoutCommand::Prune(_)))
-            | Command::SyncedSound(Only(AudioSyncCommand::Found(_))) => Self::NodeOnly,
+            )
+            | Command::Share(ShareCommand::Visited { .. } | ShareCommand::Lead(_))
+            | Command::Stringout(StringoutCommand::Advance(_) | StringoutCommand::Prune(_))
+            | Command::SyncedSound(AudioSyncCommand::Found(_)) => Self::NodeOnly,
             Command::Cluster(
                 ClusterCommand::AdmitNode(_)
                 | ClusterCommand::AddCopy(_)
@@ -108,13 +108,13 @@ impl Source {
                 | ClusterCommand::MarkDamaged(_)
                 | ClusterCommand::RetireCopy(_),
             )
-            | Command::Notify(Only(
+            | Command::Notify(
                 NotifyCommand::Answered(_)
                 | NotifyCommand::SetMail { .. }
                 | NotifyCommand::Mailed { .. },
-            ))
-            | Command::People(Only(UserCommand::SsoSignIn(_)))
-            | Command::Rule(Only(RuleCommand::Apply(_))) => Self::Node,
+            )
+            | Command::People(UserCommand::SsoSignIn(_))
+            | Command::Rule(RuleCommand::Apply(_)) => Self::Node,
             _ => Self::Client,
         }
     }
@@ -125,16 +125,16 @@ impl Generator<'_> {
         let hash = blob(self.rng.fresh());
         match command {
             ClusterCommand::CreateToken(it) => (it.token, it.expires_at) = (hash, self.tomorrow()),
-            ClusterCommand::RevokeToken(Only(it)) => {
+            ClusterCommand::RevokeToken(it) => {
                 *it = self.rng.pick(self.catalog.tokens())?.hash;
             }
             ClusterCommand::AdmitNode(it) => {
                 it.token = self.rng.pick(self.catalog.tokens())?.hash;
-                (it.key, it.name, *it.levels) = (hash, self.rng.name(), FormatLevels::OWN);
+                (it.key, it.name, it.levels) = (hash, self.rng.name(), FormatLevels::OWN);
             }
             ClusterCommand::PlaceNode(it) => it.node = self.spare_node()?,
             ClusterCommand::DrainNode(it) => it.node = self.spare_node()?,
-            ClusterCommand::RemoveNode { node } | ClusterCommand::RemoveLostNode(Only(node)) => {
+            ClusterCommand::RemoveNode { node } | ClusterCommand::RemoveLostNode(node) => {
                 *node = self.spare_node()?;
             }
             ClusterCommand::AddCopy(it) => {
@@ -142,23 +142,23 @@ impl Generator<'_> {
                 (it.video, it.blob, it.node) = (video.id, video.blob?, self.spare_node()?);
             }
             ClusterCommand::DropCopy(it) => (it.video, it.blob, it.node) = self.spare_copy()?,
-            ClusterCommand::RetireCopy(Only(it)) => {
+            ClusterCommand::RetireCopy(it) => {
                 (it.video, it.blob, it.node) = self.spare_copy()?;
                 it.keepers = [NODE].into();
             }
-            ClusterCommand::MarkDamaged(Only(it)) => {
+            ClusterCommand::MarkDamaged(it) => {
                 let (_, blob, node) = self.spare_copy()?;
                 (it.blobs, it.node) = (vec![blob], node);
             }
-            ClusterCommand::HoldsCaKey(Only(it)) => it.node = self.member()?,
-            ClusterCommand::Ca(Only(
+            ClusterCommand::HoldsCaKey(it) => it.node = self.member()?,
+            ClusterCommand::Ca(
                 CaCommand::RecordKey { node, .. } | CaCommand::Create { node, .. },
-            )) => *node = self.member()?,
-            ClusterCommand::Ca(Only(CaCommand::Confirm(it))) => {
+            ) => *node = self.member()?,
+            ClusterCommand::Ca(CaCommand::Confirm(it)) => {
                 it.node = self.catalog.nodes_delaying_rotation().first()?.id;
                 it.stage = self.catalog.ca().stage;
             }
-            ClusterCommand::Ca(Only(CaCommand::Rotate | CaCommand::Advance)) => {}
+            ClusterCommand::Ca(CaCommand::Rotate | CaCommand::Advance) => {}
         }
         Some(())
     }
@@ -220,7 +220,7 @@ impl Generator<'_> {
             }
             IngestCommand::Gathered(it) => (it.upload, it.node) = self.open_upload()?,
             IngestCommand::Terminate { upload } => {
-                *upload = Only(self.file(|it| it.upload.is_some())?.upload?);
+                *upload = self.file(|it| it.upload.is_some())?.upload?;
             }
         }
         Some(())
@@ -254,12 +254,13 @@ impl Generator<'_> {
             DeliveryCommand::LoseGeneration { generation } => {
                 *generation = self.rng.pick(self.catalog.generations())?.id;
             }
-            DeliveryCommand::RequestSegment(Only(it)) => {
+            DeliveryCommand::RequestSegment(it) => {
                 it.generation = self.generation_in(Stage::Building)?;
                 (it.stream, it.segment, it.abandoned) = (Stream::Video(0), 0, Vec::new());
             }
-            DeliveryCommand::RenderAllRenditions(Only(video))
-            | DeliveryCommand::RetryJoin(Only(video)) => *video = self.video()?,
+            DeliveryCommand::RenderAllRenditions(video) | DeliveryCommand::RetryJoin(video) => {
+                *video = self.video()?
+            }
         }
         Some(())
     }
@@ -273,7 +274,7 @@ impl Generator<'_> {
                 let file = it.files.first_mut()?;
                 (file.video, file.path) = new;
             }
-            InPlaceCommand::Added(Only(it)) => {
+            InPlaceCommand::Added(it) => {
                 let file = &mut it.files.first_mut()?.file;
                 (file.video, file.path) = new;
             }
@@ -281,7 +282,7 @@ impl Generator<'_> {
                 *videos = vec![known?];
             }
             InPlaceCommand::Hashed { files } => files.first_mut()?.video = known?,
-            InPlaceCommand::Archived(Only(video)) => *video = known?,
+            InPlaceCommand::Archived(video) => *video = known?,
         }
         Some(())
     }

@@ -61,7 +61,7 @@ fn ipcm_and_fpcm_are_decoded_at_all_sizes_and_byte_orders() {
             48_000
         };
         assert_eq!(
-            (&*track.codec, track.channels, track.sample_rate),
+            (&track.codec, track.channels, track.sample_rate),
             ("iso_pcm", 2, rate)
         );
         assert_eq!(track.sample_bits.to_string(), format[1..3]);
@@ -86,7 +86,7 @@ fn blu_ray_pcm_with_24_bits_is_decoded_exactly() {
         let source = Source::new("a.m2ts", &format!("{VIDEO} {audio} {H264} {codec}"));
         let track = &source.probe.audio[0];
         assert_eq!(
-            (&*track.codec, track.channels, track.sample_bits),
+            (&track.codec, track.channels, track.sample_bits),
             ("bluray_pcm", channels, 24)
         );
         let all = |file: &Path| floats(&decoded(file, "-vn -t 0.9 -f f32le"));
@@ -192,7 +192,7 @@ fn a_track_with_garbage_in_an_audio_only_file_is_skipped() {
     let arguments = format!("{} -map 0 -map 0 -c:a aac", tone("0.5", "1"));
     let source = Source::changed("a.m4a", &arguments, |path, bytes| destroy(path, bytes, 0));
     let warning = "Audio track 1 was skipped because its data can't be decoded.";
-    assert_eq!(*source.probe.warnings, [warning]);
+    assert_eq!(source.probe.warnings, [warning]);
     assert!((amplitude(&source.rendition(), 440.0) - 0.5).abs() < 0.02);
 }
 
@@ -241,7 +241,7 @@ fn a_track_that_tsdemux_does_not_expose_causes_a_warning() {
     ] {
         let arguments = format!("{} -strict -2 -c:a:0 {codec} {options}", with_tracks(2));
         let source = Source::new("a.ts", arguments.trim_end());
-        assert_eq!(*source.probe.warnings, warning.as_slice(), "{arguments}");
+        assert_eq!(source.probe.warnings, warning.as_slice(), "{arguments}");
         assert_eq!(source.probe.audio.len(), 2 - usize::from(warning.is_some()));
         assert!(peak(&source.rendition()) > 0.2, "{arguments}");
     }

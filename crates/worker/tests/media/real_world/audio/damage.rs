@@ -44,7 +44,7 @@ fn pieces_within_damage_are_silent_and_the_probe_warns() {
         ("a.ts", "7.5", Some(9000)),
     ] {
         let source = damaged(name, "aac", "1", to);
-        assert_eq!(*source.probe.warnings, [WARNING], "{name}");
+        assert_eq!(source.probe.warnings, [WARNING], "{name}");
         for found in renditions(&source) {
             assert!(peak(&found[..RATE / 2]) > 0.2, "{name}");
             assert!(peak(&found[2 * RATE..7 * RATE]) < 0.01, "{name}");

@@ -169,7 +169,7 @@ fn audio_that_is_left_out_causes_a_warning_unless_it_is_padding() {
                 &format!("-itsoffset {offset} {VIDEO} {audio} {codecs}"),
             );
             assert_eq!(source.probe.video.frames, 25, "{name} {seconds}");
-            assert_eq!(*source.probe.warnings, expected, "{name} {seconds}");
+            assert_eq!(source.probe.warnings, expected, "{name} {seconds}");
         }
     }
 }
@@ -195,7 +195,7 @@ fn older_format_levels_get_a_remark_instead_of_held_frames() {
     probe.limit_to(FormatLevel::SECOND);
     let video = &probe.video;
     assert_eq!(
-        (video.frames, *video.held_frames, video.duration_ns),
+        (video.frames, video.held_frames, video.duration_ns),
         (25, 0, 1_000_000_000)
     );
     let remark = "The audio continues for 2.0 s after the last frame. That part is left out, because holding the last frame needs format level 3.";

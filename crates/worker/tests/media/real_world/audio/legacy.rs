@@ -45,7 +45,7 @@ fn subclips_copy_legacy_audio_exactly() {
         let arguments = format!("{VIDEO} {sweep} {H264} -ac {channels} -c:a {codec}");
         let name = format!("{codec}-{channels}.mov");
         let source = Source::changed(&name, &arguments, |_, bytes| to_legacy(bytes, per_packet));
-        assert_eq!(*source.probe.warnings, [""; 0], "{name}");
+        assert_eq!(source.probe.warnings, [""; 0], "{name}");
         assert!(peak(&source.rendition()[RATE / 2..]) > 0.3, "{name}");
         let all = floats(&decoded(&source.path, "-vn -f f32le"));
         let expected = &all[channels * RATE * 7 / 25..channels * RATE * 22 / 25];

@@ -21,7 +21,7 @@ fn every_output_is_composited() {
         let video = Video::new(name, TITLE, options);
         let probe = video.probe();
         assert_eq!(
-            (*probe.video.alpha, probe.warnings.len()),
+            (probe.video.alpha, probe.warnings.len()),
             (Alpha::Straight, 0)
         );
         let [rendition, _, poster] = video.playback(&probe);
@@ -53,7 +53,7 @@ fn every_format_with_alpha_is_composited() {
     ] {
         let video = Video::new(name, TITLE, options);
         let probe = video.probe();
-        assert_eq!(*probe.video.alpha, Alpha::Straight, "{name}");
+        assert_eq!(probe.video.alpha, Alpha::Straight, "{name}");
         check_grid(&video.subclip(&probe, 1, Mode::Encode), "null", &COMPOSITE);
     }
 }
@@ -74,7 +74,7 @@ fn premultiplied_colours_are_not_multiplied_again() {
         bytes[graphics_mode..][..2].copy_from_slice(&[1, 3]);
     });
     let probe = video.probe();
-    assert_eq!(*probe.video.alpha, Alpha::Premultiplied);
+    assert_eq!(probe.video.alpha, Alpha::Premultiplied);
     check_grid(&video.subclip(&probe, 1, Mode::Encode), "null", &COMPOSITE);
 }
 
@@ -88,7 +88,7 @@ fn padding_is_not_alpha() {
             &options,
         );
         let probe = video.probe();
-        assert_eq!(*probe.video.alpha, Alpha::None, "{codec}");
+        assert_eq!(probe.video.alpha, Alpha::None, "{codec}");
         check_grid(&video.subclip(&probe, 1, Mode::Encode), "null", &[&[255]]);
     }
 }
@@ -97,6 +97,6 @@ fn padding_is_not_alpha() {
 fn a_copied_subclip_keeps_its_alpha() {
     let video = Video::new("prores.mov", TITLE, PRORES);
     let subclip = video.subclip(&video.probe(), 1, Mode::Smart);
-    assert_eq!(*probe_of(&subclip).video.alpha, Alpha::Straight);
+    assert_eq!(probe_of(&subclip).video.alpha, Alpha::Straight);
     check_grid(&subclip, "alphaextract", &COMPOSITE);
 }

@@ -21,7 +21,7 @@ const ONE: i32 = 0x1_0000;
 fn check_rendered(video: &Video, display: &str, expected: &[&[u8]]) -> Probe {
     let probe = video.probe();
     assert_eq!(probe.video.display.to_string(), display);
-    assert_eq!(*probe.warnings, Vec::<String>::new());
+    assert_eq!(probe.warnings, Vec::<String>::new());
     assert!(
         probe.web.entries.is_empty(),
         "it must not be published as it is"
@@ -224,7 +224,7 @@ fn a_burned_in_timecode_runs_on_in_held_frames() {
     for (name, options) in [("a.mov", ""), ("a.mkv", ""), ("uneven.mkv", uneven)] {
         let video = Video::new(name, source, &format!("{H264} {options} -c:a pcm_s16le"));
         let probe = video.probe();
-        assert!(*probe.video.held_frames > 0, "{name}");
+        assert!(probe.video.held_frames > 0, "{name}");
         let mut preset = prores_proxy();
         preset.burn_in.timecode = true;
         let proxy = video.proxy(&probe, &preset);

@@ -11,7 +11,7 @@ fn video(name: &str, options: &str) -> Video {
 
 #[track_caller]
 fn check(video: &Video, expected: &str) {
-    let warnings = video.probe().warnings.0;
+    let warnings = video.probe().warnings;
     assert!(
         matches!(&*warnings, [it] if it.contains(expected)),
         "{expected}: {warnings:?}"
@@ -54,7 +54,7 @@ fn matroska_files_warn_that_subclips_lose_the_projection() {
         (stereo("block_lr"), "Only one view"),
         (spherical, "shown flat"),
     ] {
-        let warnings = video.probe().warnings.0;
+        let warnings = video.probe().warnings;
         assert!(
             matches!(&*warnings, [shown, lost] if shown.contains(expected) && lost.contains("Subclips")),
             "{expected}: {warnings:?}"

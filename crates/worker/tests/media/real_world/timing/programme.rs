@@ -14,7 +14,7 @@ const MPEG4: &str = " -c:v mpeg4 -q:v 2 -g 30 -sc_threshold 1000000000";
 fn a_stream_without_a_seek_index_is_not_searched_again() {
     let found = probe(&Source::new("in.ts", MPEG4).path).expect("accepted");
     assert!(found.found.seeking.index.is_empty());
-    assert_eq!(*found.found.programme, Programme::Stable);
+    assert_eq!(found.found.programme, Programme::Stable);
 }
 
 #[test]
@@ -28,9 +28,9 @@ fn a_change_of_pids_is_recorded_or_gets_a_remark() {
         [&bytes[..table], &moved[table..]].concat()
     });
     let mut found = source.check(&(0..60).collect::<Vec<_>>());
-    assert_eq!(*found.found.programme, Programme::Rewritten);
+    assert_eq!(found.found.programme, Programme::Rewritten);
     found.limit_to(FormatLevel::SECOND);
-    assert_eq!(*found.found.programme, Programme::Unknown);
+    assert_eq!(found.found.programme, Programme::Unknown);
     assert!(
         found
             .remarks

@@ -140,7 +140,7 @@ async fn a_guest_uploads_to_one_project_and_sees_nothing() {
         .catalog
         .read(|all| all.videos().next().cloned())
         .unwrap();
-    assert_eq!((*video.project, video.slots.len()), (link.project, 0));
+    assert_eq!((video.project, video.slots.len()), (link.project, 0));
     let log = text(node.admin("GET /trail", Value::Null).await).await;
     assert!(log.contains("Drone (upload link) uploaded a.mov"), "{log}");
     let links: Page<UploadLink> = read(node.admin("GET /upload-links", Value::Null).await).await;

@@ -11,7 +11,6 @@ use catalog::access::users::{
 use catalog::library::trash::TrashCommand;
 use futures::StreamExt as _;
 use protocol::api_token::Secret;
-use protocol::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::access::users::{Me, Project};
 use protocol::http::library::trash::{HistoryEntry, TrashedVideo};
@@ -54,7 +53,7 @@ pub(crate) fn secret(role: &str) -> Secret {
 
 impl Node {
     pub(crate) async fn people(&self, command: UserCommand) {
-        let command = Command::People(Only(command));
+        let command = Command::People(command);
         self.catalog.propose(Caller::Node, command).await.unwrap();
     }
 
@@ -66,9 +65,8 @@ impl Node {
             node.people(UserCommand::CreateUser(CreateUser {
                 person: person(role),
                 name: role.to_owned(),
-                full_name: String::new(),
                 is_admin: role == "admin",
-                invitation: None,
+                ..Default::default()
             }))
             .await;
             if role == "admin" {
@@ -83,8 +81,7 @@ impl Node {
                 person: person(role),
                 label: "test".to_owned(),
                 valid_until: Timestamp::from_millis(i64::MAX / 2),
-                is_by_directory: false,
-                sso_session: Since(None),
+                ..Default::default()
             }))
             .await;
             if let Some(level) = level {
@@ -310,8 +307,7 @@ async fn names_of_damaged_originals_reach_those_who_see_the_video() {
     let create = AccessCommand::CreateToken(CreateApiToken {
         token: token.hash(),
         name: "farm".to_owned(),
-        quota_bytes: None,
-        scope: Since(None),
+        ..Default::default()
     });
     let create = Command::Access(create);
     node.catalog.propose(Caller::Node, create).await.unwrap();
@@ -658,7 +654,7 @@ async fn restoring_a_video_is_recorded_in_the_audit_log() {
     );
     let none: Page<HistoryEntry> = node.by("editor", "GET", "/api/v1/trail", "").await.json();
     assert!(none.items.is_empty());
-    let put = Command::Trash(Only(TrashCommand::Put { video }));
+    let put = Command::Trash(TrashCommand::Put { video });
     node.catalog.propose(Caller::Node, put).await.unwrap();
     let gone = node.by("manager", "DELETE", &forever, "").await;
     assert_eq!(gone.status, StatusCode::NO_CONTENT);
@@ -770,8 +766,7 @@ async fn an_administrator_who_revokes_a_token_cancels_its_uploads() {
     let create = AccessCommand::CreateToken(CreateApiToken {
         token,
         name: "ingest".to_owned(),
-        quota_bytes: None,
-        scope: Since(None),
+        ..Default::default()
     });
     let upload = UploadId::from_uuid(uuid::Uuid::now_v7());
     let open = catalog::upload::OpenUpload {
@@ -780,7 +775,7 @@ async fn an_administrator_who_revokes_a_token_cancels_its_uploads() {
         filename: "reel.mov".to_owned(),
         size_bytes: 10,
         node: node.catalog.node(),
-        sequence: Since(None),
+        ..Default::default()
     };
     for command in [
         Command::Access(create),
