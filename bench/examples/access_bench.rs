@@ -26,7 +26,7 @@ use node_api::{Api, Live, router};
 use node_storage::edge::Edge;
 use node_storage::origin::Origin;
 use protocol::api_token::Secret;
-use protocol::id::{BlobHash, NodeId, PersonId, ProjectId, UploadId, VideoId};
+use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, UserId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use tokio::net::{TcpListener, TcpStream};
@@ -61,20 +61,20 @@ fn secret(projects: u64) -> Secret {
 }
 
 async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()> {
-    let people = |command| Command::People(command);
+    let users = |command| Command::Users(command);
     let admin = UserCommand::CreateUser(CreateUser {
-        person: PersonId::derived(Timestamp::from_millis(1), 1, 0),
+        user: UserId::derived(Timestamp::from_millis(1), 1, 0),
         name: "admin".to_owned(),
         is_admin: true,
         ..Default::default()
     });
-    catalog.propose(Caller::Node, people(admin)).await?;
+    catalog.propose(Caller::Node, users(admin)).await?;
     for number in 0..PROJECTS {
         let create = UserCommand::CreateProject(CreateProject {
             project: project(number),
             name: format!("Film {number}"),
         });
-        catalog.propose(Caller::Node, people(create)).await?;
+        catalog.propose(Caller::Node, users(create)).await?;
     }
     for &size in sizes {
         let levels: BTreeMap<_, _> = (0..size)

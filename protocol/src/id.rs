@@ -189,7 +189,7 @@ uuid_id!(
 );
 uuid_id!(
     /// A user.
-    PersonId,
+    UserId,
     "user id"
 );
 uuid_id!(

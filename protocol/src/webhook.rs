@@ -25,7 +25,7 @@ pub enum EventKind {
     CommentResolved = 3,
     /// A reviewer approved a version or requested changes.
     #[serde(rename = "verdict.set")]
-    VerdictSet = 4,
+    ApprovalSet = 4,
     /// A video became the next version of another one.
     #[serde(rename = "version.added")]
     VersionAdded = 5,
@@ -44,7 +44,7 @@ impl EventKind {
         Self::VideoFailed,
         Self::CommentCreated,
         Self::CommentResolved,
-        Self::VerdictSet,
+        Self::ApprovalSet,
         Self::VersionAdded,
         Self::ShareOpened,
     ];
@@ -55,7 +55,7 @@ impl EventKind {
             Self::VideoFailed => "video.failed",
             Self::CommentCreated => "comment.created",
             Self::CommentResolved => "comment.resolved",
-            Self::VerdictSet => "verdict.set",
+            Self::ApprovalSet => "verdict.set",
             Self::VersionAdded => "version.added",
             Self::ShareOpened => "share.opened",
             Self::Test => "webhook.test",

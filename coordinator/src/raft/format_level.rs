@@ -47,7 +47,7 @@ pub fn is_unused(catalog: &Catalog) -> bool {
     catalog.videos().next().is_none()
         && catalog.trash().next().is_none()
         && catalog.uploads().next().is_none()
-        && !catalog.has_people()
+        && !catalog.has_users()
 }
 
 impl Handle {

@@ -24,7 +24,7 @@ impl Handle {
         let is_allowed = match kind {
             Kind::Propose | Kind::ReadIndex | Kind::OwnWork => true,
             _ if from.is_pool_worker() => false,
-            Kind::Change | Kind::RaiseLevel | Kind::RestartNode => !self.read(Catalog::has_people),
+            Kind::Change | Kind::RaiseLevel | Kind::RestartNode => !self.read(Catalog::has_users),
             _ => self.may_vote(from),
         };
         if is_allowed || !self.is_worker(from) {

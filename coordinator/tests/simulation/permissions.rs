@@ -14,7 +14,7 @@ use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Rejection};
 use coordinator::raft::Error;
 use protocol::format_level::FormatLevel;
-use protocol::id::{NodeId, PersonId, ProjectId, VideoId};
+use protocol::id::{NodeId, ProjectId, UserId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use tokio::time::{Instant, sleep};
@@ -36,23 +36,23 @@ fn video() -> VideoId {
     world::video_id(VIDEO)
 }
 
-pub fn people(command: UserCommand) -> Command {
-    Command::People(command)
+pub fn users(command: UserCommand) -> Command {
+    Command::Users(command)
 }
 
-pub fn create(person: PersonId, name: String, is_admin: bool) -> Command {
-    people(UserCommand::CreateUser(CreateUser {
-        person,
+pub fn create(user: UserId, name: String, is_admin: bool) -> Command {
+    users(UserCommand::CreateUser(CreateUser {
+        user,
         name,
         is_admin,
         ..Default::default()
     }))
 }
 
-pub fn member(person: PersonId, level: Option<AccessLevel>) -> Command {
-    people(UserCommand::SetMember(SetMember {
+pub fn member(user: UserId, level: Option<AccessLevel>) -> Command {
+    users(UserCommand::SetMember(SetMember {
         project: project(),
-        member: Member::Person(person),
+        member: Member::User(user),
         level,
     }))
 }
@@ -87,16 +87,16 @@ pub async fn prepare(cluster: &Cluster) {
     };
     for command in [
         Command::OpenUpload(open),
-        create(person(0), "admin".to_owned(), true),
-        people(UserCommand::CreateProject(new)),
-        people(UserCommand::MoveVideos(moved)),
+        create(user(0), "admin".to_owned(), true),
+        users(UserCommand::CreateProject(new)),
+        users(UserCommand::MoveVideos(moved)),
     ] {
         propose_with_retry(cluster, command).await;
     }
 }
 
-pub fn person(number: u64) -> PersonId {
-    PersonId::derived(Timestamp::from_millis(1), number, 1)
+pub fn user(number: u64) -> UserId {
+    UserId::derived(Timestamp::from_millis(1), number, 1)
 }
 
 /// Grants and revokes access for one user after another until `end`. Returns how many changes were
@@ -106,18 +106,18 @@ pub async fn run(cluster: &Cluster, end: Instant) -> u64 {
     let mut number = 0;
     while Instant::now() < end {
         number += 1;
-        late += one(cluster, person(number), number).await;
+        late += one(cluster, user(number), number).await;
         let pause = cluster.shared.chance(|c| c.millis(1..100));
         sleep(pause).await;
     }
     late
 }
 
-async fn one(cluster: &Cluster, person: PersonId, number: u64) -> u64 {
+async fn one(cluster: &Cluster, user: UserId, number: u64) -> u64 {
     // Propose only once, because a retried grant could arrive after the revocation.
     for command in [
-        create(person, format!("person {number}"), false),
-        member(person, Some(AccessLevel::Editor)),
+        create(user, format!("person {number}"), false),
+        member(user, Some(AccessLevel::Editor)),
     ] {
         let Some(leader) = cluster.leader() else {
             return 0;
@@ -128,19 +128,19 @@ async fn one(cluster: &Cluster, person: PersonId, number: u64) -> u64 {
         }
     }
     let before = format!("by person {number}.mov");
-    rename_everywhere(cluster, person, &before).await;
+    rename_everywhere(cluster, user, &before).await;
     let loss = match cluster.shared.chance(|c| c.within(0..3)) {
-        0 => member(person, None),
-        1 => member(person, Some(AccessLevel::Viewer)),
-        _ => people(UserCommand::ChangeUser(ChangeUser {
-            person,
+        0 => member(user, None),
+        1 => member(user, Some(AccessLevel::Viewer)),
+        _ => users(UserCommand::ChangeUser(ChangeUser {
+            user,
             is_disabled: Some(true),
             ..Default::default()
         })),
     };
     propose_with_retry(cluster, loss).await;
     cluster.log_event(&format!("person {number} has lost the right"));
-    let late = rename_everywhere(cluster, person, &format!("{TOO_LATE} {number}.mov")).await;
+    let late = rename_everywhere(cluster, user, &format!("{TOO_LATE} {number}.mov")).await;
     for id in cluster.running() {
         let Some(contact) = cluster.contact(id) else {
             continue;
@@ -160,16 +160,16 @@ fn name_of(catalog: &Catalog) -> Option<String> {
 
 /// Asks all nodes at once to rename the video on behalf of a user. Returns how many requests the
 /// node's own replica permitted but the cluster rejected.
-async fn rename_everywhere(cluster: &Cluster, person: PersonId, name: &str) -> u64 {
+async fn rename_everywhere(cluster: &Cluster, user: UserId, name: &str) -> u64 {
     let contacts = cluster.running().into_iter();
     let contacts = contacts.filter_map(|id| cluster.contact(id));
-    let asked = contacts.map(|contact| rename(cluster, contact, person, name));
+    let asked = contacts.map(|contact| rename(cluster, contact, user, name));
     let refused = futures::future::join_all(asked).await;
     refused.into_iter().map(u64::from).sum()
 }
 
-async fn rename(cluster: &Cluster, contact: Contact, person: PersonId, name: &str) -> bool {
-    let account = account_of(person);
+async fn rename(cluster: &Cluster, contact: Contact, user: UserId, name: &str) -> bool {
+    let account = account_of(user);
     let permits = contact
         .handle
         .read(|catalog| catalog.permits(&catalog.rights(&account), Permission::Edit, project()));

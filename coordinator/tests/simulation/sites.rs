@@ -24,7 +24,7 @@ use protocol::role::AccessLevel;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::cluster::Cluster;
-use super::permissions::{self, create, member, people, person, project};
+use super::permissions::{self, create, member, project, user, users};
 use super::{PATIENCE, world};
 
 const MAJORITY: [NodeId; 3] = [NodeId(1), NodeId(3), NodeId(5)];
@@ -63,11 +63,9 @@ pub async fn run(cluster: &Cluster) -> (u64, bool) {
     };
     permissions::prepare(cluster).await;
     sites
-        .edit(create(person(1), "editor".to_owned(), false))
+        .edit(create(user(1), "editor".to_owned(), false))
         .await;
-    sites
-        .edit(member(person(1), Some(AccessLevel::Editor)))
-        .await;
+    sites.edit(member(user(1), Some(AccessLevel::Editor))).await;
     for node in MINORITY {
         sites.start_sync(node);
     }
@@ -223,10 +221,10 @@ impl Sites {
             })
         };
         let command = match self.cluster.shared.chance(|c| c.within(0..8)) {
-            0 => member(person(1), None),
-            1 => people(UserCommand::RemoveUser { person: person(1) }),
-            2 => people(change(Some(3 * SIZE_BYTES), None)),
-            3 => people(change(None, Some(true))),
+            0 => member(user(1), None),
+            1 => users(UserCommand::RemoveUser { user: user(1) }),
+            2 => users(change(Some(3 * SIZE_BYTES), None)),
+            3 => users(change(None, Some(true))),
             _ => return,
         };
         self.edit(command).await;
@@ -261,7 +259,7 @@ impl Sites {
     }
 
     fn new_file(&self, number: u64, node: NodeId) -> File {
-        let account = account_of(person(1));
+        let account = account_of(user(1));
         File {
             upload: world::upload_id(number),
             video: world::video_id(number),

@@ -139,7 +139,7 @@ pub enum Command {
     RaiseLevel(RaiseLevel) = 30,
     /// Users, groups and projects.
     #[since(2)]
-    People(UserCommand) = 31,
+    Users(UserCommand) = 31,
     /// The trash, from which deleted videos can be restored.
     #[since(2)]
     Trash(TrashCommand) = 32,

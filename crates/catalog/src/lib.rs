@@ -145,7 +145,7 @@ pub struct Catalog {
     api_tokens: BTreeMap<BlobHash, ApiToken>,
     /// The token and size charged for each video.
     charges: OrdMap<VideoId, Charge>,
-    people: Shared<UserTables>,
+    users: Shared<UserTables>,
     /// Review links, versions, approvals and drawings.
     reviews: Shared<ReviewTables>,
     /// Webhooks and their messages.
@@ -276,7 +276,7 @@ impl Catalog {
             Command::Priority(command) => self.change_priority(context, command),
             Command::Card(command) => self.change_cards(context, command),
             Command::RaiseLevel(command) => self.raise_level(context, &command),
-            Command::People(command) => self.change_users(context, command),
+            Command::Users(command) => self.change_users(context, command),
             Command::Trash(command) => self.change_trash(context, command),
             Command::AuditCommand(note) => self.apply_audit_command(note),
             Command::Share(command) => self.change_shares(context, command),

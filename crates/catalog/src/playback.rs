@@ -95,7 +95,7 @@ impl Catalog {
     /// Whether playback needs a grant, either because it is configured or because the cluster has
     /// users.
     pub fn is_playback_private(&self) -> bool {
-        self.settings.delivery_private || self.has_people()
+        self.settings.delivery_private || self.has_users()
     }
 
     /// Signing keys, oldest first; the last one signs.

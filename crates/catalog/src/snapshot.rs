@@ -80,7 +80,7 @@ pub enum Record {
     #[since(2)]
     FormatLevel(FormatLevel) = 20,
     #[since(2)]
-    People(UserRecord) = 21,
+    Users(UserRecord) = 21,
     /// A record of the trash. It must come after the records of cards, bins and API tokens.
     #[since(2)]
     Trash(TrashRecord) = 22,
@@ -155,7 +155,7 @@ impl Catalog {
                 .map(|a| Record::StoredReplies(a.clone())),
         )
         .chain(self.cards.values().map(|c| Record::Card((**c).clone())))
-        .chain(self.people.records().map(|p| Record::People(p)))
+        .chain(self.users.records().map(|p| Record::Users(p)))
         .chain(self.trash_records().map(|t| Record::Trash(t)))
         .chain((self.history.values()).map(|e| Record::History((**e).clone())))
         .chain((self.searches.values()).map(|s| Record::Search(s.clone())))
@@ -252,7 +252,7 @@ impl Catalog {
             }
             Record::Charge(charge) => self.load_charge(charge),
             Record::StoredReplies(asked) => self.load_stored_replies(asked),
-            Record::People(record) => self.people.load(record),
+            Record::Users(record) => self.users.load(record),
             Record::Trash(record) => self.load_trash(record),
             Record::History(entry) => {
                 self.history.insert(entry.number, Arc::new(entry));

@@ -120,7 +120,7 @@ fn source(rate: FrameRate, drop_frame: bool) -> anyhow::Result<Source> {
             author: "Ruth".to_owned(),
             resolved: false,
         }],
-        verdicts: Vec::new(),
+        approvals: Vec::new(),
         sequence: None,
     })
 }

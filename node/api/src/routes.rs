@@ -258,7 +258,7 @@ fn reviews() -> Vec<Route> {
         route!(version::list, On(Video, Permission::Watch), Safe),
         route!(version::add, On(Video, Permission::Edit), Keyed),
         route!(version::remove, On(Video, Permission::Edit), Keyed),
-        route!(version::verdicts, On(Video, Permission::Watch), Safe),
+        route!(version::approvals, On(Video, Permission::Watch), Safe),
         route!(version::decide, On(Video, Permission::Comment), Keyed),
         route!(version::reviewers, On(Video, Permission::Watch), Safe),
         route!(version::ask, On(Video, Permission::Edit), Keyed),

@@ -29,12 +29,12 @@ pub struct Complaint {
     /// Whether browsers already reject the node.
     pub is_refused: bool,
     pub seen: String,
-    pub mend: &'static str,
+    pub remedy: &'static str,
 }
 
 impl std::fmt::Display for Complaint {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "The TLS certificate {}: {}.", self.seen, self.mend)
+        write!(f, "The TLS certificate {}: {}.", self.seen, self.remedy)
     }
 }
 
@@ -57,19 +57,19 @@ impl Validity {
             Some(Complaint {
                 is_refused: true,
                 seen: format!("is not valid before {from}"),
-                mend: "correct this machine's clock, or use the previous certificate until then",
+                remedy: "correct this machine's clock, or use the previous certificate until then",
             })
         } else if now >= until {
             Some(Complaint {
                 is_refused: true,
                 seen: format!("expired at {until}, so browsers reject this node"),
-                mend: "renew it and check the automatic renewal; the node loads new files within a minute",
+                remedy: "renew it and check the automatic renewal; the node loads new files within a minute",
             })
         } else if until.since(now) < self.warn_before() {
             Some(Complaint {
                 is_refused: false,
                 seen: format!("expires at {until} and has not been renewed"),
-                mend: "check the automatic renewal; the node loads new files within a minute",
+                remedy: "check the automatic renewal; the node loads new files within a minute",
             })
         } else {
             None
@@ -120,7 +120,7 @@ impl Validity {
         Some(Complaint {
             is_refused: true,
             seen: format!("is for {}, not for {host}", listed(&names)),
-            mend: "get a certificate that includes that name, or set node.peer to a name that the certificate covers",
+            remedy: "get a certificate that includes that name, or set node.peer to a name that the certificate covers",
         })
     }
 }

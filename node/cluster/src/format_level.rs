@@ -104,7 +104,7 @@ mod tests {
     use catalog::access::users::{CreateUser, UserCommand};
     use catalog::cluster::node::Node;
     use catalog::snapshot::Record;
-    use protocol::id::{NodeId, PersonId};
+    use protocol::id::{NodeId, UserId};
     use testkit::cluster::voter;
 
     use super::*;
@@ -126,7 +126,7 @@ mod tests {
         let mut catalog = Catalog::from_records(records);
         assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced));
         let create = UserCommand::CreateUser(CreateUser {
-            person: PersonId::derived(announced, 1, 0),
+            user: UserId::derived(announced, 1, 0),
             name: "ana@studio.example".to_owned(),
             is_admin: true,
             ..Default::default()
@@ -136,7 +136,7 @@ mod tests {
             sequence: 0,
             at: announced,
         };
-        let applied = catalog.apply(stamp, Command::People(create));
+        let applied = catalog.apply(stamp, Command::Users(create));
         applied.reply.unwrap();
         assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced + HOUR));
     }

@@ -15,7 +15,7 @@ use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use lettre::Address;
 use node_base::authority;
 use protocol::format_level::FormatLevel;
-use protocol::id::{MessageId, PersonId};
+use protocol::id::{MessageId, UserId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -39,7 +39,7 @@ const GIVEN_UP_AFTER: Span = Span::from_secs(3 * 86_400);
 /// The next email for a user.
 #[derive(Debug)]
 struct Outgoing {
-    person: PersonId,
+    user: UserId,
     due: Timestamp,
     last: MessageId,
     /// `None` if there is nothing left to send.
@@ -52,7 +52,7 @@ pub struct Service {
     catalog: Handle,
     mailer: Option<Mailer>,
     /// Users whose email was rejected, and when to retry.
-    refused: BTreeMap<PersonId, Timestamp>,
+    refused: BTreeMap<UserId, Timestamp>,
     warnings: watch::Sender<Vec<String>>,
 }
 
@@ -120,12 +120,12 @@ impl Service {
         self.refused.retain(|_, again_at| *again_at > now);
         for outgoing in due(&self.catalog, &mailer, now) {
             let Outgoing {
-                person,
+                user,
                 due,
                 last,
                 letter,
             } = outgoing;
-            if self.refused.contains_key(&person) {
+            if self.refused.contains_key(&user) {
                 continue;
             }
             if let Some(letter) = letter {
@@ -140,14 +140,14 @@ impl Service {
                         return Err(error);
                     }
                     Err(error) if now < due + GIVEN_UP_AFTER => {
-                        warn!(%person, %error, "cannot send an email, will retry");
-                        self.refused.insert(person, now + REFUSED_PAUSE);
+                        warn!(person = %user, %error, "cannot send an email, will retry");
+                        self.refused.insert(user, now + REFUSED_PAUSE);
                         continue;
                     }
-                    Err(error) => warn!(%person, %error, "cannot send an email, giving up"),
+                    Err(error) => warn!(person = %user, %error, "cannot send an email, giving up"),
                 }
             }
-            self.propose(NotifyCommand::Mailed { person, last }).await?;
+            self.propose(NotifyCommand::Mailed { user, last }).await?;
         }
         self.warnings.send_replace(Vec::new());
         Ok(())
@@ -165,12 +165,12 @@ fn due(catalog: &Handle, mailer: &Mailer, now: Timestamp) -> Vec<Outgoing> {
     catalog.read(|catalog| {
         let mails = catalog.mails(mailer.digest_hour());
         let due = mails.filter(|(_, due, _)| *due <= now);
-        let due = due.filter_map(|(person, due, notices)| {
+        let due = due.filter_map(|(user, due, notices)| {
             Some(Outgoing {
-                person,
+                user,
                 due,
                 last: notices.last()?.id,
-                letter: mail_template::about(catalog, person, notices, mailer.page()),
+                letter: mail_template::about(catalog, user, notices, mailer.page()),
             })
         });
         due.collect()

@@ -12,7 +12,7 @@ use catalog::Catalog;
 use catalog::access::users::Permission;
 use catalog::notify::mail::{Notice, NoticeSubject};
 use lettre::Address;
-use protocol::id::PersonId;
+use protocol::id::UserId;
 use protocol::review_link::Decision;
 use protocol::role::Concern;
 
@@ -35,11 +35,11 @@ struct Item {
 /// web UI.
 pub(super) fn about(
     catalog: &Catalog,
-    user: PersonId,
+    user: UserId,
     notices: &[Arc<Notice>],
     page: &str,
 ) -> Option<Email> {
-    let user = catalog.person(user)?;
+    let user = catalog.user(user)?;
     let to: Address = user.name.parse().ok()?;
     let rights = catalog.rights(&user.account());
     let items = notices.iter().filter_map(|notice| {
@@ -95,7 +95,7 @@ fn html(body: &str) -> String {
 /// Returns `None` if the comment has since been deleted.
 fn item(catalog: &Catalog, notice: &Notice, filename: &str, page: &str) -> Option<Item> {
     let (place, text) = match notice.remark {
-        NoticeSubject::Verdict(_) | NoticeSubject::Asked => (String::new(), ""),
+        NoticeSubject::Approval(_) | NoticeSubject::Asked => (String::new(), ""),
         remark => {
             let marker = catalog.marker_of(remark)?;
             (format!("?comment={marker}"), catalog.text_of(remark)?)
@@ -118,8 +118,8 @@ fn headline(notice: &Notice, filename: &str) -> String {
         name => name,
     };
     let done = match (notice.remark, notice.reason) {
-        (NoticeSubject::Verdict(Decision::Approved), _) => "approved",
-        (NoticeSubject::Verdict(Decision::NeedsChanges), _) => "requested changes to",
+        (NoticeSubject::Approval(Decision::Approved), _) => "approved",
+        (NoticeSubject::Approval(Decision::NeedsChanges), _) => "requested changes to",
         (_, Concern::Asked) => "requested your approval of",
         (_, Concern::Mentioned) => "mentioned you in a comment on",
         (_, Concern::Replied) => "replied to you on",

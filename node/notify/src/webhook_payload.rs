@@ -70,7 +70,8 @@ struct Data<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    verdict: Option<Decision>,
+    #[serde(rename = "verdict")]
+    approval: Option<Decision>,
     #[serde(skip_serializing_if = "Option::is_none")]
     share: Option<ShareId>,
     /// Title of the review link.
@@ -147,7 +148,7 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
                 (first.zip(data.frame)).map(|(first, frame)| first.saturating_add_unsigned(frame));
             data.text = Some(text.into());
         }
-        EventDetail::VerdictSet { decision } => data.verdict = Some(*decision),
+        EventDetail::ApprovalSet { decision } => data.approval = Some(*decision),
         EventDetail::ShareOpened { share } => {
             data.share = Some(*share);
             data.title = Some(&event.subject);
@@ -220,7 +221,7 @@ fn sentence(event: &Event, subject: &str, escaped: fn(&str) -> String) -> String
                 escaped(text)
             )
         }
-        EventDetail::VerdictSet { decision } => match decision {
+        EventDetail::ApprovalSet { decision } => match decision {
             Decision::Approved => format!("{author} approved {subject}."),
             Decision::NeedsChanges => format!("{author} requested changes to {subject}."),
         },

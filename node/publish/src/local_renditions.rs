@@ -14,7 +14,7 @@ use node_storage::bandwidth::Link;
 use node_storage::edge::Edge;
 use node_storage::origin::Origin;
 use node_storage::renditions::{Renditions, Store, keeper};
-use protocol::id::{GenerationId, PersonId, ProjectId, VideoId};
+use protocol::id::{GenerationId, ProjectId, UserId, VideoId};
 use protocol::job::Unit;
 use testkit::world::{at_ms, blob, upload_id, video_id};
 use tokio::time::sleep;
@@ -46,7 +46,7 @@ impl Site {
             catalog,
         };
         let admin = UserCommand::CreateUser(CreateUser {
-            person: PersonId::from_uuid(uuid::Uuid::from_u128(1)),
+            user: UserId::from_uuid(uuid::Uuid::from_u128(1)),
             name: "admin".to_owned(),
             is_admin: true,
             ..Default::default()
@@ -59,7 +59,7 @@ impl Site {
     }
 
     async fn change(&self, command: UserCommand) {
-        let command = Command::People(command);
+        let command = Command::Users(command);
         self.catalog.propose(Caller::Node, command).await.unwrap();
     }
 

@@ -135,8 +135,8 @@ mod tests {
         let handle = fixture::library().await;
         let (video, generation) = fixture::probed(&handle, 1, "a.mov", b"original").await;
         let check = |key: &str, expect: Classification| {
-            let verdict = handle.read(|catalog| classify(catalog, key, "check"));
-            assert_eq!(verdict, expect, "{key}");
+            let decision = handle.read(|catalog| classify(catalog, key, "check"));
+            assert_eq!(decision, expect, "{key}");
         };
         let key = names::key(video, generation, "720p/000000-0123456789abcdef.m4s");
         check(&key, Classification::Keep);

@@ -312,9 +312,9 @@ async fn passes_the_check(kind: ServerKind, expect: &[(&str, Outcome)]) {
         let wrong = |name: &str| environment(name).map(|_| "d3Jvbmc=".to_owned());
         let report = check::run(&server.section(), Path::new("/"), &wrong, page).await;
         assert_eq!(report.failures(), 1, "{report:#?}");
-        let mend = report.steps[1].mend.as_deref().unwrap_or_default();
+        let remedy = report.steps[1].remedy.as_deref().unwrap_or_default();
         assert!(
-            mend.contains("AWS_SECRET_ACCESS_KEY") || mend.contains("AWS_ACCESS_KEY_ID"),
+            remedy.contains("AWS_SECRET_ACCESS_KEY") || remedy.contains("AWS_ACCESS_KEY_ID"),
             "{report:#?}"
         );
     }

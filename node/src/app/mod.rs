@@ -136,7 +136,7 @@ impl App {
 
     /// The link that creates the first administrator; `None` once the cluster has users.
     pub(crate) fn setup_url(&self) -> Option<String> {
-        let has_users = self.catalog.read(catalog::Catalog::has_people);
+        let has_users = self.catalog.read(catalog::Catalog::has_users);
         let url = self.url.as_ref().filter(|_| !has_users)?;
         Some(format!("{url}{}", node_api::setup_path()?))
     }

@@ -181,7 +181,7 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
         name,
         outcome,
         seen,
-        mend: hint,
+        remedy: hint,
         took_ms: 0,
     };
     let Some(readiness) = running else {

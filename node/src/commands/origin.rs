@@ -77,7 +77,8 @@ async fn check(shared: &Shared, args: &CheckArgs) -> Result<(), Error> {
         && let Some(step) = (report.steps.iter_mut()).find(|step| step.name == "data_folder")
     {
         step.outcome = Outcome::Warning;
-        step.mend = Some("if the node has another data folder, pass it with --data-dir".to_owned());
+        step.remedy =
+            Some("if the node has another data folder, pass it with --data-dir".to_owned());
     }
     print(shared, &report);
     let failures = report.failures();
@@ -131,8 +132,8 @@ pub(crate) fn print_step(shared: &Shared, step: &Step) {
         Outcome::Skipped => "-",
     };
     println!("  {outcome:<8} {:<18} {}", label(step.name), step.seen);
-    if let Some(mend) = &step.mend {
-        println!("  {:<27} hint: {mend}", "");
+    if let Some(remedy) = &step.remedy {
+        println!("  {:<27} hint: {remedy}", "");
     }
 }
 

@@ -30,7 +30,8 @@ pub struct Told {
     pub filename: String,
     /// The comment, or the comment that was replied to; `null` for an approval.
     pub marker_id: Option<MarkerId>,
-    pub verdict: Option<Decision>,
+    #[serde(rename = "verdict")]
+    pub approval: Option<Decision>,
 }
 
 /// A server-sent event: `event` is its name, and `data` the new state or the id.

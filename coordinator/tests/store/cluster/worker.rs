@@ -11,7 +11,7 @@ use catalog::{Command, Rejection, Reply};
 use coordinator::raft::{Error, Eviction, Handle, Peer, RemoteOptions, open_remote};
 use protocol::cluster::raft::{Answer, Kind, Request};
 use protocol::format_level::{FormatLevel, FormatLevels, Version};
-use protocol::id::{BlobHash, NodeId, PersonId};
+use protocol::id::{BlobHash, NodeId, UserId};
 use protocol::time::Timestamp;
 use testkit::cluster::voter;
 use tokio::time::timeout;
@@ -37,8 +37,8 @@ fn announced(id: u64, role: Role) -> Command {
 }
 
 fn administrator(number: u64) -> Command {
-    Command::People(UserCommand::CreateUser(CreateUser {
-        person: PersonId::derived(Timestamp::from_millis(1), number, 0),
+    Command::Users(UserCommand::CreateUser(CreateUser {
+        user: UserId::derived(Timestamp::from_millis(1), number, 0),
         name: format!("admin {number}"),
         is_admin: true,
         ..Default::default()

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use protocol::Record;
-use protocol::id::{BlobHash, PersonId, ProjectId, VideoId};
+use protocol::id::{BlobHash, ProjectId, UserId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;
@@ -113,7 +113,7 @@ pub struct ApiToken {
     pub previous: Option<PreviousSecret>,
     /// The user, if this record is a user's account; `None` for an ordinary API token.
     #[since(2)]
-    pub person: Option<PersonId>,
+    pub user: Option<UserId>,
     /// The token's permissions and expiry. `None` allows everything except administration.
     #[since(2)]
     pub scope: Option<Scope>,
@@ -132,7 +132,7 @@ pub struct PreviousSecret {
 impl ApiToken {
     /// Creates the account record of a user. It can't be used as a token, because users sign in
     /// instead.
-    pub(crate) fn of_user(user: PersonId, hash: BlobHash, created_at: Timestamp) -> Self {
+    pub(crate) fn of_user(user: UserId, hash: BlobHash, created_at: Timestamp) -> Self {
         Self {
             hash,
             name: format!("person {user}"),
@@ -140,7 +140,7 @@ impl ApiToken {
             used_bytes: 0,
             created_at,
             previous: None,
-            person: Some(user),
+            user: Some(user),
             scope: None,
             upload_link: None,
         }
@@ -148,7 +148,7 @@ impl ApiToken {
 
     /// Whether this is an API token, rather than the account of a user or an upload link.
     pub fn is_token(&self) -> bool {
-        self.person.is_none() && self.upload_link.is_none()
+        self.user.is_none() && self.upload_link.is_none()
     }
 
     /// Remaining quota in bytes.
@@ -266,7 +266,7 @@ impl Catalog {
             used_bytes: 0,
             created_at: context.at,
             previous: None,
-            person: None,
+            user: None,
             scope,
             upload_link: None,
         };
@@ -393,7 +393,7 @@ impl Catalog {
     /// or an API token. Returns `None` if the secret isn't valid.
     pub fn authenticate(&self, hash: &BlobHash, now: Timestamp) -> Option<BlobHash> {
         if let Some(credential) = self.credential(hash) {
-            let user = self.person(credential.person)?;
+            let user = self.user(credential.user)?;
             let is_valid = now < credential.valid_until && !user.is_disabled;
             return is_valid.then(|| user.account());
         }
@@ -408,9 +408,9 @@ impl Catalog {
     }
 
     /// The user who issued the current command.
-    pub(crate) fn calling_user(&self, context: &Context) -> Option<PersonId> {
+    pub(crate) fn calling_user(&self, context: &Context) -> Option<UserId> {
         let account = context.by.as_ref().and_then(super::authorize::account)?;
-        self.api_tokens.get(&account)?.person
+        self.api_tokens.get(&account)?.user
     }
 
     /// The author to record for the current command; `None` in a cluster without users.
@@ -428,8 +428,8 @@ impl Catalog {
 
     pub(crate) fn writer_with(&self, account: &BlobHash) -> Option<AuthorId> {
         let token = self.api_tokens.get(account)?;
-        if let Some(user) = token.person {
-            return Some(AuthorId::Person(user));
+        if let Some(user) = token.user {
+            return Some(AuthorId::User(user));
         }
         // Derive the author id from the creation time as well as the name, because a revoked
         // token's name can be reused.

@@ -1,7 +1,7 @@
 //! Pure: audit log actions, each with its stored name, audience and text.
 
 use protocol::format_level::FormatLevel;
-use protocol::id::{PersonId, ProjectId};
+use protocol::id::{ProjectId, UserId};
 
 use super::audit_log::Entry;
 use super::users::Permissions;
@@ -108,13 +108,13 @@ actions! {
     LutSave "lut.save" 1 Admins "saved the LUT {}",
     NodesChange "nodes.change" 1 Admins "changed the cluster's nodes",
     OriginalDownload "original.download" 1 Managers "downloaded the original of {}",
-    PersonAccess "person.access" 3 Admins "updated the role or groups of {} from the identity provider",
-    PersonChange "person.change" 1 Admins "changed the account of {}",
-    PersonCreate "person.create" 1 Admins "added {}",
-    PersonDirectory "person.directory" 1 Admins "recorded the first single sign-on of {}",
-    PersonInvite "person.invite" 1 Admins "created an invitation or password reset link for {}",
-    PersonPassword "person.password" 3 Admins "set the password of {}",
-    PersonRemove "person.remove" 1 Admins "removed {}",
+    UserAccess "person.access" 3 Admins "updated the role or groups of {} from the identity provider",
+    UserChange "person.change" 1 Admins "changed the account of {}",
+    UserCreate "person.create" 1 Admins "added {}",
+    UserSso "person.directory" 1 Admins "recorded the first single sign-on of {}",
+    UserInvite "person.invite" 1 Admins "created an invitation or password reset link for {}",
+    UserPassword "person.password" 3 Admins "set the password of {}",
+    UserRemove "person.remove" 1 Admins "removed {}",
     PoolChange "pool.change" 3 Admins "changed the pool {}",
     PoolRemove "pool.remove" 3 Admins "removed the pool {}",
     PoolRevoke "pool.revoke" 3 Admins "revoked a token of the pool {}",
@@ -132,7 +132,7 @@ actions! {
     RuleDelete "rule.delete" 1 Owners "deleted the proxy rule {}",
     SealedGroup "sealed.group" 3 Managers "changed the group {}, which has access to this restricted project",
     SealedInvite "sealed.invite" 3 Managers "created an invitation or password reset link for {}, who has access to this restricted project",
-    SealedPerson "sealed.person" 3 Managers "changed the account of {}, who has access to this restricted project",
+    SealedUser "sealed.person" 3 Managers "changed the account of {}, who has access to this restricted project",
     SealedPool "sealed.pool" 3 Managers "changed the pool {}, which can render this restricted project",
     SealedPoolRemove "sealed.pool_remove" 3 Managers "removed the pool {}, which could render this restricted project",
     SealedPoolRevoke "sealed.pool_revoke" 3 Managers "revoked a token of the pool {}, which can render this restricted project",
@@ -164,9 +164,9 @@ actions! {
     UploadLinkCreate "upload_link.create" 3 Managers "created the upload link {}",
     UploadLinkDelete "upload_link.delete" 3 Managers "deleted the upload link {}",
     UploadLinkDisable "upload_link.disable" 3 Managers "disabled the upload link {}",
-    VerdictAsk "verdict.ask" 1 Managers "requested approval of {}",
-    VerdictSet "verdict.set" 1 Managers "changed the approval status of {}",
-    VerdictWithdraw "verdict.withdraw" 3 Managers "withdrew the approval of {}, because frames changed",
+    ApprovalRequest "verdict.ask" 1 Managers "requested approval of {}",
+    ApprovalSet "verdict.set" 1 Managers "changed the approval status of {}",
+    ApprovalWithdraw "verdict.withdraw" 3 Managers "withdrew the approval of {}, because frames changed",
     VideoDelete "video.delete" 1 Managers "moved {} to the trash",
     VideoDescribe "video.describe" 3 Managers "changed the description of {}",
     VideoExpire "video.expire" 3 Managers "permanently deleted {} from the trash, because its retention period had ended",
@@ -205,8 +205,7 @@ impl Action {
     /// Whether the subject is a user. From format level 3, such a subject is stored as an id, so
     /// that removing the user also removes the name.
     fn is_about_user(self) -> bool {
-        self.name().starts_with("person.")
-            || matches!(self, Self::SealedInvite | Self::SealedPerson)
+        self.name().starts_with("person.") || matches!(self, Self::SealedInvite | Self::SealedUser)
     }
 }
 
@@ -235,8 +234,8 @@ impl Catalog {
         if !Action::named(&entry.action).is_some_and(Action::is_about_user) {
             return &entry.subject;
         }
-        let by_id = entry.subject.parse::<PersonId>().ok();
-        let user = by_id.and_then(|id| self.person(id));
+        let by_id = entry.subject.parse::<UserId>().ok();
+        let user = by_id.and_then(|id| self.user(id));
         let user = user.or_else(|| self.user_by_name(&entry.subject));
         user.map_or(REMOVED_USER, |user| &user.name)
     }

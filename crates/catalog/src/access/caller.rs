@@ -1,7 +1,7 @@
 //! Pure: identifies the caller on whose behalf a command runs.
 
 use protocol::Record;
-use protocol::id::{BlobHash, GuestId, NodeId, PersonId, ProjectId, ShareId};
+use protocol::id::{BlobHash, GuestId, NodeId, ProjectId, ShareId, UserId};
 
 /// The caller on whose behalf a command is proposed. There is deliberately no default: the node has
 /// every permission, so it must be chosen explicitly.
@@ -78,7 +78,7 @@ impl Principal {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum AuthorId {
-    Person(PersonId) = 0,
+    User(UserId) = 0,
     Guest(GuestId) = 1,
     /// An API token, identified by an id that doesn't change when its secret is rotated.
     #[since(3)]

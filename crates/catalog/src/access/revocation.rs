@@ -24,7 +24,7 @@ impl Command {
                     | ClusterCommand::DropCopy(_)
                     | ClusterCommand::RetireCopy(_)
             ),
-            Self::People(_)
+            Self::Users(_)
             | Self::SetSettings { .. }
             | Self::Delivery(DeliveryCommand::AddKey(_))
             | Self::Transaction(TransactionCommand::Commit(_)) => true,

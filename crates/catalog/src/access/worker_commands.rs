@@ -27,7 +27,7 @@ impl Catalog {
         let is_own = request.id.is_none_or(|id| id.session.node == worker) && request.by.is_none();
         if worker.is_pool_worker() {
             is_own && request.once.is_none() && self.is_of_pool_worker(worker, &request.command)
-        } else if self.has_people() {
+        } else if self.has_users() {
             is_own && self.is_of_worker(worker, &request.command)
         } else {
             !matches!(request.command, Command::Pool(_))

@@ -94,7 +94,7 @@ impl Record {
             | Self::PieceRequest(_)
             // Drop all credentials, so that sessions revoked since the backup don't become valid
             // again.
-            | Self::People(UserRecord::Credential(_)) => return None,
+            | Self::Users(UserRecord::Credential(_)) => return None,
             Self::Video(mut video) => {
                 video.copies.clear();
                 video.damaged_copies.clear();

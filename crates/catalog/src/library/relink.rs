@@ -341,7 +341,7 @@ impl Catalog {
         self.markers_of_video(id).next().is_some()
             || self.has_trashed_items(id)
             || self.clips_of_video(id).next().is_some()
-            || !self.verdicts(id).is_empty()
+            || !self.approvals(id).is_empty()
             || !self.awaited(id).is_empty()
             || self.has_versions(id)
             || self.has_links(id)

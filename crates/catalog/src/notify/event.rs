@@ -37,7 +37,7 @@ pub enum EventDetail {
     VideoFailed { why: String } = 1,
     CommentCreated { marker: MarkerId, text: String } = 2,
     CommentResolved { marker: MarkerId, text: String } = 3,
-    VerdictSet { decision: Decision } = 4,
+    ApprovalSet { decision: Decision } = 4,
     VersionAdded = 5,
     ShareOpened { share: ShareId } = 6,
     Test = 7,
@@ -50,7 +50,7 @@ impl EventDetail {
             Self::VideoFailed { .. } => EventKind::VideoFailed,
             Self::CommentCreated { .. } => EventKind::CommentCreated,
             Self::CommentResolved { .. } => EventKind::CommentResolved,
-            Self::VerdictSet { .. } => EventKind::VerdictSet,
+            Self::ApprovalSet { .. } => EventKind::ApprovalSet,
             Self::VersionAdded => EventKind::VersionAdded,
             Self::ShareOpened { .. } => EventKind::ShareOpened,
             Self::Test => EventKind::Test,
@@ -63,7 +63,7 @@ impl EventDetail {
             | Self::CommentCreated { text, .. }
             | Self::CommentResolved { text, .. } => limits::cut(text, TEXT_MAX_BYTES),
             Self::VideoReady
-            | Self::VerdictSet { .. }
+            | Self::ApprovalSet { .. }
             | Self::VersionAdded
             | Self::ShareOpened { .. }
             | Self::Test => {}
@@ -140,7 +140,7 @@ impl Catalog {
         let Some(token) = account.and_then(|account| self.api_tokens.get(&account)) else {
             return String::new();
         };
-        let user = token.person.and_then(|id| self.person(id));
+        let user = token.user.and_then(|id| self.user(id));
         user.map_or_else(|| token.name.clone(), |user| user.shown().to_owned())
     }
 }

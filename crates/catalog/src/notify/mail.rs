@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::id::{CommentId, MarkerId, MessageId, PersonId, VideoId};
+use protocol::id::{CommentId, MarkerId, MessageId, UserId, VideoId};
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};
 use protocol::time::{Span, Timestamp};
@@ -28,7 +28,7 @@ const DAY_MS: i64 = 24 * HOUR_MS;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct Notice {
     pub id: MessageId,
-    pub person: PersonId,
+    pub user: UserId,
     pub at: Timestamp,
     pub reason: Concern,
     pub video: VideoId,
@@ -43,7 +43,7 @@ pub struct Notice {
 pub enum NoticeSubject {
     Note(MarkerId) = 0,
     Reply(CommentId) = 1,
-    Verdict(Decision) = 2,
+    Approval(Decision) = 2,
     /// A request to review the video. It has no text.
     Asked = 3,
 }
@@ -55,9 +55,9 @@ pub(super) struct MailTables {
     /// Signs unsubscribe links. It never changes, because links in old emails must keep working.
     pub(super) key: Option<Secret>,
     /// Email preferences of the users who have set one.
-    pub(super) choices: BTreeMap<PersonId, MailChoice>,
+    pub(super) choices: BTreeMap<UserId, MailChoice>,
     /// The notifications queued for each user's next email, oldest first.
-    pub(super) notices: BTreeMap<PersonId, Vec<Arc<Notice>>>,
+    pub(super) notices: BTreeMap<UserId, Vec<Arc<Notice>>>,
 }
 
 impl MailTables {
@@ -65,7 +65,7 @@ impl MailTables {
         let is_on = self.is_on;
         let key = self.key.map(|key| NotifyRecord::Mail { is_on, key });
         let choices = self.choices.iter();
-        let choices = choices.map(|(&person, &choice)| NotifyRecord::MailChoice { person, choice });
+        let choices = choices.map(|(&user, &choice)| NotifyRecord::MailChoice { user, choice });
         let notices = self.notices.values().flatten();
         let notices = notices.map(|notice| NotifyRecord::Notice(Box::new((**notice).clone())));
         key.into_iter().chain(choices).chain(notices)
@@ -82,14 +82,14 @@ impl Catalog {
         self.notify.mail.key.as_ref()
     }
 
-    pub fn mail_choice(&self, user: PersonId) -> MailChoice {
+    pub fn mail_choice(&self, user: UserId) -> MailChoice {
         let choice = self.notify.mail.choices.get(&user);
         choice.copied().unwrap_or_default()
     }
 
     /// Each user's next email, with its due time and notifications. Daily digests are due at `hour`
     /// UTC.
-    pub fn mails(&self, hour: u8) -> impl Iterator<Item = (PersonId, Timestamp, &[Arc<Notice>])> {
+    pub fn mails(&self, hour: u8) -> impl Iterator<Item = (UserId, Timestamp, &[Arc<Notice>])> {
         let waiting = self.notify.mail.notices.iter();
         waiting.filter_map(move |(user, notices)| {
             let first = notices.first()?.at;
@@ -116,10 +116,10 @@ impl Catalog {
 
     pub(super) fn choose_mail(
         &mut self,
-        user: PersonId,
+        user: UserId,
         choice: MailChoice,
     ) -> Result<Reply, Rejection> {
-        if self.person(user).is_none() {
+        if self.user(user).is_none() {
             return Err(Rejection::NotFound {
                 what: format!("person {user}"),
             });
@@ -136,7 +136,7 @@ impl Catalog {
     }
 
     /// Removes the notifications that have been emailed, up to and including `last`.
-    pub(super) fn mailed(&mut self, user: PersonId, last: MessageId) -> Reply {
+    pub(super) fn mailed(&mut self, user: UserId, last: MessageId) -> Reply {
         let Some(notices) = self.notify.mail.notices.get_mut(&user) else {
             return Reply::Already;
         };
@@ -151,7 +151,7 @@ impl Catalog {
     }
 
     /// Removes the preference and the queued notifications of a removed user.
-    pub(crate) fn forget_mail_of(&mut self, user: PersonId) {
+    pub(crate) fn forget_mail_of(&mut self, user: UserId) {
         self.notify.mail.choices.remove(&user);
         self.notify.mail.notices.remove(&user);
     }
@@ -171,7 +171,7 @@ impl Catalog {
         author: &str,
         remark: NoticeSubject,
     ) {
-        if !self.has_people() {
+        if !self.has_users() {
             return;
         }
         for (user, reason) in self.recipients(context, video, remark) {
@@ -184,7 +184,7 @@ impl Catalog {
         &mut self,
         context: &mut Context,
         video: VideoId,
-        users: impl IntoIterator<Item = PersonId>,
+        users: impl IntoIterator<Item = UserId>,
     ) {
         let author = self.caller_name(context);
         for user in users {
@@ -199,14 +199,14 @@ impl Catalog {
         video: VideoId,
         author: &str,
         remark: NoticeSubject,
-        (person, reason): (PersonId, Concern),
+        (user, reason): (UserId, Concern),
     ) {
-        if Some(person) == self.calling_user(context) {
+        if Some(user) == self.calling_user(context) {
             return;
         }
         let notice = Notice {
             id: context.message_id(),
-            person,
+            user,
             at: context.at,
             reason,
             video,
@@ -214,8 +214,8 @@ impl Catalog {
             remark,
         };
         context.wake(Effect::Told(Box::new(notice.clone())));
-        if self.has_mail() && self.mail_choice(person) != MailChoice::Never {
-            let notices = self.notify.mail.notices.entry(person).or_default();
+        if self.has_mail() && self.mail_choice(user) != MailChoice::Never {
+            let notices = self.notify.mail.notices.entry(user).or_default();
             notices.push(Arc::new(notice));
             if notices.len() > NOTICES_MAX {
                 notices.remove(0);
@@ -229,7 +229,7 @@ impl Catalog {
         context: &Context,
         video: VideoId,
         remark: NoticeSubject,
-    ) -> BTreeMap<PersonId, Concern> {
+    ) -> BTreeMap<UserId, Concern> {
         let Some(project) = self.video(video).map(|video| video.project) else {
             return BTreeMap::new();
         };
@@ -245,7 +245,7 @@ impl Catalog {
             let replies = self.comments_of_marker(comment.marker);
             let writers = replies.filter_map(|reply| reply.by).chain(note);
             let users = writers.filter_map(|writer| match writer {
-                AuthorId::Person(user) => Some((user, Concern::Replied)),
+                AuthorId::User(user) => Some((user, Concern::Replied)),
                 AuthorId::Guest(_) | AuthorId::Token(_) => None,
             });
             told.extend(users);
@@ -254,7 +254,7 @@ impl Catalog {
         let mentioned = mentioned.into_iter();
         told.extend(mentioned.map(|user| (user, Concern::Mentioned)));
         told.retain(|user, _| {
-            let user = self.person(*user);
+            let user = self.user(*user);
             user.is_some_and(|user| self.can_watch(user, project))
         });
         told
@@ -265,7 +265,7 @@ impl Catalog {
         match remark {
             NoticeSubject::Note(marker) => self.marker(marker).map(|marker| marker.id),
             NoticeSubject::Reply(comment) => self.comment(comment).map(|comment| comment.marker),
-            NoticeSubject::Verdict(_) | NoticeSubject::Asked => None,
+            NoticeSubject::Approval(_) | NoticeSubject::Asked => None,
         }
     }
 
@@ -276,7 +276,7 @@ impl Catalog {
             NoticeSubject::Reply(comment) => {
                 self.comment(comment).map(|comment| comment.text.as_str())
             }
-            NoticeSubject::Verdict(_) | NoticeSubject::Asked => None,
+            NoticeSubject::Approval(_) | NoticeSubject::Asked => None,
         }
     }
 }

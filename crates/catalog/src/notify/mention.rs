@@ -4,11 +4,11 @@
 
 use std::collections::BTreeSet;
 
-use protocol::id::{PersonId, ProjectId};
+use protocol::id::{ProjectId, UserId};
 use protocol::name::folded;
 
 use crate::Catalog;
-use crate::access::users::{Permission, Person};
+use crate::access::users::{Permission, User};
 use crate::review::inbox::Reader;
 
 /// Maximum number of mentions per text. Each `@` is compared with every user's name inside `apply`,
@@ -17,16 +17,16 @@ const MENTIONS_MAX: usize = 20;
 
 impl Catalog {
     /// The users who can watch a project's videos, sorted by name.
-    pub fn users_in_project(&self, project: ProjectId) -> Vec<&Person> {
-        let mut users: Vec<&Person> = self
-            .people()
+    pub fn users_in_project(&self, project: ProjectId) -> Vec<&User> {
+        let mut users: Vec<&User> = self
+            .users()
             .filter(|user| self.can_watch(user, project))
             .collect();
         users.sort_by_cached_key(|user| folded(user.shown()));
         users
     }
 
-    pub(super) fn can_watch(&self, user: &Person, project: ProjectId) -> bool {
+    pub(super) fn can_watch(&self, user: &User, project: ProjectId) -> bool {
         self.permits(&self.rights(&user.account()), Permission::Watch, project)
     }
 
@@ -36,21 +36,21 @@ impl Catalog {
             return false;
         }
         let has = |names: [String; 3]| {
-            let (text, one) = (folded(text), [(PersonId::LEAST, names)]);
+            let (text, one) = (folded(text), [(UserId::LEAST, names)]);
             places(&text).any(|text| !longest(text, &one).is_empty())
         };
         match reader {
             Reader::Named(name) => has([name.as_str(), "", ""].map(folded)),
             // Comparing with all users is slower, but another user's name can be a longer match.
             Reader::User(user) => {
-                self.person(*user).map(names).is_some_and(has)
+                self.user(*user).map(names).is_some_and(has)
                     && self.mentioned(text, project).contains(user)
             }
         }
     }
 
     /// The users that `text` mentions, among those who can watch the project.
-    pub(super) fn mentioned(&self, text: &str, project: ProjectId) -> BTreeSet<PersonId> {
+    pub(super) fn mentioned(&self, text: &str, project: ProjectId) -> BTreeSet<UserId> {
         if !text.contains('@') {
             return BTreeSet::new();
         }
@@ -64,7 +64,7 @@ impl Catalog {
 
 /// The folded names that can follow an `@`: the full name, the sign-in name, and its local part if
 /// it is an email address.
-fn names(user: &Person) -> [String; 3] {
+fn names(user: &User) -> [String; 3] {
     let local = user.name.split('@').next().unwrap_or_default();
     [user.full_name.as_str(), user.name.as_str(), local].map(folded)
 }
@@ -80,7 +80,7 @@ fn places(text: &str) -> impl Iterator<Item = &str> {
 
 /// The users whose name is the longest match at the start of `text`, so `@Ana Maria` does not
 /// mention Ana.
-fn longest(text: &str, users: &[(PersonId, [String; 3])]) -> Vec<PersonId> {
+fn longest(text: &str, users: &[(UserId, [String; 3])]) -> Vec<UserId> {
     let length = |name: &String| {
         let rest = text.strip_prefix(name.as_str())?;
         let ends = !rest.starts_with(char::is_alphanumeric);
@@ -90,7 +90,7 @@ fn longest(text: &str, users: &[(PersonId, [String; 3])]) -> Vec<PersonId> {
         let longest = names.iter().filter_map(length).max()?;
         Some((longest, *id))
     });
-    let found: Vec<(usize, PersonId)> = found.collect();
+    let found: Vec<(usize, UserId)> = found.collect();
     let longest = found.iter().map(|(length, _)| *length).max();
     let found = found.into_iter();
     let found = found.filter(|(length, _)| Some(*length) == longest);
@@ -112,7 +112,7 @@ mod tests {
             ["élodie", "", ""],
             ["", "ana@other.example", "ana"],
         ];
-        let id = |number| PersonId::derived(Timestamp::from_millis(1), number, 0);
+        let id = |number| UserId::derived(Timestamp::from_millis(1), number, 0);
         let users: Vec<_> = (0..)
             .map(id)
             .zip(users.map(|one| one.map(folded)))

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::id::{MessageId, PersonId, WebhookId};
+use protocol::id::{MessageId, UserId, WebhookId};
 use protocol::role::MailChoice;
 
 use crate::Catalog;
@@ -50,12 +50,12 @@ pub enum NotifyCommand {
         key: Secret,
     } = 7,
     ChooseMail {
-        person: PersonId,
+        user: UserId,
         choice: MailChoice,
     } = 8,
     /// Records that an email was sent with the notifications up to `last`.
     Mailed {
-        person: PersonId,
+        user: UserId,
         last: MessageId,
     } = 9,
 }
@@ -73,7 +73,7 @@ pub enum NotifyRecord {
         key: Secret,
     } = 2,
     MailChoice {
-        person: PersonId,
+        user: UserId,
         choice: MailChoice,
     } = 3,
     Notice(Box<Notice>) = 4,
@@ -111,11 +111,11 @@ impl NotifyTables {
                 self.mail.is_on = is_on;
                 self.mail.key = Some(key);
             }
-            NotifyRecord::MailChoice { person, choice } => {
-                self.mail.choices.insert(person, choice);
+            NotifyRecord::MailChoice { user, choice } => {
+                self.mail.choices.insert(user, choice);
             }
             NotifyRecord::Notice(notice) => {
-                let of_user = self.mail.notices.entry(notice.person).or_default();
+                let of_user = self.mail.notices.entry(notice.user).or_default();
                 of_user.push(Arc::from(notice));
             }
         }
@@ -141,8 +141,8 @@ impl Catalog {
             }
             NotifyCommand::Answered(command) => Ok(self.webhook_answered(context, *command)),
             NotifyCommand::SetMail { is_on, key } => Ok(self.set_mail(is_on, key)),
-            NotifyCommand::ChooseMail { person, choice } => self.choose_mail(person, choice),
-            NotifyCommand::Mailed { person, last } => Ok(self.mailed(person, last)),
+            NotifyCommand::ChooseMail { user, choice } => self.choose_mail(user, choice),
+            NotifyCommand::Mailed { user, last } => Ok(self.mailed(user, last)),
         }
     }
 }

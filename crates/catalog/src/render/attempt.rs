@@ -186,13 +186,13 @@ impl Catalog {
             self.retry_render(context, job, failure);
             return Ok(Reply::Done);
         }
-        let verdict = retry::after_failure(
+        let decision = retry::after_failure(
             failure.class,
             job.failed_attempts,
             self.settings.max_attempts,
             self.settings.retry_backoff,
         );
-        match verdict {
+        match decision {
             RetryDecision::Again { after } => {
                 job.wait(context.at + after);
                 self.put_job(context, job);
@@ -294,13 +294,13 @@ impl Catalog {
                 return;
             }
         };
-        let verdict = retry::after_loss(
+        let decision = retry::after_loss(
             job.lost_attempts,
             free,
             self.settings.max_lost_attempts,
             self.settings.retry_backoff,
         );
-        match verdict {
+        match decision {
             RetryDecision::Again { after } => {
                 job.wait(context.at + after);
                 self.put_job(context, job);

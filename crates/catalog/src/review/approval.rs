@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use protocol::Record;
-use protocol::id::{GuestId, PersonId, VideoId};
+use protocol::id::{GuestId, UserId, VideoId};
 use protocol::name::folded;
 use protocol::review_link::Decision;
 use protocol::time::Timestamp;
@@ -31,7 +31,7 @@ const APPROVALS_PER_VIDEO_MAX: usize = 200;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Reviewer {
-    Person(PersonId) = 0,
+    User(UserId) = 0,
     Guest(GuestId) = 1,
     /// A reviewer without a user account, identified by their name in normalised form.
     Named(String) = 2,
@@ -39,7 +39,7 @@ pub enum Reviewer {
 
 /// One reviewer's decision on one version.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Verdict {
+pub struct Approval {
     pub video: VideoId,
     pub reviewer: Reviewer,
     pub name: String,
@@ -57,12 +57,12 @@ pub struct SetApproval {
     pub decision: Option<Decision>,
 }
 
-pub(super) type ApprovalTable = BTreeMap<(VideoId, Reviewer), Verdict>;
+pub(super) type ApprovalTable = BTreeMap<(VideoId, Reviewer), Approval>;
 
 impl Catalog {
     /// The reviewers' decisions on a version, oldest first.
-    pub fn verdicts(&self, video: VideoId) -> Vec<&Verdict> {
-        let mut found: Vec<&Verdict> = of_video(&self.reviews.verdicts, video).collect();
+    pub fn approvals(&self, video: VideoId) -> Vec<&Approval> {
+        let mut found: Vec<&Approval> = of_video(&self.reviews.approvals, video).collect();
         found.sort_by_key(|approval| approval.at);
         found
     }
@@ -79,24 +79,24 @@ impl Catalog {
         } = command;
         self.video_or_refuse(video)?;
         let reviewer = match self.calling_author(context) {
-            Some(AuthorId::Person(user)) => Reviewer::Person(user),
+            Some(AuthorId::User(user)) => Reviewer::User(user),
             Some(AuthorId::Guest(guest)) => Reviewer::Guest(guest),
             Some(AuthorId::Token(_)) | None => Reviewer::Named(folded(&name)),
         };
         limits::check_line("the name", &name, AUTHOR_MAX_CHARS)?;
         let key = (video, reviewer.clone());
-        let known = self.reviews.verdicts.get(&key);
+        let known = self.reviews.approvals.get(&key);
         if known.map(|approval| approval.decision) == decision {
             return Ok(Reply::Already);
         }
         let Some(decision) = decision else {
-            self.reviews.verdicts.remove(&key);
+            self.reviews.approvals.remove(&key);
             context.wake(Effect::VideoChanged(video));
             return Ok(Reply::Done);
         };
         let is_guest = matches!(reviewer, Reviewer::Guest(_));
         let most = APPROVALS_PER_VIDEO_MAX / if is_guest { 2 } else { 1 };
-        let others = self.verdicts(video).len() + usize::from(known.is_none());
+        let others = self.approvals(video).len() + usize::from(known.is_none());
         limits::at_most("the number of verdicts", count(others), count(most))?;
         let link = match context.by.map(|by| by.who) {
             Some(Principal::Guest { share, .. }) => {
@@ -104,7 +104,7 @@ impl Catalog {
             }
             _ => None,
         };
-        let approval = Verdict {
+        let approval = Approval {
             video,
             reviewer,
             name,
@@ -113,20 +113,22 @@ impl Catalog {
             link,
         };
         let name = approval.name.clone();
-        self.reviews.verdicts.insert(key, approval);
+        self.reviews.approvals.insert(key, approval);
         context.wake(Effect::VideoChanged(video));
-        self.emit_event(context, video, &name, EventDetail::VerdictSet { decision });
-        self.notify_users(context, video, &name, NoticeSubject::Verdict(decision));
+        self.emit_event(context, video, &name, EventDetail::ApprovalSet { decision });
+        self.notify_users(context, video, &name, NoticeSubject::Approval(decision));
         Ok(Reply::Done)
     }
 
     /// Withdraws the approvals of a sequence whose frames have changed. Requests for changes stay.
     pub(crate) fn withdraw_approvals(&mut self, context: &mut Context, video: &Video) {
-        let approvals = self.verdicts(video.id).into_iter();
+        let approvals = self.approvals(video.id).into_iter();
         let approvals = approvals.filter(|it| it.decision == Decision::Approved);
         for approval in approvals.cloned().collect::<Vec<_>>() {
-            self.reviews.verdicts.remove(&(video.id, approval.reviewer));
-            let mut entry = Authorization::on(video, Permission::Comment, Action::VerdictWithdraw);
+            self.reviews
+                .approvals
+                .remove(&(video.id, approval.reviewer));
+            let mut entry = Authorization::on(video, Permission::Comment, Action::ApprovalWithdraw);
             entry.subject = format!("{} by {}", video.filename, approval.name);
             self.write_audit_log(context, Principal::CLUSTER, entry);
         }
@@ -134,6 +136,6 @@ impl Catalog {
 
     /// Removes the approvals of a permanently deleted video.
     pub(crate) fn forget_approvals(&mut self, video: VideoId) {
-        self.reviews.verdicts.retain(|(of, _), _| *of != video);
+        self.reviews.approvals.retain(|(of, _), _| *of != video);
     }
 }

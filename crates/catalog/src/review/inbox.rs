@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
 use protocol::format_level::FormatLevel;
-use protocol::id::{CommentId, MarkerId, PersonId};
+use protocol::id::{CommentId, MarkerId, UserId};
 use protocol::time::{Span, Timestamp};
 
 use super::ReviewCommand;
@@ -32,7 +32,7 @@ const MARKED_MAX: usize = 4 * INBOX_ITEMS_MAX;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Reader {
-    User(PersonId) = 0,
+    User(UserId) = 0,
     /// In a cluster without users: the name under which the reader comments; may be empty.
     Named(String) = 1,
 }
@@ -113,7 +113,7 @@ impl Catalog {
                 }
             };
             let is_own = match reader {
-                Reader::User(user) => by == Some(AuthorId::Person(*user)),
+                Reader::User(user) => by == Some(AuthorId::User(*user)),
                 Reader::Named(name) => by.is_none() && author == name,
             };
             let video = self.video(marker.video)?;
@@ -148,7 +148,7 @@ impl Catalog {
         let state = stored(reader).or_else(|| match reader {
             // A new user starts without a backlog.
             Reader::User(user) => Some(ReadState {
-                until: self.person(*user)?.created_at - Span::from_millis(1),
+                until: self.user(*user)?.created_at - Span::from_millis(1),
                 exceptions: BTreeSet::new(),
             }),
             // Readers enter a name with their first comment, and keep what they read before.
@@ -173,7 +173,7 @@ impl Catalog {
             state.until >= start || state.exceptions.last().is_some_and(|(at, _)| *at >= start)
         };
         match &reader {
-            Reader::User(user) if self.person(*user).is_none() => {
+            Reader::User(user) if self.user(*user).is_none() => {
                 let what = format!("person {user}");
                 return Err(Rejection::NotFound { what });
             }
@@ -216,7 +216,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    pub(crate) fn forget_inbox_of(&mut self, user: PersonId) {
+    pub(crate) fn forget_inbox_of(&mut self, user: UserId) {
         self.reviews.inboxes.remove(&Reader::User(user));
     }
 }

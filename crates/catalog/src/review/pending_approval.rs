@@ -6,14 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
-use protocol::id::{PersonId, ProjectId, VideoId};
+use protocol::id::{ProjectId, UserId, VideoId};
 use protocol::name::folded;
 use protocol::review_link::{Decision, ReviewState};
 
-use super::approval::{Reviewer, Verdict};
+use super::approval::{Approval, Reviewer};
 use super::review_link::{Share, ShareItem};
 use crate::Catalog;
-use crate::access::users::{Permission, Person};
+use crate::access::users::{Permission, User};
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -41,7 +41,7 @@ pub struct Awaited {
     /// The name of the user or guest, or the title of a review link on which no guest has decided
     /// yet.
     pub name: String,
-    pub person: Option<PersonId>,
+    pub user: Option<UserId>,
     /// Title of the review link, if the reviewer is a guest.
     pub link: Option<String>,
 }
@@ -49,7 +49,7 @@ pub struct Awaited {
 /// A list filter that selects the videos waiting for one reviewer.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ReviewerFilter {
-    Person(PersonId),
+    User(UserId),
     /// The name of a user or guest, or the title of a review link.
     Name(String),
 }
@@ -57,7 +57,7 @@ pub enum ReviewerFilter {
 impl ReviewerFilter {
     fn is(&self, awaited: &Awaited) -> bool {
         match self {
-            Self::Person(user) => awaited.person == Some(*user),
+            Self::User(user) => awaited.user == Some(*user),
             Self::Name(name) => folded(&awaited.name) == folded(name),
         }
     }
@@ -71,14 +71,14 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let project = self.video_or_refuse(command.video)?.project;
         match &command.reviewer {
-            Reviewer::Person(user) if command.is_asked => {
+            Reviewer::User(user) if command.is_asked => {
                 if !self.can_approve(*user, project) {
                     return Err(Rejection::NotFound {
                         what: format!("person {user} among the reviewers of the project"),
                     });
                 }
             }
-            Reviewer::Person(_) | Reviewer::Guest(_) => {}
+            Reviewer::User(_) | Reviewer::Guest(_) => {}
             Reviewer::Named(_) => limits::check_line("the name", &command.name, AUTHOR_MAX_CHARS)?,
         }
         let key = (command.video, command.reviewer.clone());
@@ -96,7 +96,7 @@ impl Catalog {
         } = command;
         context.wake(Effect::VideoChanged(video));
         self.reviews.asked.insert(key.clone(), command);
-        if let Reviewer::Person(user) = key.1
+        if let Reviewer::User(user) = key.1
             && is_asked
         {
             self.notify_reviewers(context, video, [user]);
@@ -122,54 +122,54 @@ impl Catalog {
                     expected.remove(&asked.reviewer);
                 }
             }
-            for approval in of_video(&self.reviews.verdicts, *version) {
+            for approval in of_video(&self.reviews.approvals, *version) {
                 expected.insert(&approval.reviewer, &approval.name);
             }
         }
-        for approval in of_video(&self.reviews.verdicts, video) {
+        for approval in of_video(&self.reviews.approvals, video) {
             expected.remove(&approval.reviewer);
         }
-        let has_people = self.has_people();
+        let has_users = self.has_users();
         let named = |(reviewer, name): (&&Reviewer, &&str)| match reviewer {
-            Reviewer::Person(id) if self.can_approve(*id, project) => Some(Awaited {
-                name: self.person(*id)?.shown().to_owned(),
-                person: Some(*id),
+            Reviewer::User(id) if self.can_approve(*id, project) => Some(Awaited {
+                name: self.user(*id)?.shown().to_owned(),
+                user: Some(*id),
                 link: None,
             }),
-            Reviewer::Named(_) if !has_people => Some(Awaited {
+            Reviewer::Named(_) if !has_users => Some(Awaited {
                 name: (*name).to_owned(),
-                person: None,
+                user: None,
                 link: None,
             }),
             // Guests are added below, and only while their link is active.
-            Reviewer::Person(_) | Reviewer::Named(_) | Reviewer::Guest(_) => None,
+            Reviewer::User(_) | Reviewer::Named(_) | Reviewer::Guest(_) => None,
         };
         let mut awaited: Vec<Awaited> = expected.iter().filter_map(named).collect();
         for share in self.shares_that_ask(video, &versions) {
             // Whether an approval came through this link. Match the link's title as well as its
             // recorded guests, because a guest's visit is recorded some time after their decision.
-            let is_by_link = |approval: &Verdict| match approval.reviewer {
+            let is_by_link = |approval: &Approval| match approval.reviewer {
                 Reviewer::Guest(guest) => {
                     approval.link.as_ref() == Some(&share.title)
                         || self.visit(share.id, guest).is_some()
                 }
-                Reviewer::Person(_) | Reviewer::Named(_) => false,
+                Reviewer::User(_) | Reviewer::Named(_) => false,
             };
             let link = Some(share.title.clone());
             let judged = versions.iter();
-            let judged = judged.flat_map(|version| of_video(&self.reviews.verdicts, *version));
+            let judged = judged.flat_map(|version| of_video(&self.reviews.approvals, *version));
             let judged = judged.filter(|approval| is_by_link(approval));
             let guests: BTreeSet<&Reviewer> = judged.map(|approval| &approval.reviewer).collect();
             let waiting = guests.iter().filter_map(|guest| expected.get(*guest));
             awaited.extend(waiting.map(|name| Awaited {
                 name: (*name).to_owned(),
-                person: None,
+                user: None,
                 link: link.clone(),
             }));
             if guests.is_empty() {
                 awaited.push(Awaited {
                     name: share.title.clone(),
-                    person: None,
+                    user: None,
                     link,
                 });
             }
@@ -179,14 +179,14 @@ impl Catalog {
 
     /// The overall approval status of a version. One request for changes outweighs all approvals.
     pub fn review_state(&self, video: VideoId) -> Option<ReviewState> {
-        let verdicts = || of_video(&self.reviews.verdicts, video);
-        if verdicts().any(|approval| approval.decision == Decision::NeedsChanges) {
+        let approvals = || of_video(&self.reviews.approvals, video);
+        if approvals().any(|approval| approval.decision == Decision::NeedsChanges) {
             return Some(ReviewState::NeedsChanges);
         }
         if !self.awaited(video).is_empty() {
             return Some(ReviewState::Waiting);
         }
-        verdicts().next().map(|_| ReviewState::Approved)
+        approvals().next().map(|_| ReviewState::Approved)
     }
 
     /// The videos with this approval status that are waiting for this reviewer. A filter of `None`
@@ -197,7 +197,7 @@ impl Catalog {
         waits_for: Option<&ReviewerFilter>,
     ) -> BTreeSet<VideoId> {
         let reviews = &self.reviews;
-        let judged = reviews.verdicts.keys().chain(reviews.asked.keys());
+        let judged = reviews.approvals.keys().chain(reviews.asked.keys());
         let linked = reviews.shares.by_video.keys();
         let named = judged.map(|(video, _)| video).chain(linked);
         let mut found: BTreeSet<VideoId> = named
@@ -217,13 +217,13 @@ impl Catalog {
     }
 
     /// The users who can approve videos in a project.
-    pub fn reviewers(&self, project: ProjectId) -> impl Iterator<Item = &Person> {
-        let users = self.people();
+    pub fn reviewers(&self, project: ProjectId) -> impl Iterator<Item = &User> {
+        let users = self.users();
         users.filter(move |user| self.can_approve(user.id, project))
     }
 
-    fn can_approve(&self, user: PersonId, project: ProjectId) -> bool {
-        self.person(user).is_some_and(|user| {
+    fn can_approve(&self, user: UserId, project: ProjectId) -> bool {
+        self.user(user).is_some_and(|user| {
             self.permits(&self.rights(&user.account()), Permission::Comment, project)
         })
     }
@@ -248,7 +248,7 @@ impl Catalog {
                 ShareItem::NewestOf(named) => versions.contains(named),
                 ShareItem::Clip(_) | ShareItem::Bin(_) => false,
             });
-            (share.verdicts && shows).then_some(share)
+            (share.approvals && shows).then_some(share)
         })
     }
 }
@@ -258,7 +258,7 @@ pub(super) fn of_video<T>(
     table: &BTreeMap<(VideoId, Reviewer), T>,
     video: VideoId,
 ) -> impl Iterator<Item = &T> {
-    let from = (video, Reviewer::Person(PersonId::LEAST));
+    let from = (video, Reviewer::User(UserId::LEAST));
     let found = table.range(from..);
     found
         .take_while(move |((of, _), _)| *of == video)

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use protocol::Record;
-use protocol::id::{BinId, ClipId, GuestId, PersonId, ProjectId, ShareId, StringoutId, VideoId};
+use protocol::id::{BinId, ClipId, GuestId, ProjectId, ShareId, StringoutId, UserId, VideoId};
 use protocol::review_link::Download;
 use protocol::time::Timestamp;
 
@@ -44,9 +44,9 @@ impl fmt::Debug for ShareSecret {
 
 /// The hash of a link's password as a PHC string.
 #[derive(Clone, PartialEq, Eq, Record)]
-pub struct PassphraseHash(pub String);
+pub struct LinkPasswordHash(pub String);
 
-impl fmt::Debug for PassphraseHash {
+impl fmt::Debug for LinkPasswordHash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("PassphraseHash")
     }
@@ -74,16 +74,16 @@ pub struct Share {
     /// A message shown above the videos; may be empty.
     pub welcome: String,
     pub items: Vec<ShareItem>,
-    pub passphrase: Option<PassphraseHash>,
+    pub password: Option<LinkPasswordHash>,
     /// Expiry time; `None` if the link never expires.
     pub ends_at: Option<Timestamp>,
     /// When the link was disabled.
     pub ended_at: Option<Timestamp>,
     pub comments: bool,
-    pub verdicts: bool,
+    pub approvals: bool,
     pub downloads: BTreeSet<Download>,
     pub created_at: Timestamp,
-    pub created_by: Option<PersonId>,
+    pub created_by: Option<UserId>,
     #[since(3)]
     pub options: ShareOptions,
 }
@@ -175,10 +175,10 @@ pub struct CreateShare {
     pub title: String,
     pub welcome: String,
     pub items: Vec<ShareItem>,
-    pub passphrase: Option<PassphraseHash>,
+    pub password: Option<LinkPasswordHash>,
     pub ends_at: Option<Timestamp>,
     pub comments: bool,
-    pub verdicts: bool,
+    pub approvals: bool,
     pub downloads: BTreeSet<Download>,
     #[since(3)]
     pub options: ShareOptions,
@@ -192,12 +192,12 @@ pub struct ChangeShare {
     pub welcome: Option<String>,
     pub items: Option<Vec<ShareItem>>,
     /// `Some(None)` removes the password. After a change, guests must enter the new one.
-    pub passphrase: Option<Option<PassphraseHash>>,
+    pub password: Option<Option<LinkPasswordHash>>,
     pub ends_at: Option<Option<Timestamp>>,
     /// `true` disables the link immediately, and `false` enables it again.
     pub is_ended: Option<bool>,
     pub comments: Option<bool>,
-    pub verdicts: Option<bool>,
+    pub approvals: Option<bool>,
     pub downloads: Option<BTreeSet<Download>>,
     #[since(3)]
     pub options: ChangeShareOptions,
@@ -381,11 +381,11 @@ impl Catalog {
             title: command.title,
             welcome: command.welcome,
             items: command.items,
-            passphrase: command.passphrase,
+            password: command.password,
             ends_at: command.ends_at,
             ended_at: None,
             comments: command.comments,
-            verdicts: command.verdicts,
+            approvals: command.approvals,
             downloads: command.downloads,
             created_at: context.at,
             created_by: self.calling_user(context),
@@ -410,10 +410,10 @@ impl Catalog {
         share.title = command.title.unwrap_or(share.title);
         share.welcome = command.welcome.unwrap_or(share.welcome);
         share.items = command.items.unwrap_or(share.items);
-        share.passphrase = command.passphrase.unwrap_or(share.passphrase);
+        share.password = command.password.unwrap_or(share.password);
         share.ends_at = command.ends_at.unwrap_or(share.ends_at);
         share.comments = command.comments.unwrap_or(share.comments);
-        share.verdicts = command.verdicts.unwrap_or(share.verdicts);
+        share.approvals = command.approvals.unwrap_or(share.approvals);
         share.downloads = command.downloads.unwrap_or(share.downloads);
         match command.is_ended {
             Some(true) => share.ended_at = share.ended_at.or(Some(context.at)),
@@ -450,7 +450,7 @@ impl Catalog {
         if is_past && share.ended_at.is_none() {
             return Err(refused("the link's end", "in the past"));
         }
-        if let Some(PassphraseHash(hash)) = &share.passphrase {
+        if let Some(LinkPasswordHash(hash)) = &share.password {
             limits::at_most(
                 "the passphrase's number of bytes",
                 count(hash.len()),

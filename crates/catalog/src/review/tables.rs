@@ -2,7 +2,7 @@
 
 use protocol::Record;
 
-use super::approval::{ApprovalTable, Verdict};
+use super::approval::{Approval, ApprovalTable};
 use super::carry_comments::{Carry, CarryTable};
 use super::drawing::{Stroke, StrokeTable};
 use super::inbox::{InboxTable, ReadState, Reader};
@@ -14,7 +14,7 @@ use super::version::{Stack, StackTables};
 pub(crate) struct ReviewTables {
     pub(super) shares: ShareTables,
     pub(super) stacks: StackTables,
-    pub(super) verdicts: ApprovalTable,
+    pub(super) approvals: ApprovalTable,
     pub(super) strokes: StrokeTable,
     pub(super) carries: CarryTable,
     pub(super) asked: ApprovalRequestTable,
@@ -29,7 +29,7 @@ pub enum ReviewRecord {
     Visit(Visit) = 1,
     Leading(Leading) = 2,
     Stack(Stack) = 3,
-    Verdict(Verdict) = 4,
+    Approval(Approval) = 4,
     Stroke(Stroke) = 5,
     Carry(Carry) = 6,
     Asked(RequestApproval) = 7,
@@ -44,7 +44,7 @@ impl ReviewTables {
         let visits = shares.visits.values().cloned().map(ReviewRecord::Visit);
         let leading = shares.leading.values().cloned();
         let stacks = self.stacks.all().cloned().map(ReviewRecord::Stack);
-        let approvals = self.verdicts.values().cloned().map(ReviewRecord::Verdict);
+        let approvals = self.approvals.values().cloned().map(ReviewRecord::Approval);
         let strokes = self.strokes.values().cloned().map(ReviewRecord::Stroke);
         let carries = self.carries.values().cloned().map(ReviewRecord::Carry);
         let asked = self.asked.values().cloned().map(ReviewRecord::Asked);
@@ -70,9 +70,9 @@ impl ReviewTables {
                 self.shares.leading.insert(leading.share, leading);
             }
             ReviewRecord::Stack(stack) => self.stacks.put(stack),
-            ReviewRecord::Verdict(approval) => {
+            ReviewRecord::Approval(approval) => {
                 let key = (approval.video, approval.reviewer.clone());
-                self.verdicts.insert(key, approval);
+                self.approvals.insert(key, approval);
             }
             ReviewRecord::Stroke(stroke) => {
                 self.strokes.insert((stroke.marker, stroke.id), stroke);

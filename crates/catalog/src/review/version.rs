@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
-use protocol::id::{PersonId, StackId, VideoId};
+use protocol::id::{StackId, UserId, VideoId};
 use protocol::name::folded;
 
 use super::ReviewRecord;
@@ -202,7 +202,7 @@ impl Catalog {
         if let Some(newest) = coming.last().filter(|_| !is_together) {
             self.begin_carry(onto, *newest);
             let awaited = self.awaited(*newest).into_iter();
-            let users: Vec<PersonId> = awaited.filter_map(|one| one.person).collect();
+            let users: Vec<UserId> = awaited.filter_map(|one| one.user).collect();
             self.notify_reviewers(context, *newest, users);
         }
         Ok(Reply::Done)

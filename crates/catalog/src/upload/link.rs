@@ -4,7 +4,7 @@
 //! that account, and the only command that it can issue opens an upload.
 
 use protocol::Record;
-use protocol::id::{BlobHash, PersonId, ProjectId, UploadId, UploadLinkId};
+use protocol::id::{BlobHash, ProjectId, UploadId, UploadLinkId, UserId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
@@ -39,7 +39,7 @@ pub struct UploadLink {
     pub limit_bytes: u64,
     pub is_disabled: bool,
     pub created_at: Timestamp,
-    pub created_by: Option<PersonId>,
+    pub created_by: Option<UserId>,
     /// Number of uploads that were ever started.
     pub started: u64,
 }
@@ -257,7 +257,7 @@ impl Catalog {
             used_bytes: self.api_tokens.get(&hash).map_or(0, |old| old.used_bytes),
             created_at: link.created_at,
             previous: None,
-            person: None,
+            user: None,
             scope: Some(Scope {
                 projects: Some([(link.project, AccessLevel::Editor)].into()),
                 valid_until: Some(valid_until),

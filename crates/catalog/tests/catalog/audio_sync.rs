@@ -271,7 +271,7 @@ fn automatic_sync_does_not_override_a_users_choice() {
         .catalog
         .active_recording(video_id(1))
         .expect("used");
-    assert_eq!((pair.start_ns, pair.found_by), (SECOND, FoundBy::Person));
+    assert_eq!((pair.start_ns, pair.found_by), (SECOND, FoundBy::User));
 }
 
 #[test]

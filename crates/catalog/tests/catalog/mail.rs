@@ -9,14 +9,14 @@ use catalog::review::approval::Reviewer;
 use catalog::review::comment::CreateComment;
 use catalog::review::pending_approval::RequestApproval;
 use catalog::{Catalog, Command, Reply};
-use protocol::id::PersonId;
+use protocol::id::UserId;
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};
 use protocol::time::Span;
 use testkit::world::{bytes_of, comment_id, marker_id, video_id};
 
-use crate::review::{pin, share, stacked, verdict, video};
-use crate::users::{ADMIN, World, member, person};
+use crate::review::{approval, pin, share, stacked, video};
+use crate::users::{ADMIN, World, member, user};
 
 const VIEWER: u64 = 1;
 const REVIEWER: u64 = 2;
@@ -41,7 +41,7 @@ impl World {
     /// The `cinema` fixture with email enabled, plus a user who is in no project.
     fn with_mail() -> Self {
         let mut world = Self::cinema();
-        world.people(crate::users::create(OUTSIDER, false));
+        world.users(crate::users::create(OUTSIDER, false));
         world.turn_mail(true);
         world
     }
@@ -53,8 +53,8 @@ impl World {
     }
 
     fn choose(&mut self, number: u64, choice: MailChoice) {
-        let person = person(number);
-        let choose = notify(NotifyCommand::ChooseMail { person, choice });
+        let user = user(number);
+        let choose = notify(NotifyCommand::ChooseMail { user, choice });
         assert_eq!(self.apply(None, choose), Ok(Reply::Done));
     }
 
@@ -62,13 +62,13 @@ impl World {
     #[track_caller]
     fn check(&self, expected: &[(u64, &[Concern])]) {
         let mails = self.catalog.mails(6);
-        let mails = mails.map(|(person, _, notices)| {
+        let mails = mails.map(|(user, _, notices)| {
             let reasons = notices.iter().map(|notice| notice.reason);
-            (person, reasons.collect())
+            (user, reasons.collect())
         });
         let expected = expected.iter();
-        let expected = expected.map(|(number, reasons)| (person(*number), reasons.to_vec()));
-        let expected: Vec<(PersonId, Vec<Concern>)> = expected.collect();
+        let expected = expected.map(|(number, reasons)| (user(*number), reasons.to_vec()));
+        let expected: Vec<(UserId, Vec<Concern>)> = expected.collect();
         assert_eq!(mails.collect::<Vec<_>>(), expected);
         let restored = Catalog::from_records(self.catalog.records().collect::<Vec<_>>());
         assert_eq!(bytes_of(&restored), bytes_of(&self.catalog));
@@ -100,13 +100,13 @@ fn users_are_notified_when_a_video_needs_their_approval() {
     let mut world = World::with_mail();
     let ask = ReviewCommand::RequestApproval(RequestApproval {
         video: video_id(1),
-        reviewer: Reviewer::Person(person(REVIEWER)),
+        reviewer: Reviewer::User(user(REVIEWER)),
         name: String::new(),
         is_asked: true,
     });
     world.by(EDITOR, Command::Review(ask)).expect("asked");
     world.check(&[(REVIEWER, &[Concern::Asked])]);
-    let yes = verdict(1, Some(Decision::Approved));
+    let yes = approval(1, Some(Decision::Approved));
     world.by(REVIEWER, yes).expect("decided");
     // The reviewer is notified again for the next version.
     world.by(EDITOR, stacked(3, 1)).expect("stacked");
@@ -118,7 +118,7 @@ fn the_creator_of_a_review_link_is_notified_of_guest_activity() {
     let mut world = World::with_mail();
     world.by(EDITOR, share(1, vec![video(1)])).expect("a link");
     world.guest(1, 1, pin(1, 1, "too bright")).expect("pinned");
-    let no = verdict(1, Some(Decision::NeedsChanges));
+    let no = approval(1, Some(Decision::NeedsChanges));
     world.guest(1, 1, no.clone()).expect("decided");
     world.by(REVIEWER, no).expect("decided");
     world.check(&[(EDITOR, &[Concern::Guest, Concern::Guest])]);
@@ -126,7 +126,7 @@ fn the_creator_of_a_review_link_is_notified_of_guest_activity() {
     assert_eq!(notices[0].remark, NoticeSubject::Note(marker_id(1)));
     assert_eq!(
         notices[1].remark,
-        NoticeSubject::Verdict(Decision::NeedsChanges)
+        NoticeSubject::Approval(Decision::NeedsChanges)
     );
 }
 
@@ -147,8 +147,8 @@ fn each_user_chooses_when_email_is_sent() {
     assert!(notices[0].at < daily);
     let (first, last) = (notices[0].id, notices[1].id);
     let mailed = |last| {
-        let person = person(EDITOR);
-        notify(NotifyCommand::Mailed { person, last })
+        let user = user(EDITOR);
+        notify(NotifyCommand::Mailed { user, last })
     };
     world.apply(None, mailed(first)).expect("recorded");
     world.check(&[(VIEWER, both), (EDITOR, &[Concern::Mentioned])]);
@@ -178,8 +178,8 @@ fn only_members_are_mentioned_and_the_longest_name_counts() {
         (EDITOR, "Ana Maria"),
         (OUTSIDER, "Ana Maria Sol"),
     ] {
-        world.people(UserCommand::ChangeUser(ChangeUser {
-            person: person(number),
+        world.users(UserCommand::ChangeUser(ChangeUser {
+            user: user(number),
             full_name: Some(name.to_owned()),
             ..Default::default()
         }));
@@ -187,8 +187,8 @@ fn only_members_are_mentioned_and_the_longest_name_counts() {
     let text = "see @ana maria sol";
     world.by(ADMIN, pin(1, 1, text)).expect("pinned");
     world.check(&[(EDITOR, &[Concern::Mentioned])]);
-    world.people(member(1, EDITOR, None));
+    world.users(member(1, EDITOR, None));
     world.by(ADMIN, pin(2, 1, text)).expect("pinned");
     let (_, _, notices) = world.catalog.mails(6).next().expect("a mail");
-    assert_eq!(notices[0].person, person(VIEWER));
+    assert_eq!(notices[0].user, user(VIEWER));
 }

@@ -26,7 +26,7 @@ use testkit::world::{
     at_ms, blob, card_id, node, offline_file, probe, totals, upload_id, video_id,
 };
 
-use crate::users::{ADMIN, EDITOR, World, create, is_denied, member, person, project};
+use crate::users::{ADMIN, EDITOR, World, create, is_denied, member, project, user};
 
 const MANAGER: u64 = 4;
 
@@ -40,8 +40,8 @@ fn studio() -> World {
             .apply(None, Command::AnnounceNode { node })
             .expect("a valid node");
     }
-    world.people(create(ADMIN, true));
-    world.people(UserCommand::CreateProject(CreateProject {
+    world.users(create(ADMIN, true));
+    world.users(UserCommand::CreateProject(CreateProject {
         project: project(1),
         name: "Coast".to_owned(),
     }));
@@ -49,15 +49,15 @@ fn studio() -> World {
         (EDITOR, AccessLevel::Editor),
         (MANAGER, AccessLevel::Manager),
     ] {
-        world.people(create(user, false));
-        world.people(member(1, user, role));
+        world.users(create(user, false));
+        world.users(member(1, user, role));
     }
     world
 }
 
 /// An upload by the editor.
 fn file(number: u64) -> File {
-    let account = account_of(person(EDITOR));
+    let account = account_of(user(EDITOR));
     File {
         by: Some(Actor {
             who: Principal::Account(account),
@@ -148,7 +148,7 @@ fn complete_elsewhere(world: &mut World, content: u64) {
 /// The editor's charged bytes, and the number of uploads in the audit log.
 fn accounted(catalog: &Catalog) -> (u64, usize) {
     let account = catalog
-        .api_token(&account_of(person(EDITOR)))
+        .api_token(&account_of(user(EDITOR)))
         .expect("the editor has an account");
     let entries = catalog.audit_entries_after(0);
     let uploads = entries.filter(|entry| entry.action == "video.upload");
@@ -240,10 +240,10 @@ fn an_upload_that_is_no_longer_permitted_is_held() {
             ..ChangeProject::default()
         })
     };
-    let (person, project) = (person(EDITOR), project(1));
+    let (user, project) = (user(EDITOR), project(1));
     for (command, expected) in [
         (member(1, EDITOR, None), HoldReason::NoPermission),
-        (UserCommand::RemoveUser { person }, HoldReason::Revoked),
+        (UserCommand::RemoveUser { user }, HoldReason::Revoked),
         (change(Some(9), None), HoldReason::ProjectQuota),
         (change(None, Some(true)), HoldReason::ProjectArchived),
         (
@@ -252,7 +252,7 @@ fn an_upload_that_is_no_longer_permitted_is_held() {
         ),
     ] {
         let mut world = studio();
-        world.people(command);
+        world.users(command);
         let file = rendered(&world.catalog, 301, 0);
         sync(&mut world, file);
         assert_eq!(reason(&world), Some(expected));
@@ -289,7 +289,7 @@ fn a_token_keeps_its_quota_when_its_secret_is_rotated() {
 #[test]
 fn only_a_manager_restores_a_held_upload_with_its_card() {
     let mut world = studio();
-    world.people(member(1, EDITOR, None));
+    world.users(member(1, EDITOR, None));
     sync(&mut world, card_file(1, "CLIP/1.XML"));
     let empty = EmptyFile {
         place: place("EMPTY"),
@@ -299,7 +299,7 @@ fn only_a_manager_restores_a_held_upload_with_its_card() {
     };
     sync_item(&mut world, 1, &Item::EmptyFile(empty));
     assert_eq!(world.catalog.cards().count(), 0);
-    world.people(member(1, EDITOR, AccessLevel::Editor));
+    world.users(member(1, EDITOR, AccessLevel::Editor));
     let restore = trash(TrashCommand::Restore { video: video_id(1) });
     assert!(is_denied(&world.by(EDITOR, restore.clone())));
     world.by(MANAGER, restore).unwrap();
@@ -313,7 +313,7 @@ fn only_a_manager_restores_a_held_upload_with_its_card() {
 fn an_upload_to_a_removed_project_is_restored_to_the_default_project() {
     let mut world = studio();
     let (project, video) = (project(1), video_id(1));
-    world.people(UserCommand::RemoveProject { project });
+    world.users(UserCommand::RemoveProject { project });
     sync(&mut world, file(1));
     (world.by(ADMIN, trash(TrashCommand::Restore { video }))).unwrap();
     let video = world.catalog.video(video).unwrap();
@@ -365,7 +365,7 @@ fn the_same_content_at_the_same_path_is_merged() {
         let mut world = studio();
         sync(&mut world, card_file(1, path));
         if !is_permitted {
-            world.people(member(1, EDITOR, None));
+            world.users(member(1, EDITOR, None));
         }
         let same = Item::File(File {
             blob: Some(blob(1)),
@@ -417,7 +417,7 @@ fn a_file_is_outdated_until_its_newest_held_version_is_restored() {
     for (path, cards) in [("INDEX.XML", 1), ("1.MP4", 3)] {
         let mut world = studio();
         sync(&mut world, card_file(1, path));
-        world.people(member(1, EDITOR, None));
+        world.users(member(1, EDITOR, None));
         for number in [2, 3] {
             sync(&mut world, card_file(number, path));
         }
@@ -512,7 +512,7 @@ fn the_commands_for_a_very_long_video_fit_into_log_entries() {
 #[test]
 fn a_view_shows_a_render_without_permission_jobs_or_audit_entries() {
     let mut world = studio();
-    world.people(member(1, EDITOR, None));
+    world.users(member(1, EDITOR, None));
     let mut view = world.catalog.clone();
     let mut unfinished = file(1);
     unfinished.blob = None;
@@ -541,23 +541,23 @@ fn a_view_shows_a_render_without_permission_jobs_or_audit_entries() {
 fn a_session_syncs_once_and_only_with_an_unchanged_password() {
     let set_password = |password: &str| {
         UserCommand::SetPassword(SetPassword {
-            person: person(EDITOR),
+            user: user(EDITOR),
             password: password.to_owned(),
             invitation: None,
         })
     };
     let mut world = studio();
-    world.people(set_password("first"));
+    world.users(set_password("first"));
     let credential = blob(60);
     let item = Item::SignIn(SignIn {
         session: users::SignIn {
             credential,
-            person: person(EDITOR),
+            user: user(EDITOR),
             label: "Firefox".to_owned(),
             valid_until: at_ms(1000),
             ..Default::default()
         },
-        password: SignIn::fingerprint(world.catalog.person(person(EDITOR)).unwrap()).unwrap(),
+        password: SignIn::fingerprint(world.catalog.user(user(EDITOR)).unwrap()).unwrap(),
         at: at_ms(0),
         node: NodeId(1),
     });
@@ -566,10 +566,10 @@ fn a_session_syncs_once_and_only_with_an_unchanged_password() {
         world.catalog.credential(&credential).is_some()
     };
     let mut changed = world.clone();
-    changed.people(set_password("second"));
+    changed.users(set_password("second"));
     assert!(!is_signed_in_after_sync(&mut changed));
     assert!(is_signed_in_after_sync(&mut world));
-    world.people(UserCommand::SignOut { credential });
+    world.users(UserCommand::SignOut { credential });
     assert!(!is_signed_in_after_sync(&mut world));
 }
 

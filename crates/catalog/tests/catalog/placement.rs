@@ -66,7 +66,7 @@ impl Studio {
     }
 
     fn users(&mut self, command: UserCommand) -> Result<Reply, Rejection> {
-        self.apply(Command::People(command))
+        self.apply(Command::Users(command))
     }
 
     fn cluster(&mut self, command: ClusterCommand) -> Result<Reply, Rejection> {

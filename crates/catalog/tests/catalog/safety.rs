@@ -30,7 +30,7 @@ use testkit::world::{at_ms, bin_id, blob, card_id, comment_id, marker_id};
 
 use crate::model::generate::{new_marker, new_share};
 use crate::model::{Proposer, Studio, user};
-use crate::users::{is_denied, member, person, project};
+use crate::users::{is_denied, member, project, user};
 
 const ADMIN: u64 = 0;
 const VIEWER: u64 = 1;
@@ -57,7 +57,7 @@ impl Studio {
 
     /// The audit log entries that a user can see, oldest first.
     fn log(&self, number: u64) -> Vec<String> {
-        let rights = self.catalog.rights(&account_of(person(number)));
+        let rights = self.catalog.rights(&account_of(user(number)));
         let entries = self
             .catalog
             .audit_entries_after(0)
@@ -115,12 +115,12 @@ fn trash(command: TrashCommand) -> Command {
     Command::Trash(command)
 }
 
-fn people(command: UserCommand) -> Command {
-    Command::People(command)
+fn users(command: UserCommand) -> Command {
+    Command::Users(command)
 }
 
 fn move_to(video: VideoId, to: u64) -> Command {
-    people(UserCommand::MoveVideos(MoveVideos {
+    users(UserCommand::MoveVideos(MoveVideos {
         videos: vec![video],
         to: project(to),
     }))
@@ -364,7 +364,7 @@ fn a_stack_moves_whole_and_a_move_back_restores_bins_and_links() {
 fn a_sealed_project_stays_hidden_from_administrators_when_closed_or_removed() {
     for mut studio in at_both_levels() {
         let change = |is_closed, is_sealed| {
-            people(UserCommand::ChangeProject(ChangeProject {
+            users(UserCommand::ChangeProject(ChangeProject {
                 project: project(SEALED),
                 is_closed: Some(is_closed),
                 is_sealed,
@@ -379,7 +379,7 @@ fn a_sealed_project_stays_hidden_from_administrators_when_closed_or_removed() {
             studio
                 .by(
                     MANAGER,
-                    people(UserCommand::RemoveProject {
+                    users(UserCommand::RemoveProject {
                         project: project(SEALED),
                     }),
                 )
@@ -402,8 +402,8 @@ fn an_administrators_ways_into_a_sealed_project_are_refused_or_logged_there() {
     studio
         .by(
             ADMIN,
-            people(UserCommand::Invite(Invite {
-                person: person(EDITOR),
+            users(UserCommand::Invite(Invite {
+                user: user(EDITOR),
                 invitation,
             })),
         )
@@ -421,7 +421,7 @@ fn a_manager_of_the_library_sees_no_entries_about_the_cluster() {
             unreachable!()
         };
         set.project = ProjectId::LIBRARY;
-        studio.people(UserCommand::SetMember(set));
+        studio.users(UserCommand::SetMember(set));
         studio
             .by(ADMIN, Command::AuditCommand(AuditCommand::Backup))
             .unwrap();
@@ -457,11 +457,11 @@ fn a_large_lut_is_authorised_and_logged_like_a_small_one() {
 fn removing_a_user_removes_the_name_from_the_audit_log() {
     for mut studio in at_both_levels() {
         studio
-            .by(ADMIN, people(crate::users::create(9, false)))
+            .by(ADMIN, users(crate::users::create(9, false)))
             .unwrap();
         assert_eq!(studio.log(ADMIN), ["person.create person9@studio.example"]);
         studio
-            .by(ADMIN, people(UserCommand::RemoveUser { person: person(9) }))
+            .by(ADMIN, users(UserCommand::RemoveUser { user: user(9) }))
             .unwrap();
         assert_eq!(
             studio.log(ADMIN),
@@ -521,7 +521,7 @@ fn drawings_are_limited_per_video_and_a_refused_one_takes_its_comment_along() {
 fn a_project_with_only_card_files_is_not_empty() {
     for mut studio in at_both_levels() {
         studio.upload(LOCKED, Some("A001.braw"));
-        let remove = people(UserCommand::RemoveProject {
+        let remove = users(UserCommand::RemoveProject {
             project: project(LOCKED),
         });
         assert!(studio.by(MANAGER, remove).is_err());

@@ -23,7 +23,7 @@ use catalog::review::comment::CreateMarker;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Rejection, Reply, Stamp, invariant};
 use proptest::prelude::*;
-use protocol::id::{BlobHash, GroupId, NodeId, PersonId, ProjectId, SearchId, VideoId};
+use protocol::id::{BlobHash, GroupId, NodeId, ProjectId, SearchId, UserId, VideoId};
 use protocol::role::AccessLevel;
 use testkit::world::{at_ms, bin_id, blob, bytes_of, marker_id, upload_id, video_id};
 
@@ -33,8 +33,8 @@ pub(crate) struct World {
     index: u64,
 }
 
-pub(crate) fn person(number: u64) -> PersonId {
-    PersonId::derived(at_ms(0), number, 20)
+pub(crate) fn user(number: u64) -> UserId {
+    UserId::derived(at_ms(0), number, 20)
 }
 
 pub(crate) fn project(number: u64) -> ProjectId {
@@ -50,7 +50,7 @@ pub(crate) const EDITOR: u64 = 2;
 
 pub(crate) fn create(number: u64, is_admin: bool) -> UserCommand {
     UserCommand::CreateUser(CreateUser {
-        person: person(number),
+        user: user(number),
         name: format!("person{number}@studio.example"),
         is_admin,
         ..Default::default()
@@ -60,7 +60,7 @@ pub(crate) fn create(number: u64, is_admin: bool) -> UserCommand {
 pub(crate) fn member(of: u64, number: u64, level: impl Into<Option<AccessLevel>>) -> UserCommand {
     UserCommand::SetMember(SetMember {
         project: project(of),
-        member: Member::Person(person(number)),
+        member: Member::User(user(number)),
         level: level.into(),
     })
 }
@@ -70,17 +70,17 @@ impl World {
     /// the first project.
     pub(crate) fn studio() -> Self {
         let mut world = Self::default();
-        world.people(create(ADMIN, true));
+        world.users(create(ADMIN, true));
         for number in 1..=2 {
-            world.people(UserCommand::CreateProject(CreateProject {
+            world.users(UserCommand::CreateProject(CreateProject {
                 project: project(number),
                 name: format!("Film {number}"),
             }));
             world.upload(number, project(number));
         }
         for (number, level) in (1..).zip(AccessLevel::ALL) {
-            world.people(create(number, false));
-            world.people(member(1, number, level));
+            world.users(create(number, false));
+            world.users(member(1, number, level));
         }
         world
     }
@@ -102,8 +102,8 @@ impl World {
     }
 
     /// Applies a user management command as the node itself, which needs no permission.
-    pub(crate) fn people(&mut self, command: UserCommand) {
-        let done = self.apply(None, Command::People(command));
+    pub(crate) fn users(&mut self, command: UserCommand) {
+        let done = self.apply(None, Command::Users(command));
         done.expect("accepted");
     }
 
@@ -131,7 +131,7 @@ impl World {
 
     pub(crate) fn by(&mut self, number: u64, command: Command) -> Result<Reply, Rejection> {
         let by = Actor {
-            who: Principal::Account(account_of(person(number))),
+            who: Principal::Account(account_of(user(number))),
             project: project(1),
         };
         self.apply(Some(by), command)
@@ -174,13 +174,13 @@ fn each_role_includes_the_permissions_of_the_one_below() {
     ];
     for (act, least) in acts {
         for number in 1..=4 {
-            let rights = world.catalog.rights(&account_of(person(number)));
+            let rights = world.catalog.rights(&account_of(user(number)));
             let may = world.catalog.permits(&rights, act, project(1));
             assert_eq!(may, number > least, "{act:?} by {number}");
             assert!(!world.catalog.permits(&rights, act, project(2)));
             assert!(!world.catalog.permits(&rights, act, ProjectId::LIBRARY));
         }
-        let admin = world.catalog.rights(&account_of(person(ADMIN)));
+        let admin = world.catalog.rights(&account_of(user(ADMIN)));
         assert!(world.catalog.permits(&admin, act, project(2)));
     }
 }
@@ -195,7 +195,7 @@ fn permissions_are_checked_when_a_change_is_applied() {
         is_denied(&world.by(editor, rename(2, "b.mov"))),
         "another project"
     );
-    world.people(member(1, editor, AccessLevel::Viewer));
+    world.users(member(1, editor, AccessLevel::Viewer));
     assert!(is_denied(&world.by(editor, rename(1, "b.mov"))));
     assert!(!is_denied(&world.by(ADMIN, rename(2, "c.mov"))));
     let unknown = Actor {
@@ -211,33 +211,33 @@ fn permissions_are_checked_when_a_change_is_applied() {
 fn lists_have_the_videos_of_own_projects() {
     let mut world = World::studio();
     world.upload(3, ProjectId::LIBRARY);
-    assert_eq!(world.sees(&account_of(person(1))), [video_id(1)]);
-    assert_eq!(world.sees(&account_of(person(ADMIN))).len(), 3);
+    assert_eq!(world.sees(&account_of(user(1))), [video_id(1)]);
+    assert_eq!(world.sees(&account_of(user(ADMIN))).len(), 3);
     let team = Group {
         id: group(1),
         name: "Sound".to_owned(),
-        members: [person(1)].into(),
+        members: [user(1)].into(),
         ..Default::default()
     };
-    world.people(UserCommand::PutGroup {
+    world.users(UserCommand::PutGroup {
         group: team.clone(),
     });
-    world.people(UserCommand::SetMember(SetMember {
+    world.users(UserCommand::SetMember(SetMember {
         project: project(2),
         member: Member::Group(group(1)),
         level: Some(AccessLevel::Reviewer),
     }));
-    assert_eq!(world.sees(&account_of(person(1))).len(), 2);
+    assert_eq!(world.sees(&account_of(user(1))).len(), 2);
     let members = BTreeSet::new();
-    world.people(UserCommand::PutGroup {
+    world.users(UserCommand::PutGroup {
         group: Group { members, ..team },
     });
-    assert_eq!(world.sees(&account_of(person(1))), [video_id(1)]);
-    world.people(UserCommand::MoveVideos(MoveVideos {
+    assert_eq!(world.sees(&account_of(user(1))), [video_id(1)]);
+    world.users(UserCommand::MoveVideos(MoveVideos {
         videos: vec![video_id(1)],
         to: project(2),
     }));
-    assert_eq!(world.sees(&account_of(person(1))), []);
+    assert_eq!(world.sees(&account_of(user(1))), []);
 }
 
 #[test]
@@ -276,7 +276,7 @@ fn unscoped_tokens_see_everything_and_scoped_ones_their_projects() {
             .is_none()
     );
     // A user's account hash is not a credential, so it doesn't authenticate.
-    let account = account_of(person(1));
+    let account = account_of(user(1));
     assert_eq!(world.catalog.authenticate(&account, at_ms(0)), None);
 }
 
@@ -291,15 +291,15 @@ fn sealed_and_closed_projects_are_hidden() {
             ..ChangeProject::default()
         })
     };
-    world.people(change(Some(true), None));
-    assert_eq!(world.sees(&account_of(person(ADMIN))), [video_id(2)]);
-    assert_eq!(world.sees(&account_of(person(1))), [video_id(1)]);
-    world.people(change(None, Some(true)));
-    assert_eq!(world.sees(&account_of(person(4))), []);
-    let open = Command::People(change(None, Some(false)));
+    world.users(change(Some(true), None));
+    assert_eq!(world.sees(&account_of(user(ADMIN))), [video_id(2)]);
+    assert_eq!(world.sees(&account_of(user(1))), [video_id(1)]);
+    world.users(change(None, Some(true)));
+    assert_eq!(world.sees(&account_of(user(4))), []);
+    let open = Command::Users(change(None, Some(false)));
     assert!(is_denied(&world.by(3, open.clone())));
     assert_eq!(world.by(4, open), Ok(Reply::Done), "its manager opens it");
-    assert_eq!(world.sees(&account_of(person(4))), [video_id(1)]);
+    assert_eq!(world.sees(&account_of(user(4))), [video_id(1)]);
 }
 
 #[test]
@@ -313,7 +313,7 @@ fn a_locked_project_keeps_its_originals() {
             ..ChangeProject::default()
         })
     };
-    world.people(lock(1_000_000));
+    world.users(lock(1_000_000));
     let trash = |command| Command::Trash(command);
     assert_eq!(
         world.by(3, trash(TrashCommand::Put { video })),
@@ -325,7 +325,7 @@ fn a_locked_project_keeps_its_originals() {
         let refused = world.by(number, forever.clone()).expect_err("locked");
         assert!(refused.to_string().contains("locked"), "{refused}");
     }
-    let shorter = world.apply(None, Command::People(lock(1)));
+    let shorter = world.apply(None, Command::Users(lock(1)));
     assert!(shorter.is_err(), "a lock is only extended");
 }
 
@@ -380,7 +380,7 @@ fn the_audit_log_records_changes_and_reveals_gaps() {
         .take(2)
         .map(|entry| (entry.who, entry.action.as_str(), entry.subject.as_str()))
         .collect();
-    let who = |number| Principal::Account(account_of(person(number)));
+    let who = |number| Principal::Account(account_of(user(number)));
     assert_eq!(
         entries,
         [
@@ -410,13 +410,13 @@ fn an_invitation_works_once_and_a_new_password_signs_out() {
     };
     let invite = |number| {
         UserCommand::Invite(Invite {
-            person: person(number),
+            user: user(number),
             invitation,
         })
     };
     let choose = |number| {
-        Command::People(UserCommand::SetPassword(SetPassword {
-            person: person(number),
+        Command::Users(UserCommand::SetPassword(SetPassword {
+            user: user(number),
             password: "$argon2id$".to_owned(),
             invitation: Some(invitation.hash),
         }))
@@ -424,23 +424,23 @@ fn an_invitation_works_once_and_a_new_password_signs_out() {
     let sign_in = |number| {
         UserCommand::SignIn(SignIn {
             credential: blob(60),
-            person: person(number),
+            user: user(number),
             label: "Firefox".to_owned(),
             valid_until: at_ms(2_000_000),
             ..Default::default()
         })
     };
-    world.people(invite(1));
+    world.users(invite(1));
     assert!(world.apply(None, choose(2)).is_err(), "it is another's");
     assert_eq!(world.apply(None, choose(1)), Ok(Reply::Done));
     assert!(world.apply(None, choose(1)).is_err(), "used");
-    world.people(sign_in(1));
-    let account = account_of(person(1));
+    world.users(sign_in(1));
+    let account = account_of(user(1));
     assert_eq!(
         world.catalog.authenticate(&blob(60), at_ms(0)),
         Some(account)
     );
-    world.people(invite(1));
+    world.users(invite(1));
     world.apply(None, choose(1)).expect("chosen again");
     assert_eq!(world.catalog.authenticate(&blob(60), at_ms(0)), None);
 }
@@ -454,7 +454,7 @@ fn enter(number: u64) -> SsoSignIn {
         },
         join: None,
         invitation: None,
-        new: person(number + 50),
+        new: user(number + 50),
         name: format!("person{number}@studio.example"),
         full_name: "Ida".to_owned(),
         groups: None,
@@ -465,25 +465,25 @@ fn enter(number: u64) -> SsoSignIn {
 #[test]
 fn single_sign_on_adds_users_but_never_takes_over_an_account() {
     let mut world = World::studio();
-    let by_directory = |enter| Command::People(UserCommand::SsoSignIn(enter));
+    let by_sso = |enter| Command::Users(UserCommand::SsoSignIn(enter));
     // An existing account with the same name is not taken over; its owner has to link it first.
-    let taken = world.apply(None, by_directory(enter(1)));
+    let taken = world.apply(None, by_sso(enter(1)));
     assert!(matches!(taken, Err(Rejection::Exists { .. })), "{taken:?}");
     let connect = SsoSignIn {
-        join: Some(person(1)),
+        join: Some(user(1)),
         ..enter(1)
     };
-    assert_eq!(world.apply(None, by_directory(connect)), Ok(Reply::Done));
+    assert_eq!(world.apply(None, by_sso(connect)), Ok(Reply::Done));
     let other = SsoSignIn {
-        join: Some(person(2)),
+        join: Some(user(2)),
         ..enter(1)
     };
-    assert!(world.apply(None, by_directory(other)).is_err());
-    world.people(UserCommand::PutGroup {
+    assert!(world.apply(None, by_sso(other)).is_err());
+    world.users(UserCommand::PutGroup {
         group: Group {
             id: group(1),
             name: "Sound".to_owned(),
-            directory_name: Some("snd".to_owned()),
+            sso_name: Some("snd".to_owned()),
             ..Default::default()
         },
     });
@@ -493,45 +493,45 @@ fn single_sign_on_adds_users_but_never_takes_over_an_account() {
         ..enter(9)
     };
     let team = |world: &World| world.catalog.group(group(1)).expect("there").members.len();
-    let admin = |world: &World| world.catalog.person(person(59)).expect("there").is_admin;
+    let admin = |world: &World| world.catalog.user(user(59)).expect("there").is_admin;
     for (groups, is_admin, members, is_now_admin) in [
         (Some(&["snd", "x"][..]), Some(true), 1, true),
         (None, None, 1, true),
         (Some(&["x"][..]), Some(false), 0, false),
     ] {
-        let entered = world.apply(None, by_directory(says(groups, is_admin)));
+        let entered = world.apply(None, by_sso(says(groups, is_admin)));
         assert_eq!(entered, Ok(Reply::Done));
         assert_eq!((team(&world), admin(&world)), (members, is_now_admin));
     }
     // Locally created administrators keep their role, regardless of the identity provider's claims.
     let first = SsoSignIn {
-        join: Some(person(ADMIN)),
+        join: Some(user(ADMIN)),
         is_admin: Some(false),
         ..enter(ADMIN)
     };
-    assert_eq!(world.apply(None, by_directory(first)), Ok(Reply::Done));
-    let first = world.catalog.person(person(ADMIN)).expect("there");
+    assert_eq!(world.apply(None, by_sso(first)), Ok(Reply::Done));
+    let first = world.catalog.user(user(ADMIN)).expect("there");
     assert!(first.is_admin);
 }
 
 #[test]
 fn the_identity_provider_revokes_only_its_own_sessions() {
     let mut world = World::studio();
-    let sign_in = |credential, is_by_directory| {
+    let sign_in = |credential, is_sso| {
         UserCommand::SignIn(SignIn {
             credential: blob(credential),
-            person: person(59),
+            user: user(59),
             label: "Firefox".to_owned(),
             valid_until: at_ms(2_000_000),
-            is_by_directory,
+            is_sso,
             ..Default::default()
         })
     };
-    world.people(UserCommand::SsoSignIn(enter(9)));
-    world.people(sign_in(1, true));
-    world.people(sign_in(2, false));
+    world.users(UserCommand::SsoSignIn(enter(9)));
+    world.users(sign_in(1, true));
+    world.users(sign_in(2, false));
     let identity = enter(9).identity;
-    world.people(UserCommand::SsoSignOut { identity });
+    world.users(UserCommand::SsoSignOut { identity });
     let is_in = |secret| {
         world
             .catalog
@@ -552,12 +552,12 @@ fn a_project_has_a_quota_and_copies_of_its_own() {
             ..ChangeProject::default()
         })
     };
-    world.people(change(1, 3));
+    world.users(change(1, 3));
     assert_eq!(world.catalog.bytes_in_project(project(1)), 1);
     assert_eq!(world.catalog.copies_in(project(1)), 3);
     assert_eq!(world.catalog.copies_in(project(2)), 2);
     let moved = |from, to| {
-        Command::People(UserCommand::MoveVideos(MoveVideos {
+        Command::Users(UserCommand::MoveVideos(MoveVideos {
             videos: vec![video_id(from)],
             to: project(to),
         }))
@@ -569,7 +569,7 @@ fn a_project_has_a_quota_and_copies_of_its_own() {
     let put = TrashCommand::Put { video: video_id(1) };
     world.apply(None, Command::Trash(put)).expect("deleted");
     assert_eq!(world.apply(None, moved(2, 1)), Ok(Reply::Done));
-    world.people(change(0, 0));
+    world.users(change(0, 0));
     assert_eq!(world.catalog.copies_in(project(1)), 2);
 }
 
@@ -618,7 +618,7 @@ fn projects_do_not_learn_how_others_write_a_tag() {
         world.apply(None, command).expect("deleted and restored");
     }
     assert_eq!(tags(&world, 3), ["Secret"]);
-    world.people(UserCommand::MoveVideos(MoveVideos {
+    world.users(UserCommand::MoveVideos(MoveVideos {
         videos: vec![video_id(3)],
         to: project(2),
     }));
@@ -638,7 +638,7 @@ fn no_project_hides_the_waiting_jobs_of_another_one() {
         [1, 2].map(|one| projects.iter().filter(|of| **of == project(one)).count())
     };
     assert_eq!(of_project(&world, 8), [4, 1]);
-    world.people(UserCommand::MoveVideos(MoveVideos {
+    world.users(UserCommand::MoveVideos(MoveVideos {
         videos: (3..6).map(video_id).collect(),
         to: project(2),
     }));
@@ -689,9 +689,9 @@ fn the_preset_of_a_project_stays() {
         })
     };
     world.apply(None, Command::Proxy(save)).expect("saved");
-    world.people(preset("dailies"));
+    world.users(preset("dailies"));
     assert!(world.apply(None, delete()).is_err());
-    world.people(preset(""));
+    world.users(preset(""));
     world.apply(None, delete()).expect("deleted");
 }
 
@@ -700,7 +700,7 @@ fn an_upload_of_a_user_who_lost_access_goes_to_the_trash() {
     let mut world = World::studio();
     let open = |number| {
         Command::Access(AccessCommand::OpenUpload(OpenCharged {
-            token: account_of(person(3)),
+            token: account_of(user(3)),
             open: OpenUpload {
                 upload: upload_id(number),
                 video: video_id(number),
@@ -722,15 +722,15 @@ fn an_upload_of_a_user_who_lost_access_goes_to_the_trash() {
     world.by(3, open(7)).expect("an editor uploads");
     world.by(3, open(8)).expect("an editor uploads");
     world.apply(None, complete(7)).expect("complete");
-    world.people(member(1, 3, None));
+    world.users(member(1, 3, None));
     world.apply(None, complete(8)).expect("complete");
     assert!(world.catalog.video(video_id(7)).is_some());
     assert!(world.catalog.video(video_id(8)).is_none());
     assert!(world.catalog.trashed(video_id(8)).is_some());
     // Removing a user aborts their upload immediately.
-    world.people(member(1, 3, AccessLevel::Editor));
+    world.users(member(1, 3, AccessLevel::Editor));
     world.by(3, open(9)).expect("an editor uploads");
-    world.people(UserCommand::RemoveUser { person: person(3) });
+    world.users(UserCommand::RemoveUser { user: user(3) });
     assert!(world.apply(None, complete(9)).is_err());
     assert!(world.catalog.video(video_id(9)).is_none());
 }
@@ -738,9 +738,9 @@ fn an_upload_of_a_user_who_lost_access_goes_to_the_trash() {
 #[test]
 fn a_restored_backup_has_no_sessions() {
     let mut world = World::studio();
-    world.people(UserCommand::SignIn(SignIn {
+    world.users(UserCommand::SignIn(SignIn {
         credential: blob(60),
-        person: person(1),
+        user: user(1),
         label: "Firefox".to_owned(),
         valid_until: at_ms(2_000_000),
         ..Default::default()
@@ -837,12 +837,12 @@ fn some_command((verb, pick, twist): (u8, u8, u8)) -> UserCommand {
         }),
         0 | 1 => create(id, twist.is_multiple_of(2)),
         2 => UserCommand::ChangeUser(ChangeUser {
-            person: person(id),
+            user: user(id),
             is_admin: flag(0),
             is_disabled: flag(2),
             ..Default::default()
         }),
-        3 => UserCommand::RemoveUser { person: person(id) },
+        3 => UserCommand::RemoveUser { user: user(id) },
         4 => UserCommand::CreateProject(CreateProject {
             project: project(of),
             name: format!("Film {}", twist % 4),
@@ -854,15 +854,15 @@ fn some_command((verb, pick, twist): (u8, u8, u8)) -> UserCommand {
             group: Group {
                 id: group(of),
                 name: format!("Group {of}"),
-                members: (0..id).map(person).collect(),
-                directory_name: twist.is_multiple_of(2).then(|| format!("group{of}")),
+                members: (0..id).map(user).collect(),
+                sso_name: twist.is_multiple_of(2).then(|| format!("group{of}")),
                 ..Default::default()
             },
         },
         7 => UserCommand::SetMember(SetMember {
             project: project(of),
             member: if twist.is_multiple_of(2) {
-                Member::Person(person(id))
+                Member::User(user(id))
             } else {
                 Member::Group(group(of))
             },
@@ -886,12 +886,12 @@ proptest! {
     ) {
         let (mut world, mut other) = (World::default(), World::default());
         for step in steps {
-            let command = Command::People(some_command(step));
+            let command = Command::Users(some_command(step));
             drop(world.apply(None, command.clone()));
             drop(other.apply(None, command));
-            let mut people = world.catalog.people();
-            let is_admin = |one: &catalog::access::users::Person| one.is_admin && !one.is_disabled;
-            prop_assert!(!world.catalog.has_people() || people.any(is_admin));
+            let mut users = world.catalog.users();
+            let is_admin = |one: &catalog::access::users::User| one.is_admin && !one.is_disabled;
+            prop_assert!(!world.catalog.has_users() || users.any(is_admin));
         }
         prop_assert_eq!(bytes_of(&world.catalog), bytes_of(&other.catalog));
         prop_assert_eq!(Catalog::from_records(world.catalog.records()), world.catalog);

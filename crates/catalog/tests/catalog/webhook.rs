@@ -280,7 +280,7 @@ fn managers_have_webhooks_for_their_project_only() {
         is_sealed: Some(true),
         ..ChangeProject::default()
     });
-    world.people(seal);
+    world.users(seal);
     world.apply(None, pin(1, 1, "secret")).expect("pinned");
     let waits = |number| world.catalog.deliveries(webhook_id(number)).count();
     assert_eq!((waits(1), waits(2)), (1, 0), "a sealed project");

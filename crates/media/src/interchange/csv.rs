@@ -56,7 +56,7 @@ pub(super) fn write(track: &Track<'_>) -> String {
     );
     for named in sources {
         lines.extend(named.markers.iter().map(|it| marker(named, &it.marker)));
-        for approval in &named.source.verdicts {
+        for approval in &named.source.approvals {
             let whole = FrameRange {
                 start: 0,
                 end: named.source.frames,

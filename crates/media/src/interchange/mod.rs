@@ -74,7 +74,7 @@ pub struct Source {
     pub clips: Vec<Subclip>,
     /// The markers, sorted by frame.
     pub markers: Vec<Marker>,
-    pub verdicts: Vec<Approval>,
+    pub approvals: Vec<Approval>,
 }
 
 /// Where a file stores its start timecode. This determines which NLEs can read it.
@@ -330,7 +330,7 @@ fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
     sources
         .iter()
         .filter(|source| {
-            !source.clips.is_empty() || !source.markers.is_empty() || !source.verdicts.is_empty()
+            !source.clips.is_empty() || !source.markers.is_empty() || !source.approvals.is_empty()
         })
         .map(|source| {
             let filename = one_line(&source.filename);
@@ -350,7 +350,7 @@ fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
                     position: 0,
                 });
             }
-            let approvals = source.verdicts.iter().map(Approval::marker);
+            let approvals = source.approvals.iter().map(Approval::marker);
             // Do not turn approvals into markers for CSV, which has separate rows for them.
             let approvals = approvals.filter(|_| format != Format::Csv);
             let markers = approvals.chain(source.markers.iter().cloned());

@@ -64,7 +64,7 @@ fn marker(text: &str, start: u64, end: u64, colour: Colour) -> Marker {
     }
 }
 
-fn verdict(name: &str, is_approved: bool) -> Approval {
+fn approval(name: &str, is_approved: bool) -> Approval {
     Approval {
         name: name.to_owned(),
         is_approved,
@@ -117,7 +117,7 @@ pub(super) fn source(num: u32, den: u32, drop_frame: bool) -> Source {
             // Outside all subclips.
             marker("=later", 70 * second, 70 * second + 1, Colour::Magenta),
         ],
-        verdicts: Vec::new(),
+        approvals: Vec::new(),
         sequence: None,
     }
 }
@@ -658,7 +658,7 @@ fn markers_for_avid_and_premiere_stand_on_the_timeline() {
     source.markers[0].frames.start = 0;
     source.markers[1].author = String::new();
     source.markers.truncate(2);
-    source.verdicts = vec![verdict("Ana\tMaria", true), verdict("Jan", false)];
+    source.approvals = vec![approval("Ana\tMaria", true), approval("Jan", false)];
     let sources = std::slice::from_ref(&source);
     assert_eq!(
         text(Format::AvidMarkers, sources),
@@ -693,7 +693,7 @@ fn approvals_are_in_every_document() {
     let mut source = source(25, 1, false);
     source.clips.clear();
     source.markers.clear();
-    source.verdicts = vec![verdict("=Ana", true), verdict("Jan", false)];
+    source.approvals = vec![approval("=Ana", true), approval("Jan", false)];
     for format in Format::ALL {
         let text = text(format, std::slice::from_ref(&source));
         if format == Format::Csv {

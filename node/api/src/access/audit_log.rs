@@ -25,7 +25,7 @@ const DOWNLOAD_LASTS: protocol::time::Span = protocol::time::Span::from_secs(360
 
 /// Records a sensitive read in the audit log. Does nothing until the cluster has users.
 pub(crate) async fn record(api: &Api, caller: Caller, note: AuditCommand) -> Result<(), Error> {
-    if !api.catalog.read(Catalog::has_people) {
+    if !api.catalog.read(Catalog::has_users) {
         return Ok(());
     }
     let noted = api
@@ -155,7 +155,7 @@ pub(crate) fn name_of(catalog: &Catalog, who: &Principal) -> String {
             }
         }
         Principal::Account(account) => match catalog.api_token(account) {
-            Some(token) => match token.person.and_then(|id| catalog.person(id)) {
+            Some(token) => match token.user.and_then(|id| catalog.user(id)) {
                 Some(user) => user.shown().to_owned(),
                 None => token.name.clone(),
             },

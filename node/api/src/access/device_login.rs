@@ -44,9 +44,9 @@ pub(crate) async fn ask(
     access: Access,
     Query(terminal): Query<Terminal>,
 ) -> Response {
-    let user = access.person();
-    let user = user.and_then(|id| api.catalog.read(|catalog| catalog.person(id).cloned()));
-    if !api.catalog.read(Catalog::has_people) {
+    let user = access.user();
+    let user = user.and_then(|id| api.catalog.read(|catalog| catalog.user(id).cloned()));
+    if !api.catalog.read(Catalog::has_users) {
         let body = "<p>This cluster has no users, so there is no account to sign in to. If it requires an API token, pass one with <code>--api-token</code>.</p>";
         return page("Sign-in is off", body).into_response();
     }
@@ -81,30 +81,30 @@ pub(crate) async fn allow(
     Extension(identity): Extension<Identity>,
     Form(terminal): Form<Terminal>,
 ) -> Result<Response, Error> {
-    let (Some(person), Some(key)) = (access.person(), terminal.key()) else {
+    let (Some(user), Some(key)) = (access.user(), terminal.key()) else {
         let detail = "The CLI could not be authorised. Sign in with a user account, then run `reelmesh login` again.";
         return Err(Error::not_allowed(detail));
     };
     let now = api.catalog.now();
     // A token authorised from a single sign-on session expires with that session, so that a user
     // who leaves the organisation doesn't stay signed in.
-    let (directory_until, sso_session) = api.catalog.read(|catalog| {
+    let (sso_until, sso_session) = api.catalog.read(|catalog| {
         let own = identity.secret.and_then(|own| catalog.credential(&own));
-        let own = own.filter(|own| own.is_by_directory);
+        let own = own.filter(|own| own.is_sso);
         (
             own.map(|own| own.valid_until),
             own.and_then(|own| own.sso_session),
         )
     });
-    let life = directory_until.map_or(session::TOKEN_VALID_FOR, |until| until.since(now));
+    let life = sso_until.map_or(session::TOKEN_VALID_FOR, |until| until.since(now));
     // The browser's session may have been revoked at another site. A token from it must then not
     // outlast the period in which the session works here.
     let life = offline_sign_in::time_left(&api).map_or(life, |left| left.min(life));
     let sign_in = session::NewSignIn {
-        person,
+        user,
         label: format!("reelmesh on {}", terminal.name),
         life,
-        is_by_directory: directory_until.is_some(),
+        is_sso: sso_until.is_some(),
         sso_session,
     };
     if let Err(error) = session::store(&api, key, sign_in).await {

@@ -5,7 +5,7 @@
 use catalog::access::users::{SignIn, SsoSignIn};
 use catalog::upload::offline::{self, Item, ItemId};
 use coordinator::offline::Error as PendingError;
-use protocol::id::{BlobHash, PersonId};
+use protocol::id::{BlobHash, UserId};
 use protocol::time::Span;
 
 use crate::cluster::connection;
@@ -46,9 +46,9 @@ pub(super) fn notice(api: &Api) -> Option<String> {
 
 /// Durably stores `session` on this node.
 pub(super) async fn store(api: &Api, session: SignIn) -> Result<(), Error> {
-    let person = session.person;
+    let user = session.user;
     let password = api.catalog.read(|catalog| {
-        let user = catalog.person(person).filter(|user| !user.is_disabled);
+        let user = catalog.user(user).filter(|user| !user.is_disabled);
         user.map(offline::SignIn::password_of)
     });
     let item = Item::SignIn(offline::SignIn {
@@ -59,7 +59,7 @@ pub(super) async fn store(api: &Api, session: SignIn) -> Result<(), Error> {
     });
     let pending = api.catalog.pending();
     let mut sessions = pending.own_items();
-    sessions.retain(|item| matches!(&**item, Item::SignIn(it) if it.session.person == person));
+    sessions.retain(|item| matches!(&**item, Item::SignIn(it) if it.session.user == user));
     sessions.sort_by_key(|item| std::cmp::Reverse(item.order()));
     for old in sessions.iter().skip(SESSIONS_MAX - 1) {
         pending.remove(old.id()).await.map_err(failed)?;
@@ -90,7 +90,7 @@ pub(super) async fn end(api: &Api, credential: BlobHash) -> Result<bool, Error> 
 }
 
 /// The user of a single sign-on, if signing in needs no change to their account.
-pub(super) fn sso_user(api: &Api, command: &SsoSignIn) -> Result<PersonId, Error> {
+pub(super) fn sso_user(api: &Api, command: &SsoSignIn) -> Result<UserId, Error> {
     let found = api.catalog.read(
         |catalog| match catalog.user_by_identity(&command.identity) {
             Some(user) if catalog.is_sso_user_unchanged(command) => Ok(user.id),

@@ -10,7 +10,7 @@ use axum::http::request::Parts;
 use catalog::Catalog;
 use catalog::access::users::{Permission, Permissions};
 use coordinator::raft::Handle;
-use protocol::id::{PersonId, ProjectId, VideoId};
+use protocol::id::{ProjectId, UserId, VideoId};
 
 use crate::error::Error;
 
@@ -224,8 +224,8 @@ impl Access {
         })
     }
 
-    pub(crate) fn person(&self) -> Option<PersonId> {
-        self.0.person
+    pub(crate) fn user(&self) -> Option<UserId> {
+        self.0.user
     }
 }
 

@@ -17,7 +17,7 @@ use protocol::http::access::users::{
     Project, ProjectChange,
 };
 use protocol::http::problem::Problem;
-use protocol::id::{GroupId, PersonId, ProjectId, VideoId};
+use protocol::id::{GroupId, ProjectId, UserId, VideoId};
 use protocol::name::folded;
 use protocol::role::AccessLevel;
 
@@ -47,8 +47,8 @@ fn described(
 ) -> Project {
     let member = |(member, level): (&Member, &AccessLevel)| {
         let (id, name, is_group) = match member {
-            Member::Person(id) => {
-                let name = catalog.person(*id)?.name.clone();
+            Member::User(id) => {
+                let name = catalog.user(*id)?.name.clone();
                 (id.to_string(), name, false)
             }
             Member::Group(id) => (id.to_string(), catalog.group(*id)?.name.clone(), true),
@@ -109,9 +109,7 @@ fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<axum::Json<Proje
 }
 
 async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), Error> {
-    api.catalog
-        .propose(caller, Command::People(command))
-        .await?;
+    api.catalog.propose(caller, Command::Users(command)).await?;
     Ok(())
 }
 
@@ -224,18 +222,17 @@ pub(crate) async fn remove(
 fn member(api: &Api, text: &str) -> Result<Member, Error> {
     let found = api.catalog.read(|catalog| {
         let user = text
-            .parse::<PersonId>()
+            .parse::<UserId>()
             .ok()
-            .filter(|id| catalog.person(*id).is_some());
+            .filter(|id| catalog.user(*id).is_some());
         let group = text
             .parse::<GroupId>()
             .ok()
             .filter(|id| catalog.group(*id).is_some());
-        user.map(Member::Person)
-            .or_else(|| group.map(Member::Group))
+        user.map(Member::User).or_else(|| group.map(Member::Group))
     });
     let shown: String = text.chars().take(60).collect();
-    found.ok_or_else(|| Error::person_not_found(shown))
+    found.ok_or_else(|| Error::user_not_found(shown))
 }
 
 /// Add a user or a group to a project, or change their role
@@ -286,7 +283,7 @@ async fn set_member(
         member,
         level,
     };
-    let set = Command::People(UserCommand::SetMember(set));
+    let set = Command::Users(UserCommand::SetMember(set));
     let guarded = expected.guard([Subject::Role(project, member)], [set]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(())
@@ -314,7 +311,7 @@ pub(crate) async fn take_videos(
         let moving = videos.filter(|video| video.project != to);
         moving.map(|video| Subject::Project(video.id)).collect()
     });
-    let moved = Command::People(UserCommand::MoveVideos(MoveVideos { videos, to }));
+    let moved = Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to }));
     let guarded = expected.guard(moving, [moved]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(StatusCode::NO_CONTENT)

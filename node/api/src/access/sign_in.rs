@@ -40,7 +40,7 @@ pub(crate) async fn ask(
     Query(NextQuery { next }): Query<NextQuery>,
 ) -> Response {
     if sso::signs_in_automatically(&api, &headers)
-        && api.catalog.read(Catalog::has_people)
+        && api.catalog.read(Catalog::has_users)
         && !api.catalog.is_disconnected()
     {
         let mut response = Redirect::to(&sso::address(&next)).into_response();
@@ -53,9 +53,9 @@ pub(crate) async fn ask(
 
 /// Renders the sign-in page. If the cluster has no users, it asks only for a token.
 pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
-    let has_people = api.catalog.read(Catalog::has_people);
+    let has_users = api.catalog.read(Catalog::has_users);
     let message = if message.is_empty() {
-        let notice = offline_sign_in::notice(api).filter(|_| has_people);
+        let notice = offline_sign_in::notice(api).filter(|_| has_users);
         notice.map_or_else(String::new, |text| {
             format!(
                 "<p class=\"wrong\" role=\"status\">{}</p>",
@@ -66,17 +66,17 @@ pub(crate) fn page(api: &Api, message: &str, next: &str) -> Html<String> {
         let text = html::escaped(message);
         format!("<p class=\"wrong\" role=\"alert\">{text}</p>")
     };
-    let alternative = if has_people && api.oidc.is_some() {
+    let alternative = if has_users && api.oidc.is_some() {
         let address = html::escaped(&sso::address(next));
         format!("<a class=\"company\" href=\"{address}\">Continue with single sign-on</a>")
-    } else if has_people {
+    } else if has_users {
         String::new()
     } else {
         "<p>This cluster has no users yet. To create the first administrator, open the setup link \
          that the node prints when it starts.</p>"
             .to_owned()
     };
-    let (users, open) = if has_people {
+    let (users, open) = if has_users {
         ("", "")
     } else {
         ("hidden", "open")

@@ -10,7 +10,7 @@ use catalog::{Catalog, Command};
 use node_auth::oidc::policy::{self, Attempt, Decision, Denial};
 use node_auth::oidc::{self, Account, Flow, Provider, form_encoded};
 use protocol::api_token::Secret;
-use protocol::id::PersonId;
+use protocol::id::UserId;
 use protocol::time::Span;
 use serde::Deserialize;
 use tracing::warn;
@@ -303,8 +303,8 @@ pub(crate) async fn enter(
     let attempt = Attempt {
         account: &account,
         flow,
-        signed_in: access.person(),
-        new_id: PersonId::from_uuid(uuid::Uuid::now_v7()),
+        signed_in: access.user(),
+        new_id: UserId::from_uuid(uuid::Uuid::now_v7()),
         now: api.catalog.now(),
     };
     let decide = |catalog: &Catalog| policy::decide(catalog, &provider.settings, &attempt);
@@ -320,7 +320,7 @@ pub(crate) async fn enter(
             let revoked = tokio::spawn(async move {
                 for command in revoke {
                     catalog
-                        .propose(Caller::machine(catalog.node()), Command::People(command))
+                        .propose(Caller::machine(catalog.node()), Command::Users(command))
                         .await?;
                 }
                 Ok::<(), Error>(())
@@ -331,31 +331,28 @@ pub(crate) async fn enter(
             return Err(denied(reason));
         }
     };
-    let person = if offline_sign_in::is_open(api) {
+    let user = if offline_sign_in::is_open(api) {
         offline_sign_in::sso_user(api, &command)?
     } else {
         update_user(api, &account, command).await?
     };
     let sign_in = session::NewSignIn {
-        person,
+        user,
         label: session::browser(headers),
         life: SIGNED_IN_FOR,
-        is_by_directory: true,
+        is_sso: true,
         sso_session: account.session,
     };
     Ok(session::create_session(api, sign_in).await?.0)
 }
 
 /// Creates or updates the user as the identity provider describes them.
-async fn update_user(api: &Api, account: &Account, command: SsoSignIn) -> Result<PersonId, Error> {
+async fn update_user(api: &Api, account: &Account, command: SsoSignIn) -> Result<UserId, Error> {
     let (identity, join) = (account.identity(), command.join);
     let command = UserCommand::SsoSignIn(command);
     let entered = api
         .catalog
-        .propose(
-            Caller::machine(api.catalog.node()),
-            Command::People(command),
-        )
+        .propose(Caller::machine(api.catalog.node()), Command::Users(command))
         .await;
     if let Err(coordinator::raft::Error::Rejected(catalog::Rejection::Exists { .. })) = &entered
         && join.is_none()
@@ -367,10 +364,10 @@ async fn update_user(api: &Api, account: &Account, command: SsoSignIn) -> Result
         return Err(Error::bad_request("not_connected", detail));
     }
     entered.map_err(|error| Error::from(error).during(Blocked::SignIn))?;
-    let person = api
+    let user = api
         .catalog
-        .read(|catalog| catalog.user_by_identity(&identity).map(|person| person.id));
-    person.ok_or_else(Error::sign_in_refused)
+        .read(|catalog| catalog.user_by_identity(&identity).map(|user| user.id));
+    user.ok_or_else(Error::sign_in_refused)
 }
 
 fn denied(reason: Denial) -> Error {
@@ -436,7 +433,7 @@ pub(crate) async fn signed_out(
     if let Some(identity) = identity {
         let leave = UserCommand::SsoSignOut { identity };
         api.catalog
-            .propose(Caller::Node, Command::People(leave))
+            .propose(Caller::Node, Command::Users(leave))
             .await?;
     }
     Ok(StatusCode::OK)

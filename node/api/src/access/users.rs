@@ -7,11 +7,9 @@ use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeUser, CreateUser, Invite, UserCommand};
 use protocol::format_level::FormatLevel;
 use protocol::http::Page;
-use protocol::http::access::users::{
-    Group, GroupContent, Invitation, NewPerson, Person, PersonChange,
-};
+use protocol::http::access::users::{Group, GroupContent, Invitation, NewUser, User, UserChange};
 use protocol::http::problem::Problem;
-use protocol::id::{GroupId, PersonId, VideoId};
+use protocol::id::{GroupId, UserId, VideoId};
 use protocol::name::folded;
 use protocol::time::{Span, Timestamp};
 
@@ -25,38 +23,36 @@ use crate::state::Api;
 /// How long an invitation link is valid.
 const LINK_VALID_FOR: Span = Span::from_secs(7 * 86_400);
 
-pub(crate) fn shown(user: &catalog::access::users::Person) -> Person {
-    Person {
+pub(crate) fn shown(user: &catalog::access::users::User) -> User {
+    User {
         id: user.id,
         name: user.name.clone(),
         full_name: user.full_name.clone(),
         is_admin: user.is_admin,
         is_disabled: user.is_disabled,
         is_invited: user.password.is_none() && user.identities.is_empty(),
-        is_by_directory: !user.identities.is_empty(),
+        is_sso: !user.identities.is_empty(),
         created_at: user.created_at,
     }
 }
 
-fn one(api: &Api, id: PersonId) -> Result<Person, Error> {
-    let found = api.catalog.read(|catalog| catalog.person(id).map(shown));
-    found.ok_or_else(|| Error::person_not_found(id))
+fn one(api: &Api, id: UserId) -> Result<User, Error> {
+    let found = api.catalog.read(|catalog| catalog.user(id).map(shown));
+    found.ok_or_else(|| Error::user_not_found(id))
 }
 
 async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), Error> {
-    api.catalog
-        .propose(caller, Command::People(command))
-        .await?;
+    api.catalog.propose(caller, Command::Users(command)).await?;
     Ok(())
 }
 
 /// List users by name
 #[utoipa::path(get, path = "/api/v1/people", tag = "people",
-    responses((status = 200, body = Page<Person>)))]
-pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Page<Person>> {
-    let mut items: Vec<Person> = api
+    responses((status = 200, body = Page<User>)))]
+pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Page<User>> {
+    let mut items: Vec<User> = api
         .catalog
-        .read(|catalog| catalog.people().map(shown).collect());
+        .read(|catalog| catalog.users().map(shown).collect());
     items.sort_by_cached_key(|user| folded(&user.name));
     axum::Json(Page {
         total: items.len() as u64,
@@ -69,11 +65,11 @@ pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Page<Person>> {
 ///
 /// These users can be mentioned in the video's comments.
 #[utoipa::path(get, path = "/api/v1/videos/{id}/people", tag = "people", params(("id" = VideoId, Path)),
-    responses((status = 200, body = Page<Person>), (status = 404, body = Problem)))]
+    responses((status = 200, body = Page<User>), (status = 404, body = Problem)))]
 pub(crate) async fn of_video(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-) -> Result<axum::Json<Page<Person>>, Error> {
+) -> Result<axum::Json<Page<User>>, Error> {
     let found = api.catalog.read(|catalog| {
         let video = catalog.video(id)?;
         let users = catalog.users_in_project(video.project).into_iter();
@@ -91,25 +87,25 @@ pub(crate) async fn of_video(
 ///
 /// Returns an invitation link at which the user chooses a password. The first user is an
 /// administrator. Once a user exists, the cluster requires sign-in.
-#[utoipa::path(post, path = "/api/v1/people", tag = "people", request_body = NewPerson,
+#[utoipa::path(post, path = "/api/v1/people", tag = "people", request_body = NewUser,
     responses((status = 201, body = Invitation), (status = 403, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn create(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-    Json(new): Json<NewPerson>,
+    Json(new): Json<NewUser>,
 ) -> Result<(StatusCode, axum::Json<Invitation>), Error> {
-    let person = PersonId::from_uuid(uuid::Uuid::now_v7());
+    let user = UserId::from_uuid(uuid::Uuid::now_v7());
     let (path, invitation) = link(&api)?;
     let create = UserCommand::CreateUser(CreateUser {
-        person,
+        user,
         name: new.name.trim().to_owned(),
         full_name: new.full_name.trim().to_owned(),
         is_admin: new.is_admin,
         invitation: Some(invitation),
     });
     propose(&api, caller, create).await?;
-    let invitation = invitation_response(&api, person, path, invitation.valid_until).await?;
+    let invitation = invitation_response(&api, user, path, invitation.valid_until).await?;
     Ok((StatusCode::CREATED, axum::Json(invitation)))
 }
 
@@ -130,23 +126,23 @@ fn link(api: &Api) -> Result<(String, catalog::access::users::Invitation), Error
 
 /// Create a new invitation link for a user to choose a password
 #[utoipa::path(post, path = "/api/v1/people/{id}/invitation", tag = "people",
-    params(("id" = PersonId, Path)),
+    params(("id" = UserId, Path)),
     responses((status = 200, body = Invitation), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn invite(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-    Id(person): Id<PersonId>,
+    Id(user): Id<UserId>,
 ) -> Result<axum::Json<Invitation>, Error> {
-    one(&api, person)?;
+    one(&api, user)?;
     let (path, invitation) = link(&api)?;
     propose(
         &api,
         caller,
-        UserCommand::Invite(Invite { person, invitation }),
+        UserCommand::Invite(Invite { user, invitation }),
     )
     .await?;
-    let invitation = invitation_response(&api, person, path, invitation.valid_until).await?;
+    let invitation = invitation_response(&api, user, path, invitation.valid_until).await?;
     Ok(axum::Json(invitation))
 }
 
@@ -154,17 +150,17 @@ pub(crate) async fn invite(
 /// is an email address.
 async fn invitation_response(
     api: &Api,
-    person: PersonId,
+    user: UserId,
     path: String,
     valid_until: Timestamp,
 ) -> Result<Invitation, Error> {
-    let person = one(api, person)?;
+    let user = one(api, user)?;
     let is_mailed = match &api.mailer {
-        Some(mailer) => node_notify::mail::invite(mailer, &person.name, &path).await,
+        Some(mailer) => node_notify::mail::invite(mailer, &user.name, &path).await,
         None => false,
     };
     Ok(Invitation {
-        person,
+        user,
         path,
         valid_until,
         is_mailed,
@@ -173,25 +169,25 @@ async fn invitation_response(
 
 /// Update a user
 #[utoipa::path(patch, path = "/api/v1/people/{id}", tag = "people",
-    params(("id" = PersonId, Path)), request_body = PersonChange,
-    responses((status = 200, body = Person), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
+    params(("id" = UserId, Path)), request_body = UserChange,
+    responses((status = 200, body = User), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn change(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-    Id(person): Id<PersonId>,
-    Json(change): Json<PersonChange>,
-) -> Result<axum::Json<Person>, Error> {
-    one(&api, person)?;
+    Id(user): Id<UserId>,
+    Json(change): Json<UserChange>,
+) -> Result<axum::Json<User>, Error> {
+    one(&api, user)?;
     let change = UserCommand::ChangeUser(ChangeUser {
-        person,
+        user,
         name: change.name.map(|name| name.trim().to_owned()),
         full_name: change.full_name.map(|name| name.trim().to_owned()),
         is_admin: change.is_admin,
         is_disabled: change.is_disabled,
     });
     propose(&api, caller, change).await?;
-    one(&api, person).map(axum::Json)
+    one(&api, user).map(axum::Json)
 }
 
 /// Remove a user
@@ -199,16 +195,16 @@ pub(crate) async fn change(
 /// The user's uploads and comments are kept, but the audit log no longer shows their name. To keep
 /// the name, disable the user instead.
 #[utoipa::path(delete, path = "/api/v1/people/{id}", tag = "people",
-    params(("id" = PersonId, Path)),
+    params(("id" = UserId, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn remove(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-    Id(person): Id<PersonId>,
+    Id(user): Id<UserId>,
 ) -> Result<StatusCode, Error> {
-    one(&api, person)?;
-    propose(&api, caller, UserCommand::RemoveUser { person }).await?;
+    one(&api, user)?;
+    propose(&api, caller, UserCommand::RemoveUser { user }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -217,7 +213,7 @@ fn shown_group(group: &catalog::access::users::Group) -> Group {
         id: group.id,
         name: group.name.clone(),
         members: group.members.iter().copied().collect(),
-        directory_name: group.directory_name.clone(),
+        sso_name: group.sso_name.clone(),
         ..Default::default()
     }
 }
@@ -276,7 +272,7 @@ async fn put_group(
         id,
         name: content.name.trim().to_owned(),
         members: content.members.into_iter().collect(),
-        directory_name: (content.directory_name)
+        sso_name: (content.sso_name)
             .map(|name| name.trim().to_owned())
             .filter(|name| !name.is_empty()),
         ..Default::default()

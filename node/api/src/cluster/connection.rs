@@ -84,7 +84,7 @@ impl Snapshot {
                 since,
                 unreachable_sites,
                 accepts_uploads,
-                access_until: (since.filter(|_| catalog.has_people()))
+                access_until: (since.filter(|_| catalog.has_users()))
                     .map(|since| since + Span::from_millis(period)),
                 waiting_to_sync: 0,
             };
@@ -114,7 +114,7 @@ pub(crate) fn is_normal(connection: &Connection) -> bool {
 /// Whether this node is disconnected, and still accepts uploads and serves users.
 pub(crate) fn works_offline(api: &Api) -> bool {
     let is_stale =
-        || api.catalog.read(Catalog::has_people) && api.out_of_contact.read() > api.stale_for;
+        || api.catalog.read(Catalog::has_users) && api.out_of_contact.read() > api.stale_for;
     api.catalog.is_disconnected()
         && api.catalog.accepts_offline()
         && !is_stale()

@@ -288,7 +288,7 @@ fn damaged_originals(api: &Api) -> Vec<String> {
     let damaged = api.blobs.damaged().borrow().clone();
     api.catalog.read(|catalog| {
         let videos = damaged.iter().flat_map(|hash| catalog.videos_of_blob(hash));
-        if !catalog.has_people() {
+        if !catalog.has_users() {
             let sentence = |video: &Video| {
                 let name = &video.filename;
                 format!("The original of {name:?} is damaged on this node's disk. It will be {remedy}")

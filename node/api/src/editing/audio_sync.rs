@@ -171,7 +171,7 @@ fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedSound) -> Option<SyncedSoun
         found_by: match pair.found_by {
             pairs::FoundBy::Timecode => FoundBy::Timecode,
             pairs::FoundBy::Listening => FoundBy::Listening,
-            pairs::FoundBy::Person => FoundBy::Person,
+            pairs::FoundBy::User => FoundBy::User,
         },
         is_by_name: pair.is_by_name(),
         is_doubtful: pair.state == SyncState::Doubtful,

@@ -142,12 +142,12 @@ impl Error {
         Self::new(StatusCode::NOT_FOUND, "link_not_found", detail)
     }
 
-    pub(super) fn passphrase_needed() -> Self {
+    pub(super) fn link_password_needed() -> Self {
         let detail = "This link requires a password.";
         Self::new(StatusCode::UNAUTHORIZED, "passphrase_needed", detail)
     }
 
-    pub(super) fn passphrase_wrong() -> Self {
+    pub(super) fn link_password_wrong() -> Self {
         let detail = "Incorrect password.";
         Self::new(StatusCode::FORBIDDEN, "passphrase_wrong", detail)
     }
@@ -416,7 +416,7 @@ impl Error {
         Self::new(StatusCode::UNAUTHORIZED, "sign_in_refused", detail)
     }
 
-    pub(super) fn person_not_found(id: impl std::fmt::Display) -> Self {
+    pub(super) fn user_not_found(id: impl std::fmt::Display) -> Self {
         let detail = format!("User {id} was not found.");
         Self::new(StatusCode::NOT_FOUND, "person_not_found", detail)
     }

@@ -230,10 +230,10 @@ pub(super) async fn follow(
                         }
                     }
                     Audience::Project(project) if rights.sees(*project) => yield Ok(frame(text)),
-                    Audience::Person(user) if rights.person == Some(*user) => {
+                    Audience::User(user) if rights.user == Some(*user) => {
                         yield Ok(frame(text));
                     }
-                    Audience::Project(_) | Audience::Person(_) => {}
+                    Audience::Project(_) | Audience::User(_) => {}
                     Audience::AccessChanged => {
                         let now = catalog.now();
                         let new = catalog.read(|catalog| identity.rights(catalog, now));

@@ -9,7 +9,7 @@ use node_base::runtime::now;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::pool::Pool;
 use protocol::http::event::{Event, Told};
-use protocol::id::{PersonId, ProjectId, VideoId};
+use protocol::id::{ProjectId, UserId, VideoId};
 
 use super::changed::Changed;
 use super::topic::{Subscribers, Topic};
@@ -44,7 +44,7 @@ pub(super) enum Audience {
     Connection(Box<connection::Snapshot>),
     /// Clients with access to the project.
     Project(ProjectId),
-    Person(PersonId),
+    User(UserId),
     /// No client receives this event. It makes each stream recheck its client's access after
     /// permissions have changed.
     AccessChanged,
@@ -165,12 +165,11 @@ fn library(catalog: &Catalog, figures: &LiveStats, changed: &Changed) -> Vec<(Ev
         events.push((Event::Shares {}, Audience::All));
     }
     let notices = changed.notices.iter();
-    events.extend(notices.filter_map(|notice| {
-        Some((
-            notice_event(catalog, notice)?,
-            Audience::Person(notice.person),
-        ))
-    }));
+    events.extend(
+        notices.filter_map(|notice| {
+            Some((notice_event(catalog, notice)?, Audience::User(notice.user)))
+        }),
+    );
     for marker in changed.markers.iter().filter_map(|id| catalog.marker(*id)) {
         let shown = Event::Marker(Box::new(view::marker(catalog, marker)));
         events.push((shown, of(marker.video)));
@@ -239,8 +238,8 @@ fn notice_event(catalog: &Catalog, notice: &Notice) -> Option<Event> {
         video_id: notice.video,
         filename: catalog.video(notice.video)?.filename.clone(),
         marker_id: catalog.marker_of(notice.remark),
-        verdict: match notice.remark {
-            NoticeSubject::Verdict(decision) => Some(decision),
+        approval: match notice.remark {
+            NoticeSubject::Approval(decision) => Some(decision),
             NoticeSubject::Note(_) | NoticeSubject::Reply(_) | NoticeSubject::Asked => None,
         },
     })))

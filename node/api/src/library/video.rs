@@ -250,15 +250,15 @@ pub(crate) fn seen(
 /// Parses the `waits_for` filter into a reviewer.
 fn waits_for(access: &Access, who: &str) -> Result<ReviewerFilter, Error> {
     if who == "me" {
-        let user = access.0.person.ok_or_else(|| {
+        let user = access.0.user.ok_or_else(|| {
             Error::bad_query(
                 "`waits_for=me` requires a signed-in user. Specify a reviewer's name instead.",
             )
         })?;
-        return Ok(ReviewerFilter::Person(user));
+        return Ok(ReviewerFilter::User(user));
     }
     let named = || ReviewerFilter::Name(who.to_owned());
-    Ok(who.parse().map_or_else(|_| named(), ReviewerFilter::Person))
+    Ok(who.parse().map_or_else(|_| named(), ReviewerFilter::User))
 }
 
 /// The first page of the library in its default order, with only the latest version of each video.

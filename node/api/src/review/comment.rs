@@ -286,8 +286,8 @@ pub(crate) fn shown(api: &Api, id: MarkerId) -> Result<Marker, Error> {
 
 /// The name of the signed-in user, or else the name that the client supplied.
 pub(crate) fn author(api: &Api, access: &Access, typed: &str) -> String {
-    let known = access.person().and_then(|id| {
-        let name = |catalog: &Catalog| catalog.person(id).map(|user| user.shown().to_owned());
+    let known = access.user().and_then(|id| {
+        let name = |catalog: &Catalog| catalog.user(id).map(|user| user.shown().to_owned());
         api.catalog.read(name)
     });
     known.unwrap_or_else(|| typed.trim().to_owned())

@@ -104,7 +104,7 @@ pub(crate) async fn mark_inbox(
 
 fn reader(access: &Access, author: Option<&str>) -> Reader {
     let named = || Reader::Named(author.unwrap_or_default().trim().to_owned());
-    access.person().map_or_else(named, Reader::User)
+    access.user().map_or_else(named, Reader::User)
 }
 
 fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> InboxItem {

@@ -5,7 +5,7 @@ use axum::http::{HeaderMap, StatusCode};
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::review::review_link::{
-    self, ChangeShare, ChangeShareOptions, CreateShare, PassphraseHash, ShareCommand, ShareItem,
+    self, ChangeShare, ChangeShareOptions, CreateShare, LinkPasswordHash, ShareCommand, ShareItem,
     ShareOptions, ShareSecret,
 };
 use catalog::{Catalog, Command};
@@ -27,8 +27,8 @@ use crate::state::Api;
 use crate::view;
 
 /// Minimum length of a link's password in characters.
-const PASSPHRASE_MIN_CHARS: usize = 4;
-const PASSPHRASE_MAX_CHARS: usize = 200;
+const PASSWORD_MIN_CHARS: usize = 4;
+const PASSWORD_MAX_CHARS: usize = 200;
 
 /// List review links, newest first
 #[utoipa::path(get, path = "/api/v1/shares", tag = "shares",
@@ -93,10 +93,10 @@ pub(crate) async fn create(
         title,
         welcome: super::comment::text(&new.welcome),
         items,
-        passphrase: hashed(&api, new.passphrase).await?,
+        password: hashed(&api, new.password).await?,
         ends_at: new.ends_at,
         comments: new.comments,
-        verdicts: new.verdicts,
+        approvals: new.approvals,
         downloads: new.download.into_iter().collect(),
         options,
     }));
@@ -148,20 +148,20 @@ pub(crate) async fn change(
         has_watermark: change.watermark,
         offers_mp4: change.download_mp4,
     };
-    let passphrase = match change.passphrase {
+    let password = match change.password {
         None => None,
-        Some(passphrase) => Some(hashed(&api, passphrase).await?),
+        Some(password) => Some(hashed(&api, password).await?),
     };
     let change = ShareCommand::Change(Box::new(ChangeShare {
         share: id,
         title: change.title.map(|title| title.trim().to_owned()),
         welcome: change.welcome.as_deref().map(super::comment::text),
         items,
-        passphrase,
+        password,
         ends_at: change.ends_at,
         is_ended: change.ended,
         comments: change.comments,
-        verdicts: change.verdicts,
+        approvals: change.approvals,
         downloads: change.download.map(|kinds| kinds.into_iter().collect()),
         options,
     }));
@@ -259,19 +259,19 @@ fn place(
 
 /// Hashes a link's password. An empty password is rejected, so that a link that was meant to be
 /// protected is never left open.
-async fn hashed(api: &Api, password: Option<String>) -> Result<Option<PassphraseHash>, Error> {
+async fn hashed(api: &Api, password: Option<String>) -> Result<Option<LinkPasswordHash>, Error> {
     let Some(password) = password else {
         return Ok(None);
     };
     let length = password.trim().chars().count();
-    if !(PASSPHRASE_MIN_CHARS..=PASSPHRASE_MAX_CHARS).contains(&length) {
+    if !(PASSWORD_MIN_CHARS..=PASSWORD_MAX_CHARS).contains(&length) {
         let detail = format!(
-            "The password must be {PASSPHRASE_MIN_CHARS} to {PASSPHRASE_MAX_CHARS} characters long. Omit it if the link doesn't need one."
+            "The password must be {PASSWORD_MIN_CHARS} to {PASSWORD_MAX_CHARS} characters long. Omit it if the link doesn't need one."
         );
         return Err(Error::bad_request("bad_passphrase", detail));
     }
     let hash = api.passwords.hash(password.trim().to_owned()).await?;
-    Ok(Some(PassphraseHash(hash)))
+    Ok(Some(LinkPasswordHash(hash)))
 }
 
 pub(crate) fn secret() -> Result<ShareSecret, Error> {
@@ -310,7 +310,7 @@ impl LinkContext {
             .map(|visit| visit_of(catalog, visit))
             .collect();
         visits.sort_by_key(|visit| std::cmp::Reverse(visit.last_at));
-        let created_by = share.created_by.and_then(|id| catalog.person(id));
+        let created_by = share.created_by.and_then(|id| catalog.user(id));
         // Hide the URL from users who cannot download originals. Otherwise an editor could add any
         // video to a shared bin and download its original through the link.
         let can_use = !share.downloads.contains(&Download::Original)
@@ -329,12 +329,12 @@ impl LinkContext {
             project: share.project,
             items: share.items.iter().map(item).collect(),
             videos: (timelines.len() + videos.len()) as u64,
-            has_passphrase: share.passphrase.is_some(),
+            has_password: share.password.is_some(),
             ends_at: share.ends_at,
             ended_at: share.ended_at,
             is_open: catalog.open_share(share.id, self.now).is_some(),
             comments: share.comments,
-            verdicts: share.verdicts,
+            approvals: share.approvals,
             download: share.downloads.iter().copied().collect(),
             created_at: share.created_at,
             created_by: created_by.map(|user| user.shown().to_owned()),

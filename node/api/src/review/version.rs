@@ -13,7 +13,7 @@ use catalog::{Catalog, Command};
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{
-    Awaited, NewReviewer, NewVerdict, NewVersion, Reviewer, Verdict, Version, Versions,
+    Approval, Awaited, NewApproval, NewReviewer, NewVersion, Reviewer, Version, Versions,
 };
 use protocol::id::{MarkerId, StackId, VideoId};
 use protocol::name::folded;
@@ -90,18 +90,18 @@ pub(crate) async fn remove(
 }
 
 /// List the approvals and change requests for a version, oldest first
-#[utoipa::path(get, path = "/api/v1/videos/{id}/verdicts", tag = "versions",
+#[utoipa::path(get, path = "/api/v1/videos/{id}/verdicts", operation_id = "verdicts", tag = "versions",
     params(("id" = VideoId, Path)),
-    responses((status = 200, body = Page<Verdict>), (status = 404, body = Problem)))]
-pub(crate) async fn verdicts(
+    responses((status = 200, body = Page<Approval>), (status = 404, body = Problem)))]
+pub(crate) async fn approvals(
     State(api): State<Api>,
     Id(video): Id<VideoId>,
-) -> Result<axum::Json<Page<Verdict>>, Error> {
+) -> Result<axum::Json<Page<Approval>>, Error> {
     let items = api.catalog.read(|catalog| {
         let video = catalog
             .video(video)
             .ok_or_else(|| Error::video_not_found(video))?;
-        Ok::<_, Error>(view::verdicts(catalog, video.id))
+        Ok::<_, Error>(view::approvals(catalog, video.id))
     })?;
     Ok(axum::Json(Page {
         total: items.len() as u64,
@@ -112,15 +112,15 @@ pub(crate) async fn verdicts(
 
 /// Approve a version, request changes, or withdraw your decision
 #[utoipa::path(put, path = "/api/v1/videos/{id}/verdicts", tag = "versions",
-    params(("id" = VideoId, Path)), request_body = NewVerdict,
-    responses((status = 200, body = Page<Verdict>), (status = 404, body = Problem), (status = 422, body = Problem)))]
+    params(("id" = VideoId, Path)), request_body = NewApproval,
+    responses((status = 200, body = Page<Approval>), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn decide(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Id(video): Id<VideoId>,
-    Json(new): Json<NewVerdict>,
-) -> Result<axum::Json<Page<Verdict>>, Error> {
+    Json(new): Json<NewApproval>,
+) -> Result<axum::Json<Page<Approval>>, Error> {
     shown(&api, video)?;
     let set = ReviewCommand::SetApproval(SetApproval {
         video,
@@ -128,7 +128,7 @@ pub(crate) async fn decide(
         decision: new.decision,
     });
     propose(&api, caller, set).await?;
-    verdicts(State(api), Id(video)).await
+    approvals(State(api), Id(video)).await
 }
 
 /// List the users who can be asked to approve a video, sorted by name
@@ -145,7 +145,7 @@ pub(crate) async fn reviewers(
             .ok_or_else(|| Error::video_not_found(video))?;
         let users = catalog.reviewers(video.project);
         let reviewers = users.map(|user| Reviewer {
-            person: user.id,
+            user: user.id,
             name: user.shown().to_owned(),
         });
         Ok::<_, Error>(reviewers.collect())
@@ -169,8 +169,8 @@ pub(crate) async fn ask(
     Json(new): Json<NewReviewer>,
 ) -> Result<axum::Json<Page<Awaited>>, Error> {
     shown(&api, video)?;
-    let reviewer = match new.person {
-        Some(user) => catalog::review::approval::Reviewer::Person(user),
+    let reviewer = match new.user {
+        Some(user) => catalog::review::approval::Reviewer::User(user),
         None => catalog::review::approval::Reviewer::Named(folded(new.name.trim())),
     };
     let ask = ReviewCommand::RequestApproval(RequestApproval {
@@ -224,6 +224,6 @@ fn version(catalog: &Catalog, id: VideoId) -> Option<Version> {
         duration_frames: probe.map(|probe| probe.video.frames),
         frame_rate: probe.map(|probe| probe.video.frame_rate),
         open_markers: catalog.count_of_open_markers(id),
-        verdicts: view::verdicts(catalog, id),
+        approvals: view::approvals(catalog, id),
     })
 }

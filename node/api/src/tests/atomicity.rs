@@ -10,7 +10,7 @@ use catalog::snapshot::Record;
 use protocol::http::editing::stringout::Stringout;
 use serde_json::{Value, json};
 
-use super::access::users::{film, person};
+use super::access::users::{test_project, user};
 use super::*;
 
 async fn stringout(node: &Node, items: Value) -> Stringout {
@@ -63,8 +63,8 @@ async fn a_large_addition_is_applied_once_or_not_at_all() {
 async fn each_command_of_a_transaction_is_authorised_and_audited() {
     let (node, video) = Node::studio().await;
     let editor = Caller::Client(Actor {
-        who: Principal::Account(account_of(person("editor"))),
-        project: film(),
+        who: Principal::Account(account_of(user("editor"))),
+        project: test_project(),
     });
     let rename = |name: &str| {
         let filename = name.to_owned();
@@ -136,7 +136,7 @@ async fn requests_at_the_stated_limits_are_not_too_large() {
     let created = node.succeed("editor", "POST", &path, comment).await;
     assert_eq!(created["strokes"].as_array().unwrap().len(), 200);
 
-    let group = json!({ "name": "All", "members": vec![person("editor"); 2000] });
+    let group = json!({ "name": "All", "members": vec![user("editor"); 2000] });
     node.succeed("admin", "POST", "/groups", group).await;
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::{Value, json};
 
-use super::access::users::{film, secret};
+use super::access::users::{secret, test_project};
 use super::*;
 use crate::route::{Declaration, Idempotency, RouteAccess};
 use crate::routes;
@@ -118,18 +118,21 @@ async fn every_retried_creation_returns_the_first_result() {
             "/api/v1/webhooks",
             json!({"url": "https://hooks.example/a"}),
         ),
-        ("/api/v1/bins", json!({"name": "Monday", "project": film()})),
+        (
+            "/api/v1/bins",
+            json!({"name": "Monday", "project": test_project()}),
+        ),
         (
             "/api/v1/searches",
             json!({"name": "Night", "query": "q=night"}),
         ),
         (
             "/api/v1/rules",
-            json!({"name": "Dailies", "project": film()}),
+            json!({"name": "Dailies", "project": test_project()}),
         ),
         (
             "/api/v1/sequences",
-            json!({"pattern": "sh010.####.exr", "folder": "/renders", "project": film()}),
+            json!({"pattern": "sh010.####.exr", "folder": "/renders", "project": test_project()}),
         ),
         (
             "/api/v1/upload-links",

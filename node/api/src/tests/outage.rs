@@ -19,7 +19,7 @@ use protocol::id::{BlobHash, GroupId, NodeId};
 use protocol::time::{Span, Timestamp};
 use serde_json::{Value, json};
 
-use super::access::users::{film, person};
+use super::access::users::{test_project, user};
 use super::*;
 use crate::access::permissions::Access;
 use crate::access::sso;
@@ -52,8 +52,8 @@ impl Studio {
             node: Box::new(berlin),
         };
         node.catalog.propose(Caller::Node, announce).await.unwrap();
-        node.people(UserCommand::SetPassword(SetPassword {
-            person: person("manager"),
+        node.users(UserCommand::SetPassword(SetPassword {
+            user: user("manager"),
             password: node.api.passwords.hash(PASSWORD.to_owned()).await.unwrap(),
             invitation: None,
         }))
@@ -113,7 +113,7 @@ impl Studio {
     async fn upload(&self) -> VideoId {
         let at = Timestamp::default();
         let (video, me) = (VideoId::derived(at, 48, 1), self.node.catalog.node());
-        let account = account_of(person("editor"));
+        let account = account_of(user("editor"));
         let item = Item::File(File {
             upload: UploadId::derived(at, 48, 2),
             video,
@@ -122,7 +122,7 @@ impl Studio {
             blob: Some(BlobHash::of(b"offline")),
             by: Some(Actor {
                 who: Principal::Account(account),
-                project: film(),
+                project: test_project(),
             }),
             token: Some(account),
             key: None,
@@ -399,10 +399,10 @@ async fn single_sign_on_works_offline_only_for_an_unchanged_user() {
     let group = Group {
         id: GroupId::derived(Timestamp::default(), 1, 1),
         name: "Post".to_owned(),
-        directory_name: Some("post".to_owned()),
+        sso_name: Some("post".to_owned()),
         ..Default::default()
     };
-    studio.node.people(UserCommand::PutGroup { group }).await;
+    studio.node.users(UserCommand::PutGroup { group }).await;
     let issuer = "https://login.example";
     let provider = Provider::new(Oidc {
         issuer: issuer.to_owned(),

@@ -16,7 +16,7 @@ use protocol::http::cluster::{JoinToken, UnusedJoinToken};
 use protocol::id::{BlobHash, ProjectId};
 use serde_json::json;
 
-use super::access::users::film;
+use super::access::users::test_project;
 use super::*;
 use crate::events;
 use crate::server::local_client::Peer;
@@ -136,10 +136,10 @@ async fn a_new_token_never_changes_an_existing_pool() {
 async fn a_pool_reveals_no_restricted_project_and_any_user_reads_its_demand() {
     let node = Node::studio().await.0.with_address().await;
     let only = |project: ProjectId| json!({ "projects": [project] });
-    node.pool_token(&json!({ "pool": only(film()) }).to_string())
+    node.pool_token(&json!({ "pool": only(test_project()) }).to_string())
         .await;
-    node.people(UserCommand::ChangeProject(ChangeProject {
-        project: film(),
+    node.users(UserCommand::ChangeProject(ChangeProject {
+        project: test_project(),
         is_sealed: Some(true),
         ..ChangeProject::default()
     }))
@@ -159,7 +159,7 @@ async fn a_pool_reveals_no_restricted_project_and_any_user_reads_its_demand() {
     let remote = node.by("admin", "POST", TOKENS, "{}").await;
     remote.check_problem(403, "not_local");
     let hidden = node
-        .by("admin", "PATCH", NIGHT, &only(film()).to_string())
+        .by("admin", "PATCH", NIGHT, &only(test_project()).to_string())
         .await;
     hidden.check_problem(404, "project_not_found");
 
@@ -172,10 +172,10 @@ async fn a_pool_reveals_no_restricted_project_and_any_user_reads_its_demand() {
     )
     .await;
     let projects = (node.catalog).read(|catalog| catalog.pool("night").unwrap().projects.clone());
-    assert_eq!(projects, Some([film(), ProjectId::LIBRARY].into()));
+    assert_eq!(projects, Some([test_project(), ProjectId::LIBRARY].into()));
 
     let (path, allow) = (
-        format!("/api/v1/projects/{}", film()),
+        format!("/api/v1/projects/{}", test_project()),
         r#"{"pools":["night"]}"#,
     );
     let hidden = node.by("admin", "PATCH", &path, allow).await;

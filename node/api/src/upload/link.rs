@@ -172,7 +172,7 @@ fn token(link: &Stored) -> String {
 }
 
 fn sender(catalog: &Catalog, link: &Stored) -> Option<String> {
-    Some(catalog.person(link.created_by?)?.shown().to_owned())
+    Some(catalog.user(link.created_by?)?.shown().to_owned())
 }
 
 /// Whether the caller is an API token with a quota, which a link would let it exceed.

@@ -25,7 +25,7 @@ pub(super) use job::{WaitReasons, busy_cpus, job};
 pub(super) use node::{DOWN_AFTER, Observer, node};
 pub(super) use pool::{pools, visible_pool};
 pub(super) use proxy::{proxy, proxy_file_name, proxy_name};
-pub(super) use review::{awaited, bin, marker, search, searches, strokes, verdicts};
+pub(super) use review::{approvals, awaited, bin, marker, search, searches, strokes};
 pub(super) use sequence::{frame_number, frame_numbers, sequence, shown_generation};
 pub(super) use stills::{
     Format, WIDTH_CLASSES, small_poster_url, stills, thumbnail_url, thumbnails,

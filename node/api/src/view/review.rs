@@ -8,7 +8,7 @@ use catalog::library::saved_search::SavedSearch;
 use catalog::review::approval::Reviewer;
 use catalog::review::comment::Marker;
 use protocol::http as body;
-use protocol::id::{MarkerId, PersonId, VideoId};
+use protocol::id::{MarkerId, UserId, VideoId};
 use protocol::name::folded;
 use protocol::subclip::Clock;
 
@@ -33,7 +33,7 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
         colour: marker.colour,
         text: marker.text.clone(),
         author: marker.author.clone(),
-        author_id: person(marker.by),
+        author_id: user(marker.by),
         shared: marker.is_shared,
         guest: is_guest(marker.by),
         strokes: strokes(catalog, marker.id),
@@ -48,7 +48,7 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
                 id: comment.id,
                 text: comment.text.clone(),
                 author: comment.author.clone(),
-                author_id: person(comment.by),
+                author_id: user(comment.by),
                 shared: comment.is_shared,
                 guest: is_guest(comment.by),
                 created_at: comment.created_at,
@@ -58,9 +58,9 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
     }
 }
 
-fn person(by: Option<AuthorId>) -> Option<PersonId> {
+fn user(by: Option<AuthorId>) -> Option<UserId> {
     match by {
-        Some(AuthorId::Person(person)) => Some(person),
+        Some(AuthorId::User(user)) => Some(user),
         Some(AuthorId::Guest(_) | AuthorId::Token(_)) | None => None,
     }
 }
@@ -87,18 +87,18 @@ pub(crate) fn strokes(
 }
 
 /// The approvals and change requests for a version, oldest first.
-pub(crate) fn verdicts(
+pub(crate) fn approvals(
     catalog: &Catalog,
     video: VideoId,
-) -> Vec<body::review::review_link::Verdict> {
-    let verdicts = catalog.verdicts(video).into_iter();
-    verdicts
-        .map(|approval| body::review::review_link::Verdict {
+) -> Vec<body::review::review_link::Approval> {
+    let approvals = catalog.approvals(video).into_iter();
+    approvals
+        .map(|approval| body::review::review_link::Approval {
             name: approval.name.clone(),
             decision: approval.decision,
             at: approval.at,
-            person: match approval.reviewer {
-                Reviewer::Person(person) => Some(person),
+            user: match approval.reviewer {
+                Reviewer::User(user) => Some(user),
                 Reviewer::Guest(_) | Reviewer::Named(_) => None,
             },
             link: approval.link.clone(),
@@ -115,7 +115,7 @@ pub(crate) fn awaited(
     awaited
         .map(|one| body::review::review_link::Awaited {
             name: one.name,
-            person: one.person,
+            user: one.user,
             link: one.link,
         })
         .collect()

@@ -22,7 +22,7 @@ use protocol::media::probe::Probe;
 use super::clip::clip;
 use super::job::job_permille;
 use super::node::node_name;
-use super::review::{awaited, verdicts};
+use super::review::{approvals, awaited};
 use super::stills::thumbnails;
 use super::{sequence, span};
 use crate::editing::colour_transform;
@@ -176,7 +176,7 @@ pub(crate) fn video(
             .and_then(|upload| self::upload(catalog, upload)),
         version: version.map_or(1, |version| version as u64 + 1),
         versions: versions.len() as u64,
-        verdicts: verdicts(catalog, video.id),
+        approvals: approvals(catalog, video.id),
         review: catalog.review_state(video.id),
         waits_for: awaited(catalog, video.id),
         cards: cards(catalog, video),

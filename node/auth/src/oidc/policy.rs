@@ -9,10 +9,10 @@
 use std::collections::BTreeSet;
 
 use catalog::Catalog;
-use catalog::access::users::{Identity, Person, SsoSignIn, UserCommand};
+use catalog::access::users::{Identity, SsoSignIn, User, UserCommand};
 use node_base::config::Oidc;
 use protocol::api_token::Secret;
-use protocol::id::{BlobHash, PersonId};
+use protocol::id::{BlobHash, UserId};
 use protocol::time::Timestamp;
 
 use super::{Account, Flow, Groups};
@@ -23,9 +23,9 @@ pub struct Attempt<'a> {
     pub account: &'a Account,
     pub flow: &'a Flow,
     /// The user who is already signed in in this browser.
-    pub signed_in: Option<PersonId>,
+    pub signed_in: Option<UserId>,
     /// The id to use if a user is created.
-    pub new_id: PersonId,
+    pub new_id: UserId,
     pub now: Timestamp,
 }
 
@@ -104,8 +104,8 @@ pub fn decide(catalog: &Catalog, settings: &Oidc, attempt: &Attempt<'_>) -> Deci
 fn user_to_connect(
     catalog: &Catalog,
     attempt: &Attempt<'_>,
-    known: Option<&Person>,
-) -> Result<(Option<PersonId>, Option<BlobHash>), Denial> {
+    known: Option<&User>,
+) -> Result<(Option<UserId>, Option<BlobHash>), Denial> {
     let (user, invitation) = match &attempt.flow.invitation {
         Some(code) => {
             let hash = code.parse::<Secret>().ok().map(|secret| secret.hash());
@@ -123,7 +123,7 @@ fn user_to_connect(
 
 /// Revokes the sessions, CLI tokens, groups and administrator role that came from the identity
 /// provider. The catalog keeps the role of the last administrator, and anything granted locally.
-fn revoke_all(user: &Person, identity: &Identity) -> Vec<UserCommand> {
+fn revoke_all(user: &User, identity: &Identity) -> Vec<UserCommand> {
     // A disabled user has no sessions, and the catalog rejects `SsoSignIn` for them.
     if user.is_disabled {
         return Vec::new();

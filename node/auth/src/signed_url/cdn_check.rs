@@ -118,8 +118,8 @@ async fn check_keys(
         ));
     }
     let next = next?;
-    let verdict = ask(base, options.scheme, next.key(), now).await;
-    sentence_before(&name, &next, &verdict, options.key_life, now)
+    let response = ask(base, options.scheme, next.key(), now).await;
+    sentence_before(&name, &next, &response, options.key_life, now)
 }
 
 /// Returns a warning if the key `next` will be used for signing soon and the CDN is not known to
@@ -127,7 +127,7 @@ async fn check_keys(
 fn sentence_before(
     name: &str,
     next: &Announced,
-    verdict: &CdnResponse,
+    response: &CdnResponse,
     key_life: Span,
     now: Timestamp,
 ) -> Option<String> {
@@ -136,7 +136,7 @@ fn sentence_before(
         return None;
     }
     let Announced { id, signs_from, .. } = next;
-    match verdict {
+    match response {
         CdnResponse::Passed => None,
         CdnResponse::Refused => Some(format!(
             "Signing key {id} takes effect at {signs_from}, but {name} rejects it. Update its keys before then: {HOW}.",

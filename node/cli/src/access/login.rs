@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use node_base::authority;
 use protocol::api_token::Secret;
-use protocol::http::access::users::{Me, Person, SignIn, SignedIn};
+use protocol::http::access::users::{Me, SignIn, SignedIn, User};
 
 use crate::client::{Client, addresses};
 use crate::output::Part;
@@ -79,15 +79,15 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
     write(&tokens)?;
     if shared.json {
-        println!("{}", serde_json::json!({ "person": signed_in.person }));
+        println!("{}", serde_json::json!({ "person": signed_in.user }));
     } else {
-        println!("Signed in as {}.", signed_in.person.name);
+        println!("Signed in as {}.", signed_in.user.name);
     }
     Ok(())
 }
 
 struct Credentials {
-    person: Person,
+    user: User,
     token: String,
 }
 
@@ -102,7 +102,7 @@ fn no_users() -> Error {
 /// Fails if the node has no users. Called before the user is sent to a browser.
 pub(crate) async fn check_has_users(anonymous: &Client) -> Result<(), Error> {
     match anonymous.fetch::<Me>("/me", &[]).await {
-        Ok(me) if !me.has_people => Err(no_users()),
+        Ok(me) if !me.has_users => Err(no_users()),
         // On the node's own machine, the request succeeds without an account. Signing in is still
         // possible there.
         Ok(_) => Ok(()),
@@ -133,11 +133,10 @@ async fn by_browser(shared: &Shared) -> Result<Credentials, Error> {
     while began.elapsed() < BROWSER_WITHIN {
         match client.fetch::<Me>("/me", &[]).await {
             Ok(Me {
-                person: Some(person),
-                ..
+                user: Some(user), ..
             }) => {
                 let token = secret.to_string();
-                return Ok(Credentials { person, token });
+                return Ok(Credentials { user, token });
             }
             Ok(_) => return Err(no_users()),
             // The user has not confirmed yet.
@@ -172,7 +171,7 @@ async fn by_password(shared: &Shared, name: String) -> Result<Credentials, Error
     let client = Client::new(shared)?;
     let signed_in: SignedIn = client.post_json("/session", &sign_in).await?;
     Ok(Credentials {
-        person: signed_in.person,
+        user: signed_in.user,
         token: signed_in.token.unwrap_or_default(),
     })
 }

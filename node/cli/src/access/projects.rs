@@ -153,7 +153,7 @@ pub(crate) async fn find_project(client: &Client, name: &str) -> Result<Project,
     }
     // The default project, Library, is created together with the first user.
     let me = client.fetch::<Me>("/me", &[]).await;
-    if me.is_ok_and(|me| !me.has_people && me.projects.is_empty()) {
+    if me.is_ok_and(|me| !me.has_users && me.projects.is_empty()) {
         let message = format!(
             "cannot use project {name:?}: there are no projects until the first user is created"
         );

@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 use protocol::http::Page;
-use protocol::http::access::users::{Invitation, Me, NewPerson, Person, PersonChange};
+use protocol::http::access::users::{Invitation, Me, NewUser, User, UserChange};
 use reqwest::Method;
 
 use crate::client::Client;
@@ -86,14 +86,14 @@ enum Action {
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let change = async |name: &str, is_admin: Option<bool>, is_disabled: Option<bool>| {
-        let change = PersonChange {
+        let change = UserChange {
             is_admin,
             is_disabled,
-            ..PersonChange::default()
+            ..UserChange::default()
         };
         let user = find_user(&client, name).await?;
         let path = format!("/people/{}", user.id);
-        let user: Person = client.send_json(Method::PATCH, &path, &change).await?;
+        let user: User = client.send_json(Method::PATCH, &path, &change).await?;
         print(shared, &user, || match state(&user).as_str() {
             "" => format!("Updated {}.", user.name),
             state => format!("Updated {} ({state}).", user.name),
@@ -103,7 +103,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     match args.action.unwrap_or(Action::Ls) {
         Action::Show { name } => show(shared, &client, &name).await,
         Action::Ls => {
-            let page: Page<Person> = client.fetch("/people", &[]).await?;
+            let page: Page<User> = client.fetch("/people", &[]).await?;
             if shared.json {
                 page.items
                     .iter()
@@ -127,7 +127,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             full_name,
             admin,
         } => {
-            let new = NewPerson {
+            let new = NewUser {
                 name,
                 full_name,
                 is_admin: admin,
@@ -157,11 +157,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
 }
 
-async fn create(client: &Client, new: &NewPerson) -> Result<Invitation, Error> {
+async fn create(client: &Client, new: &NewUser) -> Result<Invitation, Error> {
     match client.post_json("/people", new).await {
         Err(error) if error.code() == "wrong_state" && !new.is_admin => {
             let me = client.fetch::<Me>("/me", &[]).await;
-            if me.is_ok_and(|me| !me.has_people) {
+            if me.is_ok_and(|me| !me.has_users) {
                 let message = "the first user must be an administrator: add --admin";
                 return Err(Error::new(error.kind(), message));
             }
@@ -173,7 +173,7 @@ async fn create(client: &Client, new: &NewPerson) -> Result<Invitation, Error> {
 
 async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
     let user = find_user(client, name).await?;
-    let method = if user.is_by_directory {
+    let method = if user.is_sso {
         "single sign-on"
     } else {
         "password"
@@ -190,7 +190,7 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
     Ok(())
 }
 
-fn state(user: &Person) -> String {
+fn state(user: &User) -> String {
     let mut state = Vec::new();
     if user.is_disabled {
         state.push("disabled");
@@ -224,7 +224,7 @@ fn show_link(shared: &Shared, base: &str, invitation: &Invitation) {
         return;
     }
     println!("{url}");
-    let (name, until) = (&invitation.person.name, table::time(invitation.valid_until));
+    let (name, until) = (&invitation.user.name, table::time(invitation.valid_until));
     if invitation.is_mailed {
         eprintln!("This link was emailed to {name}. It can be used once, and expires at {until}.");
     } else {
@@ -232,8 +232,8 @@ fn show_link(shared: &Shared, base: &str, invitation: &Invitation) {
     }
 }
 
-pub(crate) async fn find_user(client: &Client, name: &str) -> Result<Person, Error> {
-    let page: Page<Person> = client.fetch("/people", &[]).await?;
+pub(crate) async fn find_user(client: &Client, name: &str) -> Result<User, Error> {
+    let page: Page<User> = client.fetch("/people", &[]).await?;
     resolve(page.items, name, Accept::Exact)?.ok_or_else(|| {
         Error::new(Kind::NotFound, format!("there is no user {name:?}"))
             .hint("run `reelmesh users ls` to list users")

@@ -16,7 +16,7 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let me: Me = client.fetch("/me", &[]).await?;
     let server = client.shown();
-    if me.has_people && login::token(shared).is_none() {
+    if me.has_users && login::token(shared).is_none() {
         let message = format!("you aren't signed in to {server}");
         return Err(Error::new(Kind::Refused, message)
             .hint("run `reelmesh login` to sign in")
@@ -43,10 +43,10 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
 
 /// Describes the account that commands run as.
 pub(crate) fn account(shared: &Shared, me: &Me) -> String {
-    match &me.person {
+    match &me.user {
         Some(user) if user.full_name.is_empty() => user.name.clone(),
         Some(user) => format!("{} ({})", user.name, user.full_name),
-        None => match (login::token(shared).is_some(), me.has_people) {
+        None => match (login::token(shared).is_some(), me.has_users) {
             (true, true) => "API token",
             (true, false) => "API token (sign-in is off)",
             (false, true) => "not signed in (local access on the node)",

@@ -1,6 +1,6 @@
 //! How each kind of object is matched by name, and listed if the name is ambiguous.
 
-use protocol::http::access::users::{Group, Member, Person, Project};
+use protocol::http::access::users::{Group, Member, Project, User};
 use protocol::http::editing::proxy::Lut;
 use protocol::http::editing::proxy_rule::ProxyRule;
 use protocol::http::editing::stringout::Stringout;
@@ -98,7 +98,7 @@ impl Named for Project {
     }
 }
 
-impl Named for Person {
+impl Named for User {
     const PLURAL: &'static str = "users";
 
     fn label(&self) -> Label {

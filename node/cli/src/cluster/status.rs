@@ -195,7 +195,7 @@ fn describe(shared: &Shared, status: &Status) -> Vec<String> {
     let Status {
         me, jobs, videos, ..
     } = status;
-    let is_admin = me.is_admin && me.person.is_some();
+    let is_admin = me.is_admin && me.user.is_some();
     let role = if is_admin { ", administrator" } else { "" };
     let scope = if me.is_admin {
         ""

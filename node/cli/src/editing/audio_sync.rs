@@ -200,8 +200,8 @@ fn print(shared: &Shared, pairs: &[SyncedSound]) {
         let found_by = match pair.found_by {
             FoundBy::Timecode => "timecode",
             FoundBy::Listening => table::term("waveform", "listening"),
-            FoundBy::Person if pair.is_by_name => "name",
-            FoundBy::Person => table::term("manual", "a person"),
+            FoundBy::User if pair.is_by_name => "name",
+            FoundBy::User => table::term("manual", "a person"),
         };
         [
             pair.video.filename.clone(),

@@ -4,8 +4,8 @@ use clap::Subcommand;
 use protocol::http::Page;
 use protocol::http::access::users::Me;
 use protocol::http::library::video::Video;
-use protocol::http::review::review_link::{Awaited, NewReviewer, NewVerdict, Reviewer, Verdict};
-use protocol::id::PersonId;
+use protocol::http::review::review_link::{Approval, Awaited, NewApproval, NewReviewer, Reviewer};
+use protocol::id::UserId;
 use protocol::name::folded;
 use protocol::review_link::Decision;
 use reqwest::Method;
@@ -79,7 +79,7 @@ struct Target {
 #[derive(Debug, Serialize)]
 #[serde(untagged)]
 enum Entry {
-    Decided(Verdict),
+    Decided(Approval),
     Pending(Awaited),
 }
 
@@ -118,7 +118,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 }
 
 fn list(shared: &Shared, video: Video) {
-    let decided = video.verdicts.into_iter().map(Entry::Decided);
+    let decided = video.approvals.into_iter().map(Entry::Decided);
     let pending = video.waits_for.into_iter().map(Entry::Pending);
     let entries: Vec<Entry> = decided.chain(pending).collect();
     let row = |entry: &Entry| match entry {
@@ -151,29 +151,29 @@ async fn decide(
     name: &str,
     decision: Option<Decision>,
 ) -> Result<(), Error> {
-    let user = client.fetch::<Me>("/me", &[]).await?.person;
+    let user = client.fetch::<Me>("/me", &[]).await?.user;
     let user = user.map(|user| user.id);
     if user.is_none() && name.is_empty() {
         let message = "a name is required, because you aren't signed in as a user";
         return Err(Error::new(Kind::Usage, message).hint("add --as NAME"));
     }
-    let is_mine = |one: &Verdict| {
+    let is_mine = |one: &Approval| {
         one.link.is_none()
-            && one.person == user
+            && one.user == user
             && (user.is_some() || folded(&one.name) == folded(name))
     };
     let filename = &video.filename;
-    if decision.is_none() && !video.verdicts.iter().any(is_mine) {
+    if decision.is_none() && !video.approvals.iter().any(is_mine) {
         let message = format!("you haven't approved {filename:?} or requested changes to it");
         return Err(Error::new(Kind::NotFound, message)
             .hint("to cancel a request for approval, add --reviewer USER"));
     }
-    let new = NewVerdict {
+    let new = NewApproval {
         decision,
         name: name.to_owned(),
     };
     let path = format!("/videos/{}/verdicts", video.id);
-    let all: Page<Verdict> = client.send_json(Method::PUT, &path, &new).await?;
+    let all: Page<Approval> = client.send_json(Method::PUT, &path, &new).await?;
     let mine = all.items.into_iter().find(is_mine);
     let value = mine.map_or_else(|| json!({ "withdrawn": video.id }), |mine| json!(mine));
     let done = match decision {
@@ -203,7 +203,7 @@ async fn request(
     let mut requests = Vec::new();
     for name in names {
         requests.push(NewReviewer {
-            person: find_reviewer(client, video, name).await?,
+            user: find_reviewer(client, video, name).await?,
             name: name.clone(),
             asked: true,
         });
@@ -225,7 +225,7 @@ async fn request(
 
 async fn cancel(shared: &Shared, client: &Client, video: &Video, name: &str) -> Result<(), Error> {
     let new = NewReviewer {
-        person: find_reviewer(client, video, name).await?,
+        user: find_reviewer(client, video, name).await?,
         name: name.to_owned(),
         asked: false,
     };
@@ -246,8 +246,8 @@ async fn cancel(shared: &Shared, client: &Client, video: &Video, name: &str) -> 
 
 fn is_for(request: &NewReviewer, pending: &Awaited) -> bool {
     pending.link.is_none()
-        && pending.person == request.person
-        && (request.person.is_some() || folded(&pending.name) == folded(request.name.trim()))
+        && pending.user == request.user
+        && (request.user.is_some() || folded(&pending.name) == folded(request.name.trim()))
 }
 
 /// Finds a user who can approve `video` by username or full name; `None` if sign-in is off.
@@ -255,8 +255,8 @@ async fn find_reviewer(
     client: &Client,
     video: &Video,
     name: &str,
-) -> Result<Option<PersonId>, Error> {
-    if !client.fetch::<Me>("/me", &[]).await?.has_people {
+) -> Result<Option<UserId>, Error> {
+    if !client.fetch::<Me>("/me", &[]).await?.has_users {
         return Ok(None);
     }
     let user = match find_user(client, name).await {
@@ -269,11 +269,11 @@ async fn find_reviewer(
         .await?
         .items;
     found.retain(|one| match user {
-        Some(id) => one.person == id,
+        Some(id) => one.user == id,
         None => folded(&one.name) == folded(name),
     });
     match &found[..] {
-        [one] => Ok(Some(one.person)),
+        [one] => Ok(Some(one.user)),
         [] if user.is_some() => {
             let message =
                 format!("{name:?} doesn't have permission to approve videos in this project");

@@ -80,7 +80,8 @@ struct CreateArgs {
     /// Prompt for a password that guests must enter. Without a terminal, it is read from standard
     /// input.
     #[arg(long = "password", alias = "passphrase")]
-    passphrase: bool,
+    #[arg(id = "passphrase")]
+    password: bool,
     /// Time until the link expires, such as 14d.
     #[arg(long = "expires", alias = "ends-in", value_name = "DURATION")]
     ends_in: Option<Span>,
@@ -89,7 +90,8 @@ struct CreateArgs {
     no_comments: bool,
     /// Do not let guests approve or request changes.
     #[arg(long = "no-approvals", alias = "no-verdicts")]
-    no_verdicts: bool,
+    #[arg(id = "no_verdicts")]
+    no_approvals: bool,
     /// File types that guests can download, separated by commas.
     #[arg(long, value_name = "TYPES", value_delimiter = ',', value_parser = ["mp4", "proxy", "subclip", "original"])]
     download: Vec<String>,
@@ -199,12 +201,12 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
         title: args.title,
         welcome: String::new(),
         items,
-        passphrase: args.passphrase.then(passphrase).transpose()?,
+        password: args.password.then(password).transpose()?,
         ends_at: args
             .ends_in
             .map(|span| now() + protocol::time::Span::from(span)),
         comments: !args.no_comments,
-        verdicts: !args.no_verdicts,
+        approvals: !args.no_approvals,
         download: args.download.iter().filter_map(kind).collect(),
         stringouts,
         restrict_subclips: args.restrict_subclips,
@@ -216,7 +218,7 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
     Ok(())
 }
 
-fn passphrase() -> Result<String, Error> {
+fn password() -> Result<String, Error> {
     let password = prompt::password()?;
     Ok(if std::io::stdin().is_terminal() {
         password

@@ -142,7 +142,7 @@ fn check_only_adds(order: &[VideoId], onto: VideoId, new: &Video) -> Result<(), 
 fn list(shared: &Shared, stack: &Versions) {
     let row = |version: &Version| {
         let count = |decision| {
-            let decisions = version.verdicts.iter();
+            let decisions = version.approvals.iter();
             decisions.filter(|one| one.decision == decision).count()
         };
         let approval = match (count(Decision::NeedsChanges), count(Decision::Approved)) {

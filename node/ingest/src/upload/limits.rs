@@ -160,7 +160,7 @@ impl Handle {
     /// Whether every upload needs an API token or a signed-in user.
     pub(super) fn requires_account(&self) -> bool {
         let inner = self.inner();
-        inner.options.require_token || inner.catalogue.read(Catalog::has_people)
+        inner.options.require_token || inner.catalogue.read(Catalog::has_users)
     }
 
     /// Resolves the caller and the target project of an upload over QUIC.
@@ -175,12 +175,12 @@ impl Handle {
         let catalogue = &self.inner().catalogue;
         self.check_member()?;
         let trusted_for = Duration::from(self.options().access_while_disconnected);
-        if catalogue.out_of_contact_for() > trusted_for && catalogue.read(Catalog::has_people) {
+        if catalogue.out_of_contact_for() > trusted_for && catalogue.read(Catalog::has_users) {
             return Err(Error::OutOfContact);
         }
         let machine = Principal::Machine(catalogue.node());
         catalogue.read(|catalogue| {
-            let owner = owner.filter(|_| catalogue.has_people());
+            let owner = owner.filter(|_| catalogue.has_users());
             let rights = owner.map_or(Permissions::ALL, |owner| catalogue.rights(&owner));
             if let Some(project) = project
                 && !(catalogue.project(project).is_some() && rights.sees(project))

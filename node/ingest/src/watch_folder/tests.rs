@@ -15,7 +15,7 @@ use coordinator::raft;
 use globset::GlobBuilder;
 use node_base::listing::filter::Filter;
 use node_storage::blob::Store;
-use protocol::id::{BlobHash, NodeId, PersonId, ProjectId};
+use protocol::id::{BlobHash, NodeId, ProjectId, UserId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
 
@@ -242,7 +242,7 @@ async fn a_folder_waits_for_its_project_and_imports_into_it() {
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
     for create in [
         UserCommand::CreateUser(CreateUser {
-            person: PersonId::from_uuid(uuid::Uuid::from_u128(8)),
+            user: UserId::from_uuid(uuid::Uuid::from_u128(8)),
             name: "ana".to_owned(),
             is_admin: true,
             ..Default::default()
@@ -252,7 +252,7 @@ async fn a_folder_waits_for_its_project_and_imports_into_it() {
             name: "Coast".to_owned(),
         }),
     ] {
-        let create = Command::People(create);
+        let create = Command::Users(create);
         world.catalogue.propose(Caller::Node, create).await.unwrap();
     }
     node.settle(100).await;
@@ -640,15 +640,15 @@ async fn a_held_file_is_moved_once_it_is_restored() {
     let propose = |command: Command| world.catalogue.propose(Caller::Node, command);
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
     let admin = UserCommand::CreateUser(CreateUser {
-        person: PersonId::from_uuid(uuid::Uuid::from_u128(8)),
+        user: UserId::from_uuid(uuid::Uuid::from_u128(8)),
         name: "ana".to_owned(),
         is_admin: true,
         ..Default::default()
     });
-    propose(Command::People(admin)).await.unwrap();
+    propose(Command::Users(admin)).await.unwrap();
     let name = "Coast".to_owned();
     let create = UserCommand::CreateProject(CreateProject { project, name });
-    propose(Command::People(create)).await.unwrap();
+    propose(Command::Users(create)).await.unwrap();
     let announce = node_storage::blob::fixture::announce(NodeId(1), "");
     propose(announce).await.unwrap();
     let mut node = world.start(|options| {
@@ -669,7 +669,7 @@ async fn a_held_file_is_moved_once_it_is_restored() {
             quota_bytes: Some(bytes),
             ..ChangeProject::default()
         };
-        Command::People(UserCommand::ChangeProject(change))
+        Command::Users(UserCommand::ChangeProject(change))
     };
     propose(set_quota(1)).await.unwrap();
     let item = world.catalogue.pending().own_items().remove(0);

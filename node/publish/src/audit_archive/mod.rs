@@ -327,7 +327,7 @@ async fn forget(catalog: &Handle, last: u64) -> anyhow::Result<()> {
 mod tests {
     use catalog::access::caller::Actor;
     use catalog::access::users::{CreateUser, UserCommand};
-    use protocol::id::PersonId;
+    use protocol::id::UserId;
 
     use super::*;
     use crate::fixture;
@@ -340,12 +340,12 @@ mod tests {
         };
         for number in 0..count {
             let user = UserCommand::CreateUser(CreateUser {
-                person: PersonId::derived(Timestamp::from_millis(1), number, 0),
+                user: UserId::derived(Timestamp::from_millis(1), number, 0),
                 name: format!("person {number}"),
                 is_admin: true,
                 ..Default::default()
             });
-            let create = catalog.propose(Caller::Client(by), Command::People(user));
+            let create = catalog.propose(Caller::Client(by), Command::Users(user));
             create.await.unwrap();
         }
         catalog

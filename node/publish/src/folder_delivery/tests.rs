@@ -477,11 +477,11 @@ async fn what_a_crash_left_is_removed_or_recognised() {
 #[tokio::test]
 async fn a_sealed_project_is_delivered_only_by_name_and_keeps_its_files() {
     let world = World::new().await;
-    let people = async |command| world.cluster.propose(Command::People(command)).await;
+    let users = async |command| world.cluster.propose(Command::Users(command)).await;
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
-    people(UserCommand::CreateUser(
+    users(UserCommand::CreateUser(
         catalog::access::users::CreateUser {
-            person: protocol::id::PersonId::from_uuid(uuid::Uuid::from_u128(8)),
+            user: protocol::id::UserId::from_uuid(uuid::Uuid::from_u128(8)),
             name: "admin".to_owned(),
             is_admin: true,
             ..Default::default()
@@ -489,11 +489,11 @@ async fn a_sealed_project_is_delivered_only_by_name_and_keeps_its_files() {
     ))
     .await;
     let name = "Secret".to_owned();
-    people(UserCommand::CreateProject(CreateProject { project, name })).await;
+    users(UserCommand::CreateProject(CreateProject { project, name })).await;
     let a = world.cluster.video(None, "a.mov").await;
     let b = world.cluster.video(None, "b.mov").await;
     let (videos, to) = (vec![a, b], project);
-    people(UserCommand::MoveVideos(MoveVideos { videos, to })).await;
+    users(UserCommand::MoveVideos(MoveVideos { videos, to })).await;
     let seal = |is_sealed| {
         UserCommand::ChangeProject(ChangeProject {
             project,
@@ -504,16 +504,16 @@ async fn a_sealed_project_is_delivered_only_by_name_and_keeps_its_files() {
     world.cluster.proxy(a, "prores-proxy", "a").await;
     let mut node = world.start(|_| {});
     node.run(0).await;
-    people(seal(true)).await;
+    users(seal(true)).await;
     world.cluster.proxy(b, "prores-proxy", "b").await;
     node.run(100).await;
     world.check(&[("Proxy/a.mov", "a")]);
 
-    people(seal(false)).await;
+    users(seal(false)).await;
     node.run(200).await;
     world.check(&[("Proxy/a.mov", "a"), ("Proxy/b.mov", "b")]);
 
-    people(seal(true)).await;
+    users(seal(true)).await;
     world.cluster.proxy(b, "prores-lt", "newer").await;
     let mut node = world.start(|options| options.project = Some("Secret".to_owned()));
     node.run(300).await;

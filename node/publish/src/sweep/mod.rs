@@ -150,10 +150,10 @@ impl Sweep<'_> {
         let check = origin::check::FOLDER;
         let mut orphans = Vec::new();
         for found in batch {
-            let verdict = self
+            let decision = self
                 .catalog
                 .read(|catalog| orphans::classify(catalog, &found.key, check));
-            let reason = match verdict {
+            let reason = match decision {
                 Classification::Orphan(reason) => Some(reason),
                 Classification::Foreign => {
                     self.report.foreign.add(found.size_bytes);

@@ -32,7 +32,7 @@ const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::fro
 /// How long a receiver that failed is tried last.
 const AVOID_FOR: Duration = Duration::from_secs(30);
 /// Time limit for the receiver to verify, sync and commit a small result.
-const VERDICT_WITHIN: Duration = Duration::from_secs(20);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 /// The slowest disk that is assumed when that limit is extended for a large result.
 const DISK_BYTES_PER_S: u64 = 10 << 20;
 const REPLY_MAX: usize = 8 << 10;
@@ -236,7 +236,7 @@ impl Sender {
             Ok(()) | Err(Error::Stream(stream::Error::Write(WriteError::Stopped(_)))) => {}
             Err(error) => return Err(error),
         }
-        let within = VERDICT_WITHIN + Duration::from_secs(offer.files_bytes / DISK_BYTES_PER_S);
+        let within = RESPONSE_TIMEOUT + Duration::from_secs(offer.files_bytes / DISK_BYTES_PER_S);
         let within = pacing::within(&meter, within);
         Ok(stream::read_frame(&mut receive, REPLY_MAX, within).await?)
     }

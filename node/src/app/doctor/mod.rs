@@ -50,12 +50,12 @@ pub(crate) async fn examine(
     for folder in &folders {
         created.extend(on_mount(folder, missing).await.unwrap_or_default());
     }
-    let mut timed = |name, began: Instant, (outcome, seen, mend): CheckResult| {
+    let mut timed = |name, began: Instant, (outcome, seen, remedy): CheckResult| {
         tell(Step {
             name,
             outcome,
             seen,
-            mend,
+            remedy,
             took_ms: u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
         });
     };
@@ -107,7 +107,7 @@ pub(crate) async fn examine(
         let public = config.http.public_url.as_ref();
         let page = public.map(|url| url.as_str().to_owned());
         let page = page.or_else(|| node.page_url());
-        timed("oidc", began, directory(&provider, page).await);
+        timed("oidc", began, identity_provider(&provider, page).await);
     }
     if config.mail.address().is_some() {
         let began = Instant::now();
@@ -159,7 +159,7 @@ pub(crate) async fn check_origin(
             name: "data_folder",
             outcome: Outcome::Failed,
             seen: format!("`reelmesh serve` refuses to start: {error:#}"),
-            mend: None,
+            remedy: None,
             took_ms: 0,
         });
     }
@@ -189,7 +189,7 @@ async fn check_mount(
 }
 
 /// Tests the identity provider for a web UI at the URL `page`.
-async fn directory(provider: &oidc::Provider, page: Option<String>) -> CheckResult {
+async fn identity_provider(provider: &oidc::Provider, page: Option<String>) -> CheckResult {
     let Some(page) = page else {
         return warning(
             "cannot test single sign-on, because the web UI's URL is not configured",
@@ -242,12 +242,12 @@ fn ok(text: impl Into<String>) -> CheckResult {
     (Outcome::Ok, text.into(), None)
 }
 
-fn failed(text: impl Into<String>, mend: impl Into<String>) -> CheckResult {
-    (Outcome::Failed, text.into(), Some(mend.into()))
+fn failed(text: impl Into<String>, remedy: impl Into<String>) -> CheckResult {
+    (Outcome::Failed, text.into(), Some(remedy.into()))
 }
 
-fn warning(text: impl Into<String>, mend: impl Into<String>) -> CheckResult {
-    (Outcome::Warning, text.into(), Some(mend.into()))
+fn warning(text: impl Into<String>, remedy: impl Into<String>) -> CheckResult {
+    (Outcome::Warning, text.into(), Some(remedy.into()))
 }
 
 fn port(
@@ -502,16 +502,16 @@ mod tests {
             ..config::Oidc::default()
         };
         let provider = oidc::Provider::new(settings).unwrap();
-        let (outcome, _, mend) = directory(&provider, None).await;
+        let (outcome, _, remedy) = identity_provider(&provider, None).await;
         assert_eq!(outcome, Outcome::Warning);
-        assert!(mend.unwrap().contains("public_url"));
+        assert!(remedy.unwrap().contains("public_url"));
     }
 
     #[tokio::test]
     async fn mail_without_a_public_address_names_the_key_that_is_missing() {
-        let (outcome, _, mend) = mail("smtp.studio.example:587", None).await;
+        let (outcome, _, remedy) = mail("smtp.studio.example:587", None).await;
         assert_eq!(outcome, Outcome::Failed);
-        assert!(mend.unwrap().contains("public_url"));
+        assert!(remedy.unwrap().contains("public_url"));
     }
 
     #[test]
@@ -519,9 +519,9 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         assert_eq!(delivery(dir.path()).0, Outcome::Ok);
         assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0);
-        let (outcome, _, mend) = delivery(&dir.path().join("away"));
+        let (outcome, _, remedy) = delivery(&dir.path().join("away"));
         assert_eq!(outcome, Outcome::Failed);
-        assert!(mend.unwrap().contains("mount the folder"));
+        assert!(remedy.unwrap().contains("mount the folder"));
     }
 
     #[test]

@@ -40,18 +40,18 @@ pub enum Error {
     },
     /// The store failed. Its message (`said`) and the suggested fix (`mend`) are shown to users and
     /// contain no secrets. The source error may contain secrets.
-    #[error("cannot {action} {key} in the origin: {said}{}", hint(*mend))]
+    #[error("cannot {action} {key} in the origin: {said}{}", hint(*remedy))]
     Store {
         action: &'static str,
         key: String,
         said: String,
-        mend: Option<&'static str>,
+        remedy: Option<&'static str>,
         class: Class,
     },
 }
 
-fn hint(mend: Option<&'static str>) -> String {
-    mend.map_or(String::new(), |mend| format!("; {mend}"))
+fn hint(remedy: Option<&'static str>) -> String {
+    remedy.map_or(String::new(), |remedy| format!("; {remedy}"))
 }
 
 impl Error {
@@ -62,7 +62,7 @@ impl Error {
     /// The store's error without the object's key, for messages that already name the object.
     pub fn reason(&self) -> String {
         match self {
-            Self::Store { said, mend, .. } => format!("{said}{}", hint(*mend)),
+            Self::Store { said, remedy, .. } => format!("{said}{}", hint(*remedy)),
             other => other.to_string(),
         }
     }
@@ -81,7 +81,7 @@ impl Error {
         matches!(
             self,
             Self::Store {
-                mend: Some(explain::ARCHIVED),
+                remedy: Some(explain::ARCHIVED),
                 ..
             }
         )
@@ -91,7 +91,7 @@ impl Error {
         matches!(
             self,
             Self::Store {
-                mend: Some(explain::FULL),
+                remedy: Some(explain::FULL),
                 ..
             }
         )
@@ -105,13 +105,13 @@ impl Error {
                 action,
                 key,
                 said,
-                mend: Some(explain::NO_CREDENTIALS),
+                remedy: Some(explain::NO_CREDENTIALS),
                 class,
             } => Self::Store {
                 action,
                 key,
                 said: format!("{said}; {why}"),
-                mend: None,
+                remedy: None,
                 class,
             },
             error => error,
@@ -138,7 +138,7 @@ impl Error {
                 action,
                 key,
                 said: explained.said,
-                mend: explained.mend,
+                remedy: explained.remedy,
                 class: explained.class,
             }
         }

@@ -17,7 +17,7 @@ pub(super) struct Explanation {
     /// The store's error message, or how the request failed.
     pub(super) said: String,
     /// The remedy, if known.
-    pub(super) mend: Option<&'static str>,
+    pub(super) remedy: Option<&'static str>,
     pub(super) class: Class,
 }
 
@@ -228,7 +228,7 @@ pub(super) fn explain(chain: &[String]) -> Explanation {
     };
     Explanation {
         said: tidy(&said),
-        mend: known.map(|(.., mend)| *mend),
+        remedy: known.map(|(.., remedy)| *remedy),
         class,
     }
 }
@@ -284,7 +284,7 @@ mod tests {
 
     #[test]
     fn known_errors_are_explained_with_a_remedy() {
-        for (text, said, mend, class) in [
+        for (text, said, remedy, class) in [
             (
                 "Server returned non-2xx status code: 404 Not Found: <?xml?><Error><Code>NoSuchBucket</Code><Message>The specified bucket does not exist.</Message></Error>",
                 "NoSuchBucket, The specified bucket does not exist",
@@ -330,13 +330,13 @@ mod tests {
         ] {
             let explained = explained(text);
             assert_eq!(explained.said, said);
-            assert!(explained.mend.unwrap().contains(mend), "{explained:?}");
+            assert!(explained.remedy.unwrap().contains(remedy), "{explained:?}");
             assert_eq!(explained.class, class, "{text}");
         }
         let page = explained("status code: 502 Bad Gateway: <html>sorry</html>");
         assert!(page.said.contains("proxy") && page.class == Class::Away);
         let none = explained("Error performing PUT http://169.254.169.254/latest/api/token");
-        assert!(none.mend.unwrap().contains("no credentials"), "{none:?}");
+        assert!(none.remedy.unwrap().contains("no credentials"), "{none:?}");
     }
 
     #[test]

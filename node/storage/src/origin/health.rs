@@ -105,7 +105,7 @@ impl Origin {
                 action: "write",
                 key: key.clone(),
                 said: "a test write timed out".to_owned(),
-                mend: None,
+                remedy: None,
                 class: Class::Away,
             })
         })

@@ -129,7 +129,7 @@ impl Origin {
             action: "list",
             key: self.inner.url.clone(),
             said,
-            mend: None,
+            remedy: None,
             class: Class::Other,
         }
     }

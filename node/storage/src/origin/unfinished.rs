@@ -70,7 +70,7 @@ impl Origin {
                 action: "list unfinished uploads in",
                 key: inner.url.clone(),
                 said,
-                mend: Some(
+                remedy: Some(
                     "allow the key to list the bucket's multipart uploads, or add a lifecycle rule that aborts them after a few days",
                 ),
                 class: Class::Other,

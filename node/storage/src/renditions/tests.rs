@@ -13,7 +13,7 @@ use node_base::authority::Identity;
 use protocol::cluster::alpn::RENDITION;
 use protocol::cluster::node_status::StatusReport;
 use protocol::format_level::FormatLevel;
-use protocol::id::{BlobHash, PersonId, ProjectId};
+use protocol::id::{BlobHash, ProjectId, UserId};
 use protocol::media::Resolution;
 use protocol::media::manifest::{Manifest, Object, Still};
 use testkit::world::{
@@ -183,7 +183,7 @@ fn a_node_that_is_gone_or_full_leaves_its_renditions_to_another() {
     });
     let rules = [
         UserCommand::CreateUser(CreateUser {
-            person: PersonId::from_uuid(uuid::Uuid::from_u128(1)),
+            user: UserId::from_uuid(uuid::Uuid::from_u128(1)),
             name: "admin".to_owned(),
             is_admin: true,
             ..Default::default()
@@ -191,7 +191,7 @@ fn a_node_that_is_gone_or_full_leaves_its_renditions_to_another() {
         UserCommand::CreateProject(CreateProject { project, name }),
         rule,
     ];
-    for command in (nodes.into_iter()).chain(rules.map(|it| Command::People(it))) {
+    for command in (nodes.into_iter()).chain(rules.map(|it| Command::Users(it))) {
         world.apply(at_ms(0), command).reply.unwrap();
     }
     add(&mut world, 1, "a.mov", 0);

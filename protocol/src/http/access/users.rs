@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::{GroupId, PersonId, ProjectId, VideoId};
+use crate::id::{GroupId, ProjectId, UserId, VideoId};
 use crate::role::{AccessLevel, MailChoice};
 use crate::time::Timestamp;
 
@@ -13,13 +13,16 @@ use crate::time::Timestamp;
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Me {
     /// Whether sign-in is required. `false` until the first administrator is created.
-    pub has_people: bool,
+    #[serde(rename = "has_people")]
+    pub has_users: bool,
     /// The signed-in user; `null` if there is none, as for API tokens and local CLI commands.
-    pub person: Option<Person>,
+    #[serde(rename = "person")]
+    pub user: Option<User>,
     pub is_admin: bool,
     /// Whether single sign-on is available.
     #[serde(default)]
-    pub has_directory: bool,
+    #[serde(rename = "has_directory")]
+    pub has_sso: bool,
     /// How often the user gets email notifications; `null` if the cluster doesn't send email or the
     /// username isn't an email address.
     #[serde(default)]
@@ -63,7 +66,8 @@ impl fmt::Debug for SignIn {
 #[derive(Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SignedIn {
-    pub person: Person,
+    #[serde(rename = "person")]
+    pub user: User,
     /// The token to send as `Authorization: Bearer`. Only present if one was requested.
     pub token: Option<String>,
     pub valid_until: Timestamp,
@@ -73,7 +77,7 @@ pub struct SignedIn {
 impl fmt::Debug for SignedIn {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SignedIn")
-            .field("person", &self.person)
+            .field("person", &self.user)
             .finish_non_exhaustive()
     }
 }
@@ -121,9 +125,9 @@ impl fmt::Debug for MyChange {
     reason = "each says something of its own"
 )]
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Person {
-    pub id: PersonId,
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Person))]
+pub struct User {
+    pub id: UserId,
     /// The username.
     pub name: String,
     /// Can be empty.
@@ -134,15 +138,16 @@ pub struct Person {
     pub is_invited: bool,
     /// Whether the user signs in with single sign-on.
     #[serde(default)]
-    pub is_by_directory: bool,
+    #[serde(rename = "is_by_directory")]
+    pub is_sso: bool,
     pub created_at: Timestamp,
 }
 
 /// The user to add.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct NewPerson {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewPerson))]
+pub struct NewUser {
     /// The username, such as an email address.
     pub name: String,
     #[serde(default)]
@@ -154,8 +159,8 @@ pub struct NewPerson {
 /// Changes to a user; fields that are left out keep their value.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct PersonChange {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = PersonChange))]
+pub struct UserChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -171,7 +176,8 @@ pub struct PersonChange {
 #[derive(Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Invitation {
-    pub person: Person,
+    #[serde(rename = "person")]
+    pub user: User,
     /// Path of the link, which works on any node.
     pub path: String,
     pub valid_until: Timestamp,
@@ -184,7 +190,7 @@ pub struct Invitation {
 impl fmt::Debug for Invitation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Invitation")
-            .field("person", &self.person)
+            .field("person", &self.user)
             .finish_non_exhaustive()
     }
 }
@@ -195,10 +201,11 @@ impl fmt::Debug for Invitation {
 pub struct Group {
     pub id: GroupId,
     pub name: String,
-    pub members: Vec<PersonId>,
+    pub members: Vec<UserId>,
     /// The identity provider's group from which this group's members are synced.
     #[serde(default)]
-    pub directory_name: Option<String>,
+    #[serde(rename = "directory_name")]
+    pub sso_name: Option<String>,
 }
 
 /// Name and members of a group.
@@ -208,11 +215,12 @@ pub struct Group {
 pub struct GroupContent {
     pub name: String,
     #[serde(default)]
-    pub members: Vec<PersonId>,
+    pub members: Vec<UserId>,
     /// Name of a group at the identity provider. On each single sign-on, the user is added to or
     /// removed from this group to match it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub directory_name: Option<String>,
+    #[serde(rename = "directory_name")]
+    pub sso_name: Option<String>,
 }
 
 /// A project.

@@ -46,7 +46,8 @@ pub struct NamedVideo {
 pub enum FoundBy {
     Timecode,
     Listening,
-    Person,
+    #[serde(rename = "person")]
+    User,
 }
 
 /// Confirms that an audio recording belongs to a video.

@@ -15,7 +15,7 @@ use crate::http::editing::proxy::ProxyStatus;
 use crate::http::editing::subclip::Clip;
 use crate::http::library::original::OriginalSafety;
 use crate::http::library::sequence::Sequence;
-use crate::http::review::review_link::{Awaited, Verdict};
+use crate::http::review::review_link::{Approval, Awaited};
 use crate::id::{BinId, CardId, ClipId, GenerationId, MarkerId, ProjectId, UploadId, VideoId};
 use crate::media::{FrameRate, Resolution, VideoCodec};
 use crate::review_link::ReviewState;
@@ -220,7 +220,8 @@ pub struct Video {
     #[serde(default)]
     pub versions: u64,
     #[serde(default)]
-    pub verdicts: Vec<Verdict>,
+    #[serde(rename = "verdicts")]
+    pub approvals: Vec<Approval>,
     /// The overall approval status; `null` if no approval was given or requested.
     #[serde(default)]
     pub review: Option<ReviewState>,

@@ -5,9 +5,7 @@ pub mod review_link;
 
 use serde::{Deserialize, Serialize};
 
-use crate::id::{
-    BinId, CardId, ClipId, CommentId, MarkerId, PersonId, ProjectId, SearchId, VideoId,
-};
+use crate::id::{BinId, CardId, ClipId, CommentId, MarkerId, ProjectId, SearchId, UserId, VideoId};
 use crate::marker::Colour;
 use crate::media::FrameRate;
 use crate::time::Timestamp;
@@ -220,7 +218,7 @@ pub struct Marker {
     pub author: String,
     /// The user who wrote the comment, if they were signed in.
     #[serde(default)]
-    pub author_id: Option<PersonId>,
+    pub author_id: Option<UserId>,
     pub created_at: Timestamp,
     /// When the text was last edited; `null` if it never was.
     pub edited_at: Option<Timestamp>,
@@ -256,7 +254,7 @@ pub struct Comment {
     pub author: String,
     /// The user who wrote the reply, if they were signed in.
     #[serde(default)]
-    pub author_id: Option<PersonId>,
+    pub author_id: Option<UserId>,
     pub created_at: Timestamp,
     /// When the text was last edited; `null` if it never was.
     pub edited_at: Option<Timestamp>,

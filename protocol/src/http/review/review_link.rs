@@ -6,8 +6,8 @@ use crate::http::editing::colour_transform::Look;
 use crate::http::library::sequence::Sequence;
 use crate::http::library::video::{Thumbnail, VideoStatus};
 use crate::id::{
-    BinId, ClipId, CommentId, GenerationId, GuestId, MarkerId, PersonId, ProjectId, ShareId,
-    StringoutId, StrokeId, VideoId,
+    BinId, ClipId, CommentId, GenerationId, GuestId, MarkerId, ProjectId, ShareId, StringoutId,
+    StrokeId, UserId, VideoId,
 };
 use crate::marker::Colour;
 use crate::media::FrameRate;
@@ -48,7 +48,8 @@ pub struct Share {
     pub items: Vec<ShareItem>,
     /// Number of videos that the link currently shows.
     pub videos: u64,
-    pub has_passphrase: bool,
+    #[serde(rename = "has_passphrase")]
+    pub has_password: bool,
     /// When the link expires; `null` if it stays valid until it is disabled.
     pub ends_at: Option<Timestamp>,
     /// When the link was disabled; `null` if it wasn't.
@@ -58,7 +59,8 @@ pub struct Share {
     /// Whether guests can comment and draw.
     pub comments: bool,
     /// Whether guests can approve or request changes.
-    pub verdicts: bool,
+    #[serde(rename = "verdicts")]
+    pub approvals: bool,
     /// The kinds of files that guests can download.
     pub download: Vec<Download>,
     pub created_at: Timestamp,
@@ -122,13 +124,15 @@ pub struct NewShare {
     pub items: Vec<ShareItem>,
     /// The password that guests must enter, at least 4 characters long; `null` for none.
     #[serde(default)]
-    pub passphrase: Option<String>,
+    #[serde(rename = "passphrase")]
+    pub password: Option<String>,
     #[serde(default)]
     pub ends_at: Option<Timestamp>,
     #[serde(default = "yes")]
     pub comments: bool,
     #[serde(default = "yes")]
-    pub verdicts: bool,
+    #[serde(rename = "verdicts")]
+    pub approvals: bool,
     #[serde(default)]
     pub download: Vec<Download>,
     /// The string-outs that the link shows before its `items`. Guests get only their frames.
@@ -165,7 +169,8 @@ pub struct ShareChange {
     /// password.
     #[serde(deserialize_with = "some", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
-    pub passphrase: Option<Option<String>>,
+    #[serde(rename = "passphrase")]
+    pub password: Option<Option<String>>,
     /// When the link expires; `null` keeps it valid until it is disabled.
     #[serde(deserialize_with = "some", skip_serializing_if = "Option::is_none")]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Timestamp>))]
@@ -176,7 +181,8 @@ pub struct ShareChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub comments: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub verdicts: Option<bool>,
+    #[serde(rename = "verdicts")]
+    pub approvals: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub download: Option<Vec<Download>>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -219,7 +225,8 @@ pub struct Version {
     pub duration_frames: Option<u64>,
     pub frame_rate: Option<FrameRate>,
     pub open_markers: u64,
-    pub verdicts: Vec<Verdict>,
+    #[serde(rename = "verdicts")]
+    pub approvals: Vec<Approval>,
     /// Whether the previous version's open comments are still to be carried over. That happens once
     /// both versions are rendered.
     #[serde(default)]
@@ -239,13 +246,14 @@ pub struct NewVersion {
 
 /// A reviewer's decision on a version: approved, or changes requested.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Verdict {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Verdict))]
+pub struct Approval {
     pub name: String,
     pub decision: Decision,
     pub at: Timestamp,
     /// The user who made the decision, if they were signed in.
-    pub person: Option<PersonId>,
+    #[serde(rename = "person")]
+    pub user: Option<UserId>,
     /// Title of the review link that the guest used; `null` for a team member.
     pub link: Option<String>,
 }
@@ -253,8 +261,8 @@ pub struct Verdict {
 /// Your own approval or change request.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct NewVerdict {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewVerdict))]
+pub struct NewApproval {
     /// `null` withdraws your decision.
     pub decision: Option<Decision>,
     /// Your name. Required for guests, and in a cluster without users.
@@ -269,7 +277,8 @@ pub struct Awaited {
     /// Name of the user or guest, or the title of a review link whose guests haven't decided yet.
     pub name: String,
     /// `null` for guests, and in a cluster without users.
-    pub person: Option<PersonId>,
+    #[serde(rename = "person")]
+    pub user: Option<UserId>,
     /// Title of the guest's review link; `null` for a team member.
     pub link: Option<String>,
 }
@@ -278,7 +287,8 @@ pub struct Awaited {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Reviewer {
-    pub person: PersonId,
+    #[serde(rename = "person")]
+    pub user: UserId,
     pub name: String,
 }
 
@@ -288,7 +298,8 @@ pub struct Reviewer {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewReviewer {
     #[serde(default)]
-    pub person: Option<PersonId>,
+    #[serde(rename = "person")]
+    pub user: Option<UserId>,
     /// Used instead of `person` in a cluster without users.
     #[serde(default)]
     pub name: String,
@@ -335,7 +346,8 @@ pub struct Review {
     pub title: String,
     pub welcome: String,
     pub comments: bool,
-    pub verdicts: bool,
+    #[serde(rename = "verdicts")]
+    pub approvals: bool,
     pub download: Vec<Download>,
     pub ends_at: Option<Timestamp>,
     /// The name that this guest last entered; can be empty.
@@ -397,7 +409,8 @@ pub struct ReviewVideo {
     pub version: u64,
     pub versions: u64,
     pub notes: Vec<ReviewNote>,
-    pub verdicts: Vec<ReviewVerdict>,
+    #[serde(rename = "verdicts")]
+    pub approvals: Vec<ReviewApproval>,
     pub files: Vec<ReviewFile>,
     /// The URL of an MP4 download, if the link allows it and the video is ready.
     #[serde(default)]
@@ -496,8 +509,8 @@ pub struct ReviewComment {
 
 /// An approval or change request, as guests see it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct ReviewVerdict {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ReviewVerdict))]
+pub struct ReviewApproval {
     pub name: String,
     pub decision: Decision,
     pub at: Timestamp,
@@ -569,13 +582,14 @@ pub struct NewReply {
 /// The password of a review link.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Passphrase {
-    pub passphrase: String,
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Passphrase))]
+pub struct LinkPassword {
+    #[serde(rename = "passphrase")]
+    pub password: String,
 }
 
 /// Redacted, so that the password never appears in a log.
-impl std::fmt::Debug for Passphrase {
+impl std::fmt::Debug for LinkPassword {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str("Passphrase")
     }

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 
 use protocol::format_level::FormatLevel;
-use protocol::id::{PersonId, ProjectId};
+use protocol::id::{ProjectId, UserId};
 
 use super::{Authorization, Requirement};
 use crate::Catalog;
 use crate::access::api_token::AccessCommand;
 use crate::access::audit_action::{Action, Audience};
 use crate::access::users::{
-    ChangeUser, Member, MoveVideos, Permission, Person, Project, SsoSignIn, UserCommand,
+    ChangeUser, Member, MoveVideos, Permission, Project, SsoSignIn, User, UserCommand,
 };
 use crate::cluster::pool::PoolCommand;
 use crate::upload::link::UploadLinkCommand;
@@ -18,17 +18,17 @@ use crate::upload::link::UploadLinkCommand;
 impl Catalog {
     pub(super) fn on_users(&self, command: &UserCommand) -> Authorization {
         // Store the id, so that removing the user also removes the name from the audit log.
-        let user = |id: PersonId, name: &str| {
+        let user = |id: UserId, name: &str| {
             if self.level >= FormatLevel::THIRD {
                 id.to_string()
             } else {
                 name.to_owned()
             }
         };
-        let person = |id: PersonId| user(id, self.person(id).map_or("", |person| &person.name));
-        let of_member = |id: PersonId, action, sealed| Authorization {
+        let user_id = |id: UserId| user(id, self.user(id).map_or("", |user| &user.name));
+        let of_member = |id: UserId, action, sealed| Authorization {
             also: self.sealed_with(sealed, |project| self.is_member(id, project.id)),
-            ..Authorization::admin(action, person(id))
+            ..Authorization::admin(action, user_id(id))
         };
         let of_group = |id, action, name: &str| Authorization {
             also: self.sealed_with(Action::SealedGroup, |project| {
@@ -45,26 +45,26 @@ impl Catalog {
         };
         match command {
             UserCommand::CreateUser(new) => {
-                Authorization::admin(Action::PersonCreate, user(new.person, &new.name))
+                Authorization::admin(Action::UserCreate, user(new.user, &new.name))
             }
             UserCommand::ChangeUser(ChangeUser {
-                person: id,
+                user: id,
                 name: None,
                 full_name: _,
                 is_admin: None,
                 is_disabled: None,
             }) if self.level >= FormatLevel::THIRD => Authorization {
                 needs: Requirement::Own(*id),
-                ..Authorization::admin(Action::PersonChange, person(*id))
+                ..Authorization::admin(Action::UserChange, user_id(*id))
             },
             UserCommand::ChangeUser(change) => {
-                of_member(change.person, Action::PersonChange, Action::SealedPerson)
+                of_member(change.user, Action::UserChange, Action::SealedUser)
             }
-            UserCommand::RemoveUser { person: id } => {
-                of_member(*id, Action::PersonRemove, Action::SealedPerson)
+            UserCommand::RemoveUser { user: id } => {
+                of_member(*id, Action::UserRemove, Action::SealedUser)
             }
             UserCommand::Invite(invite) => {
-                of_member(invite.person, Action::PersonInvite, Action::SealedInvite)
+                of_member(invite.user, Action::UserInvite, Action::SealedInvite)
             }
             UserCommand::PutGroup { group } => of_group(group.id, Action::GroupChange, &group.name),
             UserCommand::RemoveGroup { group } => {
@@ -72,8 +72,8 @@ impl Catalog {
                 of_group(*group, Action::GroupRemove, name)
             }
             UserCommand::SetPassword(set) if self.level >= FormatLevel::THIRD => Authorization {
-                needs: Requirement::Own(set.person),
-                ..Authorization::admin(Action::PersonPassword, person(set.person))
+                needs: Requirement::Own(set.user),
+                ..Authorization::admin(Action::UserPassword, user_id(set.user))
             },
             UserCommand::SetPassword(_)
             | UserCommand::SignIn(_)
@@ -86,17 +86,17 @@ impl Catalog {
                 Authorization {
                     action: self
                         .changes_access(known, enter)
-                        .then_some(Action::PersonAccess),
-                    subject: person(known.id),
+                        .then_some(Action::UserAccess),
+                    subject: user_id(known.id),
                     ..Authorization::nothing()
                 }
             }
             UserCommand::SsoSignIn(enter) => Authorization {
                 action: (self.user_by_identity(&enter.identity).is_none())
-                    .then_some(Action::PersonDirectory),
+                    .then_some(Action::UserSso),
                 subject: enter
                     .join
-                    .map_or_else(|| user(enter.new, &enter.name), person),
+                    .map_or_else(|| user(enter.new, &enter.name), user_id),
                 ..Authorization::nothing()
             },
             UserCommand::CreateProject(new) => Authorization {
@@ -111,7 +111,7 @@ impl Catalog {
     }
 
     /// Whether a single sign-on changes the administrator role or the groups of a known user.
-    fn changes_access(&self, user: &Person, enter: &SsoSignIn) -> bool {
+    fn changes_access(&self, user: &User, enter: &SsoSignIn) -> bool {
         let changes_role = match enter.is_admin {
             Some(true) => !user.is_admin,
             Some(false) => user.is_admin_by_sso,
@@ -119,7 +119,7 @@ impl Catalog {
         };
         changes_role
             || self.groups().any(|group| {
-                let listed = enter.groups.as_ref().zip(group.directory_name.as_ref());
+                let listed = enter.groups.as_ref().zip(group.sso_name.as_ref());
                 listed.is_some_and(|(listed, name)| {
                     listed.contains(name) != group.members.contains(&user.id)
                 })

@@ -8,7 +8,7 @@ mod stringout;
 use std::collections::BTreeSet;
 
 use protocol::id::{
-    BlobHash, CardId, ClipId, GuestId, JobId, MarkerId, PersonId, ProjectId, ShareId, VideoId,
+    BlobHash, CardId, ClipId, GuestId, JobId, MarkerId, ProjectId, ShareId, UserId, VideoId,
 };
 use protocol::review_link::Download;
 
@@ -66,7 +66,7 @@ enum Requirement {
     /// Each part of the command is authorised separately.
     Parts,
     /// The caller must be this user or an administrator.
-    Own(PersonId),
+    Own(UserId),
     In(Permission, BTreeSet<ProjectId>),
     /// Two permissions in one project.
     InEach([Permission; 2], ProjectId),
@@ -180,14 +180,14 @@ impl Catalog {
                 return self.check_guest_permissions(share, guest, authorization);
             }
         };
-        if !self.has_people() {
+        if !self.has_users() {
             return Ok(());
         }
         let rights = self.rights(&account);
         let may = match &authorization.needs {
             Requirement::Nothing | Requirement::Parts => true,
             Requirement::Node => rules < FormatLevel::THIRD,
-            Requirement::Own(user) => rights.is_admin || rights.person == Some(*user),
+            Requirement::Own(user) => rights.is_admin || rights.user == Some(*user),
             Requirement::In(act, projects) => {
                 (projects.iter()).all(|project| self.permits(&rights, *act, *project))
             }
@@ -229,8 +229,8 @@ impl Catalog {
             authorization.video,
             |share| match &authorization.needs {
                 Requirement::In(Permission::Comment, _) => {
-                    if authorization.action == Some(Action::VerdictSet) {
-                        share.verdicts
+                    if authorization.action == Some(Action::ApprovalSet) {
+                        share.approvals
                     } else {
                         share.comments
                     }
@@ -332,7 +332,7 @@ impl Catalog {
                 Authorization::admin(Action::KeysRotate, String::new())
             }
             Command::Access(command) => self.on_access(command),
-            Command::People(command) => self.on_users(command),
+            Command::Users(command) => self.on_users(command),
             Command::AuditCommand(note) => self.on_audit_command(*note),
             Command::Share(command) => self.on_share(by, command),
             Command::Notify(command) => self.on_notify(command),
@@ -670,10 +670,10 @@ impl Catalog {
                 self.on_video(*video, Permission::Edit, Action::VideoVersion)
             }
             ReviewCommand::SetApproval(set) => {
-                self.on_video(set.video, Permission::Comment, Action::VerdictSet)
+                self.on_video(set.video, Permission::Comment, Action::ApprovalSet)
             }
             ReviewCommand::RequestApproval(ask) => {
-                self.on_video(ask.video, Permission::Edit, Action::VerdictAsk)
+                self.on_video(ask.video, Permission::Edit, Action::ApprovalRequest)
             }
             ReviewCommand::CarryComments(_) => Authorization::needing(Requirement::Node),
         }
@@ -779,8 +779,8 @@ impl Catalog {
             NotifyCommand::Test { webhook } | NotifyCommand::SendAgain { webhook, .. } => {
                 of_webhook(*webhook, Action::WebhookSend)
             }
-            NotifyCommand::ChooseMail { person, .. } if self.level >= FormatLevel::FOURTH => {
-                Authorization::needing(Requirement::Own(*person))
+            NotifyCommand::ChooseMail { user, .. } if self.level >= FormatLevel::FOURTH => {
+                Authorization::needing(Requirement::Own(*user))
             }
             // Only nodes propose these.
             NotifyCommand::Answered(_)

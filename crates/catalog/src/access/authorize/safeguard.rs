@@ -40,7 +40,7 @@ impl Catalog {
                 let library = is_empty.then_some(ProjectId::LIBRARY);
                 self.require(&rights(), Permission::Edit, library)
             }
-            Command::People(UserCommand::RemoveProject { project }) => {
+            Command::Users(UserCommand::RemoveProject { project }) => {
                 // Sidecar files of cards also keep a project from being removed. Without it, they
                 // would no longer be protected by its deletion lock or by its being sealed.
                 if self.videos().any(|file| file.project == *project) {
@@ -199,7 +199,7 @@ impl Catalog {
     /// Checks that the caller is the author. A comment shows its author's name, so no other user
     /// can change its text.
     fn check_author(&self, by: Option<Actor>, author: Option<AuthorId>) -> Result<(), Rejection> {
-        let is_human = matches!(author, Some(AuthorId::Person(_) | AuthorId::Guest(_)));
+        let is_human = matches!(author, Some(AuthorId::User(_) | AuthorId::Guest(_)));
         if is_human && author != self.writer_of(by) {
             return Err(denied("only its author can edit the text of a comment"));
         }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use protocol::Record;
-use protocol::id::{BlobHash, GroupId, PersonId, ProjectId, VideoId};
+use protocol::id::{BlobHash, GroupId, ProjectId, UserId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
@@ -22,7 +22,7 @@ pub enum UserCommand {
     ChangeUser(ChangeUser) = 1,
     /// Removes a user. Their uploads and comments stay.
     RemoveUser {
-        person: PersonId,
+        user: UserId,
     } = 2,
     Invite(Invite) = 3,
     SetPassword(SetPassword) = 4,
@@ -56,7 +56,7 @@ pub enum UserCommand {
 /// Adds a user. Once the first user exists, sign-in is required.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct CreateUser {
-    pub person: PersonId,
+    pub user: UserId,
     pub name: String,
     pub full_name: String,
     pub is_admin: bool,
@@ -66,7 +66,7 @@ pub struct CreateUser {
 /// Changes a user. Fields that are `None` stay unchanged.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeUser {
-    pub person: PersonId,
+    pub user: UserId,
     pub name: Option<String>,
     pub full_name: Option<String>,
     pub is_admin: Option<bool>,
@@ -77,14 +77,14 @@ pub struct ChangeUser {
 /// Issues an invitation link for choosing a password, and revokes the user's previous one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Invite {
-    pub person: PersonId,
+    pub user: UserId,
     pub invitation: Invitation,
 }
 
 /// Sets a user's password.
 #[derive(Clone, PartialEq, Eq, Record)]
 pub struct SetPassword {
-    pub person: PersonId,
+    pub user: UserId,
     /// The password hash as a PHC string, computed by the node that received the request.
     pub password: String,
     /// Hash of the invitation that authorises this; `None` if the user gave their old password.
@@ -95,7 +95,7 @@ pub struct SetPassword {
 impl fmt::Debug for SetPassword {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SetPassword")
-            .field("person", &self.person)
+            .field("person", &self.user)
             .finish_non_exhaustive()
     }
 }
@@ -105,11 +105,11 @@ impl fmt::Debug for SetPassword {
 pub struct SignIn {
     /// Hash of the secret in the cookie or token.
     pub credential: BlobHash,
-    pub person: PersonId,
+    pub user: UserId,
     pub label: String,
     pub valid_until: Timestamp,
     /// Whether the session comes from single sign-on, so that the identity provider can revoke it.
-    pub is_by_directory: bool,
+    pub is_sso: bool,
     /// Hash of the identity provider's session id. The provider's logout token uses this id to say
     /// which session to revoke.
     #[since(3)]
@@ -171,7 +171,7 @@ impl Catalog {
         match command {
             UserCommand::CreateUser(command) => self.create_user(context, command),
             UserCommand::ChangeUser(command) => self.change_user(context, command),
-            UserCommand::RemoveUser { person } => self.remove_user(context, person),
+            UserCommand::RemoveUser { user } => self.remove_user(context, user),
             UserCommand::Invite(command) => self.invite(context, command),
             UserCommand::SetPassword(command) => self.set_password(context, command),
             UserCommand::SignIn(command) => self.sign_in(context, command),

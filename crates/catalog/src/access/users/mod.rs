@@ -14,7 +14,7 @@ mod user;
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
-use protocol::id::{BlobHash, GroupId, PersonId, ProjectId};
+use protocol::id::{BlobHash, GroupId, ProjectId, UserId};
 use protocol::role::AccessLevel;
 
 pub use command::{
@@ -25,7 +25,7 @@ pub use moves::{MOVED_MAX, MovePlan, Moved};
 pub use permissions::{Permission, Permissions};
 pub use project::{LIBRARY_NAME, Member, Project, SHARE_DEFAULT};
 pub use sso::{Identity, SsoSignIn};
-pub use user::{Credential, Group, Invitation, Person, account_of};
+pub use user::{Credential, Group, Invitation, User, account_of};
 
 use crate::Catalog;
 use crate::access::branding::Branding;
@@ -33,13 +33,13 @@ use crate::access::branding::Branding;
 /// Records of users, groups, projects and sessions, with their indexes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct UserTables {
-    people: BTreeMap<PersonId, Person>,
+    users: BTreeMap<UserId, User>,
     groups: BTreeMap<GroupId, Group>,
     projects: BTreeMap<ProjectId, Project>,
     /// Sessions and personal tokens, keyed by the hash of their secret.
     credentials: BTreeMap<BlobHash, Credential>,
     /// Derived: each user's highest role in each project, whether direct or through a group.
-    levels: BTreeMap<PersonId, BTreeMap<ProjectId, AccessLevel>>,
+    levels: BTreeMap<UserId, BTreeMap<ProjectId, AccessLevel>>,
     /// Derived: sealed and closed projects, which not every administrator can see.
     restricted: BTreeSet<ProjectId>,
     /// Projects that were removed while sealed.
@@ -51,7 +51,7 @@ pub(crate) struct UserTables {
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum UserRecord {
-    Person(Person) = 0,
+    User(User) = 0,
     Group(Group) = 1,
     Project(Project) = 2,
     Credential(Credential) = 3,
@@ -64,12 +64,12 @@ pub enum UserRecord {
 
 impl UserTables {
     pub(crate) fn records(&self) -> impl Iterator<Item = UserRecord> {
-        let people = self.people.values().cloned().map(UserRecord::Person);
+        let users = self.users.values().cloned().map(UserRecord::User);
         let groups = self.groups.values().cloned().map(UserRecord::Group);
         let projects = self.projects.values().cloned().map(UserRecord::Project);
         let credentials = self.credentials.values().cloned();
         let branding = Some(self.branding.clone()).filter(|it| *it != Branding::default());
-        people
+        users
             .chain(groups)
             .chain(projects)
             .chain(credentials.map(UserRecord::Credential))
@@ -79,8 +79,8 @@ impl UserTables {
 
     pub(crate) fn load(&mut self, record: UserRecord) {
         match record {
-            UserRecord::Person(person) => {
-                self.people.insert(person.id, person);
+            UserRecord::User(user) => {
+                self.users.insert(user.id, user);
             }
             UserRecord::Group(group) => {
                 self.groups.insert(group.id, group);
@@ -100,8 +100,8 @@ impl UserTables {
     fn put_project(&mut self, project: Project) {
         self.remove_project(project.id);
         for (member, level) in &project.members {
-            for person in self.people_of(*member) {
-                let levels = self.levels.entry(person).or_default();
+            for user in self.users_of(*member) {
+                let levels = self.levels.entry(user).or_default();
                 let known = levels.entry(project.id).or_insert(*level);
                 *known = (*known).max(*level);
             }
@@ -122,9 +122,9 @@ impl UserTables {
         }
     }
 
-    fn people_of(&self, member: Member) -> Vec<PersonId> {
+    fn users_of(&self, member: Member) -> Vec<UserId> {
         match member {
-            Member::Person(person) => vec![person],
+            Member::User(user) => vec![user],
             Member::Group(group) => {
                 let group = self.groups.get(&group);
                 group.map_or_else(Vec::new, |group| group.members.iter().copied().collect())
@@ -143,42 +143,42 @@ impl UserTables {
 }
 
 impl Catalog {
-    pub fn person(&self, id: PersonId) -> Option<&Person> {
-        self.people.people.get(&id)
+    pub fn user(&self, id: UserId) -> Option<&User> {
+        self.users.users.get(&id)
     }
 
-    pub fn people(&self) -> impl Iterator<Item = &Person> {
-        self.people.people.values()
+    pub fn users(&self) -> impl Iterator<Item = &User> {
+        self.users.users.values()
     }
 
     pub fn group(&self, id: GroupId) -> Option<&Group> {
-        self.people.groups.get(&id)
+        self.users.groups.get(&id)
     }
 
     pub fn groups(&self) -> impl Iterator<Item = &Group> {
-        self.people.groups.values()
+        self.users.groups.values()
     }
 
     pub fn project(&self, id: ProjectId) -> Option<&Project> {
-        self.people.projects.get(&id)
+        self.users.projects.get(&id)
     }
 
     pub fn projects(&self) -> impl Iterator<Item = &Project> {
-        self.people.projects.values()
+        self.users.projects.values()
     }
 
     /// Whether any user exists, which makes sign-in required.
-    pub fn has_people(&self) -> bool {
-        !self.people.people.is_empty()
+    pub fn has_users(&self) -> bool {
+        !self.users.users.is_empty()
     }
 
     /// The sessions and personal tokens of a user.
-    pub fn credentials_of(&self, person: PersonId) -> impl Iterator<Item = &Credential> {
-        let all = self.people.credentials.values();
-        all.filter(move |credential| credential.person == person)
+    pub fn credentials_of(&self, user: UserId) -> impl Iterator<Item = &Credential> {
+        let all = self.users.credentials.values();
+        all.filter(move |credential| credential.user == user)
     }
 
     pub fn credential(&self, hash: &BlobHash) -> Option<&Credential> {
-        self.people.credentials.get(hash)
+        self.users.credentials.get(hash)
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::id::{BlobHash, PersonId, ProjectId};
+use protocol::id::{BlobHash, ProjectId, UserId};
 use protocol::role::AccessLevel;
 
 use crate::Catalog;
@@ -33,7 +33,7 @@ pub enum Permission {
 pub struct Permissions {
     /// `None` for requests that need no account.
     pub account: Option<BlobHash>,
-    pub person: Option<PersonId>,
+    pub user: Option<UserId>,
     pub is_admin: bool,
     /// The role in all projects that are not listed in `projects`.
     elsewhere: Option<AccessLevel>,
@@ -46,7 +46,7 @@ impl Permissions {
     /// itself.
     pub const ALL: Self = Self {
         account: None,
-        person: None,
+        user: None,
         is_admin: true,
         elsewhere: Some(AccessLevel::Manager),
         projects: BTreeMap::new(),
@@ -55,7 +55,7 @@ impl Permissions {
     /// No permissions.
     pub const NONE: Self = Self {
         account: None,
-        person: None,
+        user: None,
         is_admin: false,
         elsewhere: None,
         projects: BTreeMap::new(),
@@ -84,7 +84,7 @@ impl Permissions {
 impl Catalog {
     /// The permissions of an account, which belongs to a user or an API token.
     pub fn rights(&self, account: &BlobHash) -> Permissions {
-        if !self.has_people() {
+        if !self.has_users() {
             return Permissions {
                 account: Some(*account),
                 ..Permissions::ALL
@@ -93,14 +93,14 @@ impl Catalog {
         let Some(token) = self.api_tokens.get(account) else {
             return Permissions::NONE;
         };
-        let user = token.person.and_then(|id| self.person(id));
+        let user = token.user.and_then(|id| self.user(id));
         let Some(user) = user else {
             return self.rights_of_token(token);
         };
         if user.is_disabled {
             return Permissions::NONE;
         }
-        let own = self.people.levels.get(&user.id);
+        let own = self.users.levels.get(&user.id);
         let mut projects: BTreeMap<_, _> = own
             .into_iter()
             .flatten()
@@ -115,7 +115,7 @@ impl Catalog {
         self.restrict(&mut projects, user.is_admin);
         Permissions {
             account: Some(*account),
-            person: Some(user.id),
+            user: Some(user.id),
             is_admin: user.is_admin,
             elsewhere,
             projects,
@@ -137,7 +137,7 @@ impl Catalog {
         self.restrict(&mut projects, elsewhere.is_some());
         Permissions {
             account: Some(token.hash),
-            person: None,
+            user: None,
             is_admin: false,
             elsewhere,
             projects,
@@ -150,7 +150,7 @@ impl Catalog {
         projects: &mut BTreeMap<ProjectId, Option<AccessLevel>>,
         sees_elsewhere: bool,
     ) {
-        for id in &self.people.restricted {
+        for id in &self.users.restricted {
             let is_closed = self.project(*id).is_some_and(|project| project.is_closed);
             if is_closed || (sees_elsewhere && !projects.contains_key(id)) {
                 projects.insert(*id, None);
@@ -205,7 +205,7 @@ impl Catalog {
         let Some(closed) = self.project(project).filter(|found| found.is_closed) else {
             return false;
         };
-        let own = rights.person.and_then(|id| self.people.levels.get(&id));
+        let own = rights.user.and_then(|id| self.users.levels.get(&id));
         let own = own.and_then(|levels| levels.get(&project));
         own == Some(&AccessLevel::Manager)
             || (rights.is_admin && (own.is_some() || !closed.is_sealed))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
 use protocol::format_level::FormatLevel;
-use protocol::id::{GroupId, PersonId, ProjectId};
+use protocol::id::{GroupId, ProjectId, UserId};
 use protocol::name::folded;
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
@@ -75,7 +75,7 @@ pub struct Project {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Member {
-    Person(PersonId) = 0,
+    User(UserId) = 0,
     Group(GroupId) = 1,
 }
 
@@ -106,7 +106,7 @@ impl Catalog {
         if self.project(ProjectId::LIBRARY).is_none() {
             let name = LIBRARY_NAME.to_owned();
             let library = Project::new(ProjectId::LIBRARY, name, context.at);
-            self.people.put_project(library);
+            self.users.put_project(library);
         }
     }
 
@@ -125,7 +125,7 @@ impl Catalog {
                 })
             };
         }
-        if !self.has_people() {
+        if !self.has_users() {
             return Err(Rejection::WrongState {
                 what: "the cluster".to_owned(),
                 state: "without people; add an administrator first".to_owned(),
@@ -134,18 +134,18 @@ impl Catalog {
         self.check_project_name(&name, None)?;
         limits::at_most(
             "the number of projects",
-            count(self.people.projects.len() + 1),
+            count(self.users.projects.len() + 1),
             count(PROJECTS_MAX),
         )?;
         let mut project = Project::new(id, name, context.at);
         // The creator of a project becomes its manager.
         if let Some(Principal::Account(account)) = context.by.map(|by| by.who)
-            && let Some(user) = self.api_tokens.get(&account).and_then(|one| one.person)
+            && let Some(user) = self.api_tokens.get(&account).and_then(|one| one.user)
         {
-            let user = Member::Person(user);
+            let user = Member::User(user);
             project.members.insert(user, AccessLevel::Manager);
         }
-        self.people.put_project(project);
+        self.users.put_project(project);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -211,7 +211,7 @@ impl Catalog {
         if project == old {
             return Ok(Reply::Already);
         }
-        self.people.put_project(project);
+        self.users.put_project(project);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -250,9 +250,9 @@ impl Catalog {
         self.delete_upload_links_of(context, id);
         self.remove_project_from_pools(context, id);
         if project.is_sealed && self.level() >= FormatLevel::THIRD {
-            self.people.were_sealed.insert(id);
+            self.users.were_sealed.insert(id);
         }
-        self.people.remove_project(id);
+        self.users.remove_project(id);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -269,7 +269,7 @@ impl Catalog {
         } = command;
         let mut project = self.project_or_refuse(id)?;
         match member {
-            Member::Person(user) => drop(self.user_or_refuse(user)?),
+            Member::User(user) => drop(self.user_or_refuse(user)?),
             Member::Group(group) if self.group(group).is_none() => {
                 return Err(Rejection::NotFound {
                     what: format!("group {group}"),
@@ -289,19 +289,19 @@ impl Catalog {
             count(project.members.len()),
             count(MEMBERS_MAX),
         )?;
-        self.people.put_project(project);
+        self.users.put_project(project);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
 
     /// Whether a project was sealed when it was removed. Its audit log then stays hidden.
     pub(crate) fn was_sealed(&self, id: ProjectId) -> bool {
-        self.people.were_sealed.contains(&id)
+        self.users.were_sealed.contains(&id)
     }
 
     /// Whether a user is a member of a project, directly or through a group.
-    pub(crate) fn is_member(&self, user: PersonId, project: ProjectId) -> bool {
-        let roles = self.people.levels.get(&user);
+    pub(crate) fn is_member(&self, user: UserId, project: ProjectId) -> bool {
+        let roles = self.users.levels.get(&user);
         roles.is_some_and(|roles| roles.contains_key(&project))
     }
 
@@ -311,12 +311,12 @@ impl Catalog {
         let affected: Vec<Project> = self.projects().filter(has).cloned().collect();
         for mut project in affected {
             project.members.remove(&member);
-            self.people.put_project(project);
+            self.users.put_project(project);
         }
     }
 
     pub(crate) fn remove_pool_from_projects(&mut self, context: &mut Context, name: &str) {
-        for project in self.people.projects.values_mut() {
+        for project in self.users.projects.values_mut() {
             if project.pools.remove(name) {
                 context.wake(Effect::AccessChanged);
             }

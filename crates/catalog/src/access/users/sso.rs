@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use protocol::Record;
-use protocol::id::{BlobHash, PersonId};
+use protocol::id::{BlobHash, UserId};
 
 use super::command::CreateUser;
 use super::user::NAME_MAX_CHARS;
-use super::{Group, Person};
+use super::{Group, User};
 use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
@@ -41,11 +41,11 @@ pub struct SsoSignIn {
     pub identity: Identity,
     /// The user to link to this identity. If `None`, the user who already has it is used, or a new
     /// user is created.
-    pub join: Option<PersonId>,
+    pub join: Option<UserId>,
     /// Hash of the invitation that authorises `join`; `None` if that user is signed in.
     pub invitation: Option<BlobHash>,
     /// The id to use if a new user is created.
-    pub new: PersonId,
+    pub new: UserId,
     pub name: String,
     pub full_name: String,
     /// The user's groups at the identity provider, limited to those that the cluster maps. `None`
@@ -57,23 +57,22 @@ pub struct SsoSignIn {
 
 impl Catalog {
     /// The user who signs in with `identity`.
-    pub fn user_by_identity(&self, identity: &Identity) -> Option<&Person> {
-        self.people()
-            .find(|user| user.identities.contains(identity))
+    pub fn user_by_identity(&self, identity: &Identity) -> Option<&User> {
+        self.users().find(|user| user.identities.contains(identity))
     }
 
     /// Finds the identity that signed in with the given session at the identity provider `issuer`.
     pub fn identity_in_session(&self, issuer: &str, session: BlobHash) -> Option<&Identity> {
-        let mut credentials = self.people.credentials.values();
+        let mut credentials = self.users.credentials.values();
         let credential = credentials.find(|one| one.sso_session == Some(session))?;
-        let mut identities = self.person(credential.person)?.identities.iter();
+        let mut identities = self.user(credential.user)?.identities.iter();
         identities.find(|identity| identity.issuer == issuer)
     }
 
     /// Names of the identity provider's groups that are mapped to groups in the cluster.
     pub fn sso_groups(&self) -> BTreeSet<&str> {
         self.groups()
-            .filter_map(|group| group.directory_name.as_deref())
+            .filter_map(|group| group.sso_name.as_deref())
             .collect()
     }
 
@@ -136,7 +135,7 @@ impl Catalog {
             }
         }
         if known.is_none() && join.is_none() {
-            if self.person(new).is_some() {
+            if self.user(new).is_some() {
                 return Err(Rejection::Exists {
                     what: format!("person {new}"),
                 });
@@ -144,7 +143,7 @@ impl Catalog {
             self.create_user(
                 context,
                 CreateUser {
-                    person: new,
+                    user: new,
                     name,
                     full_name: full_name.clone(),
                     ..Default::default()
@@ -185,7 +184,7 @@ impl Catalog {
             }
             _ => {}
         }
-        self.people.people.insert(id, user);
+        self.users.users.insert(id, user);
         if let Some(groups) = groups {
             self.set_sso_groups(id, &groups);
         }
@@ -194,16 +193,16 @@ impl Catalog {
     }
 
     /// Adds a user to the mapped groups in `listed`, and removes them from all other mapped groups.
-    fn set_sso_groups(&mut self, user: PersonId, listed: &BTreeSet<String>) {
+    fn set_sso_groups(&mut self, user: UserId, listed: &BTreeSet<String>) {
         let is_wrong = |group: &&Group| is_outdated(group, user, listed);
         let wrong: Vec<_> = self.groups().filter(is_wrong).map(|one| one.id).collect();
         for id in wrong {
-            if let Some(group) = self.people.groups.get_mut(&id)
+            if let Some(group) = self.users.groups.get_mut(&id)
                 && !group.members.remove(&user)
             {
                 group.members.insert(user);
             }
-            self.people.group_changed(id);
+            self.users.group_changed(id);
         }
     }
 
@@ -212,14 +211,14 @@ impl Catalog {
         let Some(user) = self.user_by_identity(identity).map(|user| user.id) else {
             return Reply::Already;
         };
-        self.revoke_credentials(user, |credential| credential.is_by_directory);
+        self.revoke_credentials(user, |credential| credential.is_sso);
         context.wake(Effect::AccessChanged);
         Reply::Done
     }
 }
 
 /// Whether `group` is mapped, and the membership of `user` differs from the provider's list.
-fn is_outdated(group: &Group, user: PersonId, listed: &BTreeSet<String>) -> bool {
-    let name = group.directory_name.as_ref();
+fn is_outdated(group: &Group, user: UserId, listed: &BTreeSet<String>) -> bool {
+    let name = group.sso_name.as_ref();
     name.is_some_and(|name| listed.contains(name) != group.members.contains(&user))
 }

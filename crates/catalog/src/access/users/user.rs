@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use protocol::Record;
-use protocol::id::{BlobHash, GroupId, PersonId, UploadId};
+use protocol::id::{BlobHash, GroupId, UploadId, UserId};
 use protocol::name::folded;
 use protocol::time::{Span, Timestamp};
 
@@ -32,8 +32,8 @@ const INVITATION_MAX: Span = Span::from_secs(30 * 24 * 3600);
 
 /// A user.
 #[derive(Clone, Default, PartialEq, Eq, Record)]
-pub struct Person {
-    pub id: PersonId,
+pub struct User {
+    pub id: UserId,
     /// The sign-in name, such as an email address. Unique regardless of case.
     pub name: String,
     /// Shown beside comments and changes; may be empty.
@@ -51,7 +51,7 @@ pub struct Person {
 }
 
 /// Redacted, so that password hashes never appear in logs.
-impl fmt::Debug for Person {
+impl fmt::Debug for User {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Person")
             .field("id", &self.id)
@@ -74,9 +74,9 @@ pub struct Group {
     pub id: GroupId,
     /// Unique regardless of case.
     pub name: String,
-    pub members: BTreeSet<PersonId>,
+    pub members: BTreeSet<UserId>,
     /// The identity provider's group from which this group's members are synchronised.
-    pub directory_name: Option<String>,
+    pub sso_name: Option<String>,
 }
 
 /// A browser session or a personal token.
@@ -84,13 +84,13 @@ pub struct Group {
 pub struct Credential {
     /// Hash of its secret.
     pub hash: BlobHash,
-    pub person: PersonId,
+    pub user: UserId,
     /// Where it is used, such as `Firefox` or the name of a machine.
     pub label: String,
     pub created_at: Timestamp,
     pub valid_until: Timestamp,
     /// Whether the session comes from single sign-on, so that the identity provider can revoke it.
-    pub is_by_directory: bool,
+    pub is_sso: bool,
     /// Hash of the identity provider's session id. The provider's logout token uses this id to say
     /// which session to revoke.
     #[since(3)]
@@ -102,11 +102,11 @@ pub struct Credential {
 ///
 /// The result never equals the hash of a secret, because secrets are 32 bytes long and the input
 /// hashed here has a different length.
-pub fn account_of(user: PersonId) -> BlobHash {
+pub fn account_of(user: UserId) -> BlobHash {
     BlobHash::of(format!("account of person {user}").as_bytes())
 }
 
-impl Person {
+impl User {
     /// The display name.
     pub fn shown(&self) -> &str {
         if self.full_name.is_empty() {
@@ -123,14 +123,14 @@ impl Person {
 
 impl Catalog {
     /// The user with the sign-in name `name`, ignoring case.
-    pub fn user_by_name(&self, name: &str) -> Option<&Person> {
+    pub fn user_by_name(&self, name: &str) -> Option<&User> {
         let name = folded(name.trim());
-        self.people().find(|user| folded(&user.name) == name)
+        self.users().find(|user| folded(&user.name) == name)
     }
 
     /// The user whose invitation has this hash, if it is still valid.
-    pub fn invited(&self, hash: &BlobHash, now: Timestamp) -> Option<&Person> {
-        self.people().find(|user| {
+    pub fn invited(&self, hash: &BlobHash, now: Timestamp) -> Option<&User> {
+        self.users().find(|user| {
             let invitation = user.invitation.as_ref();
             invitation.is_some_and(|found| found.hash == *hash && now < found.valid_until)
                 && !user.is_disabled
@@ -143,13 +143,13 @@ impl Catalog {
         command: CreateUser,
     ) -> Result<Reply, Rejection> {
         let CreateUser {
-            person: id,
+            user: id,
             name,
             full_name,
             is_admin,
             invitation,
         } = command;
-        if let Some(known) = self.person(id) {
+        if let Some(known) = self.user(id) {
             return if known.name == name {
                 Ok(Reply::Already)
             } else {
@@ -158,7 +158,7 @@ impl Catalog {
                 })
             };
         }
-        if !self.has_people() && !is_admin {
+        if !self.has_users() && !is_admin {
             return Err(Rejection::WrongState {
                 what: "the first person".to_owned(),
                 state: "not an administrator".to_owned(),
@@ -168,10 +168,10 @@ impl Catalog {
         check_full_name(&full_name)?;
         limits::at_most(
             "the number of people",
-            count(self.people.people.len() + 1),
+            count(self.users.users.len() + 1),
             count(USERS_MAX),
         )?;
-        let user = Person {
+        let user = User {
             id,
             name,
             full_name,
@@ -185,7 +185,7 @@ impl Catalog {
             user.account(),
             ApiToken::of_user(id, user.account(), context.at),
         );
-        self.people.people.insert(id, user);
+        self.users.users.insert(id, user);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -196,7 +196,7 @@ impl Catalog {
         command: ChangeUser,
     ) -> Result<Reply, Rejection> {
         let ChangeUser {
-            person: id,
+            user: id,
             name,
             full_name,
             is_admin,
@@ -227,7 +227,7 @@ impl Catalog {
             user.invitation = None;
             self.revoke_credentials(id, |_| true);
         }
-        self.people.people.insert(id, user);
+        self.users.users.insert(id, user);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -235,7 +235,7 @@ impl Catalog {
     pub(super) fn remove_user(
         &mut self,
         context: &mut Context,
-        id: PersonId,
+        id: UserId,
     ) -> Result<Reply, Rejection> {
         let user = self.user_or_refuse(id)?;
         self.check_other_admin(id)?;
@@ -246,12 +246,12 @@ impl Catalog {
             .map(|group| group.id)
             .collect();
         for group in groups {
-            if let Some(group) = self.people.groups.get_mut(&group) {
+            if let Some(group) = self.users.groups.get_mut(&group) {
                 group.members.remove(&id);
             }
-            self.people.group_changed(group);
+            self.users.group_changed(group);
         }
-        self.forget_member(super::Member::Person(id));
+        self.forget_member(super::Member::User(id));
         let account = user.account();
         let uploads = self
             .uploads()
@@ -262,7 +262,7 @@ impl Catalog {
         }
         self.api_tokens.remove(&account);
         self.forget_charges(account);
-        self.people.people.remove(&id);
+        self.users.users.remove(&id);
         self.forget_mail_of(id);
         self.forget_inbox_of(id);
         context.wake(Effect::AccessChanged);
@@ -274,7 +274,7 @@ impl Catalog {
         context: &mut Context,
         command: Invite,
     ) -> Result<Reply, Rejection> {
-        let mut user = self.user_or_refuse(command.person)?;
+        let mut user = self.user_or_refuse(command.user)?;
         if user.is_disabled {
             return Err(Rejection::WrongState {
                 what: user.name,
@@ -282,7 +282,7 @@ impl Catalog {
             });
         }
         user.invitation = Some(checked(context, command.invitation));
-        self.people.people.insert(user.id, user);
+        self.users.users.insert(user.id, user);
         Ok(Reply::Done)
     }
 
@@ -294,7 +294,7 @@ impl Catalog {
         command: SetPassword,
     ) -> Result<Reply, Rejection> {
         let SetPassword {
-            person: id,
+            user: id,
             password,
             invitation,
         } = command;
@@ -316,7 +316,7 @@ impl Catalog {
         user.password = Some(password);
         user.invitation = None;
         self.revoke_credentials(id, |_| true);
-        self.people.people.insert(id, user);
+        self.users.users.insert(id, user);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -328,10 +328,10 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let SignIn {
             credential: hash,
-            person: id,
+            user: id,
             label,
             valid_until,
-            is_by_directory,
+            is_sso,
             sso_session,
         } = command;
         if self.credential(&hash).is_some() {
@@ -352,24 +352,24 @@ impl Catalog {
             let Some(oldest) = oldest.map(|one| one.hash) else {
                 break;
             };
-            self.people.credentials.remove(&oldest);
+            self.users.credentials.remove(&oldest);
         }
         let credential = Credential {
             hash,
-            person: id,
+            user: id,
             label,
             created_at: at,
             valid_until,
-            is_by_directory,
+            is_sso,
             sso_session,
             ..Default::default()
         };
-        self.people.credentials.insert(hash, credential);
+        self.users.credentials.insert(hash, credential);
         Ok(Reply::Done)
     }
 
     pub(super) fn sign_out(&mut self, context: &mut Context, hash: &BlobHash) -> Reply {
-        if self.people.credentials.remove(hash).is_none() {
+        if self.users.credentials.remove(hash).is_none() {
             return Reply::Already;
         }
         context.wake(Effect::AccessChanged);
@@ -385,7 +385,7 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         limits::check_line("the group's name", &group.name, NAME_MAX_CHARS)?;
-        if let Some(name) = &group.directory_name {
+        if let Some(name) = &group.sso_name {
             limits::check_line("the group's name in the directory", name, NAME_MAX_CHARS)?;
         }
         let name = folded(&group.name);
@@ -403,14 +403,14 @@ impl Catalog {
             // grown it beyond the limit.
             count(GROUP_MEMBERS_MAX.max(before.unwrap_or(0))),
         )?;
-        let groups = self.people.groups.len() + usize::from(before.is_none());
+        let groups = self.users.groups.len() + usize::from(before.is_none());
         limits::at_most("the number of groups", count(groups), count(GROUPS_MAX))?;
         for member in &group.members {
             self.user_or_refuse(*member)?;
         }
         let id = group.id;
-        self.people.groups.insert(id, group);
-        self.people.group_changed(id);
+        self.users.groups.insert(id, group);
+        self.users.group_changed(id);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -420,7 +420,7 @@ impl Catalog {
         context: &mut Context,
         id: GroupId,
     ) -> Result<Reply, Rejection> {
-        if self.people.groups.remove(&id).is_none() {
+        if self.users.groups.remove(&id).is_none() {
             return Err(Rejection::NotFound {
                 what: format!("group {id}"),
             });
@@ -430,25 +430,25 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    pub(super) fn user_or_refuse(&self, id: PersonId) -> Result<Person, Rejection> {
-        self.person(id).cloned().ok_or_else(|| Rejection::NotFound {
+    pub(super) fn user_or_refuse(&self, id: UserId) -> Result<User, Rejection> {
+        self.user(id).cloned().ok_or_else(|| Rejection::NotFound {
             what: format!("person {id}"),
         })
     }
 
     pub(super) fn revoke_credentials(
         &mut self,
-        user: PersonId,
+        user: UserId,
         is_over: impl Fn(&Credential) -> bool,
     ) {
-        (self.people.credentials).retain(|_, one| one.person != user || !is_over(one));
+        (self.users.credentials).retain(|_, one| one.user != user || !is_over(one));
     }
 
     /// Refuses a change after which no administrator could sign in.
-    pub(super) fn check_other_admin(&self, id: PersonId) -> Result<(), Rejection> {
-        let is_admin = |user: &&Person| user.is_admin && !user.is_disabled;
-        let is_needed = self.person(id).as_ref().is_some_and(is_admin);
-        if is_needed && !self.people().filter(is_admin).any(|other| other.id != id) {
+    pub(super) fn check_other_admin(&self, id: UserId) -> Result<(), Rejection> {
+        let is_admin = |user: &&User| user.is_admin && !user.is_disabled;
+        let is_needed = self.user(id).as_ref().is_some_and(is_admin);
+        if is_needed && !self.users().filter(is_admin).any(|other| other.id != id) {
             return Err(Rejection::WrongState {
                 what: "this person".to_owned(),
                 state: "the last administrator".to_owned(),
@@ -457,7 +457,7 @@ impl Catalog {
         Ok(())
     }
 
-    fn check_user_name(&self, name: &str, own: Option<PersonId>) -> Result<(), Rejection> {
+    fn check_user_name(&self, name: &str, own: Option<UserId>) -> Result<(), Rejection> {
         limits::check_line("the name", name, NAME_MAX_CHARS)?;
         match self.user_by_name(name) {
             Some(other) if Some(other.id) != own => Err(Rejection::Exists {

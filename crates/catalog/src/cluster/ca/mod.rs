@@ -352,7 +352,7 @@ impl Catalog {
             }
             Stage::Idle => {
                 self.ca.rotated_at = Some(context.at);
-                if self.has_people() {
+                if self.has_users() {
                     let (act, action) = (Permission::Manage, Action::CaRetire);
                     let entry = Authorization::in_project(ProjectId::LIBRARY, act, action, "");
                     self.write_audit_log(context, Principal::CLUSTER, entry);

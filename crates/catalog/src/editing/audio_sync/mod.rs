@@ -57,7 +57,7 @@ pub enum FoundBy {
     Timecode = 0,
     /// Synced by waveform: the camera's audio matches the recording.
     Listening = 1,
-    Person = 2,
+    User = 2,
 }
 
 /// Whether a recording belongs to a video. Append only.
@@ -237,7 +237,7 @@ impl Catalog {
             let is_settled = self
                 .synced_sound(place.video, recording)
                 .is_some_and(|pair| {
-                    pair.found_by == FoundBy::Person || pair.state == SyncState::Wrong
+                    pair.found_by == FoundBy::User || pair.state == SyncState::Wrong
                 });
             if is_settled
                 || self
@@ -304,7 +304,7 @@ impl Catalog {
             start_ns: start,
             found_by: match known {
                 Some(pair) if !is_moved => pair.found_by,
-                _ => FoundBy::Person,
+                _ => FoundBy::User,
             },
             state: match choice {
                 Choice::Use | Choice::Keep => SyncState::Right,

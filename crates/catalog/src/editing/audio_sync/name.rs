@@ -10,7 +10,7 @@ use crate::context::Context;
 impl SyncedSound {
     /// Whether the recording was paired by its name, and no user has decided on it.
     pub fn is_by_name(&self) -> bool {
-        self.found_by == FoundBy::Person && self.is_automatic
+        self.found_by == FoundBy::User && self.is_automatic
     }
 }
 
@@ -34,7 +34,7 @@ impl Catalog {
             recording,
             start_ns: 0,
             // Like an offset that a user has set, this one is never replaced by a search.
-            found_by: FoundBy::Person,
+            found_by: FoundBy::User,
             state: SyncState::Right,
             is_used: true,
             is_automatic: true,

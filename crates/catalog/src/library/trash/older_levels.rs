@@ -24,7 +24,7 @@ impl Catalog {
             return Ok(());
         }
         let video = match command {
-            Command::People(UserCommand::RemoveProject { project }) => {
+            Command::Users(UserCommand::RemoveProject { project }) => {
                 return self.check_no_stringouts(*project);
             }
             Command::DeleteClip { clip } => self.clip(*clip).map(|it| it.video),

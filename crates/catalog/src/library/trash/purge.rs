@@ -69,7 +69,7 @@ impl Catalog {
         target: Target,
     ) -> Result<Authorization, Rejection> {
         let is_early = self.expiry_of(target).is_some_and(|until| at < until);
-        if is_early && by.is_none() && self.has_people() && self.level() >= FormatLevel::FOURTH {
+        if is_early && by.is_none() && self.has_users() && self.level() >= FormatLevel::FOURTH {
             return Err(Rejection::WrongState {
                 what: "the item in the trash".to_owned(),
                 state: "kept until it expires".to_owned(),
@@ -126,7 +126,7 @@ impl Catalog {
         by: Option<Actor>,
         entry: Authorization,
     ) {
-        if by.is_some() || self.has_people() {
+        if by.is_some() || self.has_users() {
             self.write_audit_log(context, by.map_or(Principal::CLUSTER, |by| by.who), entry);
         }
     }

@@ -190,7 +190,7 @@ impl Catalog {
     /// Adds the session, unless it has expired, or the user is disabled or has another password.
     pub(super) fn add_session(&mut self, context: &mut Context, sign_in: &SignIn) {
         let session = &sign_in.session;
-        let password = self.person(session.person).map(SignIn::password_of);
+        let password = self.user(session.user).map(SignIn::password_of);
         if password == Some(sign_in.password) && context.at < session.valid_until {
             drop(self.change_users(context, UserCommand::SignIn(session.clone())));
         }

@@ -11,7 +11,7 @@ use protocol::upload::card::Place;
 
 use super::Render;
 use crate::access::caller::Actor;
-use crate::access::users::{self, Person};
+use crate::access::users::{self, User};
 
 /// Something that a disconnected node has accepted. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -184,12 +184,12 @@ impl CardReport {
 
 impl SignIn {
     /// Like [`Self::fingerprint`], but also defined for a user who has only single sign-on.
-    pub fn password_of(user: &Person) -> BlobHash {
+    pub fn password_of(user: &User) -> BlobHash {
         Self::fingerprint(user).unwrap_or_else(|| BlobHash::of(b""))
     }
 
     /// Identifies the user's current password without revealing its hash; `None` if there is none.
-    pub fn fingerprint(user: &Person) -> Option<BlobHash> {
+    pub fn fingerprint(user: &User) -> Option<BlobHash> {
         (user.password.as_ref()).map(|password| BlobHash::of(password.as_bytes()))
     }
 }

@@ -102,7 +102,7 @@ impl Catalog {
             "The recording has too many files."
         } else if self.has_user_work(file.id) || self.has_user_choices(file.id) {
             "It has comments, subclips, proxies, review links, versions or approvals of its own."
-        } else if !self.verdicts(first.id).is_empty() {
+        } else if !self.approvals(first.id).is_empty() {
             "The previous part has already been reviewed."
         } else if replaces_a_part && self.has_work_on_frames(first.id) {
             "That video has comments or subclips on an earlier upload of this file."
@@ -131,7 +131,7 @@ impl Catalog {
         self.has_work_on_frames(id)
             || self.review_state(id).is_some()
             || self.proxies_of_video(id).any(|proxy| proxy.rule.is_none())
-            || (self.active_recording(id)).is_some_and(|pair| pair.found_by == FoundBy::Person)
+            || (self.active_recording(id)).is_some_and(|pair| pair.found_by == FoundBy::User)
     }
 
     /// Whether comments or subclips refer to the frame numbers of a video.

@@ -44,7 +44,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         video: video_id(3),
         recording: video_id(4),
         start_ns: -1_500_000_000,
-        found_by: FoundBy::Person,
+        found_by: FoundBy::User,
         state: SyncState::Wrong,
         ..Default::default()
     });

@@ -55,7 +55,7 @@ use catalog::{Catalog, Rejection, Reply, Stamp};
 use protocol::failure::FailureClass;
 use protocol::format_level::FormatLevel;
 use protocol::id::{
-    ClipId, GenerationId, GroupId, JobId, NodeId, PersonId, ProjectId, SearchId, VideoId,
+    ClipId, GenerationId, GroupId, JobId, NodeId, ProjectId, SearchId, UserId, VideoId,
 };
 use protocol::job::{Priority, Progress, Unit};
 use protocol::marker::Colour;
@@ -249,7 +249,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             CardCommand::Rename(_) => "card_rename",
         },
         Command::RaiseLevel(_) => "raise_level",
-        Command::People(command) => name_of_people_command(command),
+        Command::Users(command) => name_of_user_command(command),
         Command::Trash(command) => match command {
             TrashCommand::Put { .. } => "trash_put",
             TrashCommand::Restore { .. } => "trash_restore",
@@ -340,7 +340,7 @@ const fn name_of_note(note: AuditCommand) -> &'static str {
     }
 }
 
-const fn name_of_people_command(command: &UserCommand) -> &'static str {
+const fn name_of_user_command(command: &UserCommand) -> &'static str {
     match command {
         UserCommand::CreateUser(_) => "people_create_person",
         UserCommand::ChangeUser(_) => "people_change_person",
@@ -378,8 +378,8 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
 
 const COMMANDS: usize = 187;
 
-fn person_id() -> PersonId {
-    PersonId::derived(at_ms(0), 1, 11)
+fn user_id() -> UserId {
+    UserId::derived(at_ms(0), 1, 11)
 }
 
 fn project_id() -> ProjectId {
@@ -390,8 +390,8 @@ fn group() -> Group {
     Group {
         id: GroupId::derived(at_ms(0), 3, 13),
         name: "Ton".to_owned(),
-        members: [person_id()].into(),
-        directory_name: Some("ton".to_owned()),
+        members: [user_id()].into(),
+        sso_name: Some("ton".to_owned()),
         ..Default::default()
     }
 }
@@ -410,11 +410,11 @@ fn invitation() -> Invitation {
     }
 }
 
-fn people_commands() -> [UserCommand; 16] {
-    let (person, project) = (person_id(), project_id());
+fn user_commands() -> [UserCommand; 16] {
+    let (user, project) = (user_id(), project_id());
     [
         UserCommand::CreateUser(CreateUser {
-            person,
+            user,
             name: "ana@studio.example".to_owned(),
             full_name: "Ana Sá".to_owned(),
             is_admin: true,
@@ -422,28 +422,28 @@ fn people_commands() -> [UserCommand; 16] {
             ..Default::default()
         }),
         UserCommand::ChangeUser(ChangeUser {
-            person,
+            user,
             full_name: Some("Ana".to_owned()),
             is_admin: Some(false),
             is_disabled: Some(true),
             ..Default::default()
         }),
-        UserCommand::RemoveUser { person },
+        UserCommand::RemoveUser { user },
         UserCommand::Invite(Invite {
-            person,
+            user,
             invitation: invitation(),
         }),
         UserCommand::SetPassword(SetPassword {
-            person,
+            user,
             password: "$argon2id$v=19$m=19456,t=2,p=1$c2FsdA$aGFzaA".to_owned(),
             invitation: Some(blob(9)),
         }),
         UserCommand::SignIn(SignIn {
             credential: blob(10),
-            person,
+            user,
             label: "Firefox".to_owned(),
             valid_until: at_ms(86_400_000),
-            is_by_directory: true,
+            is_sso: true,
             ..Default::default()
         }),
         UserCommand::SignOut {
@@ -480,9 +480,9 @@ fn people_commands() -> [UserCommand; 16] {
         }),
         UserCommand::SsoSignIn(SsoSignIn {
             identity: identity(),
-            join: Some(person),
+            join: Some(user),
             invitation: None,
-            new: person,
+            new: user,
             name: "ana@studio.example".to_owned(),
             full_name: "Ana Sá".to_owned(),
             groups: Some(["ton".to_owned()].into()),
@@ -496,7 +496,7 @@ fn people_commands() -> [UserCommand; 16] {
 
 /// Records of a catalogue with a user, a group, a project, a session, an audit log entry and a
 /// video in the trash.
-fn people_records() -> Vec<(&'static str, Record)> {
+fn user_records() -> Vec<(&'static str, Record)> {
     let mut world = World::default();
     let mut apply = |command: Command| {
         let by = Actor {
@@ -513,7 +513,7 @@ fn people_records() -> Vec<(&'static str, Record)> {
         done.reply.expect("accepted");
     };
     for number in [0, 5, 7, 9, 12, 14] {
-        apply(Command::People(people_commands()[number].clone()));
+        apply(Command::Users(user_commands()[number].clone()));
     }
     let (upload, video) = (upload_id(1), video_id(3));
     apply(Command::OpenUpload(OpenUpload {
@@ -534,10 +534,10 @@ fn people_records() -> Vec<(&'static str, Record)> {
     let mut found = BTreeMap::new();
     for record in world.catalog.records() {
         let name = match &record {
-            Record::People(UserRecord::Person(_)) => "person",
-            Record::People(UserRecord::Group(_)) => "group",
-            Record::People(UserRecord::Project(project)) if project.id == project_id() => "project",
-            Record::People(UserRecord::Credential(_)) => "credential",
+            Record::Users(UserRecord::User(_)) => "person",
+            Record::Users(UserRecord::Group(_)) => "group",
+            Record::Users(UserRecord::Project(project)) if project.id == project_id() => "project",
+            Record::Users(UserRecord::Credential(_)) => "credential",
             Record::Trash(_) if found.contains_key("trash_video") => "trash_part",
             Record::Trash(_) => "trash_video",
             Record::History(_) => "history",
@@ -650,7 +650,7 @@ fn commands() -> Vec<Command> {
         job,
         priority: Priority::High,
     })));
-    commands.extend(commands_of_people(video));
+    commands.extend(commands_of_users(video));
     commands.push(Command::RaiseLevel(RaiseLevel {
         to: FormatLevel::new(2),
         nodes: [NodeId(1), NodeId(300)].into(),
@@ -659,8 +659,8 @@ fn commands() -> Vec<Command> {
 }
 
 /// Commands for users, the trash, and auditing read access.
-fn commands_of_people(video: VideoId) -> impl Iterator<Item = Command> {
-    let users = people_commands().map(|command| Command::People(command));
+fn commands_of_users(video: VideoId) -> impl Iterator<Item = Command> {
+    let users = user_commands().map(|command| Command::Users(command));
     let trash = [
         TrashCommand::Put { video },
         TrashCommand::Restore { video },
@@ -1192,7 +1192,7 @@ fn access_records() -> [(&'static str, Record); 5] {
                 used_bytes: 1 << 33,
                 created_at: at_ms(0),
                 previous: None,
-                person: None,
+                user: None,
                 scope: None,
                 upload_link: None,
             }),
@@ -1342,7 +1342,7 @@ fn stored_bytes_never_change() {
     };
     golden.check("request_by_somebody", &asked);
     let records = records().into_iter().chain(proxy_records());
-    let records = records.chain(people_records()).chain(reviews::records());
+    let records = records.chain(user_records()).chain(reviews::records());
     let records = records.chain(webhooks::records()).chain(rules::records());
     let records = records.chain(in_place::records());
     let records = records.chain(audio_sync::records());

@@ -13,7 +13,7 @@ use testkit::world::{
     World, at_ms, blob, card_id, file_key, offline_file, probe, totals, video_id,
 };
 
-use crate::users::person;
+use crate::users::user;
 
 /// One command with every kind of step. Its upload is held, because its project doesn't exist.
 pub(super) fn command() -> Command {
@@ -52,7 +52,7 @@ pub(super) fn command() -> Command {
     let sign_in = SignIn {
         session: users::SignIn {
             credential: blob(4),
-            person: person(1),
+            user: user(1),
             label: "Firefox".to_owned(),
             valid_until: at_ms(9),
             ..Default::default()

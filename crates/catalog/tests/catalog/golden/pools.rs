@@ -132,8 +132,8 @@ pub(super) fn extended_commands() -> [(&'static str, Command); 3] {
     });
     [
         ("command_release_attempt", Command::ReleaseJob(release)),
-        ("command_site_rules", Command::People(sites)),
-        ("command_allow_pool", Command::People(allow)),
+        ("command_site_rules", Command::Users(sites)),
+        ("command_allow_pool", Command::Users(allow)),
     ]
 }
 

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use catalog::Command;
 use catalog::access::caller::AuthorId;
 use catalog::library::annotation::Annotate;
-use catalog::review::approval::{Reviewer, SetApproval, Verdict};
+use catalog::review::approval::{Approval, Reviewer, SetApproval};
 use catalog::review::carry_comments::{CarriedComment, Carry, CarryComments};
 use catalog::review::drawing::{Draw, Stroke};
 use catalog::review::inbox::{MarkRead, Post, ReadState, Reader};
 use catalog::review::pending_approval::RequestApproval;
 use catalog::review::review_link::{
-    ChangeShare, CreateShare, Lead, Leading, PassphraseHash, Share, ShareCommand, ShareItem,
+    ChangeShare, CreateShare, Lead, Leading, LinkPasswordHash, Share, ShareCommand, ShareItem,
     ShareSecret, Visit,
 };
 use catalog::review::version::{AddVersion, Stack};
@@ -23,7 +23,7 @@ use protocol::media::FrameRange;
 use protocol::review_link::{Decision, Download, Point, Shape};
 use testkit::world::{at_ms, bin_id, marker_id, video_id};
 
-use super::{clip_id, person_id, project_id};
+use super::{clip_id, project_id, user_id};
 
 fn share_id() -> ShareId {
     ShareId::derived(at_ms(0), 1, 40)
@@ -50,8 +50,8 @@ fn items() -> Vec<ShareItem> {
     ]
 }
 
-fn passphrase() -> PassphraseHash {
-    PassphraseHash("$argon2id$v=19$m=1,t=1,p=1$c2FsdA$aGFzaA".to_owned())
+fn password() -> LinkPasswordHash {
+    LinkPasswordHash("$argon2id$v=19$m=1,t=1,p=1$c2FsdA$aGFzaA".to_owned())
 }
 
 fn visit() -> Visit {
@@ -68,7 +68,7 @@ fn visit() -> Visit {
 fn asked() -> RequestApproval {
     RequestApproval {
         video: video_id(3),
-        reviewer: Reviewer::Person(person_id()),
+        reviewer: Reviewer::User(user_id()),
         name: String::new(),
         is_asked: true,
     }
@@ -116,7 +116,7 @@ pub(super) fn commands() -> Vec<Command> {
             description: Some("Pier".to_owned()),
         }),
         ReviewCommand::MarkRead(MarkRead {
-            reader: Reader::User(person_id()),
+            reader: Reader::User(user_id()),
             until: Some(at_ms(5)),
             posts: vec![(Post::Comment(marker_id(2)), true)],
         }),
@@ -128,21 +128,21 @@ pub(super) fn commands() -> Vec<Command> {
             title: "Cut 3 名".to_owned(),
             welcome: "Hello".to_owned(),
             items: items(),
-            passphrase: Some(passphrase()),
+            password: Some(password()),
             ends_at: Some(at_ms(9)),
             comments: true,
             options: Default::default(),
-            verdicts: false,
+            approvals: false,
             downloads: Download::ALL.into(),
         })),
         ShareCommand::Change(Box::new(ChangeShare {
             share,
             title: Some("Cut 4".to_owned()),
             items: Some(items()),
-            passphrase: Some(None),
+            password: Some(None),
             ends_at: Some(None),
             is_ended: Some(true),
-            verdicts: Some(true),
+            approvals: Some(true),
             downloads: Some([Download::Proxy].into()),
             ..Default::default()
         })),
@@ -175,15 +175,15 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 title: "Cut 3 名".to_owned(),
                 welcome: String::new(),
                 items: items(),
-                passphrase: Some(passphrase()),
+                password: Some(password()),
                 ends_at: None,
                 ended_at: Some(at_ms(9)),
                 comments: true,
                 options: Default::default(),
-                verdicts: true,
+                approvals: true,
                 downloads: [Download::Original].into(),
                 created_at: at_ms(0),
-                created_by: Some(person_id()),
+                created_by: Some(user_id()),
             }),
         ),
         ("visit", ReviewRecord::Visit(visit())),
@@ -208,7 +208,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ),
         (
             "verdict",
-            ReviewRecord::Verdict(Verdict {
+            ReviewRecord::Approval(Approval {
                 video: video_id(3),
                 reviewer: Reviewer::Guest(guest_id()),
                 name: "Ruth".to_owned(),

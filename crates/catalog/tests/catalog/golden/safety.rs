@@ -118,7 +118,7 @@ pub(super) fn records() -> [(&'static str, Record); 7] {
         ("moved", Record::Moved(moved)),
         (
             "was_sealed",
-            Record::People(UserRecord::WasSealed(project_id())),
+            Record::Users(UserRecord::WasSealed(project_id())),
         ),
         ("entry_of_project", Record::History(entry)),
     ]

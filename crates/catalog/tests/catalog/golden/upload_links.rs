@@ -76,7 +76,7 @@ pub(super) fn records() -> [(&'static str, Record); 2] {
         used_bytes: 9,
         created_at: at_ms(0),
         previous: None,
-        person: None,
+        user: None,
         scope: None,
         upload_link: Some(Box::new(link)),
     };
@@ -86,6 +86,6 @@ pub(super) fn records() -> [(&'static str, Record); 2] {
     });
     [
         ("upload_link", Record::ApiToken(account)),
-        ("branding", Record::People(branding)),
+        ("branding", Record::Users(branding)),
     ]
 }

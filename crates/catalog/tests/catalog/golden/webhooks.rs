@@ -16,7 +16,7 @@ use protocol::role::{Concern, MailChoice};
 use protocol::webhook::{EventKind, Format};
 use testkit::world::{at_ms, comment_id, marker_id, video_id};
 
-use super::{person_id, project_id};
+use super::{project_id, user_id};
 
 fn webhook_id() -> WebhookId {
     WebhookId::derived(at_ms(0), 1, 50)
@@ -65,11 +65,11 @@ pub(super) fn commands() -> Vec<Command> {
             key: Secret([8; 32]),
         },
         NotifyCommand::ChooseMail {
-            person: person_id(),
+            user: user_id(),
             choice: MailChoice::Daily,
         },
         NotifyCommand::Mailed {
-            person: person_id(),
+            user: user_id(),
             last: message,
         },
     ];
@@ -82,7 +82,7 @@ pub(super) fn commands() -> Vec<Command> {
 fn notice(reason: Concern, remark: NoticeSubject) -> NotifyRecord {
     NotifyRecord::Notice(Box::new(Notice {
         id: message_id(),
-        person: person_id(),
+        user: user_id(),
         at: at_ms(1),
         reason,
         video: video_id(3),
@@ -148,7 +148,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ),
         (
             "told_verdict",
-            delivery(EventDetail::VerdictSet { decision }),
+            delivery(EventDetail::ApprovalSet { decision }),
         ),
         ("told_version", delivery(EventDetail::VersionAdded)),
         ("told_opened", delivery(EventDetail::ShareOpened { share })),
@@ -163,7 +163,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         (
             "mail_choice",
             NotifyRecord::MailChoice {
-                person: person_id(),
+                user: user_id(),
                 choice: MailChoice::Never,
             },
         ),
@@ -177,7 +177,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ),
         (
             "notice_verdict",
-            notice(Concern::Guest, NoticeSubject::Verdict(Decision::Approved)),
+            notice(Concern::Guest, NoticeSubject::Approval(Decision::Approved)),
         ),
         ("notice_asked", notice(Concern::Asked, NoticeSubject::Asked)),
     ];

@@ -1,11 +1,11 @@
 //! The model's source of random choices.
 
-use protocol::id::{GroupId, PersonId, ProjectId};
+use protocol::id::{GroupId, ProjectId, UserId};
 use protocol::media::FrameRange;
 use testkit::world::at_ms;
 
 use super::studio::{PROJECTS, USERS};
-use crate::users::{person, project};
+use crate::users::{project, user};
 
 /// A `SplitMix64` generator, plus a counter for new ids and names.
 #[derive(Clone)]
@@ -64,8 +64,8 @@ impl Rng {
         }
     }
 
-    pub(super) fn user(&mut self) -> PersonId {
-        person(self.below(USERS + 1))
+    pub(super) fn user(&mut self) -> UserId {
+        user(self.below(USERS + 1))
     }
 
     pub(super) fn group(&mut self) -> GroupId {

@@ -25,7 +25,7 @@ use super::generate::{Source, days};
 use super::pipeline::NODE;
 use super::studio::{EDITOR, MANAGER, Proposer, Studio, USERS};
 use crate::golden::name_of_command;
-use crate::users::{is_denied, person};
+use crate::users::{is_denied, user};
 
 /// A situation that the default seeds must reach, because a rule is at risk in it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -122,9 +122,9 @@ impl<'a> Run<'a> {
     /// Picks a caller, favouring editors and those with the most permissions.
     fn caller(&mut self) -> Actor {
         let Studio { catalog, rng, .. } = &mut self.studio;
-        let user = |number| Principal::Account(account_of(person(number)));
+        let user = |number| Principal::Account(account_of(user(number)));
         let tokens = catalog.api_tokens();
-        let token = rng.pick(tokens.filter(|it| it.person.is_none() && it.upload_link.is_none()));
+        let token = rng.pick(tokens.filter(|it| it.user.is_none() && it.upload_link.is_none()));
         let links = (rng.pick(catalog.shares()), rng.pick(catalog.upload_links()));
         let project = Some(rng.project()).filter(|id| catalog.project(*id).is_some());
         let project = project.unwrap_or(ProjectId::LIBRARY);
@@ -299,7 +299,7 @@ fn situations(step: &Step<'_>) -> Vec<Situation> {
             Situation::SharedSubclipChangeRefused
         }
         (
-            Some(Command::People(UserCommand::RemoveProject { .. })),
+            Some(Command::Users(UserCommand::RemoveProject { .. })),
             Err(Rejection::WrongState { state, .. }),
         ) if state.contains("string-outs") => Situation::ProjectWithStringoutsKept,
         (Some(Command::Review(ReviewCommand::CreateMarker(_))), Ok(_)) if is_by_guest => {
@@ -365,7 +365,7 @@ fn is_risky(sample: &Command) -> bool {
             | Command::Stringout(_)
             | Command::Sequence(SequenceCommand::Open(_))
             | Command::Share(ShareCommand::Change(_))
-            | Command::People(UserCommand::MoveVideos(_) | UserCommand::ChangeProject(_))
+            | Command::Users(UserCommand::MoveVideos(_) | UserCommand::ChangeProject(_))
             | Command::Review(
                 ReviewCommand::CreateMarker(_)
                     | ReviewCommand::CreateComment(_)

@@ -31,7 +31,7 @@ use super::generate::{Generator, days, new_marker, new_share};
 use super::pipeline::{NODE, new_shot};
 use super::rng::Rng;
 use crate::golden::{name_of_command, samples};
-use crate::users::{create, member, person, project};
+use crate::users::{create, member, project, user};
 
 /// Number of users; the first is an administrator.
 pub(super) const USERS: u64 = 6;
@@ -78,15 +78,15 @@ impl Studio {
             },
         );
         for number in 0..USERS {
-            studio.people(create(number, number == 0));
+            studio.users(create(number, number == 0));
         }
         for number in 1..=PROJECTS {
             let (project, name) = (project(number), format!("Project {number}"));
-            studio.people(UserCommand::CreateProject(CreateProject { project, name }));
+            studio.users(UserCommand::CreateProject(CreateProject { project, name }));
             for (user, role) in (1..).zip(AccessLevel::ALL) {
-                studio.people(member(number, user, role));
+                studio.users(member(number, user, role));
             }
-            studio.people(UserCommand::ChangeProject(ChangeProject {
+            studio.users(UserCommand::ChangeProject(ChangeProject {
                 project,
                 editors_download_originals: Some(number != 1),
                 locked_until: (number == 2).then(|| at_ms(0) + days(90)),
@@ -132,8 +132,8 @@ impl Studio {
         self.apply(by, command).expect("accepted");
     }
 
-    pub(crate) fn people(&mut self, command: UserCommand) {
-        self.must(None, Command::People(command));
+    pub(crate) fn users(&mut self, command: UserCommand) {
+        self.must(None, Command::Users(command));
     }
 
     /// Advances the catalogue's time by `span`.
@@ -173,7 +173,7 @@ impl Studio {
     pub(super) fn fill(&mut self) {
         let node = Box::new(node(2));
         self.must(None, Command::AnnounceNode { node });
-        self.people(UserCommand::ChangeProject(ChangeProject {
+        self.users(UserCommand::ChangeProject(ChangeProject {
             project: project(2),
             editors_share: Some(false),
             ..ChangeProject::default()
@@ -195,7 +195,7 @@ impl Studio {
         if self.catalog.level() >= FormatLevel::THIRD {
             // This project has a string-out but no videos.
             let (project, name) = (project(PROJECTS + 1), "Edits".to_owned());
-            self.people(UserCommand::CreateProject(CreateProject { project, name }));
+            self.users(UserCommand::CreateProject(CreateProject { project, name }));
             self.add_stringout(user(0, PROJECTS + 1), Vec::new());
         }
         for _ in 0..6 {
@@ -334,7 +334,7 @@ impl Studio {
 
 pub(crate) fn user(number: u64, in_project: u64) -> Actor {
     Actor {
-        who: Principal::Account(account_of(person(number))),
+        who: Principal::Account(account_of(user(number))),
         project: project(in_project),
     }
 }

@@ -17,7 +17,7 @@ use protocol::media::FrameRange;
 use protocol::subclip::Mode;
 use testkit::world::{blob, clip_id, node, video_id};
 
-use super::{Farm, LEARNER, LEASE, POOL, VOTER, announce, limit, people, remove, request, seal};
+use super::{Farm, LEARNER, LEASE, POOL, VOTER, announce, limit, remove, request, seal, users};
 use crate::golden::samples;
 use crate::users::project;
 
@@ -71,7 +71,7 @@ fn a_worker_is_sent_only_its_own_jobs() {
     );
     let pool = view.pool(POOL).unwrap();
     assert!(pool.tokens.is_empty() && pool.projects.is_none());
-    assert_eq!(view.projects().count() + view.people().count(), 0);
+    assert_eq!(view.projects().count() + view.users().count(), 0);
     assert!(!view.was_removed_from_pool(worker));
 
     farm.must(remove(worker, Departure::Lost));
@@ -83,7 +83,7 @@ fn a_worker_is_sent_only_its_own_jobs() {
 
 #[test]
 fn access_ends_as_soon_as_the_pool_loses_the_project() {
-    let moved = people(UserCommand::MoveVideos(MoveVideos {
+    let moved = users(UserCommand::MoveVideos(MoveVideos {
         videos: vec![video_id(1)],
         to: project(2),
     }));

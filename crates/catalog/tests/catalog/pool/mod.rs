@@ -65,15 +65,15 @@ impl Farm {
                 ..node(id.0)
             }));
         }
-        farm.must(people(create(ADMIN, true)));
-        farm.must(people(create(MANAGER, false)));
+        farm.must(users(create(ADMIN, true)));
+        farm.must(users(create(MANAGER, false)));
         for number in 1..=2 {
             let (project, name) = (project(number), format!("Project {number}"));
-            farm.must(people(UserCommand::CreateProject(CreateProject {
+            farm.must(users(UserCommand::CreateProject(CreateProject {
                 project,
                 name,
             })));
-            farm.must(people(member(number, MANAGER, AccessLevel::Manager)));
+            farm.must(users(member(number, MANAGER, AccessLevel::Manager)));
         }
         farm.must(create_token(POOL, TOKEN, None));
         farm
@@ -250,8 +250,8 @@ fn pool(command: PoolCommand) -> Command {
     Command::Pool(command)
 }
 
-fn people(command: UserCommand) -> Command {
-    Command::People(command)
+fn users(command: UserCommand) -> Command {
+    Command::Users(command)
 }
 
 fn announce(node: Node) -> Command {
@@ -294,7 +294,7 @@ fn limit(projects: &[ProjectId]) -> Command {
 }
 
 fn seal(number: u64, pools: &[&str]) -> Command {
-    people(UserCommand::ChangeProject(ChangeProject {
+    users(UserCommand::ChangeProject(ChangeProject {
         project: project(number),
         is_sealed: Some(true),
         pools: Some(pools.iter().copied().map(str::to_owned).collect()),
@@ -400,7 +400,7 @@ fn a_new_pool_does_not_inherit_the_access_of_a_removed_one() {
 fn a_pool_stays_limited_when_its_only_project_is_removed() {
     let mut farm = Farm::new();
     farm.must(limit(&[project(1)]));
-    farm.must(people(UserCommand::RemoveProject {
+    farm.must(users(UserCommand::RemoveProject {
         project: project(1),
     }));
     farm.must(create_token(POOL, 2, None));

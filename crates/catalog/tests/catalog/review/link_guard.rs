@@ -28,14 +28,14 @@ use testkit::world::{blob, clip_id, proxy_id, rendered, upload_id};
 
 use super::*;
 use crate::sequence::{header_probe, pattern};
-use crate::users::person;
+use crate::users::user;
 
 const MANAGER: u64 = 4;
 const NODE: NodeId = NodeId(1);
 
 fn user(number: u64) -> Actor {
     Actor {
-        who: Principal::Account(catalog::access::users::account_of(person(number))),
+        who: Principal::Account(catalog::access::users::account_of(user(number))),
         project: project(1),
     }
 }
@@ -52,7 +52,7 @@ fn studio(level: FormatLevel) -> World {
         let nodes = [NODE].into();
         world.must(None, Command::RaiseLevel(RaiseLevel { to, nodes }));
     }
-    world.people(UserCommand::ChangeProject(ChangeProject {
+    world.users(UserCommand::ChangeProject(ChangeProject {
         project: project(1),
         editors_share: Some(false),
         ..ChangeProject::default()
@@ -298,7 +298,7 @@ fn the_proposing_node_protects_links_below_level_4() {
 #[test]
 fn adding_to_a_link_with_originals_needs_permission_to_download_them() {
     let mut world = studio(FormatLevel::FOURTH);
-    world.people(UserCommand::ChangeProject(ChangeProject {
+    world.users(UserCommand::ChangeProject(ChangeProject {
         project: project(1),
         editors_share: Some(true),
         editors_download_originals: Some(false),

@@ -41,11 +41,11 @@ pub(crate) fn share(number: u64, items: Vec<ShareItem>) -> Command {
         title: format!("Link {number}"),
         welcome: String::new(),
         items,
-        passphrase: None,
+        password: None,
         ends_at: None,
         comments: true,
         options: Default::default(),
-        verdicts: true,
+        approvals: true,
         downloads: [Download::Proxy].into(),
     })))
 }
@@ -81,7 +81,7 @@ fn reword(number: u64, text: &str) -> Command {
     }))
 }
 
-pub(crate) fn verdict(video: u64, decision: Option<Decision>) -> Command {
+pub(crate) fn approval(video: u64, decision: Option<Decision>) -> Command {
     Command::Review(ReviewCommand::SetApproval(SetApproval {
         video: video_id(video),
         name: "Client".to_owned(),
@@ -197,7 +197,7 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     };
     world.editor(changed(silent)).expect("changed");
     assert!(is_denied(&world.guest(1, 1, reword(1, "again"))));
-    let approve = verdict(1, Some(Decision::Approved));
+    let approve = approval(1, Some(Decision::Approved));
     assert_eq!(world.guest(1, 1, approve.clone()), Ok(Reply::Done));
     world.editor(changed(end)).expect("ended");
     assert!(is_denied(&world.guest(1, 1, approve)));
@@ -205,7 +205,7 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     // The approval outlives the review link.
     let delete = Command::Share(ShareCommand::Delete { share: share_id(1) });
     world.editor(delete).expect("deleted");
-    let approvals = world.catalog.verdicts(video_id(1));
+    let approvals = world.catalog.approvals(video_id(1));
     assert_eq!(approvals[0].link.as_deref(), Some("Link 1"));
 }
 
@@ -249,7 +249,7 @@ fn a_link_shows_what_its_items_are_at_that_moment() {
     let put = |video| Command::Trash(TrashCommand::Put { video });
     world.editor(put(video_id(5))).expect("deleted");
     assert_eq!(world.shows(1), [video_id(1), video_id(3)]);
-    world.people(UserCommand::MoveVideos(MoveVideos {
+    world.users(UserCommand::MoveVideos(MoveVideos {
         videos: vec![video_id(1)],
         to: project(2),
     }));
@@ -261,9 +261,9 @@ fn a_link_shows_what_its_items_are_at_that_moment() {
             ..ChangeProject::default()
         })
     };
-    world.people(closed(true));
+    world.users(closed(true));
     assert_eq!(world.shows(1), []);
-    world.people(closed(false));
+    world.users(closed(false));
     assert_eq!(world.shows(1), [video_id(3)]);
 }
 
@@ -301,16 +301,16 @@ fn links_need_a_permission_and_only_show_their_own_project() {
             ..ChangeProject::default()
         })
     };
-    world.people(rule(false, true));
+    world.users(rule(false, true));
     assert!(is_denied(&world.editor(share(1, vec![video(1)]))));
-    world.people(rule(true, false));
+    world.users(rule(true, false));
     world.editor(share(1, vec![video(1)])).expect("a link");
     let originals = ChangeShare {
         downloads: Some([Download::Original].into()),
         ..change(1)
     };
     assert!(is_denied(&world.editor(changed(originals.clone()))));
-    world.people(rule(true, true));
+    world.users(rule(true, true));
     world.editor(changed(originals)).expect("allowed");
 }
 
@@ -378,7 +378,7 @@ fn versions_are_stacked_taken_apart_and_survive_the_trash() {
     assert_eq!(versions(&world, 4), [4]);
     assert_eq!(versions(&world, 1), [1, 5, 3]);
     // At this format level, moving a version to another project removes it from its stack.
-    world.people(UserCommand::MoveVideos(MoveVideos {
+    world.users(UserCommand::MoveVideos(MoveVideos {
         videos: vec![video_id(1)],
         to: project(2),
     }));
@@ -436,7 +436,7 @@ fn snapshots_keep_links_versions_and_approvals_and_a_restore_revokes_the_links()
     world.editor(share(1, vec![video(1)])).expect("a link");
     world.editor(stacked(3, 1)).expect("stacked");
     world
-        .guest(1, 1, verdict(1, Some(Decision::NeedsChanges)))
+        .guest(1, 1, approval(1, Some(Decision::NeedsChanges)))
         .expect("a verdict");
     let visit = |watched| Visit {
         share: share_id(1),
@@ -476,14 +476,14 @@ fn users_and_guests_have_one_approval_each() {
     let mut world = World::cinema();
     world.editor(share(1, vec![video(1)])).expect("a link");
     for guest in [1, 1, 2] {
-        let approve = verdict(1, Some(Decision::Approved));
+        let approve = approval(1, Some(Decision::Approved));
         world.guest(1, guest, approve).expect("given");
     }
     world
-        .by(2, verdict(1, Some(Decision::NeedsChanges)))
+        .by(2, approval(1, Some(Decision::NeedsChanges)))
         .expect("given");
-    assert!(is_denied(&world.by(1, verdict(1, None))), "a viewer");
-    assert_eq!(world.catalog.verdicts(video_id(1)).len(), 3);
-    world.guest(1, 1, verdict(1, None)).expect("taken back");
-    assert_eq!(world.catalog.verdicts(video_id(1)).len(), 2);
+    assert!(is_denied(&world.by(1, approval(1, None))), "a viewer");
+    assert_eq!(world.catalog.approvals(video_id(1)).len(), 3);
+    world.guest(1, 1, approval(1, None)).expect("taken back");
+    assert_eq!(world.catalog.approvals(video_id(1)).len(), 2);
 }

@@ -4,16 +4,16 @@ use catalog::access::users::{ChangeUser, UserCommand};
 use catalog::library::query::VideoQuery;
 use catalog::review::approval::Reviewer;
 use catalog::review::pending_approval::{RequestApproval, ReviewerFilter};
-use protocol::id::PersonId;
+use protocol::id::UserId;
 use protocol::review_link::ReviewState;
 
 use super::*;
-use crate::users::person;
+use crate::users::user;
 
-fn ask(video: u64, who: PersonId, is_asked: bool) -> Command {
+fn ask(video: u64, who: UserId, is_asked: bool) -> Command {
     Command::Review(ReviewCommand::RequestApproval(RequestApproval {
         video: video_id(video),
-        reviewer: Reviewer::Person(who),
+        reviewer: Reviewer::User(who),
         name: String::new(),
         is_asked,
     }))
@@ -41,10 +41,10 @@ impl World {
 #[test]
 fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
     let mut world = World::cinema();
-    let editor = person(EDITOR + 1);
+    let editor = user(EDITOR + 1);
     let name = world
         .catalog
-        .person(editor)
+        .user(editor)
         .expect("there")
         .shown()
         .to_owned();
@@ -57,7 +57,7 @@ fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
     assert_eq!(world.awaited(1), [(name.clone(), false)]);
     assert_eq!(state(&world, 1), Some(ReviewState::Waiting));
     world
-        .editor(verdict(1, Some(Decision::Approved)))
+        .editor(approval(1, Some(Decision::Approved)))
         .expect("judged");
     assert!(world.awaited(1).is_empty());
     assert_eq!(state(&world, 1), Some(ReviewState::Approved));
@@ -72,7 +72,7 @@ fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
         waits_for: Some(who),
         ..VideoQuery::default()
     };
-    assert_eq!(world.listed(waits_for(ReviewerFilter::Person(editor))), [3]);
+    assert_eq!(world.listed(waits_for(ReviewerFilter::User(editor))), [3]);
     let nobody = ReviewerFilter::Name("nobody".to_owned());
     assert!(world.listed(waits_for(nobody)).is_empty());
     let newest = || VideoQuery {
@@ -122,7 +122,7 @@ fn a_video_waits_for_guests_while_their_link_requests_approval() {
         .expect("a link");
     assert_eq!(world.awaited(1), [("Link 1".to_owned(), true)]);
     world
-        .guest(1, 1, verdict(1, Some(Decision::NeedsChanges)))
+        .guest(1, 1, approval(1, Some(Decision::NeedsChanges)))
         .expect("judged");
     assert!(world.awaited(1).is_empty());
     world.editor(stacked(3, 1)).expect("stacked");
@@ -138,11 +138,11 @@ fn a_video_waits_for_guests_while_their_link_requests_approval() {
 #[test]
 fn a_video_does_not_wait_for_disabled_users() {
     let mut world = World::cinema();
-    let reviewer = person(2);
+    let reviewer = user(2);
     world.editor(ask(1, reviewer, true)).expect("asked");
     assert_eq!(world.awaited(1).len(), 1);
-    world.people(UserCommand::ChangeUser(ChangeUser {
-        person: reviewer,
+    world.users(UserCommand::ChangeUser(ChangeUser {
+        user: reviewer,
         is_disabled: Some(true),
         ..Default::default()
     }));

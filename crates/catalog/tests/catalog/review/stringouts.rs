@@ -156,13 +156,13 @@ fn a_deleted_or_moved_source_is_a_gap_until_it_is_back() {
         })
     };
     trash(&mut world, |video| TrashCommand::Put { video }, 3);
-    world.people(move_to(2));
+    world.users(move_to(2));
     assert_eq!(
         (videos(&world), timeline(&world).frames()),
         (vec![1, 0, 0], 60)
     );
     trash(&mut world, |video| TrashCommand::Restore { video }, 3);
-    world.people(move_to(1));
+    world.users(move_to(1));
     assert_eq!(videos(&world), [1, 3, 4]);
 }
 
@@ -273,7 +273,7 @@ fn a_lock_keeps_a_stringout_in_the_trash() {
     assert!(is_denied(&world.editor(purge.clone())));
     assert_eq!(world.catalog.expired_stringouts(later), [ID]);
     assert_eq!(world.clone().by(EDITOR + 2, purge.clone()), Ok(Reply::Done));
-    world.people(UserCommand::ChangeProject(ChangeProject {
+    world.users(UserCommand::ChangeProject(ChangeProject {
         project: project(1),
         locked_until: Some(at_ms(1 << 33)),
         ..ChangeProject::default()

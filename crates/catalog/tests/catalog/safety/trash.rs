@@ -174,7 +174,7 @@ fn below_format_level_4_a_lock_refuses_deletions_that_would_be_permanent() {
 #[test]
 fn a_project_with_stringouts_is_not_empty() {
     let id = StringoutId::derived(at_ms(0), 1, 1);
-    let remove = people(UserCommand::RemoveProject {
+    let remove = users(UserCommand::RemoveProject {
         project: project(OPEN),
     });
     for mut studio in [FormatLevel::THIRD, FormatLevel::FOURTH].map(at) {
@@ -232,7 +232,7 @@ fn the_audit_log_of_a_video_has_its_upload_its_moves_and_an_automatic_deletion()
         videos: videos.into(),
         to: project(LOCKED),
     });
-    studio.by(MANAGER, people(moved)).unwrap();
+    studio.by(MANAGER, users(moved)).unwrap();
     for video in videos {
         studio.must(None, trash(TrashCommand::Put { video }));
         let expected = [

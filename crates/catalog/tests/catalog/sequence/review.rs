@@ -123,7 +123,7 @@ fn a_changed_frame_withdraws_approvals_but_not_requests_for_changes() {
     }
     shot.write([1040]);
     shot.settle();
-    let left = shot.world.catalog.verdicts(shot.id);
+    let left = shot.world.catalog.approvals(shot.id);
     assert!(left.iter().map(|it| &*it.name).eq(["Ben"]));
 }
 
@@ -143,7 +143,7 @@ fn another_layer_withdraws_approvals_but_another_view_does_not() {
         };
         shot.set(settings).unwrap();
         shot.settle();
-        assert_eq!(shot.world.catalog.verdicts(shot.id).len(), approvals);
+        assert_eq!(shot.world.catalog.approvals(shot.id).len(), approvals);
     }
 }
 

@@ -81,7 +81,7 @@ impl Stringout {
 
 /// Trims each marker to the first item that shows any of its frames, and drops the others.
 fn keep_included_markers(source: &mut Source) {
-    source.verdicts.clear();
+    source.approvals.clear();
     source.markers.retain_mut(|marker| {
         let mut overlaps = source.clips.iter().map(|clip| FrameRange {
             start: marker.frames.start.max(clip.frames.start),

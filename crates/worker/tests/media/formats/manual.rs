@@ -123,7 +123,7 @@ impl CodecTable {
 #[test]
 fn the_manual_lists_the_tested_formats() {
     let (mut video, mut audio) = (CodecTable::default(), CodecTable::default());
-    for file in table::films() {
+    for file in table::test_videos() {
         // The commands of reported files share a prelude that names codecs which they don't use.
         if option(&file.expect, "refused").is_some() || file.name.starts_with("reported-") {
             continue;

@@ -26,7 +26,7 @@ use self::subprocess::{Check, check_all, check_file_in_subprocess, check_in_subp
 /// Checks the videos that are marked `core`, which run in every `make test`.
 #[test]
 fn films_are_rendered_as_ffmpeg_reads_them() {
-    let videos = table::films().into_iter().filter(|video| video.core);
+    let videos = table::test_videos().into_iter().filter(|video| video.core);
     run(videos.collect(), check_in_subprocess);
 }
 
@@ -35,7 +35,7 @@ fn films_are_rendered_as_ffmpeg_reads_them() {
 #[ignore = "takes minutes: make long-test ONLY=formats"]
 fn all_films_are_rendered_as_ffmpeg_reads_them() {
     let only = std::env::var("REELMESH_CASE").unwrap_or_default();
-    let videos = table::films().into_iter();
+    let videos = table::test_videos().into_iter();
     let videos = videos.filter(|video| video.name.contains(&only));
     run(videos.collect(), check_in_subprocess);
 }
@@ -58,7 +58,7 @@ fn check_seed(seed: u64) -> Vec<String> {
     if !seed.is_multiple_of(4) {
         return irregular::check(&mut SplitMix64(seed));
     }
-    let video = random::film(seed);
+    let video = random::test_video(seed);
     let complaints = check_in_subprocess(&video);
     // Thousands of videos would fill the disk, so keep only the failing ones for inspection.
     if complaints.is_empty() {

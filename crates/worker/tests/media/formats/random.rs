@@ -113,7 +113,7 @@ pub(super) const RATES: [(u32, u32); 8] = [
 ];
 
 /// The test video for `seed`.
-pub(super) fn film(seed: u64) -> TestVideo {
+pub(super) fn test_video(seed: u64) -> TestVideo {
     let mut dice = SplitMix64(seed);
     let (ending, encoders, audio, keeps_timecode) = dice.pick(&CONTAINERS);
     let (encoder, has_range) = dice.pick(encoders);

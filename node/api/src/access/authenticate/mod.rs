@@ -80,7 +80,7 @@ impl Identity {
     pub(crate) fn rights(&self, catalog: &Catalog, now: Timestamp) -> Permissions {
         match self.account(catalog, now) {
             Some(account) => catalog.rights(&account),
-            None if self.is_machine || !catalog.has_people() => Permissions::ALL,
+            None if self.is_machine || !catalog.has_users() => Permissions::ALL,
             None => Permissions::NONE,
         }
     }
@@ -107,8 +107,8 @@ pub(crate) async fn authenticate_request(
 ) -> Response {
     let path = request.uri().path();
     let is_api = path.starts_with("/api/v1/");
-    let has_people = gate.catalog.read(Catalog::has_people);
-    let bearer_token = if is_api || gate.is_required || has_people {
+    let has_users = gate.catalog.read(Catalog::has_users);
+    let bearer_token = if is_api || gate.is_required || has_users {
         bearer_token(request.headers())
     } else {
         Ok(None)
@@ -125,7 +125,7 @@ pub(crate) async fn authenticate_request(
     };
     // An upload ticket lets the web UI resume an upload here after its own node has failed.
     let ticket = secret.map_or_else(|| tus::ticket::owner(&gate.catalog, &request), |_| None);
-    let loopback = if has_people {
+    let loopback = if has_users {
         Loopback::Untrusted
     } else {
         gate.loopback
@@ -147,7 +147,7 @@ pub(crate) async fn authenticate_request(
     });
     // Reject users once this node has been out of contact with the cluster for too long, because
     // their permissions may have been revoked.
-    if has_people && local.is_none() && !is_public && gate.out_of_contact.read() > gate.stale_for {
+    if has_users && local.is_none() && !is_public && gate.out_of_contact.read() > gate.stale_for {
         if !is_api && request.extensions().get::<MatchedPath>().is_none() {
             // Serve the web UI without any data, so that it can say why.
             rights = Permissions::NONE;
@@ -155,17 +155,17 @@ pub(crate) async fn authenticate_request(
             return Error::out_of_contact().into_response();
         }
     }
-    if secret.is_some() && owner.is_none() && !signs_in && !(is_public && has_people) {
+    if secret.is_some() && owner.is_none() && !signs_in && !(is_public && has_users) {
         return refuse(&request, Error::token_unknown());
     }
-    let is_required = gate.is_required || has_people;
+    let is_required = gate.is_required || has_users;
     if is_required && owner.is_none() && local.is_none() && !is_public {
         return refuse(&request, Error::token_missing());
     }
     if permission == RouteAccess::Machine && local.is_none() {
         return Error::not_local().into_response();
     }
-    if has_people {
+    if has_users {
         if let Err(error) = gate.permit(permission, &mut request, &rights).await {
             return error.into_response();
         }
@@ -173,7 +173,7 @@ pub(crate) async fn authenticate_request(
             local = Some(Local::of_admin());
         }
     }
-    let by = has_people.then(|| Actor {
+    let by = has_users.then(|| Actor {
         who: owner.map_or_else(
             || Principal::Machine(gate.catalog.node()),
             Principal::Account,
@@ -190,7 +190,7 @@ pub(crate) async fn authenticate_request(
     if let Some(local) = local {
         known.insert(local);
     }
-    let is_restricted = has_people && is_api && !is_public;
+    let is_restricted = has_users && is_api && !is_public;
     let mut response = next.run(request).await;
     if is_restricted {
         keep_private(response.headers_mut());

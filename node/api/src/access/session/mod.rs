@@ -8,7 +8,7 @@ use axum::http::{Extensions, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::Command;
 use catalog::access::caller::{Actor, Caller, Principal};
-use catalog::access::users::{ChangeUser, Person, SetPassword, SignIn as Remember, UserCommand};
+use catalog::access::users::{ChangeUser, SetPassword, SignIn as Remember, User, UserCommand};
 use catalog::notify::NotifyCommand;
 use coordinator::raft::idempotency::side_step;
 use node_auth::password::LENGTH;
@@ -18,7 +18,7 @@ use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::access::users::{Me, MyChange, MyProject, SignIn, SignInEntry, SignedIn};
 use protocol::http::problem::Problem;
-use protocol::id::{BlobHash, PersonId};
+use protocol::id::{BlobHash, UserId};
 use protocol::time::{Span, Timestamp};
 use serde::Deserialize;
 
@@ -69,15 +69,15 @@ pub(crate) async fn sign_in(
     let is_token = token_name.is_some();
     let label = token_name.unwrap_or_else(|| browser(&headers));
     let sign_in = NewSignIn {
-        person: user.id,
+        user: user.id,
         label,
         life,
-        is_by_directory: false,
+        is_sso: false,
         sso_session: None,
     };
     let (secret, valid_until) = create_session(&api, sign_in).await?;
     let answer = axum::Json(SignedIn {
-        person: shown(&user),
+        user: shown(&user),
         token: is_token.then(|| secret.to_string()),
         valid_until,
     });
@@ -107,7 +107,7 @@ async fn check(
     extensions: &Extensions,
     name: &str,
     password: String,
-) -> Result<Person, Error> {
+) -> Result<User, Error> {
     let user = api.catalog.read(|catalog| {
         let user = catalog.user_by_name(name);
         user.filter(|user| !user.is_disabled).cloned()
@@ -129,20 +129,20 @@ async fn check(
 
 /// Parameters of a new session for a browser, an API client or the CLI.
 pub(crate) struct NewSignIn {
-    pub(crate) person: PersonId,
+    pub(crate) user: UserId,
     pub(crate) label: String,
     pub(crate) life: Span,
-    pub(crate) is_by_directory: bool,
+    pub(crate) is_sso: bool,
     pub(crate) sso_session: Option<BlobHash>,
 }
 
 impl NewSignIn {
-    fn browser(person: PersonId, headers: &HeaderMap) -> Self {
+    fn browser(user: UserId, headers: &HeaderMap) -> Self {
         Self {
-            person,
+            user,
             label: browser(headers),
             life: SIGNED_IN_FOR,
-            is_by_directory: false,
+            is_sso: false,
             sso_session: None,
         }
     }
@@ -168,10 +168,10 @@ pub(crate) async fn store(
     let label = sign_in.label.chars().filter(|letter| !letter.is_control());
     let session = Remember {
         credential,
-        person: sign_in.person,
+        user: sign_in.user,
         label: label.take(LABEL_MAX_CHARS).collect(),
         valid_until,
-        is_by_directory: sign_in.is_by_directory,
+        is_sso: sign_in.is_sso,
         sso_session: sign_in
             .sso_session
             .filter(|_| api.catalog.level() >= FormatLevel::THIRD),
@@ -179,7 +179,7 @@ pub(crate) async fn store(
     if offline_sign_in::is_open(api) {
         offline_sign_in::store(api, session).await?;
     } else {
-        let command = Command::People(UserCommand::SignIn(session));
+        let command = Command::Users(UserCommand::SignIn(session));
         let stored = api.catalog.propose(Caller::Node, command).await;
         stored.map_err(|error| Error::from(error).during(Blocked::SignIn))?;
     }
@@ -189,7 +189,7 @@ pub(crate) async fn store(
 /// Revokes the session for the secret whose hash is `credential`.
 async fn revoke(api: &Api, credential: BlobHash) -> Result<(), Error> {
     if !offline_sign_in::end(api, credential).await? {
-        let command = Command::People(UserCommand::SignOut { credential });
+        let command = Command::Users(UserCommand::SignOut { credential });
         api.catalog.propose(Caller::Node, command).await?;
     }
     Ok(())
@@ -281,12 +281,12 @@ pub(crate) fn describe(api: &Api, access: &Access) -> Me {
         });
         let mut projects: Vec<MyProject> = visible.collect();
         projects.sort_by_cached_key(|project| protocol::name::folded(&project.name));
-        let user = rights.person.and_then(|id| catalog.person(id));
+        let user = rights.user.and_then(|id| catalog.user(id));
         Me {
-            has_people: catalog.has_people(),
-            person: user.map(shown),
+            has_users: catalog.has_users(),
+            user: user.map(shown),
             is_admin: rights.is_admin,
-            has_directory: api.oidc.is_some(),
+            has_sso: api.oidc.is_some(),
             mail: user
                 .filter(|user| catalog.has_mail() && node_notify::mail::reaches(&user.name))
                 .map(|user| catalog.mail_choice(user.id)),
@@ -305,7 +305,7 @@ pub(crate) async fn change_me(
     headers: HeaderMap,
     Json(change): Json<MyChange>,
 ) -> Result<Response, Error> {
-    let Some(id) = access.person() else {
+    let Some(id) = access.user() else {
         let detail = "You must be signed in as a user to change account settings.";
         return Err(Error::not_allowed(detail));
     };
@@ -313,7 +313,7 @@ pub(crate) async fn change_me(
     if let Some(password) = &change.password {
         let name = api
             .catalog
-            .read(|catalog| catalog.person(id).map(|one| one.name.clone()));
+            .read(|catalog| catalog.user(id).map(|one| one.name.clone()));
         let old = change.old_password.unwrap_or_default();
         check(&api, &extensions, &name.unwrap_or_default(), old).await?;
         check_length(password)?;
@@ -321,14 +321,14 @@ pub(crate) async fn change_me(
     let mut commands = Vec::new();
     if let Some(full_name) = change.full_name {
         let change = UserCommand::ChangeUser(ChangeUser {
-            person: id,
+            user: id,
             full_name: Some(full_name.trim().to_owned()),
             ..Default::default()
         });
-        commands.push(Command::People(change));
+        commands.push(Command::Users(change));
     }
     let mut mail = change.mail.map(|choice| {
-        let choose = NotifyCommand::ChooseMail { person: id, choice };
+        let choose = NotifyCommand::ChooseMail { user: id, choice };
         Command::Notify(choose)
     });
     if api.catalog.level() >= FormatLevel::FOURTH {
@@ -358,7 +358,7 @@ pub(crate) async fn change_me(
 
 /// Returns the caller for a change that a user makes to their own account. Below format level 3,
 /// only administrators can change accounts, so the caller is the node instead of the user.
-fn as_user(api: &Api, user: PersonId) -> Caller {
+fn as_user(api: &Api, user: UserId) -> Caller {
     if api.catalog.level() < FormatLevel::THIRD {
         return Caller::Node;
     }
@@ -379,18 +379,18 @@ fn check_length(password: &str) -> Result<(), Error> {
 
 async fn password_command(
     api: &Api,
-    person: PersonId,
+    user: UserId,
     password: String,
     invitation: Option<BlobHash>,
 ) -> Result<Command, Error> {
     check_length(&password)?;
     let password = api.passwords.hash(password).await?;
     let set = UserCommand::SetPassword(SetPassword {
-        person,
+        user,
         password,
         invitation,
     });
-    Ok(Command::People(set))
+    Ok(Command::Users(set))
 }
 
 /// List your sessions
@@ -403,7 +403,7 @@ pub(crate) async fn sessions(
 ) -> axum::Json<Page<SignInEntry>> {
     let mut items: Vec<SignInEntry> = api.catalog.read(|catalog| {
         let own = access
-            .person()
+            .user()
             .into_iter()
             .flat_map(|id| catalog.credentials_of(id));
         own.map(|one| SignInEntry {
@@ -433,7 +433,7 @@ pub(crate) async fn end_session(
 ) -> Result<StatusCode, Error> {
     let found = api.catalog.read(|catalog| {
         let mut own = access
-            .person()
+            .user()
             .into_iter()
             .flat_map(|id| catalog.credentials_of(id));
         own.find(|one| one.hash.short() == id).map(|one| one.hash)
@@ -463,7 +463,7 @@ pub(crate) async fn invitation_page(
     invitation(&api, &user, &link.code, "").into_response()
 }
 
-fn invitation(api: &Api, user: &Person, code: &str, message: &str) -> Html<String> {
+fn invitation(api: &Api, user: &User, code: &str, message: &str) -> Html<String> {
     let company = if api.oidc.is_some() { "" } else { "hidden" };
     let page = include_str!("invitation.html");
     let page = page
@@ -524,7 +524,7 @@ pub(crate) async fn choose_password(
 async fn choose(
     api: &Api,
     headers: &HeaderMap,
-    user: &Person,
+    user: &User,
     chosen: PasswordForm,
 ) -> Result<Response, Error> {
     chosen.check()?;
@@ -538,7 +538,7 @@ async fn choose(
     Ok(response)
 }
 
-fn invited(api: &Api, code: &str) -> Option<Person> {
+fn invited(api: &Api, code: &str) -> Option<User> {
     let hash = code.parse::<Secret>().ok()?.hash();
     let now = api.catalog.now();
     api.catalog

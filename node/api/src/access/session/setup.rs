@@ -9,7 +9,7 @@ use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::{CreateUser, Invitation, UserCommand, account_of};
 use catalog::{Catalog, Command};
 use protocol::api_token::Secret;
-use protocol::id::{BlobHash, PersonId, ProjectId};
+use protocol::id::{BlobHash, ProjectId, UserId};
 use protocol::time::Span;
 use serde::Deserialize;
 
@@ -40,7 +40,7 @@ pub(crate) struct SetupForm {
 }
 
 pub(crate) async fn page(State(api): State<Api>, Query(link): Query<InvitationQuery>) -> Response {
-    if api.catalog.read(Catalog::has_people) {
+    if api.catalog.read(Catalog::has_users) {
         return invitation_page(State(api), Query(link)).await;
     }
     match verified(&link.code) {
@@ -54,7 +54,7 @@ pub(crate) async fn submit(
     headers: HeaderMap,
     Form(entered): Form<SetupForm>,
 ) -> Response {
-    if !api.catalog.read(Catalog::has_people) {
+    if !api.catalog.read(Catalog::has_users) {
         let code = &entered.password.code;
         let Some(hash) = verified(code) else {
             return outdated();
@@ -75,10 +75,10 @@ pub(crate) async fn submit(
 /// Creates the administrator, with the link as their invitation.
 async fn create(api: &Api, hash: BlobHash, entered: &SetupForm) -> Result<(), Error> {
     entered.password.check()?;
-    let person = PersonId::from_uuid(uuid::Uuid::now_v7());
+    let user = UserId::from_uuid(uuid::Uuid::now_v7());
     let valid_until = api.catalog.now() + RETRY_FOR;
-    let create = Command::People(UserCommand::CreateUser(CreateUser {
-        person,
+    let create = Command::Users(UserCommand::CreateUser(CreateUser {
+        user,
         name: entered.name.trim().to_owned(),
         full_name: entered.full_name.trim().to_owned(),
         is_admin: true,
@@ -87,7 +87,7 @@ async fn create(api: &Api, hash: BlobHash, entered: &SetupForm) -> Result<(), Er
     // An account that doesn't exist has permissions only while the cluster has no users. So `apply`
     // refuses this if another request was first, or if this node's replica is behind.
     let caller = Caller::Client(Actor {
-        who: Principal::Account(account_of(person)),
+        who: Principal::Account(account_of(user)),
         project: ProjectId::LIBRARY,
     });
     api.catalog.propose(caller, create).await?;

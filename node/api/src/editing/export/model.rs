@@ -168,7 +168,7 @@ pub(crate) fn exported(
         recording: recording(catalog, folder, id),
         clips,
         markers: markers(catalog, id),
-        verdicts: verdicts(catalog, id),
+        approvals: approvals(catalog, id),
     };
     Ok(Exported {
         video: id,
@@ -325,21 +325,21 @@ fn replies(catalog: &Catalog, marker: MarkerId) -> impl Iterator<Item = String> 
     })
 }
 
-fn verdicts(catalog: &Catalog, id: VideoId) -> Vec<Approval> {
-    let verdicts = catalog.verdicts(id).into_iter();
-    let verdicts = verdicts.map(|verdict| Approval {
-        name: verdict.name.clone(),
-        is_approved: verdict.decision == Decision::Approved,
+fn approvals(catalog: &Catalog, id: VideoId) -> Vec<Approval> {
+    let approvals = catalog.approvals(id).into_iter();
+    let approvals = approvals.map(|approval| Approval {
+        name: approval.name.clone(),
+        is_approved: approval.decision == Decision::Approved,
     });
-    verdicts.collect()
+    approvals.collect()
 }
 
 /// The exported comments and approvals of a video, so that they are recognised when an NLE's
 /// markers are imported again.
 pub(crate) fn known(catalog: &Catalog, id: VideoId) -> KnownComments {
     let mut known = KnownComments::default();
-    for verdict in verdicts(catalog, id) {
-        known.add_approval(&verdict);
+    for approval in approvals(catalog, id) {
+        known.add_approval(&approval);
     }
     for marker in catalog.markers_of_video(id) {
         let replies: Vec<String> = replies(catalog, marker.id).collect();

@@ -86,6 +86,6 @@ pub(super) fn exported(
     list.markers = markers.collect::<Result<_, _>>()?;
     list.markers.sort_by_key(|marker| marker.frames.start);
     list.markers.dedup();
-    list.verdicts.clear();
+    list.approvals.clear();
     Ok(exported)
 }

@@ -6,7 +6,7 @@ use axum::response::{Html, IntoResponse, Response};
 use catalog::Command;
 use catalog::notify::NotifyCommand;
 use node_notify::unsubscribe;
-use protocol::id::PersonId;
+use protocol::id::UserId;
 use protocol::role::MailChoice;
 use serde::Deserialize;
 
@@ -23,7 +23,7 @@ pub(crate) struct UnsubscribeQuery {
 
 /// Shows a confirmation page, because email clients prefetch links.
 pub(crate) async fn ask(State(api): State<Api>, Query(link): Query<UnsubscribeQuery>) -> Response {
-    let Some(name) = person(&api, &link.code).map(|(_, name)| name) else {
+    let Some(name) = user(&api, &link.code).map(|(_, name)| name) else {
         return unknown();
     };
     let text = format!(
@@ -39,11 +39,11 @@ pub(crate) async fn stop(
     State(api): State<Api>,
     Query(link): Query<UnsubscribeQuery>,
 ) -> Result<Response, Error> {
-    let Some((person, _)) = person(&api, &link.code) else {
+    let Some((user, _)) = user(&api, &link.code) else {
         return Ok(unknown());
     };
     let choice = MailChoice::Never;
-    let choose = NotifyCommand::ChooseMail { person, choice };
+    let choose = NotifyCommand::ChooseMail { user, choice };
     api.catalog
         .propose(
             catalog::access::caller::Caller::Node,
@@ -54,10 +54,10 @@ pub(crate) async fn stop(
     Ok(page("You have been unsubscribed", text).into_response())
 }
 
-fn person(api: &Api, code: &str) -> Option<(PersonId, String)> {
+fn user(api: &Api, code: &str) -> Option<(UserId, String)> {
     api.catalog.read(|catalog| {
-        let id = unsubscribe::person(catalog, code)?;
-        Some((id, catalog.person(id)?.name.clone()))
+        let id = unsubscribe::user(catalog, code)?;
+        Some((id, catalog.user(id)?.name.clone()))
     })
 }
 

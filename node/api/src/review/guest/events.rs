@@ -51,7 +51,7 @@ pub(super) async fn follow(State(api): State<Api>, guest: Guest) -> Response {
             changes.borrow_and_update();
             let now = api.catalog.now();
             let share = api.catalog.read(|catalog| catalog.open_share(guest.share.id, now).cloned());
-            let Some(share) = share.filter(|share| share.passphrase == guest.share.passphrase) else {
+            let Some(share) = share.filter(|share| share.password == guest.share.password) else {
                 yield Ok(Frame::default().event("ended").data("{}"));
                 break;
             };

@@ -15,10 +15,10 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use catalog::Command;
 use catalog::access::caller::{Actor, Caller, Principal};
-use catalog::review::review_link::{PassphraseHash, Share, ShareSecret};
+use catalog::review::review_link::{LinkPasswordHash, Share, ShareSecret};
 use node_base::authority;
 use protocol::http::problem::Problem;
-use protocol::http::review::review_link::Passphrase;
+use protocol::http::review::review_link::LinkPassword;
 use protocol::id::{BlobHash, GuestId, ShareId, VideoId};
 use subtle::ConstantTimeEq as _;
 use uuid::Uuid;
@@ -88,12 +88,12 @@ impl Browser {
 
     /// Computes the proof that is stored in the cookie once the password has been entered. Changing
     /// the link's password invalidates it.
-    fn proof_of(&self, PassphraseHash(hash): &PassphraseHash) -> String {
+    fn proof_of(&self, LinkPasswordHash(hash): &LinkPasswordHash) -> String {
         let proof = BlobHash::of(format!("reelmesh passphrase {} {hash}", self.secret).as_bytes());
         digits(&proof.as_bytes()[..DIGITS / 2])
     }
 
-    fn is_unlocked(&self, hash: &PassphraseHash) -> bool {
+    fn is_unlocked(&self, hash: &LinkPasswordHash) -> bool {
         let expected = self.proof_of(hash);
         bool::from(expected.as_bytes().ct_eq(self.proof.as_bytes()))
     }
@@ -157,10 +157,10 @@ impl FromRequestParts<Api> for Guest {
         let share = find(api, named.get("link").map_or("", String::as_str))?;
         let browser = parts.extensions.get::<Browser>().cloned();
         let browser = browser.unwrap_or_default();
-        if let Some(hash) = &share.passphrase
+        if let Some(hash) = &share.password
             && !browser.is_unlocked(hash)
         {
-            return Err(Error::passphrase_needed());
+            return Err(Error::link_password_needed());
         }
         Ok(Self {
             path: path(&share),
@@ -248,7 +248,7 @@ pub(super) async fn remember(mut request: Request, next: Next) -> Response {
 
 /// Unlock a review link with its password
 #[utoipa::path(post, path = "/r/{link}/passphrase", tag = "guests",
-    params(("link" = String, Path)), request_body = Passphrase,
+    params(("link" = String, Path)), request_body = LinkPassword,
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 429, body = Problem)))]
 pub(super) async fn unlock(
     State(api): State<Api>,
@@ -256,30 +256,30 @@ pub(super) async fn unlock(
     Extension(browser): Extension<Browser>,
     headers: HeaderMap,
     extensions: Extensions,
-    Json(Passphrase { passphrase }): Json<Passphrase>,
+    Json(LinkPassword { password }): Json<LinkPassword>,
 ) -> Result<Response, Error> {
     let share = find(&api, &link)?;
     let mut response = StatusCode::NO_CONTENT.into_response();
-    let Some(hash) = &share.passphrase else {
+    let Some(hash) = &share.password else {
         return Ok(response);
     };
     let address = match extensions.get::<Peer>() {
         Some(Peer::Network(address)) => address.ip().to_canonical().to_string(),
         Some(Peer::Socket) | None => String::new(),
     };
-    let PassphraseHash(stored) = hash;
+    let LinkPasswordHash(stored) = hash;
     let name = format!("link {}", share.id);
     let is_right = api
         .passwords
         .verify(
             &name,
             &address,
-            passphrase.trim().to_owned(),
+            password.trim().to_owned(),
             Some(stored.clone()),
         )
         .await?;
     if !is_right {
-        return Err(Error::passphrase_wrong());
+        return Err(Error::link_password_wrong());
     }
     let proof = browser.proof_of(hash);
     let browser = Browser { proof, ..browser };
@@ -325,7 +325,7 @@ mod tests {
             secret: "a".repeat(DIGITS),
             proof: String::new(),
         };
-        let [old, new] = ["$old", "$new"].map(|hash| PassphraseHash(hash.to_owned()));
+        let [old, new] = ["$old", "$new"].map(|hash| LinkPasswordHash(hash.to_owned()));
         assert!(!browser.is_unlocked(&old));
         let proof = browser.proof_of(&old);
         let shown = Browser { proof, ..browser };

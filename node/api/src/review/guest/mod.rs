@@ -27,7 +27,7 @@ use catalog::review::approval::SetApproval;
 use catalog::review::review_link::{Lead, ShareCommand};
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{
-    self as body, NewVerdict, Progress, Review, ReviewVerdict,
+    self as body, NewApproval, Progress, Review, ReviewApproval,
 };
 use protocol::id::VideoId;
 
@@ -93,13 +93,13 @@ async fn review(State(api): State<Api>, guest: Guest) -> Result<axum::Json<Revie
 
 /// Approve a video, request changes, or withdraw the decision
 #[utoipa::path(put, path = "/r/{link}/videos/{video}/verdict", tag = "guests",
-    params(("link" = String, Path), ("video" = VideoId, Path)), request_body = NewVerdict,
-    responses((status = 200, body = Vec<ReviewVerdict>), (status = 403, body = Problem), (status = 404, body = Problem)))]
+    params(("link" = String, Path), ("video" = VideoId, Path)), request_body = NewApproval,
+    responses((status = 200, body = Vec<ReviewApproval>), (status = 403, body = Problem), (status = 404, body = Problem)))]
 async fn decide(
     State(api): State<Api>,
     guest: Guest,
-    Json(new): Json<NewVerdict>,
-) -> Result<axum::Json<Vec<ReviewVerdict>>, Error> {
+    Json(new): Json<NewApproval>,
+) -> Result<axum::Json<Vec<ReviewApproval>>, Error> {
     let video = match guest.timeline(&api) {
         Some(shown) => timeline::approved_video(&shown).ok_or_else(|| {
             Error::not_allowed("A string-out can't be approved. Leave a comment instead.")
@@ -115,7 +115,7 @@ async fn decide(
     guest.propose(&api, set).await?;
     let approvals = api
         .catalog
-        .read(|catalog| view::verdicts(catalog, &guest, video));
+        .read(|catalog| view::approvals(catalog, &guest, video));
     Ok(axum::Json(approvals))
 }
 

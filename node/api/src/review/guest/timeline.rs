@@ -93,7 +93,7 @@ pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> bo
         start_frame: item.record.start,
         duration_frames: item.record.len(),
     });
-    let approvals = approved_video(timeline).map(|video| view::verdicts(catalog, guest, video));
+    let approvals = approved_video(timeline).map(|video| view::approvals(catalog, guest, video));
     body::ReviewVideo {
         id,
         filename: timeline.name.clone(),
@@ -117,7 +117,7 @@ pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> bo
         version: 1,
         versions: 1,
         notes: comments,
-        verdicts: approvals.unwrap_or_default(),
+        approvals: approvals.unwrap_or_default(),
         files: Vec::new(),
         mp4_url: (key.is_some() && guest.can_download(timeline.id)).then(|| guest.mp4_url(id)),
         timeline: Some(body::ReviewTimeline {

@@ -41,12 +41,12 @@ pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
         let timelines = catalog.shared_timelines(share).into_iter();
         let timelines = timelines.filter_map(|id| catalog.timeline(id));
         let timelines = timelines.map(|it| timeline::video(catalog, guest, &it));
-        let sender = share.created_by.and_then(|id| catalog.person(id));
+        let sender = share.created_by.and_then(|id| catalog.user(id));
         body::Review {
             title: share.title.clone(),
             welcome: share.welcome.clone(),
             comments: share.comments,
-            verdicts: share.verdicts,
+            approvals: share.approvals,
             download: share.downloads.iter().copied().collect(),
             ends_at: share.ends_at,
             name: visit.map_or_else(String::new, |visit| visit.name.clone()),
@@ -144,7 +144,7 @@ fn video(
         version: version.map_or(1, |version| version as u64 + 1),
         versions: versions.len() as u64,
         notes: notes.map(|marker| note(catalog, guest, marker)).collect(),
-        verdicts: verdicts(catalog, guest, id),
+        approvals: approvals(catalog, guest, id),
         files: files(catalog, guest, video, clip.map(|clip| clip.id)),
         mp4_url: offers_mp4.then(|| guest.mp4_url(id)),
         timeline: None,
@@ -209,14 +209,14 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
     }
 }
 
-pub(super) fn verdicts(
+pub(super) fn approvals(
     catalog: &Catalog,
     guest: &Guest,
     video: VideoId,
-) -> Vec<body::ReviewVerdict> {
-    let verdicts = catalog.verdicts(video).into_iter();
-    verdicts
-        .map(|approval| body::ReviewVerdict {
+) -> Vec<body::ReviewApproval> {
+    let approvals = catalog.approvals(video).into_iter();
+    approvals
+        .map(|approval| body::ReviewApproval {
             name: public_name(
                 &approval.name,
                 matches!(approval.reviewer, Reviewer::Guest(_)),
@@ -239,7 +239,7 @@ fn public_name(name: &str, is_guest: bool) -> String {
 fn public_text(catalog: &Catalog, text: &str) -> String {
     let mut text = text.to_owned();
     if text.matches('@').count() > 1 {
-        for user in catalog.people().filter(|user| user.name.contains('@')) {
+        for user in catalog.users().filter(|user| user.name.contains('@')) {
             let mention = format!("@{}", user.name);
             if text.contains(&mention) {
                 text = text.replace(&mention, &format!("@{}", public_name(&user.name, false)));

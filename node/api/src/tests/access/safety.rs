@@ -3,7 +3,7 @@
 use catalog::access::users::{ChangeUser, UserCommand};
 use serde_json::{Value, json};
 
-use super::users::{film, person, secret};
+use super::users::{secret, test_project, user};
 use crate::tests::*;
 
 impl Node {
@@ -22,10 +22,15 @@ impl Node {
         )
     }
 
-    async fn set_film(&self, role: &str, change: Value) -> u16 {
-        self.exchange(role, "PATCH", &format!("/projects/{}", film()), change)
-            .await
-            .0
+    async fn set_project(&self, role: &str, change: Value) -> u16 {
+        self.exchange(
+            role,
+            "PATCH",
+            &format!("/projects/{}", test_project()),
+            change,
+        )
+        .await
+        .0
     }
 }
 
@@ -33,7 +38,7 @@ impl Node {
 async fn a_link_with_originals_is_of_no_use_to_an_editor_who_cannot_download_them() {
     let (node, video) = Node::studio().await;
     assert_eq!(
-        node.set_film("manager", json!({ "editors_download_originals": false }))
+        node.set_project("manager", json!({ "editors_download_originals": false }))
             .await,
         200
     );
@@ -67,7 +72,8 @@ async fn only_administrators_learn_how_many_projects_are_hidden_from_them() {
     };
     assert_eq!(hidden("admin").await, (200, json!({ "count": 0 })));
     assert_eq!(
-        node.set_film("admin", json!({ "is_sealed": true })).await,
+        node.set_project("admin", json!({ "is_sealed": true }))
+            .await,
         200
     );
     assert_eq!(hidden("admin").await, (200, json!({ "count": 1 })));
@@ -78,8 +84,8 @@ async fn only_administrators_learn_how_many_projects_are_hidden_from_them() {
 async fn guests_see_no_email_address() {
     let (node, video) = Node::studio().await;
     let name = Some("eve@studio.example".to_owned());
-    node.people(UserCommand::ChangeUser(ChangeUser {
-        person: person("editor"),
+    node.users(UserCommand::ChangeUser(ChangeUser {
+        user: user("editor"),
         name,
         ..Default::default()
     }))
@@ -150,7 +156,8 @@ async fn a_download_in_ranges_has_one_entry_and_total_counts_only_visible_entrie
 async fn a_closed_project_can_be_reopened_and_hides_no_rule_for_all_projects() {
     let (node, _) = Node::studio().await;
     assert_eq!(
-        node.set_film("manager", json!({ "is_closed": true })).await,
+        node.set_project("manager", json!({ "is_closed": true }))
+            .await,
         200
     );
     assert_eq!(
@@ -166,16 +173,18 @@ async fn a_closed_project_can_be_reopened_and_hides_no_rule_for_all_projects() {
     let (_, log) = node.exchange("admin", "GET", "/trail", Value::Null).await;
     assert_eq!(log["items"][0]["text"], "admin created the proxy rule All");
     assert_eq!(
-        node.set_film("manager", json!({ "is_closed": false }))
+        node.set_project("manager", json!({ "is_closed": false }))
             .await,
         200
     );
     assert_eq!(
-        node.set_film("admin", json!({ "is_sealed": true })).await,
+        node.set_project("admin", json!({ "is_sealed": true }))
+            .await,
         200
     );
     assert_eq!(
-        node.set_film("admin", json!({ "is_sealed": false })).await,
+        node.set_project("admin", json!({ "is_sealed": false }))
+            .await,
         404
     );
 }

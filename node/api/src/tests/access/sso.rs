@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use axum::routing::{get, post};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use catalog::access::users::{ChangeUser, Group, Person, SignIn, UserCommand};
+use catalog::access::users::{ChangeUser, Group, SignIn, User, UserCommand};
 use node_auth::oidc::Provider;
 use node_base::config::Oidc;
 use protocol::id::{BlobHash, GroupId};
@@ -14,7 +14,7 @@ use protocol::time::{Span, Timestamp};
 use ring::signature::{Ed25519KeyPair, KeyPair as _};
 use serde_json::{Value, json};
 
-use super::users::person;
+use super::users::user;
 use crate::tests::*;
 
 fn signing_key() -> Ed25519KeyPair {
@@ -101,10 +101,10 @@ impl Fixture {
         let group = Group {
             id: GroupId::derived(Timestamp::from_millis(1), 1, 3),
             name: "Post".to_owned(),
-            directory_name: Some("post".to_owned()),
+            sso_name: Some("post".to_owned()),
             ..Default::default()
         };
-        fixture.node.people(UserCommand::PutGroup { group }).await;
+        fixture.node.users(UserCommand::PutGroup { group }).await;
         fixture
             .sign_in(json!({ "groups": ["post", "it"] }))
             .await
@@ -160,7 +160,7 @@ impl Fixture {
         Err(String::from_utf8_lossy(&response.body).into_owned())
     }
 
-    fn user(&self) -> Option<Person> {
+    fn user(&self) -> Option<User> {
         let find = |catalog: &Catalog| catalog.user_by_name("ida@studio.example").cloned();
         self.node.catalog.read(find)
     }
@@ -218,20 +218,20 @@ async fn a_missing_claim_revokes_groups_when_all_users_are_allowed() {
 async fn the_last_administrator_keeps_the_role_and_password_sessions() {
     let fixture = Fixture::with_admin(&["post"]).await;
     let demote = ChangeUser {
-        person: person("admin"),
+        user: user("admin"),
         is_admin: Some(false),
         ..Default::default()
     };
-    fixture.node.people(UserCommand::ChangeUser(demote)).await;
+    fixture.node.users(UserCommand::ChangeUser(demote)).await;
     let credential = BlobHash::of(b"password session");
     let session = SignIn {
         credential,
-        person: fixture.user().unwrap().id,
+        user: fixture.user().unwrap().id,
         label: "browser".to_owned(),
         valid_until: fixture.node.catalog.now() + Span::from_secs(3600),
         ..Default::default()
     };
-    fixture.node.people(UserCommand::SignIn(session)).await;
+    fixture.node.users(UserCommand::SignIn(session)).await;
     fixture.sign_in(json!({})).await.unwrap_err();
     assert_eq!(fixture.access(), (true, 0, 1));
     assert!(

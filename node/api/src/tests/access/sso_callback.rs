@@ -6,10 +6,10 @@ use catalog::access::users::{Identity, SignIn, SsoSignIn, UserCommand};
 use node_auth::oidc::{Account, Flow, Groups, Provider};
 use node_base::config::{Oidc, PublicUrl};
 use protocol::api_token::Secret;
-use protocol::id::PersonId;
+use protocol::id::UserId;
 use protocol::time::{Span, Timestamp};
 
-use super::users::{person, secret};
+use super::users::{secret, user};
 use crate::Pages;
 use crate::access::permissions::Access;
 use crate::access::sso::enter;
@@ -188,11 +188,11 @@ async fn an_identity_is_linked_only_to_the_signed_in_user() {
             .map(|_| ())
             .map_err(|error| error.detail().to_owned())
     };
-    let people = || node.catalog.read(|catalog| catalog.people().count());
-    let before = people();
+    let users = || node.catalog.read(|catalog| catalog.users().count());
+    let before = users();
     let refused = connect(None, "ana").await.unwrap_err();
     assert!(refused.contains("session has expired"), "{refused}");
-    assert_eq!(people(), before, "nobody gets a second account");
+    assert_eq!(users(), before, "nobody gets a second account");
     connect(Some("viewer"), "ana").await.unwrap();
     connect(Some("viewer"), "ana").await.unwrap();
     let refused = connect(Some("editor"), "ana").await.unwrap_err();
@@ -211,11 +211,11 @@ async fn a_cli_token_ends_with_its_sso_session() {
         issuer: "https://login.example".to_owned(),
         subject: "ida".to_owned(),
     };
-    node.people(UserCommand::SsoSignIn(SsoSignIn {
+    node.users(UserCommand::SsoSignIn(SsoSignIn {
         identity: identity.clone(),
         join: None,
         invitation: None,
-        new: PersonId::derived(Timestamp::from_millis(1), 99, 1),
+        new: UserId::derived(Timestamp::from_millis(1), 99, 1),
         name: "ida".to_owned(),
         full_name: String::new(),
         groups: Some(BTreeSet::new()),
@@ -224,12 +224,12 @@ async fn a_cli_token_ends_with_its_sso_session() {
     .await;
     let (browser, terminal) = (Secret::from_bytes([88; 32]), Secret::from_bytes([89; 32]));
     let valid_until = node.catalog.now() + Span::from_secs(3600);
-    node.people(UserCommand::SignIn(SignIn {
+    node.users(UserCommand::SignIn(SignIn {
         credential: browser.hash(),
-        person: PersonId::derived(Timestamp::from_millis(1), 99, 1),
+        user: UserId::derived(Timestamp::from_millis(1), 99, 1),
         label: "browser".to_owned(),
         valid_until,
-        is_by_directory: true,
+        is_sso: true,
         ..Default::default()
     }))
     .await;
@@ -244,15 +244,15 @@ async fn a_cli_token_ends_with_its_sso_session() {
         node.catalog.read(read)
     };
     let signed_in = credential().unwrap();
-    assert!(signed_in.is_by_directory);
+    assert!(signed_in.is_sso);
     assert!(signed_in.valid_until <= valid_until);
-    node.people(UserCommand::SsoSignOut { identity }).await;
+    node.users(UserCommand::SsoSignOut { identity }).await;
     assert_eq!(credential(), None);
     // A token authorised from a password session lasts longer.
     let token = format!("Bearer {}", secret("viewer"));
     let form = [FORM, ("authorization", token.as_str())];
     node.call(Method::POST, "/terminal", &form, &body).await;
     let signed_in = credential().unwrap();
-    assert_eq!(signed_in.person, person("viewer"));
-    assert!(!signed_in.is_by_directory && signed_in.valid_until > valid_until);
+    assert_eq!(signed_in.user, user("viewer"));
+    assert!(!signed_in.is_sso && signed_in.valid_until > valid_until);
 }

@@ -13,7 +13,7 @@ use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use serde_json::{Value, json};
 
-use super::users::person;
+use super::users::user;
 use crate::route::{Declaration, RouteAccess};
 use crate::routes;
 use crate::tests::*;
@@ -43,13 +43,10 @@ impl Walk {
         let (node, _) = Node::studio().await;
         let project = ProjectId::derived(Timestamp::from_millis(1), 2, 2);
         let name = "Sealed".to_owned();
-        node.people(UserCommand::CreateProject(CreateProject { project, name }))
+        node.users(UserCommand::CreateProject(CreateProject { project, name }))
             .await;
-        let (member, level) = (
-            Member::Person(person("manager")),
-            Some(AccessLevel::Manager),
-        );
-        node.people(UserCommand::SetMember(SetMember {
+        let (member, level) = (Member::User(user("manager")), Some(AccessLevel::Manager));
+        node.users(UserCommand::SetMember(SetMember {
             project,
             member,
             level,
@@ -60,16 +57,16 @@ impl Walk {
             is_sealed: Some(true),
             ..ChangeProject::default()
         };
-        node.people(UserCommand::ChangeProject(sealed)).await;
+        node.users(UserCommand::ChangeProject(sealed)).await;
         for number in 2..8_u8 {
             let name = format!("video{number}x.mov");
             let (video, _) = fixture::probed(&node.catalog, number.into(), &name, &[number]).await;
             let to = if number % 2 == 0 {
                 project
             } else {
-                access::users::film()
+                access::users::test_project()
             };
-            node.people(UserCommand::MoveVideos(MoveVideos {
+            node.users(UserCommand::MoveVideos(MoveVideos {
                 videos: vec![video],
                 to,
             }))
@@ -115,7 +112,7 @@ impl Walk {
                 () if has(&["shares"]) => all(c.shares().map(|one| one.id)),
                 () if has(&["job"]) => all(c.jobs().map(|one| one.id)),
                 () if has(&["cards"]) => all(c.cards().map(|one| one.id)),
-                () if has(&["member", "person"]) => all(c.people().map(|one| one.id)),
+                () if has(&["member", "person"]) => all(c.users().map(|one| one.id)),
                 () => return None,
             })
         })?;
@@ -238,7 +235,7 @@ impl Walk {
         );
 
         assert!(![410, 500].contains(&answer.status.as_u16()), "{step}");
-        let rights = before.rights(&account_of(person(role)));
+        let rights = before.rights(&account_of(user(role)));
         for (name, homes) in &self.homes {
             let is_known = homes
                 .iter()

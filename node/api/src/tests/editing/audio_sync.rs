@@ -43,7 +43,7 @@ async fn a_video_plays_with_a_manually_synced_recording() {
     let pair: SyncedSound = chosen.json();
     assert_eq!(
         (pair.found_by, pair.is_used, pair.is_doubtful),
-        (FoundBy::Person, true, false)
+        (FoundBy::User, true, false)
     );
 
     let master = url().await;

@@ -4,7 +4,7 @@ use protocol::http::Page;
 use protocol::http::editing::proxy_rule::{ProxyRule, ProxyRuleEstimate};
 use protocol::http::review::Bin;
 
-use crate::tests::access::users::film;
+use crate::tests::access::users::test_project;
 use crate::tests::*;
 
 const RULES: &str = "/api/v1/rules";
@@ -15,7 +15,7 @@ async fn editors_make_rules_for_their_projects_and_administrators_for_all() {
     let of = |project: &str, filter: &str| {
         format!(r#"{{"name":"Dailies","project":{project},"filter":{filter},"past":true}}"#)
     };
-    let project = format!(r#""{}""#, film());
+    let project = format!(r#""{}""#, test_project());
     let mine = of(&project, r#"{"q":"reel"}"#);
     let all = of("null", "{}");
     for (role, body, status, code) in [
@@ -62,7 +62,7 @@ async fn editors_make_rules_for_their_projects_and_administrators_for_all() {
 #[tokio::test]
 async fn a_rule_whose_bin_is_gone_says_so_and_can_be_turned_off() {
     let (node, _) = Node::studio().await;
-    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, film());
+    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, test_project());
     let bin: Bin = node.by("editor", "POST", "/api/v1/bins", &bin).await.json();
     let rule = r#"{"name":"Dailies","filter":{"bin":"night"}}"#;
     let rule: ProxyRule = node.by("admin", "POST", RULES, rule).await.json();

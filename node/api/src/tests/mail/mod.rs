@@ -11,7 +11,7 @@ use protocol::role::MailChoice;
 use protocol::time::{Span, Timestamp};
 use server::{MailServer, PASSWORD, ReceivedMail, USER};
 
-use super::access::users::{film, person};
+use super::access::users::{test_project, user};
 use super::*;
 
 /// When the first emails are due. The test clock is frozen.
@@ -41,8 +41,8 @@ impl Studio {
     async fn new() -> Self {
         let (mut node, video) = Node::studio().await;
         for (role, name) in [("viewer", "Ana Sá"), ("reviewer", "Ben"), ("manager", "Mo")] {
-            node.people(UserCommand::ChangeUser(ChangeUser {
-                person: person(role),
+            node.users(UserCommand::ChangeUser(ChangeUser {
+                user: user(role),
                 name: Some(format!("{role}@studio.example")),
                 full_name: Some(name.to_owned()),
                 ..Default::default()
@@ -104,9 +104,9 @@ async fn permissions_are_checked_when_an_email_is_sent() {
     studio.comment("reviewer", "@Ana Sá @Mo").await;
     studio
         .node
-        .people(UserCommand::SetMember(SetMember {
-            project: film(),
-            member: Member::Person(person("viewer")),
+        .users(UserCommand::SetMember(SetMember {
+            project: test_project(),
+            member: Member::User(user("viewer")),
             level: None,
         }))
         .await;
@@ -250,7 +250,7 @@ async fn invitations_are_sent_to_names_that_are_addresses() {
 async fn a_video_lists_the_users_who_can_view_it() {
     let studio = Studio::new().await;
     let path = format!("/api/v1/videos/{}/people", studio.video);
-    let page: protocol::http::Page<protocol::http::access::users::Person> =
+    let page: protocol::http::Page<protocol::http::access::users::User> =
         studio.node.by("viewer", "GET", &path, "").await.json();
     let names: Vec<&str> = page.items.iter().map(|one| one.name.as_str()).collect();
     let expected = [

@@ -125,15 +125,15 @@ async fn review_routes_need_the_password_and_an_active_link() {
         }))
         .await;
     assert_eq!(share.title, "Reel é.mov");
-    assert!(share.has_passphrase && share.is_open);
+    assert!(share.has_password && share.is_open);
     let guest = Browser::new(&node, &share);
     let none = "01a20fe8-28c5-7254-b34b-0c5202948d8f";
     check_all(&guest, &guest_requests(video, none, none), 401).await;
     let page = guest.get("").await;
     let text = String::from_utf8_lossy(&page.body).into_owned();
     assert!(!text.contains("Reel é"), "the page tells nothing before");
-    let unlock = async |passphrase: &str| {
-        let body = serde_json::json!({ "passphrase": passphrase });
+    let unlock = async |password: &str| {
+        let body = serde_json::json!({ "passphrase": password });
         guest.ask(Method::POST, "/passphrase", &body).await
     };
     unlock("open barley")
@@ -271,10 +271,10 @@ async fn guest_comments_reach_the_team_and_only_the_author_can_edit_them() {
     ben.ask(Method::POST, &notes, &unnamed)
         .await
         .check_problem(422, "name_missing");
-    let verdict = serde_json::json!({ "decision": "needs_changes", "name": "Ana" });
+    let approval = serde_json::json!({ "decision": "needs_changes", "name": "Ana" });
     let path = format!("/videos/{video}/verdict");
     assert_eq!(
-        ana.ask(Method::PUT, &path, &verdict).await.status,
+        ana.ask(Method::PUT, &path, &approval).await.status,
         StatusCode::OK
     );
 
@@ -293,7 +293,7 @@ async fn guest_comments_reach_the_team_and_only_the_author_can_edit_them() {
         .by("viewer", "GET", &format!("/api/v1/videos/{video}"), "")
         .await
         .json();
-    assert_eq!(shown.verdicts[0].link.as_deref(), Some("Cut 3"));
+    assert_eq!(shown.approvals[0].link.as_deref(), Some("Cut 3"));
     let trail: Page<HistoryEntry> = node.by("manager", "GET", "/api/v1/trail", "").await.json();
     let texts: Vec<&str> = trail
         .items
@@ -375,7 +375,7 @@ async fn review_links_need_the_share_permission() {
         .await
         .check_problem(404, "share_not_found");
     let me: Me = node.by("editor", "GET", "/api/v1/me", "").await.json();
-    assert_eq!(share.created_by, me.person.map(|person| person.name));
+    assert_eq!(share.created_by, me.user.map(|user| user.name));
     let gone = node.by("manager", "DELETE", &path, "").await;
     assert_eq!(gone.status, StatusCode::NO_CONTENT);
     assert_eq!(
@@ -453,8 +453,8 @@ async fn a_link_to_a_subclip_plays_nothing_once_the_render_is_cancelled() {
     let (node, _) = Node::studio().await;
     let probe = fixture::long_probe();
     let (video, _) = fixture::probed_as(&node.catalog, 99, "long.mov", b"long", probe).await;
-    let (videos, to) = (vec![video], access::users::film());
-    node.people(UserCommand::MoveVideos(MoveVideos { videos, to }))
+    let (videos, to) = (vec![video], access::users::test_project());
+    node.users(UserCommand::MoveVideos(MoveVideos { videos, to }))
         .await;
     let start = |unit| matches!(unit, Unit::Piece(0) | Unit::Audio(0));
     fixture::render_some(&node.catalog, video, &node.outbox(), start).await;

@@ -124,7 +124,7 @@ async fn a_restricted_subclip_gives_no_access_to_its_video() {
     guest
         .ask(Method::PUT, &format!("/videos/{id}/verdict"), &approval)
         .await;
-    assert_eq!(node.catalog.read(|all| all.verdicts(video).len()), 1);
+    assert_eq!(node.catalog.read(|all| all.approvals(video).len()), 1);
 }
 
 #[tokio::test]

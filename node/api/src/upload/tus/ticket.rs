@@ -76,7 +76,7 @@ fn secrets(state: &Catalog, owner: &BlobHash) -> Vec<BlobHash> {
         return Vec::new();
     }
     let account = state.api_token(owner);
-    if account.is_none_or(|account| account.person.is_none()) {
+    if account.is_none_or(|account| account.user.is_none()) {
         return vec![*owner];
     }
     let keys = state.signing_keys().iter();
@@ -120,15 +120,15 @@ mod tests {
     use catalog::access::users::{CreateUser, UserCommand, account_of};
     use catalog::playback::{AddKey, DeliveryCommand, Secret};
     use catalog::{Command, Stamp};
-    use protocol::id::PersonId;
+    use protocol::id::UserId;
 
     use super::*;
 
     #[test]
     fn a_users_ticket_needs_a_signing_key_from_format_level_3() {
         let at = Timestamp::from_millis(1_800_000_000_000);
-        let (person, upload) = (PersonId::derived(at, 1, 0), UploadId::derived(at, 1, 1));
-        let account = account_of(person);
+        let (user, upload) = (UserId::derived(at, 1, 0), UploadId::derived(at, 1, 1));
+        let account = account_of(user);
         for (level, accepts_legacy) in [(FormatLevel::new(2), true), (FormatLevel::THIRD, false)] {
             let mut state = Catalog::at_level(level);
             let apply = |state: &mut Catalog, index, command| {
@@ -144,12 +144,12 @@ mod tests {
                 Command::Delivery(DeliveryCommand::AddKey(AddKey { after, secret }))
             };
             let user = UserCommand::CreateUser(CreateUser {
-                person,
+                user,
                 name: "ana".to_owned(),
                 is_admin: true,
                 ..Default::default()
             });
-            apply(&mut state, 1, Command::People(user));
+            apply(&mut state, 1, Command::Users(user));
             apply(&mut state, 2, add_key(0, 1));
             let issued = issue(&state, &account, upload, at).unwrap();
             apply(&mut state, 3, add_key(1, 2));

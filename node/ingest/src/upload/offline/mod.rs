@@ -64,15 +64,13 @@ async fn unless_offline<T>(
 /// The caller that uploaded a video, as far as the catalogue records it.
 pub(super) fn uploader(catalog: &Catalog, video: VideoId, node: NodeId) -> Option<Caller> {
     let project = catalog.video(video)?.project;
-    Some(
-        match catalog.owner(video).filter(|_| catalog.has_people()) {
-            Some(owner) => Caller::Client(Actor {
-                who: Principal::Account(owner),
-                project,
-            }),
-            None => Caller::Node.in_project(node, project),
-        },
-    )
+    Some(match catalog.owner(video).filter(|_| catalog.has_users()) {
+        Some(owner) => Caller::Client(Actor {
+            who: Principal::Account(owner),
+            project,
+        }),
+        None => Caller::Node.in_project(node, project),
+    })
 }
 
 /// The record with which `node` continues an open upload that the local view shows.

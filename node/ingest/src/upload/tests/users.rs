@@ -6,27 +6,27 @@ use catalog::access::users::{
     ChangeProject, CreateProject, CreateUser, Member, SetMember, SignIn, UserCommand,
 };
 use protocol::api_token::Secret;
-use protocol::id::{PersonId, ProjectId};
+use protocol::id::{ProjectId, UserId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
 use super::*;
 
 impl World {
-    async fn people(&self, command: UserCommand) {
-        let command = Command::People(command);
+    async fn users(&self, command: UserCommand) {
+        let command = Command::Users(command);
         self.catalogue.propose(Caller::Node, command).await.unwrap();
     }
 
     /// Adds a signed-in user with the editor role in a project of their own.
     async fn editor(&self, number: u8) -> Secret {
         let at = Timestamp::from_millis(1);
-        let person = PersonId::derived(at, number.into(), 1);
+        let user = UserId::derived(at, number.into(), 1);
         let project = ProjectId::derived(at, number.into(), 2);
         let secret = Secret::from_bytes([number; 32]);
         for command in [
             UserCommand::CreateUser(CreateUser {
-                person,
+                user,
                 name: format!("person {number}"),
                 is_admin: number == 1,
                 ..Default::default()
@@ -37,18 +37,18 @@ impl World {
             }),
             UserCommand::SetMember(SetMember {
                 project,
-                member: Member::Person(person),
+                member: Member::User(user),
                 level: Some(AccessLevel::Editor),
             }),
             UserCommand::SignIn(SignIn {
                 credential: secret.hash(),
-                person,
+                user,
                 label: "test".to_owned(),
                 valid_until: Timestamp::from_millis(i64::MAX / 2),
                 ..Default::default()
             }),
         ] {
-            self.people(command).await;
+            self.users(command).await;
         }
         secret
     }
@@ -168,7 +168,7 @@ async fn an_archived_project_is_named_only_to_users_who_can_see_it() {
         is_closed: Some(true),
         ..ChangeProject::default()
     };
-    world.people(UserCommand::ChangeProject(archive)).await;
+    world.users(UserCommand::ChangeProject(archive)).await;
     let refusal = |secret: Secret| {
         let caller = node
             .handle

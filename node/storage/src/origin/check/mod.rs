@@ -64,8 +64,8 @@ pub async fn run(
     let began = Instant::now();
     let mut put = check.put().await;
     let reached = put.outcome != Outcome::Failed;
-    if !reached && let Some(mend) = check.other_style(section, environment).await {
-        put.mend = Some(mend);
+    if !reached && let Some(remedy) = check.other_style(section, environment).await {
+        put.remedy = Some(remedy);
     }
     report.add("put", began, put);
     if !reached {

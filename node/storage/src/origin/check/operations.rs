@@ -205,7 +205,7 @@ impl Check {
                 WITHOUT_CONDITIONS,
             ),
             Err(error) => Finding {
-                mend: Some(WITHOUT_CONDITIONS.to_owned()),
+                remedy: Some(WITHOUT_CONDITIONS.to_owned()),
                 ..error.into()
             },
         }

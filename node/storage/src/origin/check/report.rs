@@ -26,7 +26,8 @@ pub struct Step {
     /// A description of the finding.
     pub seen: String,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub mend: Option<String>,
+    #[serde(rename = "mend")]
+    pub remedy: Option<String>,
     pub took_ms: u64,
 }
 
@@ -50,7 +51,7 @@ impl Report {
             name,
             outcome: finding.outcome,
             seen: finding.text,
-            mend: finding.mend,
+            remedy: finding.remedy,
             took_ms: u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
         });
     }
@@ -75,7 +76,7 @@ impl Report {
 pub(super) struct Finding {
     pub(super) outcome: Outcome,
     pub(super) text: String,
-    pub(super) mend: Option<String>,
+    pub(super) remedy: Option<String>,
     pub(super) class: Option<Class>,
 }
 
@@ -84,7 +85,7 @@ impl Finding {
         Self {
             outcome,
             text: text.into(),
-            mend: None,
+            remedy: None,
             class: None,
         }
     }
@@ -97,17 +98,17 @@ impl Finding {
         Self::new(Outcome::Skipped, text)
     }
 
-    pub(super) fn failed(text: impl Into<String>, mend: impl Into<String>) -> Self {
+    pub(super) fn failed(text: impl Into<String>, remedy: impl Into<String>) -> Self {
         Self {
-            mend: Some(mend.into()),
+            remedy: Some(remedy.into()),
             ..Self::new(Outcome::Failed, text)
         }
     }
 
-    pub(super) fn warning(text: impl Into<String>, mend: impl Into<String>) -> Self {
+    pub(super) fn warning(text: impl Into<String>, remedy: impl Into<String>) -> Self {
         Self {
             outcome: Outcome::Warning,
-            ..Self::failed(text, mend)
+            ..Self::failed(text, remedy)
         }
     }
 }
@@ -119,12 +120,12 @@ impl From<Error> for Finding {
                 action,
                 key,
                 said,
-                mend,
+                remedy,
                 class,
             } => Self {
                 outcome: Outcome::Failed,
                 text: format!("cannot {action} {key}: {said}"),
-                mend: mend.map(str::to_owned),
+                remedy: remedy.map(str::to_owned),
                 class: Some(class),
             },
             error => Self::new(Outcome::Failed, error.to_string()),

@@ -50,8 +50,8 @@ async fn an_unreachable_store_is_reported_once() {
         "{report:#?}"
     );
     assert_eq!(report.class, Some(Class::Away));
-    let mend = report.steps[1].mend.as_deref().unwrap_or_default();
-    assert!(mend.contains("that it is running"), "{report:#?}");
+    let remedy = report.steps[1].remedy.as_deref().unwrap_or_default();
+    assert!(remedy.contains("that it is running"), "{report:#?}");
     let report = checked("s3://", "auto", data.path()).await;
     assert_eq!((report.steps[0].name, report.failures()), ("settings", 1));
 }
@@ -89,7 +89,7 @@ async fn nothing_is_written_if_the_endpoint_includes_the_bucket() {
             (1, 1),
             "{report:#?}"
         );
-        let fix = report.steps[0].mend.as_deref().unwrap_or_default();
+        let fix = report.steps[0].remedy.as_deref().unwrap_or_default();
         assert!(fix.contains(&format!("endpoint = {server:?}")), "{fix}");
     }
     assert!(store.accept().is_err(), "the store was contacted");

@@ -106,13 +106,13 @@ impl Step<'_> {
             (Some(Principal::Guest { guest, .. }), Some(AuthorId::Guest(author))) => {
                 guest == author
             }
-            (Some(Principal::Account(account)), Some(AuthorId::Person(author))) => {
+            (Some(Principal::Account(account)), Some(AuthorId::User(author))) => {
                 account == catalog::access::users::account_of(author)
             }
             (Some(Principal::Account(account)), Some(AuthorId::Token(_))) => self
                 .before
                 .api_token(&account)
-                .is_some_and(|token| token.person.is_none()),
+                .is_some_and(|token| token.user.is_none()),
             _ => false,
         }
     }
@@ -151,7 +151,7 @@ impl Step<'_> {
     fn keeps_stacks(&self) -> bool {
         let is_move = matches!(
             self.command,
-            Some(Command::People(UserCommand::MoveVideos(_)))
+            Some(Command::Users(UserCommand::MoveVideos(_)))
         );
         !is_move
             || self.before.videos().all(|video| {
@@ -187,7 +187,7 @@ impl Step<'_> {
     pub(super) fn is_about_accounts(&self) -> bool {
         matches!(
             self.command,
-            Some(Command::People(UserCommand::RemoveUser { .. }))
+            Some(Command::Users(UserCommand::RemoveUser { .. }))
         )
     }
 
@@ -200,7 +200,7 @@ impl Step<'_> {
         };
         let has_clip = |one: &Addition| matches!(one, Addition::Clip(clip) if is_in(clip.video));
         let least = match self.command {
-            Some(Command::People(_)) => AccessLevel::Manager,
+            Some(Command::Users(_)) => AccessLevel::Manager,
             Some(Command::Add(additions)) if !additions.iter().any(has_clip) => {
                 AccessLevel::Reviewer
             }
@@ -222,8 +222,8 @@ impl Step<'_> {
             }
             let role = |project| role(catalog, &token.hash, project);
             let is_admin = token
-                .person
-                .and_then(|id| catalog.person(id))
+                .user
+                .and_then(|id| catalog.user(id))
                 .is_some_and(|user| user.is_admin);
             let is_of_cluster = entry.project == ProjectId::LIBRARY
                 && self.command.is_some_and(is_of_cluster)

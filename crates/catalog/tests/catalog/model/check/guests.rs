@@ -141,9 +141,9 @@ impl Step<'_> {
         };
         let mut written = after.markers().filter(is_written);
         let mut approved =
-            (before.videos()).filter(|it| before.verdicts(it.id) != after.verdicts(it.id));
+            (before.videos()).filter(|it| before.approvals(it.id) != after.approvals(it.id));
         written.all(|it| link.comments && it.is_shared && is_shown(it))
-            && approved.all(|it| link.verdicts && can_approve(it.id))
+            && approved.all(|it| link.approvals && can_approve(it.id))
     }
 
     /// Whether audio from an upload link was used only for videos from the same link.

@@ -206,7 +206,7 @@ fn role_of(catalog: &Catalog, who: Principal, project: ProjectId) -> Option<Acce
 
 fn role(catalog: &Catalog, account: &BlobHash, project: ProjectId) -> Option<AccessLevel> {
     let (token, project) = (catalog.api_token(account)?, catalog.project(project)?);
-    let Some(user) = token.person.and_then(|id| catalog.person(id)) else {
+    let Some(user) = token.user.and_then(|id| catalog.user(id)) else {
         return token
             .scope
             .as_ref()?
@@ -216,7 +216,7 @@ fn role(catalog: &Catalog, account: &BlobHash, project: ProjectId) -> Option<Acc
             .copied();
     };
     let includes = |member: &Member| match member {
-        Member::Person(id) => *id == user.id,
+        Member::User(id) => *id == user.id,
         Member::Group(id) => catalog
             .group(*id)
             .is_some_and(|group| group.members.contains(&user.id)),

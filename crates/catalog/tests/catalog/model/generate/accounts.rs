@@ -53,22 +53,22 @@ impl Generator<'_> {
         Some(())
     }
 
-    pub(super) fn people(&mut self, sample: &UserCommand) -> Option<UserCommand> {
+    pub(super) fn users(&mut self, sample: &UserCommand) -> Option<UserCommand> {
         let now = self.catalog.at();
-        let (person, project) = (self.rng.user(), self.rng.project());
+        let (user, project) = (self.rng.user(), self.rng.project());
         Some(match sample {
             UserCommand::CreateUser(_) => create(self.rng.below(USERS + 1), false),
             UserCommand::ChangeUser(_) => UserCommand::ChangeUser(ChangeUser {
-                person,
+                user,
                 full_name: Some(self.rng.name()),
                 is_admin: self.rng.flag(),
                 is_disabled: self.rng.maybe(4, |rng| rng.one_in(3)),
                 ..Default::default()
             }),
-            UserCommand::RemoveUser { .. } => UserCommand::RemoveUser { person },
-            UserCommand::Invite(invite) => UserCommand::Invite(Invite { person, ..*invite }),
+            UserCommand::RemoveUser { .. } => UserCommand::RemoveUser { user },
+            UserCommand::Invite(invite) => UserCommand::Invite(Invite { user, ..*invite }),
             UserCommand::SetPassword(_) => UserCommand::SetPassword(SetPassword {
-                person,
+                user,
                 password: self.rng.name(),
                 invitation: None,
             }),
@@ -76,7 +76,7 @@ impl Generator<'_> {
                 group: Group {
                     id: self.rng.group(),
                     name: self.rng.name(),
-                    members: [person].into(),
+                    members: [user].into(),
                     ..Default::default()
                 },
             },
@@ -110,7 +110,7 @@ impl Generator<'_> {
                 let member = if self.rng.one_in(3) {
                     Member::Group(self.rng.group())
                 } else {
-                    Member::Person(person)
+                    Member::User(user)
                 };
                 let level = self
                     .rng
@@ -129,11 +129,11 @@ impl Generator<'_> {
             UserCommand::SsoSignIn(it) => UserCommand::SsoSignIn(SsoSignIn {
                 join: None,
                 is_admin: self.rng.flag(),
-                new: crate::users::person(USERS),
+                new: crate::users::user(USERS),
                 ..it.clone()
             }),
             UserCommand::SignIn(it) => UserCommand::SignIn(SignIn {
-                person: self.rng.pick([person, crate::users::person(USERS)])?,
+                user: self.rng.pick([user, crate::users::user(USERS)])?,
                 valid_until: self.tomorrow(),
                 ..it.clone()
             }),
@@ -160,8 +160,8 @@ impl Generator<'_> {
                 (*webhook, *message) = (id, delivery?.message);
             }
             NotifyCommand::Answered(it) => (it.webhook, it.message) = (id, delivery?.message),
-            NotifyCommand::ChooseMail { person, .. } | NotifyCommand::Mailed { person, .. } => {
-                *person = self.rng.user();
+            NotifyCommand::ChooseMail { user, .. } | NotifyCommand::Mailed { user, .. } => {
+                *user = self.rng.user();
             }
             NotifyCommand::SetMail { .. } => {}
         }

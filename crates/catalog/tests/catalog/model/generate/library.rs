@@ -129,7 +129,7 @@ impl Generator<'_> {
             ReviewCommand::RequestApproval(ask) => {
                 ReviewCommand::RequestApproval(RequestApproval {
                     video: self.video()?,
-                    reviewer: catalog::review::approval::Reviewer::Person(self.rng.user()),
+                    reviewer: catalog::review::approval::Reviewer::User(self.rng.user()),
                     ..ask.clone()
                 })
             }

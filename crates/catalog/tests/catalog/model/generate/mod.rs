@@ -160,7 +160,7 @@ impl<'a> Generator<'a> {
             Command::Ingest(it) => self.ingest(it)?,
             Command::InPlace(it) => self.in_place(it)?,
             Command::Notify(it) => self.notify(it)?,
-            Command::People(it) => *it = self.people(it)?,
+            Command::Users(it) => *it = self.users(it)?,
             Command::Pool(it) => self.pool(it)?,
             Command::Proxy(it) => self.proxy(it)?,
             Command::Review(it) => *it = self.review(it)?,
@@ -303,11 +303,11 @@ pub(crate) fn new_share(
         title: format!("n{number}x"),
         welcome: String::new(),
         items,
-        passphrase: None,
+        password: None,
         ends_at: None,
         comments: true,
         options: Default::default(),
-        verdicts: true,
+        approvals: true,
         downloads,
     }
 }

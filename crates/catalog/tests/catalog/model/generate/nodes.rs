@@ -78,7 +78,7 @@ impl Source {
                 | IngestCommand::Gathered(_)
                 | IngestCommand::Terminate { .. },
             )
-            | Command::People(
+            | Command::Users(
                 UserCommand::SignIn(_)
                 | UserCommand::SignOut { .. }
                 | UserCommand::SsoSignOut { .. },
@@ -113,7 +113,7 @@ impl Source {
                 | NotifyCommand::SetMail { .. }
                 | NotifyCommand::Mailed { .. },
             )
-            | Command::People(UserCommand::SsoSignIn(_))
+            | Command::Users(UserCommand::SsoSignIn(_))
             | Command::Rule(RuleCommand::Apply(_)) => Self::Node,
             _ => Self::Client,
         }

@@ -284,7 +284,7 @@ fn source(drop_frame: bool) -> Source {
             ..source.markers[0].clone()
         },
     );
-    source.verdicts = vec![Approval {
+    source.approvals = vec![Approval {
         name: "Ana".to_owned(),
         is_approved: true,
     }];
@@ -311,8 +311,8 @@ fn what_is_exported_is_known_when_it_comes_back() {
                 frames: source.frames,
             };
             let mut known = KnownComments::default();
-            for verdict in &source.verdicts {
-                known.add_approval(verdict);
+            for approval in &source.approvals {
+                known.add_approval(approval);
             }
             for marker in &source.markers {
                 known.add(marker, &[]);

@@ -107,11 +107,11 @@ fn exported_comments_are_recognised_in_every_timeline_format() {
     }
     comments[0].text.push_str(" | Jan: yes");
     source.markers = comments;
-    source.verdicts = vec![interchange::Approval {
+    source.approvals = vec![interchange::Approval {
         name: "Ana".to_owned(),
         is_approved: true,
     }];
-    known.add_approval(&source.verdicts[0]);
+    known.add_approval(&source.approvals[0]);
     for format in [
         Format::Csv,
         Format::Edl,

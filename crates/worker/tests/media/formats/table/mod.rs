@@ -15,7 +15,7 @@ use self::video::{CODECS, COLOURS, RATES, SHAPES};
 use super::sample::TestVideo;
 
 /// All test videos, grouped by the feature they cover.
-pub(crate) fn films() -> Vec<TestVideo> {
+pub(crate) fn test_videos() -> Vec<TestVideo> {
     let groups: [&[Row]; 13] = [
         COLOURS, TRACKS, EDITS, TIMECODES, RECORDINGS, SOUNDS, CODECS, CONTAINERS, RATES, SHAPES,
         BROADCASTS, RECORDERS, EXPORTS,

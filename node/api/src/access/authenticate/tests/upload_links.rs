@@ -87,7 +87,7 @@ impl Node {
 #[tokio::test]
 async fn the_setup_link_creates_one_administrator() {
     let (node, code) = (Node::new(true), setup_code());
-    let users = || node.catalog.read(|all| all.people().count());
+    let users = || node.catalog.read(|all| all.users().count());
     let wrong = Secret::from_bytes([1; 32]).to_string();
     assert_eq!(set_up(&node, &wrong, "ana", PASSWORD).await.status(), 410);
     assert_eq!(set_up(&node, &code, "ana", "typo").await.status(), 422);

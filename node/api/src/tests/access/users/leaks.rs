@@ -18,7 +18,7 @@ async fn no_answer_names_a_video_of_another_project() {
     let (node, video) = Node::studio().await;
     let label = format!(r#"{{"videos":["{video}"],"add_tags":["Hidden tag"]}}"#);
     node.by("editor", "POST", "/api/v1/labels", &label).await;
-    let bin = format!(r#"{{"name":"Hidden bin","project":"{}"}}"#, film());
+    let bin = format!(r#"{{"name":"Hidden bin","project":"{}"}}"#, test_project());
     node.by("editor", "POST", "/api/v1/bins", &bin).await;
     let words = ["Reel é", "Hidden", "\"Film\"", &video.to_string()].map(str::to_owned);
     let mut seen_by_members = 0;

@@ -16,7 +16,7 @@ use protocol::http::access::users::{Me, Project};
 use protocol::http::library::trash::{HistoryEntry, TrashedVideo};
 use protocol::http::library::video::Video;
 use protocol::http::review::{Bin, Facets, Marker};
-use protocol::id::{BlobHash, PersonId, ProjectId};
+use protocol::id::{BlobHash, ProjectId, UserId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
@@ -39,11 +39,11 @@ fn number_of(role: &str) -> u64 {
     place as u64
 }
 
-pub(crate) fn person(role: &str) -> PersonId {
-    PersonId::derived(Timestamp::from_millis(1), number_of(role), 1)
+pub(crate) fn user(role: &str) -> UserId {
+    UserId::derived(Timestamp::from_millis(1), number_of(role), 1)
 }
 
-pub(crate) fn film() -> ProjectId {
+pub(crate) fn test_project() -> ProjectId {
     ProjectId::derived(Timestamp::from_millis(1), 1, 2)
 }
 
@@ -52,8 +52,8 @@ pub(crate) fn secret(role: &str) -> Secret {
 }
 
 impl Node {
-    pub(crate) async fn people(&self, command: UserCommand) {
-        let command = Command::People(command);
+    pub(crate) async fn users(&self, command: UserCommand) {
+        let command = Command::Users(command);
         self.catalog.propose(Caller::Node, command).await.unwrap();
     }
 
@@ -62,40 +62,40 @@ impl Node {
         let node = Self::new().await;
         let (video, _) = node.ready().await;
         for (role, level) in ROLES {
-            node.people(UserCommand::CreateUser(CreateUser {
-                person: person(role),
+            node.users(UserCommand::CreateUser(CreateUser {
+                user: user(role),
                 name: role.to_owned(),
                 is_admin: role == "admin",
                 ..Default::default()
             }))
             .await;
             if role == "admin" {
-                node.people(UserCommand::CreateProject(CreateProject {
-                    project: film(),
+                node.users(UserCommand::CreateProject(CreateProject {
+                    project: test_project(),
                     name: "Film".to_owned(),
                 }))
                 .await;
             }
-            node.people(UserCommand::SignIn(SignIn {
+            node.users(UserCommand::SignIn(SignIn {
                 credential: secret(role).hash(),
-                person: person(role),
+                user: user(role),
                 label: "test".to_owned(),
                 valid_until: Timestamp::from_millis(i64::MAX / 2),
                 ..Default::default()
             }))
             .await;
             if let Some(level) = level {
-                node.people(UserCommand::SetMember(SetMember {
-                    project: film(),
-                    member: Member::Person(person(role)),
+                node.users(UserCommand::SetMember(SetMember {
+                    project: test_project(),
+                    member: Member::User(user(role)),
                     level: Some(level),
                 }))
                 .await;
             }
         }
-        node.people(UserCommand::MoveVideos(MoveVideos {
+        node.users(UserCommand::MoveVideos(MoveVideos {
             videos: vec![video],
-            to: film(),
+            to: test_project(),
         }))
         .await;
         (node, video)
@@ -226,11 +226,11 @@ async fn lists_tell_nothing_about_other_projects() {
     let tag = format!(r#"{{"videos":["{video}"],"add_tags":["Secret"]}}"#);
     let tagged = node.by("editor", "POST", "/api/v1/labels", &tag).await;
     assert_eq!(tagged.status, StatusCode::NO_CONTENT);
-    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, film());
+    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, test_project());
     let made = node.by("editor", "POST", "/api/v1/bins", &bin).await;
     assert_eq!(made.status, StatusCode::CREATED);
     let made: Bin = made.json();
-    assert_eq!(made.project, film());
+    assert_eq!(made.project, test_project());
     let denied = node.by("outsider", "POST", "/api/v1/bins", &bin).await;
     denied.check_problem(404, "project_not_found");
     for (role, count) in [("outsider", 0), ("viewer", 1), ("admin", 1)] {
@@ -281,8 +281,8 @@ async fn a_bin_does_not_move_into_one_that_is_not_seen() {
         .by("admin", "POST", "/api/v1/bins", hidden)
         .await
         .json();
-    assert_ne!(hidden.project, film());
-    let own = format!(r#"{{"name":"Night","project":"{}"}}"#, film());
+    assert_ne!(hidden.project, test_project());
+    let own = format!(r#"{{"name":"Night","project":"{}"}}"#, test_project());
     let own: Bin = node.by("editor", "POST", "/api/v1/bins", &own).await.json();
     let into = format!(r#"{{"parent":"{}"}}"#, hidden.id);
     let path = format!("/api/v1/bins/{}/parent", own.id);
@@ -341,7 +341,7 @@ async fn ids_in_bodies_and_queries_are_checked_too() {
     let marker = format!("/api/v1/videos/{video}/markers");
     let pin = r#"{"in_frame":1,"text":"dark"}"#;
     let pin: Marker = node.by("reviewer", "POST", &marker, pin).await.json();
-    let film = film();
+    let test_project = test_project();
     let form = format!("videos={video}");
     for (method, path, body, code) in [
         (
@@ -358,13 +358,13 @@ async fn ids_in_bodies_and_queries_are_checked_too() {
         ),
         (
             "POST",
-            format!("projects/{film}/videos"),
+            format!("projects/{test_project}/videos"),
             r#"{"videos":[]}"#,
             "project_not_found",
         ),
         (
             "PUT",
-            format!("projects/{film}/members/x"),
+            format!("projects/{test_project}/members/x"),
             r#"{"level":"viewer"}"#,
             "project_not_found",
         ),
@@ -402,14 +402,14 @@ async fn ids_in_bodies_and_queries_are_checked_too() {
     }
     // Managing the project in the path gives no access to the video in the body.
     let own = ProjectId::derived(Timestamp::from_millis(1), 7, 2);
-    node.people(UserCommand::CreateProject(CreateProject {
+    node.users(UserCommand::CreateProject(CreateProject {
         project: own,
         name: "Own".to_owned(),
     }))
     .await;
-    node.people(UserCommand::SetMember(SetMember {
+    node.users(UserCommand::SetMember(SetMember {
         project: own,
-        member: Member::Person(person("outsider")),
+        member: Member::User(user("outsider")),
         level: Some(AccessLevel::Manager),
     }))
     .await;
@@ -551,7 +551,7 @@ async fn comments_belong_to_their_author() {
     let marker: Marker = node.by("reviewer", "POST", &path, pin).await.json();
     assert_eq!(
         (marker.author.as_str(), marker.author_id),
-        ("reviewer", Some(person("reviewer")))
+        ("reviewer", Some(user("reviewer")))
     );
     let path = format!("/api/v1/markers/{}", marker.id);
     let edit = r#"{"text":"bright"}"#;
@@ -595,9 +595,9 @@ async fn events_are_filtered_by_current_permissions() {
     while !text.contains("new.mov") {
         text += str::from_utf8(&viewer.next().await.unwrap().unwrap()).unwrap();
     }
-    node.people(UserCommand::SetMember(SetMember {
-        project: film(),
-        member: Member::Person(person("viewer")),
+    node.users(UserCommand::SetMember(SetMember {
+        project: test_project(),
+        member: Member::User(user("viewer")),
         level: None,
     }))
     .await;
@@ -667,7 +667,7 @@ async fn restoring_a_video_is_recorded_in_the_audit_log() {
 async fn the_first_administrator_signs_in_by_the_link() {
     let node = Node::new().await;
     let me: Me = node.get("/api/v1/me").await.json();
-    assert!(!me.has_people && me.is_admin);
+    assert!(!me.has_users && me.is_admin);
     let new = r#"{"name":"ana@studio.example","is_admin":true}"#;
     // The first user cannot be created over the network.
     let refused = node.json(Method::POST, "/api/v1/people", new).await;
@@ -716,7 +716,7 @@ async fn the_first_administrator_signs_in_by_the_link() {
         .get_with("/api/v1/me", &[("cookie", &cookie)])
         .await
         .json();
-    assert_eq!(me.person.unwrap().name, "ana@studio.example");
+    assert_eq!(me.user.unwrap().name, "ana@studio.example");
     assert_eq!(choose("correct+horse").await.status, StatusCode::GONE);
 
     let body = "name=ANA@studio.example&password=correct+horse";
@@ -794,12 +794,12 @@ async fn an_administrator_who_revokes_a_token_cancels_its_uploads() {
 #[tokio::test]
 async fn adding_to_an_archived_project_names_it_only_to_its_managers() {
     let (node, _) = Node::studio().await;
-    let path = format!("/api/v1/projects/{}", film());
+    let path = format!("/api/v1/projects/{}", test_project());
     let archived = node
         .by("manager", "PATCH", &path, r#"{"is_closed":true}"#)
         .await;
     assert_eq!(archived.status, StatusCode::OK);
-    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, film());
+    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, test_project());
     for (role, is_named) in [("admin", true), ("outsider", false)] {
         let answer = node.by(role, "POST", "/api/v1/bins", &bin).await;
         let body = String::from_utf8_lossy(&answer.body);
