@@ -1,7 +1,7 @@
 //! Pure: the replicated catalogue and its scheduler.
 //!
 //! Strings that `apply` puts into records and replies are replicated state. Rewording one would
-//! make nodes of different versions hold different catalogues. [`wording`] rewords them for display.
+//! make nodes of different versions hold different catalogues. [`legacy::wording`] rewords them for display.
 
 #![deny(
     clippy::disallowed_methods,
@@ -12,7 +12,6 @@
 
 pub mod command;
 pub mod outcome;
-pub mod wording;
 
 pub mod notify;
 pub mod placement;
@@ -34,6 +33,7 @@ pub mod cluster;
 mod context;
 pub mod editing;
 mod index;
+pub mod legacy;
 pub mod library;
 mod lookup;
 pub mod render;

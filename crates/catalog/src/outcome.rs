@@ -72,7 +72,7 @@ pub enum Reply {
 /// Why a command was refused. A refused command changes nothing.
 ///
 /// The strings in the fields are replicated state and must never change. To improve a message, edit
-/// the table in [`crate::wording`], which `Display` uses. `apply` must never store the displayed
+/// the table in [`crate::legacy::wording`], which `Display` uses. `apply` must never store the displayed
 /// text.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
@@ -109,7 +109,7 @@ pub enum Rejection {
 
 impl fmt::Display for Rejection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&crate::wording::describe(self))
+        f.write_str(&crate::legacy::wording::describe(self))
     }
 }
 

@@ -14,9 +14,9 @@ use base64::engine::general_purpose::STANDARD;
 use std::borrow::Cow;
 
 use catalog::Catalog;
+use catalog::legacy::wording::reword;
 use catalog::notify::event::{Event, EventDetail};
 use catalog::playback::Secret;
-use catalog::wording::reword;
 use protocol::fields::Fields;
 use protocol::id::{MarkerId, MessageId, ProjectId, ShareId, VideoId};
 use protocol::review_link::Decision;

@@ -88,7 +88,7 @@ pub struct Lut {
 /// Why a preset or a LUT cannot be used, as a clause.
 ///
 /// The catalogue copies these texts into replicated rejections, so they must never change.
-/// `catalog::wording` rewords them for display.
+/// `catalog::legacy::wording` rewords them for display.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error("its name is not 1 to {NAME_MAX_BYTES} of a-z, 0-9 and -")]

@@ -6,7 +6,6 @@ pub mod audit_log;
 pub(crate) mod authorize;
 pub mod branding;
 pub mod caller;
-pub(crate) mod proposal;
 mod revocation;
 pub mod users;
 pub(crate) mod worker_commands;

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use protocol::format_level::FormatLevel;
 
-use super::item::Item;
 use crate::Catalog;
 use crate::access::caller::Actor;
 use crate::access::users::UserCommand;
 use crate::command::Command;
+use crate::library::trash::item::Item;
 use crate::outcome::Rejection;
 use crate::review::ReviewCommand;
 

@@ -6,9 +6,9 @@
 
 use protocol::format_level::FormatLevel;
 
-use super::caller::Caller;
-use super::users::{MoveVideos, UserCommand};
 use crate::Catalog;
+use crate::access::caller::Caller;
+use crate::access::users::{MoveVideos, UserCommand};
 use crate::command::Command;
 use crate::context::Context;
 use crate::editing::bulk_add::{self, Addition};

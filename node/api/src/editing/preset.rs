@@ -187,7 +187,7 @@ pub(crate) async fn add_lut(
     let lut = blocking(move || cube::parse(&body, &name, size_max)).await;
     let lut = lut.map_err(|error| {
         let why = error.to_string();
-        let why = catalog::wording::reword(&why);
+        let why = catalog::legacy::wording::reword(&why);
         let detail = format!("This .cube file cannot be used: {why}.");
         Error::bad_request("bad_lut", detail)
     })?;

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 
 use catalog::Catalog;
+use catalog::legacy::wording::reword;
 use catalog::library::video::Status;
 use catalog::render::generation::UnitState;
 use catalog::render::job::{Job, Kind, Phase, State};
 use catalog::render::scheduler::{self, Forecast, View};
-use catalog::wording::reword;
 use coordinator::raft::scheduling::date;
 use node_storage::bandwidth::limit_at;
 use protocol::failure::Failure;

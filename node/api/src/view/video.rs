@@ -134,7 +134,9 @@ pub(crate) fn video(
             .map(|generation| renditions(generation))
             .unwrap_or_default(),
         encoded_because: shown
-            .map(|generation| catalog::wording::reword(&generation.encoded_because).into_owned())
+            .map(|generation| {
+                catalog::legacy::wording::reword(&generation.encoded_because).into_owned()
+            })
             .filter(|reason| !reason.is_empty()),
         hls_url: hls_url(catalog, figures, video, stored, early),
         direct_hls_url: direct_hls_url(catalog, figures.location, video),

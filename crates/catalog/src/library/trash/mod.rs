@@ -5,7 +5,6 @@
 //! generations stay referenced, so that garbage collection does not delete their files.
 
 mod item;
-mod older_levels;
 mod parts;
 mod protected;
 mod purge;

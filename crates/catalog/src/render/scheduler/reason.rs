@@ -13,8 +13,8 @@ use super::obstacle::{Obstacle, PoolObstacle, Rules, load_of};
 use super::placement::Planned;
 use super::view::{Load, NodeView, View, WaitingJob};
 use crate::cluster::node::Role;
+use crate::legacy::wording::reword;
 use crate::render::job::{Job, Phase, SpeedBasis};
-use crate::wording::reword;
 
 /// Maximum number of nodes, and of pools, that are listed by name.
 pub(super) const NODES_NAMED_MAX: usize = 8;
