@@ -6,5 +6,6 @@
 //! therefore reads no clock, draws no random numbers and does no IO; the proposer puts times and
 //! ids into the command.
 
+mod legacy;
 pub mod offline;
 pub mod raft;

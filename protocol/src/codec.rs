@@ -126,7 +126,7 @@ pub fn decode_up_to<const MAX: usize, T: Decode<()>>(bytes: &[u8]) -> Result<T, 
     if level > FormatLevel::NEWEST {
         return Err(Error::Newer { found: level });
     }
-    if level < FormatLevel::FIRST {
+    if level.number() == 0 {
         return Err(DecodeError::Other("format level 0 is not valid").into());
     }
     let scope = Scope {

@@ -43,6 +43,7 @@ pub mod codec;
 pub mod error_code;
 pub mod format_level;
 pub mod frame;
+mod legacy;
 pub mod record;
 pub mod upload;
 

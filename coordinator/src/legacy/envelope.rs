@@ -16,7 +16,7 @@ use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, SearchId};
 use protocol::time::Timestamp;
 
-use super::snapshots::{self, Loaded, Reader, Writer, damaged};
+use crate::raft::storage::snapshots::{self, Loaded, Reader, Writer, damaged};
 
 /// Bytes of the backup per saved search. Each is stored as the character with that number, so a
 /// record can be twice as large.

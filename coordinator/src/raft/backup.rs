@@ -18,10 +18,10 @@ use tokio::task::spawn_blocking;
 use catalog::Catalog;
 
 use super::error::OpenError;
-use super::storage::envelope;
 use super::storage::snapshots::{self, Snapshots};
 use super::types::{LeaderId, LogId, Membership, SnapshotMeta, StoredMembership};
 use super::{Handle, Options, open_storage};
+use crate::legacy::envelope;
 
 /// A catalogue that was read from a file.
 #[derive(Debug)]

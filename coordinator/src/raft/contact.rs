@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use catalog::Catalog;
 use catalog::cluster::node::Role;
-use protocol::format_level::FormatLevel;
 use protocol::time::{Span, Timestamp};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
@@ -105,7 +104,7 @@ impl Handle {
             let role = catalog.node(self.node()).map(|node| node.role);
             (catalog.level(), role)
         });
-        level >= FormatLevel::THIRD
+        level.accepts_offline_uploads()
             && role != Some(Role::Worker)
             && (self.is_in_memory() || self.has_other_voters())
     }

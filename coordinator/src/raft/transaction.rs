@@ -7,7 +7,6 @@ use catalog::transaction::{Transaction, TransactionCommand};
 use catalog::{Command, Rejection, Reply};
 use futures::future::BoxFuture;
 use protocol::codec;
-use protocol::format_level::FormatLevel;
 use tracing::debug;
 
 use super::handle::{Error, Handle};
@@ -40,7 +39,7 @@ impl Handle {
                 return Ok(Reply::Already);
             }
             self.check_connected()?;
-            let reply = if self.level() < FormatLevel::FOURTH {
+            let reply = if !self.level().has_transactions() {
                 self.commit_each(caller, commands).await?
             } else if let Some(stored) = self.stored_reply() {
                 stored?

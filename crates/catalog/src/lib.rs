@@ -200,7 +200,7 @@ impl Catalog {
         context: &mut Context,
         command: Command,
     ) -> Result<Reply, Rejection> {
-        let by = context.by.filter(|_| self.level >= FormatLevel::FOURTH);
+        let by = context.by.filter(|_| self.level.guards_review_links());
         let Some(links) = self.guard_links(by) else {
             return self.carry_out(context, command);
         };

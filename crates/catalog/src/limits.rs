@@ -138,7 +138,7 @@ pub(super) fn bounded_failure(failure: Failure) -> Failure {
 /// # Errors
 /// The failure to report instead of the probe result.
 pub fn check_supported(probe: &Probe, level: FormatLevel) -> Result<(), Failure> {
-    if probe.is_image_file() && level < FormatLevel::THIRD {
+    if probe.is_image_file() && !level.has_still_images() {
         return Err(Failure::new(
             FailureClass::Input,
             "still_picture",
@@ -173,7 +173,7 @@ pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
     // rate, so mark other files as not seekable.
     let is_found = matches!(probe.container.as_str(), "mp4" | "mov" | "mxf")
         && !probe.video.variable_frame_rate;
-    if level < FormatLevel::new(2) && !is_found {
+    if !level.reads_partial_originals() && !is_found {
         probe.video.random_access = false;
     }
     let known = codec::encode_reduced(level, probe).and_then(|bytes| codec::decode(&bytes));

@@ -127,7 +127,7 @@ impl Catalog {
             settings: self.settings.clone(),
             at: self.at,
         })
-        .chain((self.level > FormatLevel::FIRST).then_some(Record::FormatLevel(self.level)))
+        .chain((self.level.stores_own_level()).then_some(Record::FormatLevel(self.level)))
         .chain(self.videos.values().map(|v| Record::Video((**v).clone())))
         .chain(self.uploads.values().map(|u| Record::Upload((**u).clone())))
         .chain(

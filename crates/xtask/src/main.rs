@@ -6,7 +6,7 @@
 mod docs;
 mod headers;
 mod layout;
-mod numbers;
+mod levels;
 mod output;
 mod tree;
 
@@ -29,7 +29,7 @@ fn main() -> ExitCode {
 fn check(tree: &Tree) -> Vec<Complaint> {
     let mut complaints = headers::check(tree);
     complaints.extend(layout::check(tree));
-    complaints.extend(numbers::check(tree));
+    complaints.extend(levels::check(tree));
     complaints.extend(output::check(tree));
     complaints.sort();
     complaints

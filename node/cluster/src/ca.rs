@@ -13,7 +13,6 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use node_base::authority::{self, Identity};
 use node_base::runtime::blocking;
 use protocol::cluster::ca::{Request, Response};
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
@@ -231,7 +230,7 @@ fn warnings(catalog: &Catalog, lacking: Option<NodeId>) -> Vec<String> {
     if voters.is_empty() {
         return Vec::new();
     }
-    let remedy = if catalog.level() < FormatLevel::FOURTH {
+    let remedy = if !catalog.level().manages_ca() {
         "They get it automatically from an upgraded node that has it. If the key is lost, finish the upgrade and run `reelmesh cluster rotate-ca`."
     } else if catalog.ca_key_holders().is_empty() {
         "No other node has it either. Run `reelmesh cluster rotate-ca` to create a new CA."
@@ -248,6 +247,7 @@ fn warnings(catalog: &Catalog, lacking: Option<NodeId>) -> Vec<String> {
 mod tests {
     use catalog::cluster::ca::CaState;
     use catalog::snapshot::Record;
+    use protocol::format_level::FormatLevel;
     use testkit::cluster::voter;
 
     use super::*;

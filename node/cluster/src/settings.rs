@@ -171,20 +171,22 @@ pub fn started_with(catalog: &Handle, statuses: &watch::Receiver<Table>) -> Star
 }
 
 fn check_lazy(lazy: Lazy, level: FormatLevel) -> Result<(), config::Error> {
-    check_level(lazy != Lazy::Never, "render.lazy", "lazy rendering", level)
+    let is_too_low = lazy != Lazy::Never && !level.renders_on_demand();
+    check_level(is_too_low, "render.lazy", "lazy rendering", level)
 }
 
 fn check_sites(has_sites: bool, level: FormatLevel) -> Result<(), config::Error> {
-    check_level(has_sites, SITES, "a [[site]] section", level)
+    let is_too_low = has_sites && !level.has_sites();
+    check_level(is_too_low, SITES, "a [[site]] section", level)
 }
 
 fn check_level(
-    is_used: bool,
+    is_too_low: bool,
     key: &str,
     feature: &str,
     level: FormatLevel,
 ) -> Result<(), config::Error> {
-    if !is_used || level >= FormatLevel::THIRD {
+    if !is_too_low {
         return Ok(());
     }
     let problem = format!(

@@ -14,7 +14,6 @@ use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use lettre::Address;
 use node_base::authority;
-use protocol::format_level::FormatLevel;
 use protocol::id::{MessageId, UserId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
@@ -66,7 +65,7 @@ impl LeaderTask for Service {
     }
 
     async fn step(&mut self, catalog: &Handle) -> anyhow::Result<()> {
-        if catalog.is_clock_confirmed() && catalog.level() > FormatLevel::FIRST {
+        if catalog.is_clock_confirmed() && catalog.level().has_users() {
             self.send_due(catalog.now()).await?;
         }
         Ok(())

@@ -105,7 +105,7 @@ impl DataFolder {
         if known < level {
             write(&self.path, level)?;
         }
-        if level > FormatLevel::FIRST && !self.path.join(LOCK).is_dir() {
+        if level.stores_own_level() && !self.path.join(LOCK).is_dir() {
             locks.push(lock_out_first_level(&self.path)?);
         }
         Ok(())

@@ -148,7 +148,7 @@ impl Probe {
 
     /// Removes what the nodes of a cluster at format level `level` may not be able to use.
     pub fn limit_to(&mut self, level: FormatLevel) {
-        if level < FormatLevel::THIRD {
+        if !level.has_detailed_probes() {
             self.remove_seeking();
             if std::mem::take(&mut self.found.lead_in).skips_frames() {
                 self.remarks.push(LeadIn::BELOW_LEVEL_3.to_owned());

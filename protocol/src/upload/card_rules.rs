@@ -49,7 +49,7 @@ pub enum Rules {
 impl Rules {
     /// The rules of a cluster at format level `level`.
     pub fn at(level: FormatLevel) -> Self {
-        if level < FormatLevel::THIRD {
+        if !level.imports_more_card_formats() {
             Self::Level2
         } else {
             Self::Level3

@@ -1,7 +1,6 @@
 //! Durable storage of the Raft log and its snapshots.
 
 pub mod disk;
-pub(crate) mod envelope;
 pub(crate) mod files;
 pub(crate) mod journal;
 pub(crate) mod keys;

@@ -309,7 +309,7 @@ pub(crate) fn load(path: &Path) -> io::Result<Loaded> {
     load_from(Reader::open(path)?, path.metadata()?.len())
 }
 
-pub(super) fn load_from(mut reader: Reader, size_bytes: u64) -> io::Result<Loaded> {
+pub(crate) fn load_from(mut reader: Reader, size_bytes: u64) -> io::Result<Loaded> {
     let meta = reader.meta()?;
     let catalog = if size_bytes < PARALLEL_FROM_BYTES {
         Catalog::from_records(reader.batch(usize::MAX)?)
@@ -370,7 +370,7 @@ pub(crate) fn is_newer(error: &io::Error) -> bool {
     cause.is::<NewerFormat>() || matches!(cause.downcast_ref(), Some(codec::Error::Newer { .. }))
 }
 
-pub(super) fn damaged(why: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {
+pub(crate) fn damaged(why: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, why)
 }
 
@@ -394,14 +394,14 @@ impl Trailer {
     }
 }
 
-pub(super) struct Writer<'a> {
+pub(crate) struct Writer<'a> {
     file: BufWriter<&'a File>,
     block: Vec<u8>,
     totals: Trailer,
 }
 
 impl<'a> Writer<'a> {
-    pub(super) fn begin(file: &'a File) -> io::Result<Self> {
+    pub(crate) fn begin(file: &'a File) -> io::Result<Self> {
         let mut file = BufWriter::new(file);
         file.write_all(MAGIC)?;
         file.write_all(&FORMAT.to_le_bytes())?;
@@ -412,7 +412,7 @@ impl<'a> Writer<'a> {
         })
     }
 
-    pub(super) fn frame<T: Encode>(&mut self, level: FormatLevel, value: &T) -> io::Result<()> {
+    pub(crate) fn frame<T: Encode>(&mut self, level: FormatLevel, value: &T) -> io::Result<()> {
         let bytes = codec::encode_at(level, value).map_err(io::Error::other)?;
         let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
         self.totals.frames += 1;
@@ -444,7 +444,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Writes the trailer and syncs the file; returns the number of records.
-    pub(super) fn finish(mut self) -> io::Result<u64> {
+    pub(crate) fn finish(mut self) -> io::Result<u64> {
         if !self.block.is_empty() {
             self.end_block()?;
         }
@@ -459,7 +459,7 @@ impl<'a> Writer<'a> {
     }
 }
 
-pub(super) struct Reader {
+pub(crate) struct Reader {
     file: Box<dyn Read + Send>,
     block: Vec<u8>,
     /// Read position within `block`.
@@ -469,11 +469,11 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    pub(super) fn open(path: &Path) -> io::Result<Self> {
+    pub(crate) fn open(path: &Path) -> io::Result<Self> {
         Self::new(Box::new(BufReader::new(File::open(path)?)))
     }
 
-    pub(super) fn new(mut file: Box<dyn Read + Send>) -> io::Result<Self> {
+    pub(crate) fn new(mut file: Box<dyn Read + Send>) -> io::Result<Self> {
         let mut magic = [0; 8];
         file.read_exact(&mut magic)?;
         let format = read_u32(&mut file)?;
@@ -492,7 +492,7 @@ impl Reader {
         })
     }
 
-    pub(super) fn meta(&mut self) -> io::Result<SnapshotMeta> {
+    pub(crate) fn meta(&mut self) -> io::Result<SnapshotMeta> {
         let meta: Meta = self.frame()?.ok_or_else(|| damaged("empty"))?;
         meta.try_into().map_err(damaged)
     }
@@ -510,7 +510,7 @@ impl Reader {
     }
 
     /// Returns the next frame; `None` at the end, where the trailer is checked.
-    pub(super) fn frame<T: Decode<()>>(&mut self) -> io::Result<Option<T>> {
+    pub(crate) fn frame<T: Decode<()>>(&mut self) -> io::Result<Option<T>> {
         if self.at == self.block.len() && !self.ended {
             self.next_block()?;
         }

@@ -435,7 +435,7 @@ impl Catalog {
         // token's name can be reused.
         let id = format!("{} {}", token.created_at.as_millis(), token.name);
         let writer = AuthorId::Token(BlobHash::of(id.as_bytes()));
-        (self.level >= protocol::format_level::FormatLevel::THIRD).then_some(writer)
+        (self.level.has_token_authors()).then_some(writer)
     }
 
     pub fn api_tokens(&self) -> impl Iterator<Item = &ApiToken> {

@@ -8,7 +8,6 @@ use std::fmt::Write as _;
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::time::Timestamp;
 
@@ -140,7 +139,7 @@ impl Catalog {
         };
         crate::limits::cut(&mut authorization.subject, SUBJECT_MAX_BYTES);
         self.write_entry(context, who, &authorization, authorization.project, action);
-        if self.level >= FormatLevel::THIRD {
+        if self.level.has_detailed_audit_log() {
             for (project, action) in &authorization.also {
                 self.write_entry(context, who, &authorization, *project, *action);
             }
@@ -170,7 +169,7 @@ impl Catalog {
             project,
             video: authorization.video,
             seal: previous,
-            is_of_project: authorization.is_of_project && self.level >= FormatLevel::THIRD,
+            is_of_project: authorization.is_of_project && self.level.has_detailed_audit_log(),
         };
         entry.seal = entry.sealed(&previous);
         self.history.insert(number, Arc::new(entry));

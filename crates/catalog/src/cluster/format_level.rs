@@ -46,7 +46,7 @@ impl Catalog {
     /// Whether the next format level can begin without the workers that are offline. Binaries that
     /// support format level 3 stop with an explanation if they return to a newer cluster.
     pub fn raises_level_without_workers(&self) -> bool {
-        self.level >= FormatLevel::THIRD
+        self.level.upgrades_without_workers()
     }
 
     /// The members that must always support the next format level before it begins.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::format_level::{FormatLevel, FormatLevels};
+use protocol::format_level::FormatLevels;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
@@ -64,7 +64,7 @@ pub enum ClusterCommand {
 impl ClusterCommand {
     /// Describes the change for the audit log, before it is applied. Empty below format level 4.
     pub(crate) fn subject(&self, catalog: &Catalog) -> String {
-        if catalog.level() < FormatLevel::FOURTH {
+        if !catalog.level().describes_cluster_changes() {
             return String::new();
         }
         let name = |id: NodeId| (catalog.node(id)).map_or("", |node| node.name.as_str());
@@ -286,7 +286,7 @@ impl Catalog {
         self.tokens
             .retain(|_, token| token.expires_at + TOKEN_KEPT > context.at);
         let mut counted = self.tokens.len();
-        if self.level() >= FormatLevel::THIRD && counted >= TOKENS_MAX {
+        if self.level().manages_join_tokens() && counted >= TOKENS_MAX {
             // Expired tokens are kept only for a clearer error message, so make room.
             self.tokens.retain(|_, token| token.expires_at > context.at);
             counted = self
@@ -364,7 +364,7 @@ impl Catalog {
             return Err(refused("expired; make another"));
         }
         let role = known.role;
-        self.check_levels(levels.0)?;
+        self.check_levels(levels)?;
         check_address(&address)?;
         self.check_name(&name, None)?;
         self.check_room_for_node()?;
@@ -514,6 +514,7 @@ mod tests {
     use super::*;
     use crate::invariant;
     use crate::{Command, Stamp};
+    use protocol::format_level::FormatLevel;
 
     struct World {
         catalog: Catalog,

@@ -1,7 +1,7 @@
 //! Pure: node records as announced by the nodes.
 
 use protocol::Record;
-use protocol::format_level::{FormatLevel, Version};
+use protocol::format_level::Version;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
@@ -123,7 +123,7 @@ impl Catalog {
     /// Refuses a new permanent node if the cluster is at its limit. At format level 1, removed nodes count
     /// too.
     pub(crate) fn check_room_for_node(&self) -> Result<(), Rejection> {
-        let nodes = if self.level() >= FormatLevel::new(2) {
+        let nodes = if self.level().ignores_removed_nodes() {
             self.permanent_members().count()
         } else {
             self.nodes.len()

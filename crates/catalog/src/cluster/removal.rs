@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use protocol::format_level::FormatLevel;
 use protocol::http::cluster::node::NodeRemoval;
 use protocol::http::library::original::CopyShortfall;
 use protocol::id::NodeId;
@@ -51,7 +50,7 @@ impl Catalog {
 
     /// Below format level 4, other nodes may have the key without being able to report it.
     fn has_only_ca_key(&self, node: NodeId) -> bool {
-        self.level() >= FormatLevel::FOURTH && self.ca_key_holders() == BTreeSet::from([node])
+        self.level().manages_ca() && self.ca_key_holders() == BTreeSet::from([node])
     }
 
     fn check_copies_without(
@@ -115,7 +114,7 @@ impl Catalog {
         if is_elsewhere || holders.iter().any(|holder| remains(*holder)) {
             return;
         }
-        let is_certain = self.level() >= FormatLevel::FOURTH && holders.contains(&node);
+        let is_certain = self.level().manages_ca() && holders.contains(&node);
         let mut others = self.permanent_members();
         let has_receiver = others.any(|other| other.role == Role::Voter && remains(other.id));
         removal.is_pending |= is_certain && has_receiver;

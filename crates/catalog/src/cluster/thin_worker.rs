@@ -88,7 +88,7 @@ impl OwnWork {
             settings: self.settings.clone(),
             at: Timestamp::default(),
         };
-        let level = (self.level > FormatLevel::FIRST).then_some(Record::FormatLevel(self.level));
+        let level = (self.level.stores_own_level()).then_some(Record::FormatLevel(self.level));
         // Videos come first, because the other records are indexed by video.
         let videos = self.videos.values().map(|v| Record::Video((**v).clone()));
         let generations = self.generations.values();
@@ -111,7 +111,7 @@ impl OwnWork {
             .chain((self.logos.values()).map(|png| Record::Proxy(ProxyRecord::Logo(png.to_vec()))))
             .chain(folders.map(|folder| Record::InPlace(folder)))
             .chain(audio_tracks.map(|pair| Record::SyncedSound(pair)))
-            .chain(looks.map(|look| Record::Look(look)))
+            .chain(looks.map(|(scope, look)| Record::Look(scope, look)))
             .chain(self.pool.iter().map(|p| Record::Pool(p.clone())))
             .chain(self.ca.record())
             .collect()

@@ -88,7 +88,7 @@ impl Luts {
 /// The records of one LUT at format level `level`.
 pub(crate) fn records_of(lut: &Lut, level: FormatLevel) -> Vec<ProxyRecord> {
     // At format level 1, every LUT arrived in a single command, so it fits into one record.
-    if level == FormatLevel::FIRST || lut.size <= WHOLE_SIZE_MAX {
+    if !level.has_large_luts() || lut.size <= WHOLE_SIZE_MAX {
         return vec![ProxyRecord::Lut(lut.clone())];
     }
     let parts = lut.parts().into_iter();
@@ -180,7 +180,7 @@ impl Catalog {
             .chain(unfinished.map(|part| part.size))
             .chain([size])
             .collect();
-        let limit = if self.level() >= FormatLevel::THIRD {
+        let limit = if self.level().allows_more_luts() {
             limits::LUTS_MAX
         } else {
             LUTS_BELOW_LEVEL_3

@@ -8,7 +8,7 @@ use crate::Catalog;
 use crate::access::caller::Actor;
 use crate::access::users::UserCommand;
 use crate::command::Command;
-use crate::library::trash::item::Item;
+use crate::library::trash::Item;
 use crate::outcome::Rejection;
 use crate::review::ReviewCommand;
 
@@ -20,7 +20,7 @@ impl Catalog {
         by: Option<Actor>,
         command: &Command,
     ) -> Result<(), Rejection> {
-        if self.level() >= FormatLevel::FOURTH {
+        if self.level().trashes_everything() {
             return Ok(());
         }
         let video = match command {

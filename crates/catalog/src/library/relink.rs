@@ -6,7 +6,6 @@
 //! and share the file: one owns the path, and the other follows it.
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::upload::card::check_path;
 
@@ -138,7 +137,7 @@ impl Catalog {
 
     /// Relinks the missing videos that have the same footage as `id`, which may be one of them.
     pub(super) fn relink(&mut self, context: &mut Context, id: VideoId, duplicate: Duplicate) {
-        if self.level() < FormatLevel::THIRD {
+        if !self.level().relinks_in_place_media() {
             return;
         }
         let video = self.video(id).filter(|video| is_linkable(video));

@@ -3,7 +3,6 @@
 //! The video keeps playing and keeps its frame numbers. Only the timecode, reel, recording metadata,
 //! colour tags and byte offsets are taken from the new probe.
 
-use protocol::format_level::FormatLevel;
 use protocol::job::Priority;
 use protocol::media::probe::Probe;
 
@@ -48,7 +47,7 @@ impl Catalog {
     }
 
     fn keeps_probe(&self, video: &Video) -> bool {
-        self.level() >= FormatLevel::THIRD
+        self.level().relinks_in_place_media()
             && video.in_place.is_some()
             && (video.published.is_some() || video.building.is_some())
     }

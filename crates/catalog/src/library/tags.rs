@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, ProjectId, VideoId};
 
 use super::bins::VIDEOS_PER_BIN_MAX;
@@ -92,7 +91,7 @@ impl Catalog {
         let (_, spellings) = projects.find(|(of, _)| *of == project)?;
         let name = tag.to_lowercase();
         let same = spellings.keys().find(|known| known.to_lowercase() == name);
-        let composed = || (self.level() > FormatLevel::FIRST).then(|| spellings.keys().next());
+        let composed = || (self.level().normalises_tags()).then(|| spellings.keys().next());
         same.or_else(|| composed().flatten()).map(String::as_str)
     }
 

@@ -6,7 +6,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId, ProjectId};
 
 use super::{Holding, Source};
@@ -192,7 +191,7 @@ impl Catalog {
         let mut policy = Policy {
             copies: usize::try_from(copies).unwrap_or(usize::MAX),
             sites: rules.originals.clone(),
-            keeps_holders: self.level() < FormatLevel::THIRD,
+            keeps_holders: !self.level().manages_copies(),
             ..Policy::default()
         };
         for node in self.voters_and_learners() {
@@ -226,7 +225,7 @@ impl Catalog {
     pub fn placement_seed(&self, video: &Video) -> Vec<u8> {
         // The frame list of a sequence keeps changing, and must not move to other nodes each time.
         let blob = video.blob.filter(|_| video.sequence().is_none());
-        match blob.filter(|_| self.level() >= FormatLevel::THIRD) {
+        match blob.filter(|_| self.level().manages_copies()) {
             Some(blob) => blob.as_bytes().to_vec(),
             None => video.id.as_uuid().as_bytes().to_vec(),
         }

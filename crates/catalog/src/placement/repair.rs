@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, JobId, NodeId, VideoId};
 
 use crate::Catalog;
@@ -82,7 +81,7 @@ impl Catalog {
         blob: BlobHash,
         nodes: &[NodeId],
     ) -> Vec<VideoId> {
-        if self.level() < FormatLevel::THIRD || nodes.is_empty() {
+        if !self.level().manages_copies() || nodes.is_empty() {
             return Vec::new();
         }
         let lost = self.originals_of_blob(&blob);
@@ -141,7 +140,7 @@ impl Catalog {
     /// Whether `job` can't succeed, because the original that it reads is lost.
     pub(crate) fn needs_lost_original(&self, job: &Job) -> bool {
         let mut inputs = self.inputs_of(job);
-        self.level() >= FormatLevel::THIRD
+        self.level().manages_copies()
             && inputs.any(|file| file.in_place.is_none() && self.lacks_original(file))
     }
 

@@ -4,7 +4,6 @@ use crate::command::{FailJob, FinishJob, ReleaseJob};
 use std::sync::Arc;
 
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId};
 use protocol::job::{Priority, Unit};
 use protocol::media::probe::Probe;
@@ -226,7 +225,7 @@ impl Catalog {
         let Some((&mut lease_until, _)) = job.attempt_mut(node) else {
             return Ok(Reply::Already);
         };
-        let loss = if self.level() >= FormatLevel::THIRD && context.at < lease_until {
+        let loss = if self.level().forgives_released_jobs() && context.at < lease_until {
             Loss::Released
         } else {
             Loss::Lease

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use protocol::failure::Failure;
-use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::upload::card;
 
@@ -80,7 +79,7 @@ impl Catalog {
     /// If the newly uploaded file is a camera proxy, starts rendering the raw clips that it belongs
     /// to from that proxy.
     pub(crate) fn proxy_arrived(&mut self, context: &mut Context, proxy: VideoId) {
-        if self.level() < FormatLevel::new(2) {
+        if !self.level().imports_audio_and_raw() {
             return;
         }
         let Some(proxy) = self.videos.get(&proxy).filter(|proxy| proxy.is_kept) else {

@@ -2,7 +2,6 @@
 //!
 //! Without pruning, finished jobs would make up more than half of the catalogue.
 
-use protocol::format_level::FormatLevel;
 use protocol::id::JobId;
 
 use super::generation::Stage;
@@ -19,7 +18,7 @@ const REMOVE_MAX: usize = 500;
 impl Catalog {
     /// Removes the oldest finished jobs in excess of [`KEPT`].
     pub(crate) fn forget_finished_jobs(&mut self) {
-        if self.level() < FormatLevel::new(2) {
+        if !self.level().forgets_finished_jobs() {
             return;
         }
         let Some(done) = self.index.jobs.by_phase.get(&Phase::Done) else {

@@ -4,7 +4,6 @@ use crate::command::{AssignJob, RenewLease};
 use protocol::Record;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::{Failure, FailureClass};
-use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, JobId, NodeId, VideoId};
 use protocol::job::{Priority, Progress, Unit};
 use protocol::time::Timestamp;
@@ -377,7 +376,7 @@ impl Catalog {
         job.started_at = Some(context.at);
         job.finished_at = None;
         job.last_node = Some(node);
-        if self.level() >= FormatLevel::THIRD {
+        if self.level().schedules_by_speed() {
             job.placement = placement;
         }
         self.put_job(context, job);

@@ -2,7 +2,6 @@
 
 use std::slice;
 
-use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::job::Priority;
 use protocol::media::probe::Probe;
@@ -38,7 +37,7 @@ impl Catalog {
             Lazy::Always => true,
         };
         is_selected
-            && self.level() >= FormatLevel::THIRD
+            && self.level().renders_on_demand()
             && probe.video.random_access
             && !probe.is_audio()
     }

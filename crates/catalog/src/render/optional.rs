@@ -3,7 +3,6 @@
 //! The failed unit is removed from its generation, so publishing and playback need no special case.
 
 use protocol::failure::Failure;
-use protocol::format_level::FormatLevel;
 use protocol::job::Unit;
 
 use super::generation::Generation;
@@ -40,7 +39,7 @@ impl Generation {
 impl Catalog {
     /// Ends `job`, which has no attempts left. If its unit is optional, both are removed.
     pub(super) fn fail_or_omit(&mut self, context: &mut Context, job: Job, failure: Failure) {
-        if self.level() >= FormatLevel::THIRD
+        if self.level().omits_optional_units()
             && let Kind::Unit { generation, unit } = job.kind
             && is_optional(unit)
             && let Ok(mut generation) = self.generation_or_refuse(generation)

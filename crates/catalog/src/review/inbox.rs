@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{CommentId, MarkerId, UserId};
 use protocol::time::{Span, Timestamp};
 
@@ -126,7 +125,7 @@ impl Catalog {
                 author,
                 is_by_guest: matches!(by, Some(AuthorId::Guest(_))),
                 // Earlier format levels store no read state, so an unread item would stay unread.
-                is_read: self.level < FormatLevel::THIRD
+                is_read: !self.level.stores_read_state()
                     || (at <= state.until) != state.exceptions.contains(&(at, post)),
             })
         })

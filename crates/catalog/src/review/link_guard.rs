@@ -6,7 +6,6 @@
 
 use std::collections::BTreeSet;
 
-use protocol::format_level::FormatLevel;
 use protocol::http::library::sequence::AppliedSettings;
 use protocol::id::{BlobHash, ClipId, ProjectId, ProxyId, ShareId, VideoId};
 use protocol::media::FrameRange;
@@ -161,7 +160,7 @@ impl Catalog {
     /// Records the caller in a video that is about to be stored, if it is new to its project or can
     /// now match other proxy rules.
     pub(crate) fn attribute(&self, context: &Context, new: &mut Video) {
-        let by = context.by.filter(|_| self.level >= FormatLevel::FOURTH);
+        let by = context.by.filter(|_| self.level.guards_review_links());
         let Some(account) = by.as_ref().and_then(authorize::account) else {
             return;
         };
@@ -186,7 +185,7 @@ impl Catalog {
     fn added_by(&self, file: VideoId) -> Option<BlobHash> {
         let file = self
             .video(file)
-            .filter(|_| self.level >= FormatLevel::FOURTH)?;
+            .filter(|_| self.level.guards_review_links())?;
         file.added_by.or_else(|| self.owner(file.id))
     }
 

@@ -9,7 +9,6 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::card::{self, Place, Rules};
@@ -158,7 +157,7 @@ impl Catalog {
                     .filter(|video| video.is_kept && !video.is_part() && video.slots.len() == 1);
                 (before.map(|video| video.id).into_iter().collect(), false)
             }
-            CardCommand::Rename(_) => (BTreeSet::new(), false),
+            CardCommand::Rename(..) => (BTreeSet::new(), false),
             CardCommand::Delete { card } => {
                 let files = self.files_of_card(*card).map(|(_, file)| file);
                 let (own, others): (Vec<&Arc<Video>>, Vec<_>) = files.partition(|file| {
@@ -345,7 +344,7 @@ impl Catalog {
             return self.clips_of(slot).next().is_none();
         }
         // Format level 1 treats audio and raw files as sidecars.
-        if self.level() < FormatLevel::new(2) {
+        if !self.level().imports_audio_and_raw() {
             return false;
         }
         if rules.is_audio(&slot.path) {
@@ -472,6 +471,7 @@ mod tests {
     use super::*;
     use crate::Command;
     use crate::outcome::Stamp;
+    use protocol::format_level::FormatLevel;
 
     /// Adds empty files with the given counts, and returns the card's count after each.
     fn counts(files: &[(&str, Option<u32>)]) -> Vec<Option<u32>> {

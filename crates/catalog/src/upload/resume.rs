@@ -1,7 +1,5 @@
 //! Pure: uploads across nodes: resume by file key, move, mirror, deduplicate.
 
-use std::collections::BTreeSet;
-
 use protocol::Record;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::upload::FileKey;
@@ -9,7 +7,6 @@ use protocol::upload::FileKey;
 use super::{OpenUpload, Upload};
 use crate::Catalog;
 use crate::context::Context;
-use crate::library::tags::Labels;
 use crate::library::video::{Status, Video};
 use crate::limits;
 use crate::outcome::{Rejection, Reply};

@@ -29,7 +29,7 @@ use protocol::upload::card::Place;
 use testkit::world::{at_ms, bin_id, blob, card_id, comment_id, marker_id};
 
 use crate::model::generate::{new_marker, new_share};
-use crate::model::{Proposer, Studio, user};
+use crate::model::{Proposer, Studio, actor};
 use crate::users::{is_denied, member, project, user};
 
 const ADMIN: u64 = 0;
@@ -52,7 +52,7 @@ fn at_both_levels() -> [Studio; 2] {
 
 impl Studio {
     fn by(&mut self, number: u64, command: Command) -> Result<Reply, Rejection> {
-        self.apply(Some(user(number, OPEN)), command)
+        self.apply(Some(actor(number, OPEN)), command)
     }
 
     /// The audit log entries that a user can see, oldest first.
@@ -293,17 +293,17 @@ fn a_deleted_thread_can_be_restored_and_is_kept_by_a_lock() {
     studio.by(EDITOR, reply()).unwrap();
     studio.by(MANAGER, delete_comment()).unwrap();
     assert!(studio.catalog.comment(comment_id(1)).is_none());
-    let thread = (video, marker_id(1));
+    let thread = marker_id(1);
     assert!(
         studio
-            .by(MANAGER, trash(TrashCommand::DeleteThread(thread)))
+            .by(MANAGER, trash(TrashCommand::DeleteThread(video, thread)))
             .is_err()
     );
     assert!(is_denied(
-        &studio.by(EDITOR, trash(TrashCommand::RestoreThread(thread)))
+        &studio.by(EDITOR, trash(TrashCommand::RestoreThread(video, thread)))
     ));
     studio
-        .by(REVIEWER, trash(TrashCommand::RestoreThread(thread)))
+        .by(REVIEWER, trash(TrashCommand::RestoreThread(video, thread)))
         .unwrap();
     assert!(studio.catalog.comment(comment_id(1)).is_some());
 }
@@ -392,7 +392,7 @@ fn a_sealed_project_stays_hidden_from_administrators_when_closed_or_removed() {
 #[test]
 fn an_administrators_ways_into_a_sealed_project_are_refused_or_logged_there() {
     let mut studio = studio();
-    assert!(studio.token(Some(user(ADMIN, OPEN)), SEALED).is_err());
+    assert!(studio.token(Some(actor(ADMIN, OPEN)), SEALED).is_err());
     studio.token(None, SEALED).unwrap();
     studio.by(ADMIN, renew()).unwrap();
     let invitation = Invitation {

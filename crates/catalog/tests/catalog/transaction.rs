@@ -5,7 +5,6 @@ use catalog::transaction::{Chunk, Transaction, TransactionCommand};
 use catalog::{Catalog, Command, Rejection, Reply};
 use protocol::format_level::FormatLevel;
 use protocol::media::FrameRange;
-use protocol::subclip::Mode;
 use testkit::world::{
     World, add, at_ms, blob, clip_id, complete, finish_probe, node, probe, video_id,
 };

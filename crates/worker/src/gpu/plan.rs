@@ -132,11 +132,11 @@ fn decoder<'a>(
     gpu: &'a Gpu,
     deinterlaces: bool,
 ) -> Result<&'a Decoder, String> {
-    let codec = codec::VideoCodec::named(&video.codec).map_or(&video.codec, |codec| codec.name);
+    let codec = codec::VideoCodec::named(&video.codec).map_or(&*video.codec, |codec| codec.name);
     let size = video.coded;
     let format = (codec, video.bit_depth, &video.chroma);
     let mut decoders = gpu.decoders.iter();
-    let found = decoders.find(|it| (&it.codec, it.bit_depth, &it.chroma) == format);
+    let found = decoders.find(|it| (&*it.codec, it.bit_depth, &it.chroma) == format);
     let found = found.ok_or_else(|| {
         let source = source_name(codec, video.bit_depth, &video.chroma);
         format!("the GPU has no decoder for {source}")

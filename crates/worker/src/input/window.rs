@@ -161,7 +161,8 @@ impl<'a> Seekable<'a> {
             index.audio.get(position).zip(probe.audio.get(position))
         });
         if index.packet_bytes > 0 {
-            let audio = audio.map(|(track, facts)| (track.id, &facts.codec, Some(track.first_pts)));
+            let audio =
+                audio.map(|(track, facts)| (track.id, &*facts.codec, Some(track.first_pts)));
             let streams = ts::Streams {
                 packet_bytes: index.packet_bytes,
                 video_pid: index.video.id,

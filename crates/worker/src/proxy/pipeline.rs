@@ -348,7 +348,7 @@ fn scaler(video: &VideoTrack) -> &'static str {
 }
 
 /// The source's colorimetry, in limited range.
-pub(super) fn colour_codes(video: &VideoTrack, codec: EditCodec) -> Colour {
+pub(crate) fn colour_codes(video: &VideoTrack, codec: EditCodec) -> Colour {
     let mut codes = colour::limited(video);
     // DNxHR cannot signal the SD matrix, so decoders assume BT.709.
     if codec == EditCodec::DnxhrLb && codes.matrix != 9 {

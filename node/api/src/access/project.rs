@@ -11,6 +11,7 @@ use catalog::access::users::{
 use catalog::expectation::Subject;
 use catalog::placement::SiteRulesChange;
 use catalog::{Catalog, Command};
+use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::access::users::{
     LosingVideo, Member as MemberBody, MemberLevel, MovePreview, Moved, MovingVideo, NewProject,
@@ -22,7 +23,7 @@ use protocol::name::folded;
 use protocol::role::AccessLevel;
 
 use super::permissions::Access;
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::expected::Expected;
 use crate::server::extract::{Id, Json, Query};
@@ -173,7 +174,7 @@ pub(crate) async fn change(
 ) -> Result<axum::Json<Project>, Error> {
     found(&api, &access, project)?;
     if change.pools.is_some() {
-        require_third(&api, "Allowing a worker pool")?;
+        require_level(&api, FormatLevel::has_pools, "Allowing a worker pool")?;
     }
     let sites = SiteRulesChange {
         originals: change.original_sites.map(BTreeSet::from_iter),
@@ -181,7 +182,7 @@ pub(crate) async fn change(
         renditions: change.rendition_sites.map(BTreeSet::from_iter),
     };
     if sites != SiteRulesChange::default() {
-        require_third(&api, "Setting site rules")?;
+        require_level(&api, FormatLevel::has_sites, "Setting site rules")?;
     }
     let change = UserCommand::ChangeProject(ChangeProject {
         project,

@@ -116,7 +116,7 @@ fn link(api: &Api) -> Result<(String, catalog::access::users::Invitation), Error
         hash: secret.hash(),
         valid_until: api.catalog.now() + LINK_VALID_FOR,
     };
-    let path = if api.catalog.level() >= FormatLevel::THIRD {
+    let path = if api.catalog.level().has_invitation_page() {
         INVITATION
     } else {
         API_INVITATION

@@ -32,7 +32,7 @@ pub(crate) async fn rotate_ca(
     caller: Caller,
     _: Local,
 ) -> Result<axum::Json<CaStatus>, Error> {
-    require_level(&api, FormatLevel::FOURTH, "Rotating the CA")?;
+    require_level(&api, FormatLevel::manages_ca, "Rotating the CA")?;
     let rotate = Command::Cluster(ClusterCommand::Ca(CaCommand::Rotate));
     api.catalog.propose(caller, rotate).await?;
     Ok(axum::Json(describe(&api)))

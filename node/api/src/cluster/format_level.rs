@@ -37,17 +37,17 @@ pub(crate) async fn raise_level(
     Ok(axum::Json(describe(&api)))
 }
 
-/// Fails below format level 3, which `action` needs.
-pub(crate) fn require_third(api: &Api, action: &str) -> Result<(), Error> {
-    require_level(api, FormatLevel::THIRD, action)
-}
-
-/// Fails below format level `needed`, which `action` needs.
-pub(crate) fn require_level(api: &Api, needed: FormatLevel, action: &str) -> Result<(), Error> {
+/// Fails if the cluster's format level doesn't have `rule`, which `action` needs.
+pub(crate) fn require_level(
+    api: &Api,
+    rule: fn(FormatLevel) -> bool,
+    action: &str,
+) -> Result<(), Error> {
     let level = api.catalog.level();
-    if level >= needed {
+    if rule(level) {
         return Ok(());
     }
+    let needed = FormatLevel::first_with(rule);
     Err(Error::conflict(
         "format_level_too_low",
         format!(

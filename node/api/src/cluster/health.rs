@@ -139,7 +139,7 @@ fn can_another_node_serve(api: &Api) -> bool {
     let online = online_nodes(api);
     api.catalog.read(|catalog| {
         // Older versions report no problems, so they would always seem able to.
-        catalog.level() >= FormatLevel::THIRD
+        catalog.level().reports_publish_problems()
             && catalog.permanent_members().any(|node| {
                 let report = reports.get(&node.id);
                 node.id != me

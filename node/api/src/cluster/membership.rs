@@ -17,6 +17,7 @@ use node_base::authority;
 use node_base::config::shared::Shared;
 use node_cluster::settings;
 use protocol::cluster::join::Token;
+use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::{Applied, Apply, CreateToken, Drain, JoinToken, UnusedJoinToken};
@@ -26,7 +27,7 @@ use protocol::time::{Span, Timestamp};
 use serde::Deserialize;
 use tracing::debug;
 
-use super::format_level::require_third;
+use super::format_level::require_level;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::{Json, Query};
@@ -135,7 +136,11 @@ pub(crate) async fn revoke_token(
     _: Local,
     Path(id): Path<String>,
 ) -> Result<StatusCode, Error> {
-    require_third(&api, "Revoking a join token")?;
+    require_level(
+        &api,
+        FormatLevel::manages_join_tokens,
+        "Revoking a join token",
+    )?;
     let now = api.catalog.now();
     let hash = api.catalog.read(|catalog| {
         let mut hashes = unused_tokens(catalog, now).map(|token| token.hash);
@@ -411,7 +416,7 @@ fn name_voters(api: &Api, name: &str, error: raft::Error) -> Error {
 
 /// Refuses to give up the originals of a node that still responds.
 fn check_lost(api: &Api, node: NodeId, name: &str) -> Result<(), Error> {
-    require_third(api, "Removing a lost node")?;
+    require_level(api, FormatLevel::manages_copies, "Removing a lost node")?;
     let shown = super::node::matching(api, |_, other| other.id == node);
     let detail = if api.live.reachable().contains(&node) || shown.iter().any(|it| it.state == "up")
     {

@@ -8,6 +8,7 @@ use catalog::access::caller::Caller;
 use catalog::cluster::pool::{self, PoolCommand};
 use catalog::{Catalog, Command};
 use node_base::runtime::now;
+use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::pool::{ChangePool, CreatePoolToken, NewPoolToken, Pool};
@@ -15,7 +16,7 @@ use protocol::http::problem::Problem;
 use protocol::id::ProjectId;
 use protocol::time::{Span, Timestamp};
 
-use super::format_level::require_third;
+use super::format_level::require_level;
 use super::{membership, node};
 use crate::access::permissions::Access;
 use crate::error::Error;
@@ -115,7 +116,7 @@ pub(crate) async fn create_token(
     Path(name): Path<String>,
     Json(wanted): Json<CreatePoolToken>,
 ) -> Result<(StatusCode, axum::Json<NewPoolToken>), Error> {
-    require_third(&api, "A worker pool")?;
+    require_level(&api, FormatLevel::has_pools, "A worker pool")?;
     let valid_for = wanted.valid_for_s.map(lifetime).transpose()?;
     // A lagging replica might not know that the pool exists.
     api.catalog.linearize().await?;

@@ -9,13 +9,14 @@ use catalog::editing::proxy::ProxyCommand;
 use catalog::{Catalog, Command};
 use media::interchange::cube;
 use node_base::runtime::blocking;
+use protocol::format_level::FormatLevel;
 use protocol::http::editing::proxy::{Lut, Preset, PresetChange, Presets};
 use protocol::http::problem::Problem;
 use protocol::id::BlobHash;
 use protocol::preset::{self, EditCodec, Overlays};
 use serde::Deserialize;
 
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
@@ -87,7 +88,11 @@ pub(crate) async fn save(
     }
     let overlays = (overlays != Overlays::default()).then(|| Box::new(overlays));
     if overlays.is_some() || change.codec.is_review() {
-        require_third(&api, "A preset with the h264 codec or with overlays")?;
+        require_level(
+            &api,
+            FormatLevel::has_review_files,
+            "A preset with the h264 codec or with overlays",
+        )?;
     }
     let preset = preset::Preset {
         name: name.clone(),

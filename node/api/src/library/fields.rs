@@ -7,13 +7,14 @@ use axum::http::{Uri, request};
 use catalog::access::caller::Caller;
 use catalog::library::fields::ChangeFields;
 use protocol::fields::{self, Changes, FIELDS_PER_VIDEO_MAX, Fields};
+use protocol::format_level::FormatLevel;
 use protocol::http::library::video::Video;
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use serde::de::DeserializeOwned;
 
 use super::video::shown;
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
@@ -34,7 +35,11 @@ pub(crate) async fn change(
 ) -> Result<axum::Json<Video>, Error> {
     let current = (api.catalog).read(|catalog| Some(catalog.video(video)?.fields.clone()));
     let current = current.ok_or_else(|| Error::video_not_found(video))?;
-    require_third(&api, "Changing the fields of a video")?;
+    require_level(
+        &api,
+        FormatLevel::has_video_fields,
+        "Changing the fields of a video",
+    )?;
     check(&current, &changes)?;
     let command = ChangeFields { video, changes };
     api.catalog.propose(caller, command.into()).await?;

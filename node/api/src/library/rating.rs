@@ -6,13 +6,14 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::expectation::Subject;
 use catalog::library::annotation::Annotate;
+use protocol::format_level::FormatLevel;
 use protocol::http::library::video::Rating;
 use protocol::http::problem::Problem;
 use protocol::http::review::SkippedVideos;
 
 use super::bins_and_tags::skip_hidden;
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::expected::Expected;
 use crate::server::extract::{Json, Query};
@@ -28,7 +29,7 @@ pub(crate) async fn rate_videos(
     Query(expected): Query<Expected>,
     Json(wanted): Json<Rating>,
 ) -> Result<Response, Error> {
-    require_third(&api, "Rating a video")?;
+    require_level(&api, FormatLevel::has_video_fields, "Rating a video")?;
     let Rating { mut videos, rating } = wanted;
     let response = skip_hidden(&api, &access, &mut videos)?;
     let ratings: Vec<_> = videos.iter().copied().map(Subject::Rating).collect();

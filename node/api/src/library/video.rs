@@ -36,7 +36,7 @@ use serde::Deserialize;
 use super::cursor;
 use super::fields::FieldQuery;
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::render::stalled;
 use crate::server::extract::{Id, Json, Query};
@@ -361,7 +361,11 @@ pub(crate) async fn change(
     shown(&api, id)?;
     let mut commands = Vec::new();
     if change.rating.is_some() || change.description.is_some() {
-        require_third(&api, "Rating or describing a video")?;
+        require_level(
+            &api,
+            FormatLevel::has_video_fields,
+            "Rating or describing a video",
+        )?;
         let printable = |text: String| text.replace("\r\n", "\n").replace('\t', " ");
         let command = Annotate {
             videos: vec![id],
@@ -406,7 +410,7 @@ pub(crate) async fn remove(
         let put = catalog.deletion(id);
         // An unfinished upload skips the trash anyway.
         let is_stored = catalog.video(id).is_some_and(|video| video.blob.is_some());
-        if !query.permanently || !is_stored || catalog.level() < FormatLevel::FOURTH {
+        if !query.permanently || !is_stored || !catalog.level().has_transactions() {
             return Ok(vec![put]);
         }
         if !catalog.permits(&access.0, Permission::Manage, project) {

@@ -6,6 +6,7 @@ use catalog::Catalog;
 use catalog::access::caller::{AuthorId, Caller};
 use catalog::review::comment::Marker;
 use catalog::review::inbox::{INBOX_ITEMS_MAX, Item, MarkRead, Post, Reader};
+use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::inbox::{InboxChange, InboxItem, InboxStringout};
@@ -15,7 +16,7 @@ use protocol::time::Timestamp;
 use serde::Deserialize;
 
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::library::{cursor, video};
 use crate::server::extract::{Json, Query};
@@ -83,7 +84,7 @@ pub(crate) async fn mark_inbox(
     access: Access,
     Json(change): Json<InboxChange>,
 ) -> Result<StatusCode, Error> {
-    require_third(&api, "Marking inbox items")?;
+    require_level(&api, FormatLevel::stores_read_state, "Marking inbox items")?;
     let read = change.read.iter().map(|id| (*id, true));
     let marks = read.chain(change.unread.iter().map(|id| (*id, false)));
     let posts = api.catalog.read(|catalog| {

@@ -188,7 +188,7 @@ pub async fn known(
             was_there,
             storage,
         } => Ok(Some(Finished {
-            storage: storage.0,
+            storage,
             video,
             hash,
             was_there,
@@ -473,7 +473,7 @@ async fn finish(
                     hash,
                     was_there: false,
                     was_sent: true,
-                    storage: storage.0,
+                    storage,
                 });
             }
             Answer::Refused(refused) => return Err(refused.into()),

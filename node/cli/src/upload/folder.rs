@@ -255,7 +255,7 @@ mod tests {
         // The hidden folder counts as a missing file, but the symbolic link holds no data.
         assert_eq!(folder.count_files(&[]), 4);
         assert_eq!(folder.count_files(&["a.mov.tmp", "erased.mov"]), 5);
-        assert!(folder.places().all(|place| *place.files == Some(5)));
+        assert!(folder.places().all(|place| place.files == Some(5)));
         let paths: Vec<_> = folder.items.into_iter().map(|item| item.path).collect();
         assert_eq!(paths, uploaded.map(|path| root.join(path)));
         let skipped = [(".private", Reason::Hidden), ("link.mov", Reason::Symlink)];

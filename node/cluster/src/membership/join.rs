@@ -146,7 +146,7 @@ impl Server {
             address: request.address,
             // At format level 1, the command has no `levels` field, and nodes of every version can
             // join.
-            levels: if self.catalog.level() > FormatLevel::FIRST {
+            levels: if self.catalog.level().stores_own_level() {
                 request.levels
             } else {
                 FormatLevels::default()
@@ -274,7 +274,7 @@ pub async fn join(
             Ok(Answer::Admitted(admission)) => {
                 Identity::keep(tls, &admission)?;
                 info!(node = %admission.node, "joined the cluster");
-                return Ok((Identity::open(tls)?, admission.level.0));
+                return Ok((Identity::open(tls)?, admission.level));
             }
             Ok(Answer::Refused(why)) => return Err(Error::Refused(why)),
             Ok(Answer::Unavailable(why) | Answer::PoolFull(why)) | Err(why) => {

@@ -134,7 +134,7 @@ pub(super) fn hashed_file(
         video,
         state,
         hash: fingerprint.hash,
-        essence: (level >= FormatLevel::THIRD).then_some(fingerprint.essence),
+        essence: (level.relinks_in_place_media()).then_some(fingerprint.essence),
     }
 }
 
@@ -146,7 +146,7 @@ fn needs_hash(catalog: &Catalog, video: &Video) -> bool {
             || catalog.clips_of_video(video.id).next().is_some()
     };
     video.is_unread()
-        || (video.lacks_essence() && catalog.level() >= FormatLevel::THIRD && has_work())
+        || (video.lacks_essence() && catalog.level().relinks_in_place_media() && has_work())
 }
 
 #[derive(Debug)]

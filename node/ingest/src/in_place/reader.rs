@@ -138,7 +138,7 @@ impl Reader {
         let Some(fingerprint) = self.read(&path, state, None).await else {
             self.failed.insert(video);
             let is_archived = self.is_archived(&path);
-            if is_archived && self.catalog.read(Catalog::level) >= FormatLevel::THIRD {
+            if is_archived && self.catalog.level().relinks_in_place_media() {
                 self.propose_change(in_place(InPlaceCommand::Archived(video)))
                     .await?;
             }

@@ -80,7 +80,7 @@ impl Service {
             },
             fingerprint: listing.fingerprint(path, *state),
         });
-        let can_relink = self.catalog.read(Catalog::level) >= FormatLevel::THIRD;
+        let can_relink = self.catalog.level().relinks_in_place_media();
         for files in batches::<NewFile>(files.collect(), |new| &new.file.path) {
             let folder = self.options.name.clone();
             let command = if can_relink {
@@ -108,7 +108,7 @@ impl Service {
             self.catalog.read(|catalog| {
                 let former = remount::unconfigured(catalog, &self.options.configured);
                 // Older workers can't render still images.
-                let skips_images = catalog.level() < FormatLevel::THIRD;
+                let skips_images = !catalog.level().has_still_images();
                 for (path, state) in some {
                     let mut names = former.iter().copied().chain([self.options.name.as_str()]);
                     let is_deleted = names.any(|name| {

@@ -60,7 +60,7 @@ impl Handle {
             first_chunk,
         };
         let matcher = self.matcher(stored.project);
-        if self.catalogue().level() >= FormatLevel::THIRD && matcher.needs_hash(&place, file) {
+        if self.catalogue().level().checks_card_contents() && matcher.needs_hash(&place, file) {
             let live = Arc::clone(live);
             return blocking(move || live.change_meta(|meta| meta.deferred_place = Some(place)))
                 .await;

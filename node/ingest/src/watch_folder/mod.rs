@@ -418,7 +418,7 @@ impl Service {
 
     fn write_old(&self, journal: &mut Journal) {
         let level = self.handle.catalogue().read(catalog::Catalog::level);
-        if let Err(error) = journal.write_old(level == FormatLevel::FIRST) {
+        if let Err(error) = journal.write_old(!level.has_own_watch_journal()) {
             warn!(%error, "cannot write the journal of a watched folder for older versions");
         }
     }

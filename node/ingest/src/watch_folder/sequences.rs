@@ -125,7 +125,7 @@ impl Sequences {
             return Ok(());
         }
         let (due, catalogue) = (self.folder.due(now), self.handle.catalogue());
-        if !due.is_empty() && catalogue.read(Catalog::level) < FormatLevel::THIRD {
+        if !due.is_empty() && !catalogue.level().has_image_sequences() {
             return Err(NEEDS_UPGRADE.to_owned());
         }
         if !due.is_empty() && catalogue.is_disconnected() {

@@ -19,7 +19,6 @@ use node_base::runtime::blocking;
 use protocol::blob::{
     Credit, InPlaceFrame, MESSAGE_MAX, PART_BYTES, Pacing, RangeResponse, ReadRange,
 };
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
 use quinn::{Connection, RecvStream, SendStream};
 use tokio::sync::{Semaphore, watch};
@@ -102,7 +101,7 @@ impl Peer {
         let opened = tokio::time::timeout(STALL_TIMEOUT, self.connection.open_bi()).await;
         let (mut send, mut receive) = opened.map_err(|_| PeerError::Timeout)??;
         let level = transport::level(&self.connection);
-        let needs_credit = level >= FormatLevel::THIRD && self.meter.limit().is_some();
+        let needs_credit = level.has_sites() && self.meter.limit().is_some();
         let request = ReadRange {
             blob,
             offset,
@@ -119,7 +118,7 @@ impl Peer {
         }
         match frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await? {
             RangeResponse::Missing => return Err(PeerError::Missing),
-            RangeResponse::Changed(_) => return Err(PeerError::Changed),
+            RangeResponse::Changed => return Err(PeerError::Changed),
             RangeResponse::Found { length: found, .. } if found != length => {
                 return Err(PeerError::Wrong);
             }

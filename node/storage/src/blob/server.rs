@@ -175,7 +175,7 @@ async fn send_range(
     // Stop waiting for credit as soon as the peer cancels the range.
     let stopped = send.stopped();
     tokio::select! {
-        sent = send_data(meter, *want.pacing, bytes, &mut send, &mut receive) => sent?,
+        sent = send_data(meter, want.pacing, bytes, &mut send, &mut receive) => sent?,
         _ = stopped => {}
     }
     drop(send.finish());

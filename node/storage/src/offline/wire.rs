@@ -9,7 +9,6 @@
 use catalog::upload::offline::{File, Item, ItemId};
 use protocol::Record;
 use protocol::id::BlobHash;
-use protocol::record::{Decode, Encode};
 
 /// Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]

@@ -1,6 +1,5 @@
 //! Tests the playlists of one video, piece by piece and when it is complete.
 
-use catalog::render::units::Units;
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::media::manifest::{Object, Segment, Subtitles, TextSegment, Track, TrackKind};
 use protocol::media::{FrameRange, Rendition as Rung, Resolution};

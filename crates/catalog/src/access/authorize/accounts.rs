@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, UserId};
 
 use super::{Authorization, Requirement};
@@ -19,7 +18,7 @@ impl Catalog {
     pub(super) fn on_users(&self, command: &UserCommand) -> Authorization {
         // Store the id, so that removing the user also removes the name from the audit log.
         let user = |id: UserId, name: &str| {
-            if self.level >= FormatLevel::THIRD {
+            if self.level.has_detailed_audit_log() {
                 id.to_string()
             } else {
                 name.to_owned()
@@ -53,7 +52,7 @@ impl Catalog {
                 full_name: _,
                 is_admin: None,
                 is_disabled: None,
-            }) if self.level >= FormatLevel::THIRD => Authorization {
+            }) if self.level.lets_users_change_account() => Authorization {
                 needs: Requirement::Own(*id),
                 ..Authorization::admin(Action::UserChange, user_id(*id))
             },
@@ -71,16 +70,18 @@ impl Catalog {
                 let name = self.group(*group).map_or("", |group| &group.name);
                 of_group(*group, Action::GroupRemove, name)
             }
-            UserCommand::SetPassword(set) if self.level >= FormatLevel::THIRD => Authorization {
-                needs: Requirement::Own(set.user),
-                ..Authorization::admin(Action::UserPassword, user_id(set.user))
-            },
+            UserCommand::SetPassword(set) if self.level.lets_users_change_account() => {
+                Authorization {
+                    needs: Requirement::Own(set.user),
+                    ..Authorization::admin(Action::UserPassword, user_id(set.user))
+                }
+            }
             UserCommand::SetPassword(_)
             | UserCommand::SignIn(_)
             | UserCommand::SignOut { .. }
             | UserCommand::SsoSignOut { .. } => Authorization::needing(Requirement::Node),
             UserCommand::SsoSignIn(enter)
-                if self.level >= FormatLevel::THIRD
+                if self.level.has_detailed_audit_log()
                     && let Some(known) = self.user_by_identity(&enter.identity) =>
             {
                 Authorization {
@@ -142,7 +143,7 @@ impl Catalog {
         Authorization {
             needs: Requirement::In(Permission::Manage, projects),
             // From format level 4, the move writes an entry for each video.
-            action: (self.level < FormatLevel::FOURTH).then_some(Action::VideoMove),
+            action: (!self.level.audits_each_video()).then_some(Action::VideoMove),
             subject,
             project: moved.to,
             also,

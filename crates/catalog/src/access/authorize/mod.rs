@@ -155,7 +155,7 @@ impl Catalog {
         if let Some((by, authorization)) = by.zip(authorization.as_ref()) {
             self.check_permissions(&by, authorization, rules)?;
         }
-        if rules >= FormatLevel::THIRD {
+        if rules.has_safeguards() {
             self.check_safeguards(by, command)?;
             self.check_link_command(by, command)?;
         }
@@ -186,7 +186,7 @@ impl Catalog {
         let rights = self.rights(&account);
         let may = match &authorization.needs {
             Requirement::Nothing | Requirement::Parts => true,
-            Requirement::Node => rules < FormatLevel::THIRD,
+            Requirement::Node => !rules.has_safeguards(),
             Requirement::Own(user) => rights.is_admin || rights.user == Some(*user),
             Requirement::In(act, projects) => {
                 (projects.iter()).all(|project| self.permits(&rights, *act, *project))
@@ -202,7 +202,7 @@ impl Catalog {
                 // one. Old logs must still replay that way.
                 let is_closed = self.project(*project).is_some_and(|found| found.is_closed);
                 self.manages(&rights, *project)
-                    || (rules < FormatLevel::THIRD && is_closed && rights.is_admin)
+                    || (!rules.has_safeguards() && is_closed && rights.is_admin)
             }
             Requirement::Held(project) => self.manages_held(&rights, *project),
             Requirement::Admin => rights.is_admin,
@@ -298,7 +298,7 @@ impl Catalog {
                     .video(*video)
                     .is_some_and(|video| self.has_stored_media(video));
                 // Write no audit log entry here, because `purge` writes it.
-                if is_stored && self.level >= FormatLevel::THIRD {
+                if is_stored && self.level.has_safeguards() {
                     authorization.silent()
                 } else {
                     authorization
@@ -369,7 +369,7 @@ impl Catalog {
                 DeliveryCommand::WantUnit(_) | DeliveryCommand::RequestSegment(_),
             )
             | Command::InPlace(_)
-            | Command::Card(CardCommand::Rename(_))
+            | Command::Card(CardCommand::Rename(..))
             | Command::SyncedSound(AudioSyncCommand::Found(_))
             | Command::RaiseLevel(_) => Authorization::needing(Requirement::Node),
         }
@@ -389,7 +389,7 @@ impl Catalog {
 
     fn on_new_video(&self, by: &Actor, id: VideoId, filename: &str) -> Authorization {
         Authorization {
-            video: (self.level >= FormatLevel::FOURTH).then_some(id),
+            video: (self.level.audits_each_video()).then_some(id),
             ..Authorization::in_project(by.project, Permission::Edit, Action::VideoUpload, filename)
         }
     }
@@ -479,7 +479,7 @@ impl Catalog {
         };
         match command {
             // From format level 4, the trash writes this entry.
-            TrashCommand::Put { video } if self.level >= FormatLevel::FOURTH => self
+            TrashCommand::Put { video } if self.level.audits_each_video() => self
                 .on_video(video, Permission::Edit, Action::VideoDelete)
                 .silent(),
             TrashCommand::Put { video } => {
@@ -492,7 +492,9 @@ impl Catalog {
             TrashCommand::Delete { video } => {
                 of_trashed(video, Permission::Manage, Action::VideoPurge).silent()
             }
-            TrashCommand::DeleteThread(_) | TrashCommand::DeleteClip(_) => Authorization::nothing(),
+            TrashCommand::DeleteThread(..) | TrashCommand::DeleteClip(..) => {
+                Authorization::nothing()
+            }
             TrashCommand::RestoreClip(video, clip) => {
                 let name = (self.trashed_clip(video, clip)).map_or("", |one| &one.clip.name);
                 Authorization {
@@ -575,7 +577,7 @@ impl Catalog {
             ProxyCommand::SaveLut { lut } => Authorization::admin(Action::LutSave, &lut.name),
             ProxyCommand::SaveLutPart(part) => {
                 let authorization = Authorization::admin(Action::LutSave, &part.name);
-                if self.level >= FormatLevel::THIRD && self.completes_lut(part) {
+                if self.level.has_detailed_audit_log() && self.completes_lut(part) {
                     authorization
                 } else {
                     authorization.silent()
@@ -779,7 +781,7 @@ impl Catalog {
             NotifyCommand::Test { webhook } | NotifyCommand::SendAgain { webhook, .. } => {
                 of_webhook(*webhook, Action::WebhookSend)
             }
-            NotifyCommand::ChooseMail { user, .. } if self.level >= FormatLevel::FOURTH => {
+            NotifyCommand::ChooseMail { user, .. } if self.level.lets_users_choose_mail() => {
                 Authorization::needing(Requirement::Own(*user))
             }
             // Only nodes propose these.

@@ -4,7 +4,6 @@
 //! same result. Below that, the proposing node runs them against its own replica, in
 //! [`Catalog::proposals`].
 
-use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, ProjectId, VideoId};
 use protocol::review_link::Download;
 use protocol::upload::card;
@@ -27,7 +26,7 @@ impl Catalog {
         command: &Command,
     ) -> Result<(), Rejection> {
         let rights = || self.rights_of(by);
-        if self.level >= FormatLevel::FOURTH {
+        if self.level.guards_review_links() {
             self.check_guest_frames(by, command)?;
         }
         match command {
@@ -58,7 +57,7 @@ impl Catalog {
             }
             // From format level 4, `review::link_guard` covers this and every other change.
             Command::Stringout(StringoutCommand::Edit(id, _))
-                if self.level < FormatLevel::FOURTH =>
+                if !self.level.guards_review_links() =>
             {
                 // Guests see every edit, so editing could publish any video of the project.
                 let shared = self

@@ -1,6 +1,5 @@
 //! Pure: the permissions and audit log entries of image sequences.
 
-use protocol::format_level::FormatLevel;
 use protocol::time::Span;
 
 use super::{Authorization, Requirement};
@@ -35,7 +34,7 @@ impl Catalog {
     /// Whether the audit log already names the caller for new frames of `video`. Format level 3
     /// assumes so after any recent upload, even that of another user.
     fn continues_upload(&self, by: &Actor, video: &Video) -> bool {
-        if self.level < FormatLevel::FOURTH {
+        if !self.level.audits_each_video() {
             let packs = || self.packs_of(video.id);
             let ends = packs().next_back().into_iter().chain(packs().next());
             let mut times = ends.map(|pack| pack.created_at).chain([video.created_at]);

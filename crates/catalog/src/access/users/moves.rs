@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, ProjectId, ShareId, VideoId};
 use protocol::time::Timestamp;
 
@@ -94,7 +93,7 @@ impl Catalog {
             count(videos.len()),
             count(MOVED_MAX),
         )?;
-        let keeps_context = self.level() >= FormatLevel::THIRD;
+        let keeps_context = self.level().moves_video_context();
         let moving = if keeps_context {
             self.with_card_files(self.with_versions(&videos, to))
         } else {
@@ -134,7 +133,7 @@ impl Catalog {
 
     /// From format level 4, each moved file has its own audit log entries, in both projects.
     fn log_move(&mut self, context: &mut Context, video: &Video, to: ProjectId) {
-        let is_logged = self.level() >= FormatLevel::FOURTH && video.pack.is_none();
+        let is_logged = self.level().audits_each_video() && video.pack.is_none();
         if let Some(by) = context.by.filter(|_| is_logged) {
             let mut entry = Authorization::on(video, Permission::Manage, Action::VideoMove);
             entry.project = to;

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{GroupId, ProjectId, UserId};
 use protocol::name::folded;
 use protocol::role::AccessLevel;
@@ -249,7 +248,7 @@ impl Catalog {
         self.forget_webhooks_of(id);
         self.delete_upload_links_of(context, id);
         self.remove_project_from_pools(context, id);
-        if project.is_sealed && self.level() >= FormatLevel::THIRD {
+        if project.is_sealed && self.level().has_detailed_audit_log() {
             self.users.were_sealed.insert(id);
         }
         self.users.remove_project(id);

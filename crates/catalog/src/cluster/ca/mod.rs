@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId, ProjectId};
 use protocol::time::Timestamp;
 
@@ -240,7 +239,7 @@ impl Catalog {
         let is_voter = node.role == Role::Voter;
         // This comes last, because it fails for as long as the key is lost.
         let fetch = (is_voter && !has_key).then_some(Step::FetchKey);
-        if self.level < FormatLevel::FOURTH {
+        if !self.level.manages_ca() {
             return fetch;
         }
         let can_create = || has_key || self.ca_key_holders().is_empty();

@@ -4,6 +4,7 @@ use super::*;
 use crate::cluster::membership::{ClusterCommand, CreateToken};
 use crate::cluster::pool::{ChangePool, PoolCommand};
 use crate::{Command, Stamp};
+use protocol::format_level::FormatLevel;
 
 struct Cluster {
     catalog: Catalog,

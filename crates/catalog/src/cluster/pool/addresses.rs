@@ -2,7 +2,6 @@
 //!
 //! A token's text lists the voters from when it was created, and can't be changed afterwards.
 
-use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 
 use super::PoolToken;
@@ -15,7 +14,7 @@ pub const TOKEN_ADDRESSES: usize = 5;
 impl Catalog {
     /// The addresses to record for a new token. Format levels below 4 can't store them.
     pub(super) fn addresses_for_pool_token(&self) -> Vec<String> {
-        if self.level() < FormatLevel::FOURTH {
+        if !self.level().stores_pool_addresses() {
             return Vec::new();
         }
         let voters = self

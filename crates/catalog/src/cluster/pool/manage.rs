@@ -1,6 +1,6 @@
 //! Pure: creates, changes and removes pools and their tokens.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use protocol::id::{BlobHash, NodeId, ProjectId};
 use protocol::time::Timestamp;

@@ -34,7 +34,7 @@ impl Conflict {
             Self::SceneOrTake => "The audio and the video have different scene or take numbers.",
             Self::Offset => "The timecode and the waveform give different offsets.",
             Self::OtherRecording => "Another recording matches the video's waveform.",
-            Self::Uploader(_) => {
+            Self::Uploader => {
                 "The audio was uploaded by a guest, or by a user who can't change the video's review link."
             }
         }

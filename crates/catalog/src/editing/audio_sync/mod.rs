@@ -14,7 +14,6 @@ mod take;
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
 
@@ -246,7 +245,7 @@ impl Catalog {
             {
                 continue;
             }
-            if self.level() >= FormatLevel::THIRD {
+            if self.level().ranks_audio_matches() {
                 self.rank_audio_match(context, recording, place);
                 continue;
             }

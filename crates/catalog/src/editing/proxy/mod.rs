@@ -240,7 +240,7 @@ impl Catalog {
 
     /// The built-in presets at the cluster's format level, except those that a saved one replaces.
     fn built_in_presets(&self) -> impl Iterator<Item = Preset> {
-        let review = (self.level >= FormatLevel::THIRD).then(Preset::built_in_review);
+        let review = (self.level.has_review_files()).then(Preset::built_in_review);
         let all = Preset::built_in()
             .into_iter()
             .chain(review.into_iter().flatten());

@@ -10,7 +10,6 @@ mod forecast;
 use std::collections::BTreeMap;
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ProjectId, ProxyId, RuleId, VideoId};
 use protocol::job::Priority;
 use protocol::name::folded;
@@ -240,7 +239,7 @@ impl Catalog {
         let rules = self.rules.len() + usize::from(known.is_none());
         limits::at_most("the number of rules", count(rules), count(RULES_MAX))?;
         let since = known.and_then(|known| known.since).unwrap_or(context.at);
-        let by = context.by.filter(|_| self.level >= FormatLevel::FOURTH);
+        let by = context.by.filter(|_| self.level.guards_review_links());
         let rule = Rule {
             id,
             name,

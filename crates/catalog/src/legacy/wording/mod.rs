@@ -47,7 +47,7 @@ pub(crate) fn describe(rejection: &Rejection) -> String {
                 .to_owned()
         }
         Rejection::Denied(why) => {
-            look_up(table::DENIED, &why.0, &[]).unwrap_or_else(|| why.0.clone())
+            look_up(table::DENIED, why, &[]).unwrap_or_else(|| why.clone())
         }
     }
 }

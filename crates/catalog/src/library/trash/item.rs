@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{ClipId, MarkerId, VideoId};
 use protocol::media::FrameRange;
 use protocol::time::Timestamp;
@@ -132,7 +131,7 @@ impl Catalog {
     /// Adds an item to the trash. If the video's trash is full, format level 3 purges the oldest
     /// items, and later ones refuse.
     pub(super) fn put_item(&mut self, context: &mut Context, item: Item) -> Result<(), Rejection> {
-        if self.level() >= FormatLevel::FOURTH {
+        if self.level().trashes_everything() {
             self.check_room_in_trash(&item)?;
         } else {
             // These items all have the same deletion lock, so only the first purge can be refused.
@@ -151,7 +150,7 @@ impl Catalog {
         context.wake(Effect::TrashChanged);
     }
 
-    pub(super) fn check_room_in_trash(&self, new: &Item) -> Result<(), Rejection> {
+    pub(crate) fn check_room_in_trash(&self, new: &Item) -> Result<(), Rejection> {
         if self.pushed_out_by(new).is_empty() {
             return Ok(());
         }

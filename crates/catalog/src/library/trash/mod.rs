@@ -11,11 +11,9 @@ mod purge;
 mod subclip;
 mod thread;
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{CardId, ClipId, GenerationId, MarkerId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
@@ -37,11 +35,11 @@ use crate::review::comment::{Comment, Marker};
 use crate::review::drawing::Stroke;
 use crate::upload::card::Card;
 use crate::upload::offline::{HELD_UNTIL, Held};
-use item::{Item, ItemId};
+use item::ItemId;
 use purge::Target;
 
 pub use item::ItemRecord;
-pub(crate) use item::ItemTable;
+pub(crate) use item::{Item, ItemTable};
 pub(crate) use protected::Protected;
 pub use subclip::TrashedClip;
 pub use thread::TrashedThread;
@@ -137,7 +135,7 @@ impl Catalog {
 
     /// The command that deletes a video. It uses the trash if the format level has one.
     pub fn deletion(&self, video: VideoId) -> Command {
-        if self.level > FormatLevel::FIRST {
+        if self.level.has_trash() {
             Command::Trash(TrashCommand::Put { video })
         } else {
             Command::DeleteVideo { video }
@@ -203,7 +201,7 @@ impl Catalog {
     /// Moves a file that is stored only for `card` to the trash. Restoring it brings the card back
     /// too. The command that changes the card has the audit log entry.
     pub(crate) fn trash_card_file(&mut self, context: &mut Context, id: VideoId, card: CardId) {
-        let Some(card) = self.card(card).filter(|_| self.level >= FormatLevel::THIRD) else {
+        let Some(card) = self.card(card).filter(|_| self.level.trashes_card_files()) else {
             // Delete the file immediately, as earlier releases did, so that old logs replay with
             // the same result. Current nodes move such a file to the trash before they propose the
             // command.
@@ -232,7 +230,7 @@ impl Catalog {
     /// Moves a video to the trash. From format level 4, this writes the audit log entry, so that
     /// automatic deletions have one too.
     fn trash_video(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
-        let video = self.video(id).filter(|_| self.level >= FormatLevel::FOURTH);
+        let video = self.video(id).filter(|_| self.level.audits_each_video());
         let entry = video.map(|it| Authorization::on(it, Permission::Edit, Action::VideoDelete));
         self.put_into_trash(context, id)?;
         if let Some(entry) = entry {
@@ -248,7 +246,7 @@ impl Catalog {
             return self.delete_video(context, id);
         }
         let mut kept_until = self.kept_until(context.at);
-        if self.level >= FormatLevel::FOURTH {
+        if self.level.trashes_everything() {
             // Its items are purged with it, and the retention period may have been longer for them.
             let items = self.items_of(id).map(Item::kept_until);
             kept_until = items.fold(kept_until, Timestamp::max);

@@ -5,7 +5,6 @@
 //! writes the audit log entry. The other functions here remove only records without data of their
 //! own, or reproduce what earlier format levels did.
 
-use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, StringoutId, VideoId};
 use protocol::time::Timestamp;
 
@@ -69,7 +68,7 @@ impl Catalog {
         target: Target,
     ) -> Result<Authorization, Rejection> {
         let is_early = self.expiry_of(target).is_some_and(|until| at < until);
-        if is_early && by.is_none() && self.has_users() && self.level() >= FormatLevel::FOURTH {
+        if is_early && by.is_none() && self.has_users() && self.level().trashes_everything() {
             return Err(Rejection::WrongState {
                 what: "the item in the trash".to_owned(),
                 state: "kept until it expires".to_owned(),
@@ -142,7 +141,7 @@ impl Catalog {
     /// Lets go of the string-outs of a project that is being removed. From format level 4, it must
     /// have none.
     pub(crate) fn release_stringouts_of(&mut self, project: ProjectId) -> Result<(), Rejection> {
-        if self.level() >= FormatLevel::FOURTH {
+        if self.level().trashes_everything() {
             return self.check_no_stringouts(project);
         }
         let own = self.stringouts().filter(|it| it.project == project);
@@ -152,7 +151,7 @@ impl Catalog {
         Ok(())
     }
 
-    pub(super) fn check_no_stringouts(&self, project: ProjectId) -> Result<(), Rejection> {
+    pub(crate) fn check_no_stringouts(&self, project: ProjectId) -> Result<(), Rejection> {
         if self.stringouts().all(|it| it.project != project) {
             return Ok(());
         }
@@ -188,7 +187,7 @@ impl Catalog {
         // Skip the checks of `purge` in two cases. An unfinished upload has no original to protect.
         // Below format level 3, this command must behave as it did at format level 1, which has
         // neither a trash nor deletion locks.
-        if !self.has_stored_media(&video) || self.level() < FormatLevel::THIRD {
+        if !self.has_stored_media(&video) || !self.level().has_safeguards() {
             self.erase_video(context, id);
             return Ok(Reply::Done);
         }
@@ -204,7 +203,7 @@ impl Catalog {
                 what: format!("project {:?}", project.name),
                 state: match project
                     .locked_until
-                    .filter(|_| self.level() >= FormatLevel::THIRD)
+                    .filter(|_| self.level().has_safeguards())
                 {
                     Some(until) => format!("locked against permanent deletion until {until}"),
                     None => "locked, so that no original of it can be deleted for good".to_owned(),
@@ -215,7 +214,7 @@ impl Catalog {
     }
 
     /// Refuses while the video's project, or a project that it was moved from, has a deletion lock.
-    pub(super) fn check_lock(&self, video: &Video, at: Timestamp) -> Result<(), Rejection> {
+    pub(crate) fn check_lock(&self, video: &Video, at: Timestamp) -> Result<(), Rejection> {
         self.check_project_lock(video.project, at)?;
         match self.locked_until(video).filter(|until| at < *until) {
             Some(until) => Err(Rejection::WrongState {
@@ -244,7 +243,7 @@ impl Catalog {
             self.remove_clip(context, clip);
         }
         self.remove_proxies_of_video(context, id);
-        if self.level() >= FormatLevel::THIRD {
+        if self.level().hands_over_links() {
             self.hand_over_links(id);
         }
         self.forget_version(id);

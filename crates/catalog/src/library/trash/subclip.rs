@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{ClipId, VideoId};
 use protocol::time::Timestamp;
 
@@ -49,7 +48,7 @@ impl Catalog {
         let mut clip = self.clip_or_refuse(id)?;
         let files = [clip.rendering.take(), clip.rendered.take()];
         clip.failure = None;
-        if self.level() >= FormatLevel::FOURTH {
+        if self.level().trashes_everything() {
             let trashed = TrashedClip {
                 clip,
                 deleted_at: context.at,

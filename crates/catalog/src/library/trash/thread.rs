@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::format_level::FormatLevel;
 use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::time::Timestamp;
 
@@ -35,7 +34,7 @@ pub struct TrashedThread {
 }
 
 impl TrashedThread {
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.marker.text.is_empty() && self.replies.is_empty() && self.drawings.is_empty()
     }
 }
@@ -62,7 +61,7 @@ impl Catalog {
         id: MarkerId,
     ) -> Result<Reply, Rejection> {
         let marker = self.marker_or_refuse(id)?;
-        if self.level() < FormatLevel::THIRD {
+        if !self.level().trashes_threads() {
             self.remove_marker(context, id);
         } else if self.must_keep_thread(context.by, id) {
             self.withdraw(context, marker)?;
@@ -77,7 +76,7 @@ impl Catalog {
     pub(crate) fn delete_carried_marker(&mut self, context: &mut Context, marker: Marker) {
         let (act, action) = (Permission::Comment, Action::CommentDelete);
         let entry = (self.video(marker.video)).map(|it| Authorization::on(it, act, action));
-        if self.level() < FormatLevel::FOURTH {
+        if !self.level().trashes_everything() {
             self.remove_marker(context, marker.id);
         } else if self.trash_thread(context, marker).is_ok()
             && let Some(entry) = entry
@@ -93,7 +92,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let reply = self.comment_or_refuse(id)?;
         let parent = reply.marker;
-        if self.level() >= FormatLevel::FOURTH {
+        if self.level().trashes_everything() {
             let marker = Marker {
                 id: MarkerId::from_uuid(*id.as_uuid()),
                 text: reply.text,
@@ -116,7 +115,7 @@ impl Catalog {
     }
 
     /// The record that the trash would have for `marker` with all of its replies and drawings.
-    pub(super) fn whole_thread(
+    pub(crate) fn whole_thread(
         &self,
         at: Timestamp,
         by: Option<Actor>,
@@ -173,7 +172,7 @@ impl Catalog {
         if let Some(withdrawn) = earlier.take_if(|_| thread.marker.text == WITHDRAWN_TEXT) {
             thread.marker = withdrawn.marker;
             thread.drawings.extend(withdrawn.drawings);
-            if self.level() >= FormatLevel::FOURTH {
+            if self.level().trashes_everything() {
                 thread.kept_until = thread.kept_until.max(withdrawn.kept_until);
             }
         }
@@ -182,7 +181,7 @@ impl Catalog {
         }
         self.put_item(context, Item::Thread(Arc::new(thread)))?;
         // The author withdrew the comment and then gave it a new text. Keep both texts.
-        if let Some(mut earlier) = earlier.filter(|_| self.level() >= FormatLevel::FOURTH) {
+        if let Some(mut earlier) = earlier.filter(|_| self.level().trashes_everything()) {
             let (index, sequence) = context.next_position();
             let id = MarkerId::derived(context.at, index, sequence);
             earlier.marker.id = id;

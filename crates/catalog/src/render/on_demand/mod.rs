@@ -13,7 +13,6 @@ use std::sync::Arc;
 use protocol::Record;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::Failure;
-use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId};
 use protocol::time::Timestamp;
 
@@ -75,7 +74,7 @@ impl Catalog {
     pub fn renders_on_demand(&self, generation: &Generation) -> bool {
         let video = self.video(generation.video);
         let probe = video.and_then(|video| video.probe.as_deref());
-        self.level() >= FormatLevel::THIRD
+        self.level().renders_on_demand()
             && generation.has_playlists()
             && generation.stage != Stage::Retired
             && !video.is_some_and(|video| generation.is_update_of(video))

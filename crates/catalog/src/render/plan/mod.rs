@@ -65,7 +65,7 @@ impl PlanInputs {
     ) -> Result<Generation, Failure> {
         let (ladder, level) = (&self.ladder, self.level);
         let mut planned = generation(id, video, at, ladder, probe, self.renderers, level)?;
-        if level >= FormatLevel::new(2) {
+        if level.has_extra_renditions() {
             add_reduced_frame_rate(&mut planned.renditions, probe.video.frame_rate);
         }
         if self.has_av1 {
@@ -128,7 +128,7 @@ fn generation(
         below(probe.web.kbps, &mut renditions);
         pieces_between(&cuts, track.frames, shared_piece(cuts.len() as u64, nodes))
     };
-    if level >= FormatLevel::THIRD {
+    if level.fits_pieces_to_slots() {
         if cuts.is_empty() {
             let length = u64::from(segment_frames);
             let numbers = 0..segment_count(track.frames, length, shortest);
@@ -143,7 +143,7 @@ fn generation(
     // At format level 1, a single-piece video only plays once it is fully rendered, so its audio is
     // not split either.
     let has_one_audio_piece =
-        cuts.is_empty() && !track.random_access && level < FormatLevel::new(2);
+        cuts.is_empty() && !track.random_access && !level.has_growing_playlists();
     let mut generation = Generation {
         id,
         video,
@@ -165,7 +165,7 @@ fn generation(
     } else if has_one_audio_piece {
         let end = track.frames;
         vec![FrameRange { start: 0, end }]
-    } else if level < FormatLevel::THIRD {
+    } else if !level.fits_pieces_to_slots() {
         audio::cumulative(&generation, probe)
     } else {
         audio::pieces(&generation, probe)
@@ -209,7 +209,7 @@ impl Catalog {
         let renderers = Renderers {
             nodes: self.permanent_renderers().count() as u64,
             pool_workers,
-            merge_for_slots: slots.filter(|_| level >= FormatLevel::THIRD),
+            merge_for_slots: slots.filter(|_| level.fits_pieces_to_slots()),
         };
         let mut planned = self.plan_inputs(renderers).plan(id, video, at, probe)?;
         planned.is_lazy = is_lazy && planned.renditions.len() > 1;
@@ -226,7 +226,7 @@ impl Catalog {
     fn plan_inputs(&self, renderers: Renderers) -> PlanInputs {
         let (ladder, level) = (self.settings.ladder.clone(), self.level());
         PlanInputs {
-            has_av1: level >= FormatLevel::new(2) && ladder.av1 && self.encodes_av1(),
+            has_av1: level.has_extra_renditions() && ladder.av1 && self.encodes_av1(),
             ladder,
             renderers,
             level,
@@ -273,7 +273,7 @@ impl Catalog {
             encoders.any(|name| Encoder::SvtAv1.is_element(name))
         };
         self.permanent_renderers().all(is_able)
-            && (self.level() < FormatLevel::THIRD || self.permanent_members().any(is_able))
+            && (!self.level().has_pools() || self.permanent_members().any(is_able))
     }
 }
 

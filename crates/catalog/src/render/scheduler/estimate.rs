@@ -5,7 +5,6 @@ use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind};
 use crate::render::plan::{audio_encoded_frames, has_independent_audio};
 use protocol::cluster::throughput::{Product, SourceKind};
-use protocol::format_level::FormatLevel;
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
@@ -123,7 +122,7 @@ pub(super) fn source_bytes(catalog: &Catalog, job: &Job, size_bytes: u64) -> u64
     };
     // Nodes fetch the whole file for each piece at format level 1, and for cumulative audio.
     let frames = match unit {
-        Unit::Piece(_) if catalog.level() >= FormatLevel::SECOND => frames_of(generation, unit),
+        Unit::Piece(_) if catalog.level().reads_partial_originals() => frames_of(generation, unit),
         Unit::Audio(number) if has_independent_audio(generation, probe) => {
             audio_encoded_frames(catalog, generation, probe, number).len()
         }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use protocol::cluster::node_status::StatusReport;
-use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
@@ -21,7 +20,7 @@ pub fn playlist_writer(
 ) -> Option<NodeId> {
     let leader = leader?;
     // Older versions report no problems, and write playlists only while they are the leader.
-    if catalog.level() < FormatLevel::THIRD
+    if !catalog.level().reports_publish_problems()
         || (reports.get(&leader)).is_none_or(|report| report.publish_problem.is_none())
     {
         return Some(leader);

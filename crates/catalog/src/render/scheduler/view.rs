@@ -356,7 +356,7 @@ impl NodeView {
     ) -> Self {
         // Below format level 3, an assignment can't name a processor, and older nodes would always
         // seem able to publish.
-        let measured = report.filter(|_| level >= FormatLevel::THIRD);
+        let measured = report.filter(|_| level.schedules_by_speed());
         let gpus = measured.map_or(&[][..], |report| report.gpus.as_slice());
         let known = |number: u64, otherwise: u64| if number > 0 { number } else { otherwise };
         let cores = u64::from(node.cpu_cores.max(1));
@@ -466,7 +466,7 @@ impl View {
         }
         view.on_demand = OnDemandView::of(catalog, &view);
         view.families = families(catalog, &view.nodes, &view.waiting);
-        if catalog.level() >= FormatLevel::THIRD {
+        if catalog.level().duplicates_slow_jobs() {
             view.duplicable = (view.running.values())
                 .filter_map(|attempt| {
                     let job = catalog.job(attempt.id)?;
@@ -720,7 +720,7 @@ impl WaitingJob {
             original_bytes,
             megapixels: estimate::megapixels(catalog, job),
             workload: estimate::workload(catalog, job)
-                .filter(|_| catalog.level() >= FormatLevel::THIRD),
+                .filter(|_| catalog.level().schedules_by_speed()),
             due: job.not_before,
             failed: (job.failure.clone()).map(|failure| (job.last_node, failure)),
             suspect: suspects.contains(&job.video),

@@ -1,5 +1,7 @@
 //! Pure: holds, joins and releases the files of a run as their probes end.
 
+use std::collections::BTreeMap;
+
 use std::sync::Arc;
 
 use protocol::failure::{Failure, FailureClass};

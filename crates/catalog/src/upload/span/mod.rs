@@ -16,7 +16,6 @@ use std::collections::BTreeSet;
 
 use protocol::Record;
 use protocol::failure::Failure;
-use protocol::format_level::FormatLevel;
 use protocol::id::{CardId, VideoId};
 use protocol::time::Span;
 use protocol::upload::span::{self, ClipMetadata, Edges};
@@ -191,7 +190,7 @@ impl Catalog {
     }
 
     fn joins_recordings(&self) -> bool {
-        self.level() >= FormatLevel::THIRD && !self.is_local_view()
+        self.level().joins_recordings() && !self.is_local_view()
     }
 
     /// Makes the video `owner` let go of a part. Returns the file if no other video needs it.

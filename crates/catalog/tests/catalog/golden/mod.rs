@@ -232,7 +232,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             ProxyCommand::SaveLut { .. } => "proxy_save_lut",
             ProxyCommand::DeleteLut { .. } => "proxy_delete_lut",
             ProxyCommand::SaveLutPart(_) => "proxy_save_lut_part",
-            ProxyCommand::SavePresetWithLogo(_) => "proxy_save_preset_with_logo",
+            ProxyCommand::SavePresetWithLogo(..) => "proxy_save_preset_with_logo",
         },
         Command::Review(command) => name_of_review_command(command),
         Command::Delivery(command) => match command {
@@ -246,7 +246,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::Card(command) => match command {
             CardCommand::File(_) => "card_file",
             CardCommand::Delete { .. } => "card_delete",
-            CardCommand::Rename(_) => "card_rename",
+            CardCommand::Rename(..) => "card_rename",
         },
         Command::RaiseLevel(_) => "raise_level",
         Command::Users(command) => name_of_user_command(command),
@@ -254,10 +254,10 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             TrashCommand::Put { .. } => "trash_put",
             TrashCommand::Restore { .. } => "trash_restore",
             TrashCommand::Delete { .. } => "trash_delete",
-            TrashCommand::RestoreThread(_) => "trash_restore_thread",
-            TrashCommand::DeleteThread(_) => "trash_delete_thread",
-            TrashCommand::RestoreClip(_) => "trash_restore_clip",
-            TrashCommand::DeleteClip(_) => "trash_delete_clip",
+            TrashCommand::RestoreThread(..) => "trash_restore_thread",
+            TrashCommand::DeleteThread(..) => "trash_delete_thread",
+            TrashCommand::RestoreClip(..) => "trash_restore_clip",
+            TrashCommand::DeleteClip(..) => "trash_delete_clip",
         },
         Command::AuditCommand(note) => name_of_note(*note),
         Command::Share(command) => match command {
@@ -849,7 +849,10 @@ fn proxy_commands() -> [ProxyCommand; 8] {
         },
         ProxyCommand::DeleteLut { lut: lut().hash() },
         ProxyCommand::SaveLutPart(lut().parts().remove(0)),
-        ProxyCommand::SavePresetWithLogo(crate::proxy::review_files::with_logo("own-2", 1)),
+        {
+            let (preset, logo) = crate::proxy::review_files::with_logo("own-2", 1);
+            ProxyCommand::SavePresetWithLogo(preset, logo)
+        },
     ]
 }
 
@@ -1288,8 +1291,8 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(webhooks::commands());
     commands.extend(rules::commands());
     commands.extend(in_place::commands());
-    let name = (protocol::id::CardId::of_key("A001"), "A002 名".to_owned());
-    commands.push(Command::Card(CardCommand::Rename(name)));
+    let (card, name) = (protocol::id::CardId::of_key("A001"), "A002 名".to_owned());
+    commands.push(Command::Card(CardCommand::Rename(card, name)));
     commands.extend(audio_sync::commands());
     commands.push(colour_transforms::command());
     commands.extend(safety::commands());

@@ -32,10 +32,10 @@ pub(super) fn commands() -> [Command; 5] {
     };
     let marker = Addition::Marker(new_marker(2, video_id(3)), Vec::new());
     [
-        Command::Trash(TrashCommand::RestoreThread(thread)),
-        Command::Trash(TrashCommand::DeleteThread(thread)),
-        Command::Trash(TrashCommand::RestoreClip(subclip)),
-        Command::Trash(TrashCommand::DeleteClip(subclip)),
+        Command::Trash(TrashCommand::RestoreThread(thread.0, thread.1)),
+        Command::Trash(TrashCommand::DeleteThread(thread.0, thread.1)),
+        Command::Trash(TrashCommand::RestoreClip(subclip.0, subclip.1)),
+        Command::Trash(TrashCommand::DeleteClip(subclip.0, subclip.1)),
         Command::Add(vec![Addition::Clip(clip), marker]),
     ]
 }

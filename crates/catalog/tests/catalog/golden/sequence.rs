@@ -125,12 +125,12 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     with_fields.fields = [("shot".to_owned(), "sh010".to_owned())].into();
     with_fields.annotation.rating = 4;
     with_fields.annotation.description.push_str("Pier");
-    let defaults = (ProjectId::LIBRARY, settings());
+    let defaults = Record::SequenceDefaults(ProjectId::LIBRARY, settings());
     let mut records = vec![
         ("video_sequence", Record::Video(video)),
         ("video_pack", Record::Video(pack)),
         ("video_fields", Record::Video(with_fields)),
-        ("sequence_defaults", Record::SequenceDefaults(defaults)),
+        ("sequence_defaults", defaults),
     ];
     for (_, record) in super::records() {
         if let Record::Generation(generation) = record {

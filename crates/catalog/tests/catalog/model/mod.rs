@@ -16,7 +16,7 @@ use protocol::format_level::FormatLevel;
 use crate::golden::{name_of_command, samples};
 use check::{Broken, Sort};
 use run::{Report, Run, Situation};
-pub(crate) use studio::{Proposer, Studio, user};
+pub(crate) use studio::{Proposer, Studio, actor};
 
 const STEPS: usize = 400;
 

@@ -347,8 +347,8 @@ const fn is_purge(command: &Command) -> bool {
         command,
         Command::Trash(
             TrashCommand::Delete { .. }
-                | TrashCommand::DeleteThread(_)
-                | TrashCommand::DeleteClip(_)
+                | TrashCommand::DeleteThread(..)
+                | TrashCommand::DeleteClip(..)
         ) | Command::Stringout(catalog::editing::stringout::StringoutCommand::Purge(_))
     )
 }

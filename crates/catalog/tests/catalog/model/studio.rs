@@ -22,7 +22,6 @@ use protocol::id::{StringoutId, UploadLinkId, VideoId};
 use protocol::media::FrameRange;
 use protocol::review_link::Download;
 use protocol::role::AccessLevel;
-use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::Place;
 use testkit::world::{at_ms, bin_id, card_id, clip_id, node};
@@ -182,7 +181,7 @@ impl Studio {
             self.upload(number, Some("A001.braw"));
             let videos = [Some("B001.mov"), None].map(|path| self.upload(number, path));
             let marker = ReviewCommand::CreateMarker(new_marker(self.rng.fresh(), videos[0]));
-            self.must(Some(user(2, number)), Command::Review(marker));
+            self.must(Some(actor(2, number)), Command::Review(marker));
             self.share(number, videos.map(ShareItem::Video).into(), None);
         }
         for number in 1..=2 {
@@ -196,7 +195,7 @@ impl Studio {
             // This project has a string-out but no videos.
             let (project, name) = (project(PROJECTS + 1), "Edits".to_owned());
             self.users(UserCommand::CreateProject(CreateProject { project, name }));
-            self.add_stringout(user(0, PROJECTS + 1), Vec::new());
+            self.add_stringout(actor(0, PROJECTS + 1), Vec::new());
         }
         for _ in 0..6 {
             self.advance();
@@ -234,7 +233,7 @@ impl Studio {
     /// Shares a bin, a subclip and a latest version. Returns another video, which isn't shared.
     fn share_selections(&mut self, number: u64) -> VideoId {
         let [video, latest] = [None; 2].map(|path| self.upload(number, path));
-        let (by, bin) = (Some(user(EDITOR, number)), bin_id(number));
+        let (by, bin) = (Some(actor(EDITOR, number)), bin_id(number));
         let (name, parent) = (self.rng.name(), None);
         let label = SetLabels {
             videos: vec![video],
@@ -277,7 +276,7 @@ impl Studio {
             before: None,
         }];
         let options = ShareOptions {
-            stringouts: vec![self.add_stringout(user(EDITOR, number), edits)],
+            stringouts: vec![self.add_stringout(actor(EDITOR, number), edits)],
             restricts_subclips: true,
             ..ShareOptions::default()
         };
@@ -290,7 +289,7 @@ impl Studio {
 
     /// Shares the latest version of an image sequence, and creates an upload link for its audio.
     fn share_shot(&mut self, number: u64) {
-        let by = user(EDITOR, number);
+        let by = actor(EDITOR, number);
         let open = new_shot(&self.rng.name(), self.rng.fresh());
         let shot = open.video;
         self.must(Some(by), SequenceCommand::Open(Box::new(open)).into());
@@ -308,7 +307,7 @@ impl Studio {
             limit_bytes: 1000,
         }));
         let create = Command::Access(AccessCommand::UploadLink(create));
-        self.must(Some(user(MANAGER, number)), create);
+        self.must(Some(actor(MANAGER, number)), create);
     }
 
     fn add_stringout(&mut self, by: Actor, edits: Vec<Edit>) -> StringoutId {
@@ -328,11 +327,11 @@ impl Studio {
         let mut link = new_share(self.rng.fresh(), items, Download::ALL.into());
         link.options = options.unwrap_or_default();
         let create = Command::Share(ShareCommand::Create(Box::new(link)));
-        self.must(Some(user(MANAGER, number)), create);
+        self.must(Some(actor(MANAGER, number)), create);
     }
 }
 
-pub(crate) fn user(number: u64, in_project: u64) -> Actor {
+pub(crate) fn actor(number: u64, in_project: u64) -> Actor {
     Actor {
         who: Principal::Account(account_of(user(number))),
         project: project(in_project),

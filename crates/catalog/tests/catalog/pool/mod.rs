@@ -30,7 +30,7 @@ use protocol::role::AccessLevel;
 use protocol::time::{Span, Timestamp};
 use testkit::world::{at_ms, blob, failure, node, probe, result_of, upload_id, video_id};
 
-use crate::model::user;
+use crate::model::actor;
 use crate::users::{ADMIN, create, is_denied, member, project};
 
 const POOL: &str = "night";
@@ -413,7 +413,7 @@ fn a_pool_stays_limited_when_its_only_project_is_removed() {
 #[test]
 fn administrators_manage_pools_and_a_sealed_project_sees_their_changes() {
     let mut farm = Farm::new();
-    let (admin, manager) = (Some(user(ADMIN, 1)), Some(user(MANAGER, 1)));
+    let (admin, manager) = (Some(actor(ADMIN, 1)), Some(actor(MANAGER, 1)));
     farm.must(seal(1, &[]));
     assert!(is_denied(&farm.apply_by(admin, seal(1, &[POOL]))));
     farm.apply_by(manager, seal(1, &[POOL])).unwrap();

@@ -73,7 +73,7 @@ fn a_logo_is_kept_while_a_preset_uses_it() {
         preset: preset.clone(),
     };
     assert!(change(&mut world, without_file.clone()).is_err());
-    let save = |parts| ProxyCommand::SavePresetWithLogo(parts);
+    let save = |(preset, logo)| ProxyCommand::SavePresetWithLogo(preset, logo);
     assert!(change(&mut world, save((preset.clone(), with_logo("a", 2).1))).is_err());
     change(&mut world, save((preset, png.clone()))).unwrap();
     assert_eq!(change(&mut world, without_file), Ok(Reply::Already));

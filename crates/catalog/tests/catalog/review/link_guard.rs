@@ -28,20 +28,21 @@ use testkit::world::{blob, clip_id, proxy_id, rendered, upload_id};
 
 use super::*;
 use crate::sequence::{header_probe, pattern};
-use crate::users::user;
 
 const MANAGER: u64 = 4;
 const NODE: NodeId = NodeId(1);
 
-fn user(number: u64) -> Actor {
+fn actor(number: u64) -> Actor {
     Actor {
-        who: Principal::Account(catalog::access::users::account_of(user(number))),
+        who: Principal::Account(catalog::access::users::account_of(crate::users::user(
+            number,
+        ))),
         project: project(1),
     }
 }
 
 fn editor() -> Actor {
-    user(EDITOR + 1)
+    actor(EDITOR + 1)
 }
 
 /// A project whose editors can't share, with the subclip 5 to 10 of video 1, and a bin and a
@@ -209,7 +210,7 @@ impl World {
             limit_bytes: 1000,
         }));
         let create = catalog::access::api_token::AccessCommand::UploadLink(create);
-        self.must(Some(user(MANAGER)), Command::Access(create));
+        self.must(Some(actor(MANAGER)), Command::Access(create));
         Actor {
             who: Principal::Account(link_account(id)),
             project: project(1),
@@ -265,7 +266,7 @@ fn changes() -> Vec<(Command, Command)> {
 fn an_editor_who_cannot_share_cannot_change_an_active_link() {
     for (link, command) in changes() {
         let mut world = studio(FormatLevel::FOURTH);
-        world.must(Some(user(MANAGER)), link);
+        world.must(Some(actor(MANAGER)), link);
         let before = world.catalog.clone();
         let refusal = world.apply(Some(editor()), command.clone()).unwrap_err();
         assert!(refusal.to_string().contains("\"Link 1\""), "{refusal}");
@@ -273,13 +274,13 @@ fn an_editor_who_cannot_share_cannot_change_an_active_link() {
         let records = |catalog: &Catalog| catalog.records().skip(1).collect::<Vec<_>>();
         assert_eq!(records(&world.catalog), records(&before));
 
-        world.clone().must(Some(user(MANAGER)), command.clone());
+        world.clone().must(Some(actor(MANAGER)), command.clone());
         world.must(Some(editor()), stacked(5, 4));
         let disable = ChangeShare {
             is_ended: Some(true),
             ..change(1)
         };
-        world.must(Some(user(MANAGER)), changed(disable));
+        world.must(Some(actor(MANAGER)), changed(disable));
         world.must(Some(editor()), command);
     }
 }
@@ -288,10 +289,10 @@ fn an_editor_who_cannot_share_cannot_change_an_active_link() {
 fn the_proposing_node_protects_links_below_level_4() {
     for (link, command) in changes() {
         let mut world = studio(FormatLevel::THIRD);
-        world.must(Some(user(MANAGER)), link);
+        world.must(Some(actor(MANAGER)), link);
         let propose = |by| world.catalog.proposals(Caller::Client(by), command.clone());
         assert!(matches!(propose(editor()), Err(Rejection::Denied(_))));
-        propose(user(MANAGER)).expect("accepted");
+        propose(actor(MANAGER)).expect("accepted");
     }
 }
 
@@ -310,7 +311,7 @@ fn adding_to_a_link_with_originals_needs_permission_to_download_them() {
         downloads: Some([Download::Original].into()),
         ..change(1)
     };
-    world.must(Some(user(MANAGER)), changed(originals));
+    world.must(Some(actor(MANAGER)), changed(originals));
     assert!(is_denied(&world.editor(into_bin(5))));
 }
 
@@ -321,7 +322,7 @@ fn an_unprobed_version_cannot_join_a_shared_stringout() {
         stringouts: vec![StringoutId::LEAST],
         ..ShareOptions::default()
     };
-    world.must(Some(user(MANAGER)), link(Vec::new(), options));
+    world.must(Some(actor(MANAGER)), link(Vec::new(), options));
     let open = OpenUpload {
         upload: upload_id(11),
         video: video_id(11),
@@ -358,7 +359,7 @@ fn audio_from_an_upload_link_waits_for_confirmation() {
 #[test]
 fn a_waveform_match_waits_only_if_it_would_change_a_link() {
     let mut world = studio(FormatLevel::FOURTH);
-    world.must(Some(user(MANAGER)), share(1, vec![video(1)]));
+    world.must(Some(actor(MANAGER)), share(1, vec![video(1)]));
     world.add_wav(editor(), 11, "take.wav");
     let places = [1, 3].map(|number| AudioMatch {
         video: video_id(number),
@@ -381,8 +382,8 @@ fn a_new_version_reaches_a_link_only_if_its_uploader_can_share() {
     let mut world = studio(FormatLevel::FOURTH);
     world.add_shot(editor(), 10, "sh020_v001");
     let latest = ShareItem::NewestOf(video_id(10));
-    world.must(Some(user(MANAGER)), share(1, vec![latest]));
-    world.add_shot(user(MANAGER), 11, "sh020_v002");
+    world.must(Some(actor(MANAGER)), share(1, vec![latest]));
+    world.add_shot(actor(MANAGER), 11, "sh020_v002");
     world.add_shot(editor(), 12, "sh020_v003");
     assert_eq!(world.shows(1), [video_id(11)]);
     let new = world.catalog.video(video_id(12)).unwrap();
@@ -419,8 +420,8 @@ fn apply_rule(world: &mut World) -> ([usize; 2], u64) {
 #[test]
 fn an_editors_rule_skips_shared_videos_until_a_manager_saves_it() {
     let mut world = studio(FormatLevel::FOURTH);
-    world.must(Some(user(MANAGER)), share(1, vec![video(1)]));
-    for (by, expected) in [(editor(), ([0, 1], 1)), (user(MANAGER), ([1, 1], 0))] {
+    world.must(Some(actor(MANAGER)), share(1, vec![video(1)]));
+    for (by, expected) in [(editor(), ([0, 1], 1)), (actor(MANAGER), ([1, 1], 0))] {
         world.must(Some(by), rule(&[]));
         assert_eq!(apply_rule(&mut world), expected);
     }
@@ -429,11 +430,11 @@ fn an_editors_rule_skips_shared_videos_until_a_manager_saves_it() {
 #[test]
 fn an_editor_cannot_publish_a_proxy_through_a_managers_rule() {
     let mut world = studio(FormatLevel::FOURTH);
-    world.must(Some(user(MANAGER)), share(1, vec![video(1)]));
-    world.must(Some(user(MANAGER)), rule(&[("bin", "Client")]));
+    world.must(Some(actor(MANAGER)), share(1, vec![video(1)]));
+    world.must(Some(actor(MANAGER)), rule(&[("bin", "Client")]));
     world.must(Some(editor()), into_bin(1));
     assert_eq!(apply_rule(&mut world), ([0, 1], 1));
-    world.must(Some(user(MANAGER)), rule(&[("bin", "Client")]));
+    world.must(Some(actor(MANAGER)), rule(&[("bin", "Client")]));
     assert_eq!(apply_rule(&mut world), ([1, 1], 0));
 }
 
@@ -441,6 +442,6 @@ fn an_editor_cannot_publish_a_proxy_through_a_managers_rule() {
 fn a_guest_of_a_subclip_comments_only_on_its_frames() {
     let mut world = studio(FormatLevel::FOURTH);
     let subclip = ShareItem::Clip(clip_id(1));
-    world.must(Some(user(MANAGER)), share(1, vec![subclip]));
+    world.must(Some(actor(MANAGER)), share(1, vec![subclip]));
     assert!(is_denied(&world.guest(1, 1, pin(1, 1, "On frame 3"))));
 }

@@ -41,8 +41,8 @@ impl Studio {
             ..Default::default()
         };
         self.must(None, Command::CreateClip(clip));
-        self.must(Some(user(REVIEWER, project)), comment(video));
-        self.must(Some(user(EDITOR, project)), reply());
+        self.must(Some(actor(REVIEWER, project)), comment(video));
+        self.must(Some(actor(EDITOR, project)), reply());
         video
     }
 }
@@ -60,19 +60,19 @@ fn delete_reply() -> Command {
 fn a_deleted_subclip_stays_until_its_expiry_and_the_end_of_the_lock() {
     for (project, periods) in [(OPEN, 1), (LOCKED, 3)] {
         let mut studio = at(FormatLevel::FOURTH);
-        let key = (studio.reviewed(project), clip_id(1));
+        let (video, clip) = (studio.reviewed(project), clip_id(1));
         let before = studio.catalog.clip(clip_id(1)).cloned();
         studio.by(EDITOR, delete_clip()).unwrap();
         assert_eq!(
             Catalog::from_records(studio.catalog.records()),
             studio.catalog
         );
-        let restore = trash(TrashCommand::RestoreClip(key));
+        let restore = trash(TrashCommand::RestoreClip(video, clip));
         assert!(is_denied(&studio.by(REVIEWER, restore.clone())));
         studio.by(EDITOR, restore).unwrap();
         assert_eq!(studio.catalog.clip(clip_id(1)).cloned(), before);
         studio.by(EDITOR, delete_clip()).unwrap();
-        let purge = trash(TrashCommand::DeleteClip(key));
+        let purge = trash(TrashCommand::DeleteClip(video, clip));
         for _ in 0..periods {
             studio.apply(None, purge.clone()).unwrap_err();
             studio.wait(KEPT_FOR);
@@ -207,7 +207,7 @@ fn frames_from_another_user_are_logged_at_once() {
         expected: None,
         settings: protocol::sequence::Settings::default(),
     }));
-    studio.must(Some(user(EDITOR, LOCKED)), open.into());
+    studio.must(Some(actor(EDITOR, LOCKED)), open.into());
     let uploads = [(EDITOR, 1), (MANAGER, 2), (MANAGER, 2), (EDITOR, 3)];
     for (number, (by, entries)) in (901..).zip(uploads) {
         let pack = Command::OpenUpload(OpenUpload {

@@ -13,7 +13,7 @@ use testkit::world::{blob, upload_id, video_id};
 
 use super::{NODE, pattern};
 use crate::fields::studio;
-use crate::model::user;
+use crate::model::actor;
 use crate::users::{World, is_denied, project};
 
 const REVIEWER: u64 = 2;
@@ -98,7 +98,7 @@ fn frames_follow_a_moved_shot_only_for_its_editors() {
     let target = |world: &World, caller: Caller| {
         (world.catalog).project_for_frames(caller, None, "renders", &pattern("sh010"))
     };
-    let caller = |number| Caller::Client(user(number, 1)).in_project(NODE, ProjectId::LIBRARY);
+    let caller = |number| Caller::Client(actor(number, 1)).in_project(NODE, ProjectId::LIBRARY);
     assert_eq!(target(&world, Caller::Node), ProjectId::LIBRARY);
 
     let (videos, to) = (vec![video_id(SHOT)], project(1));

@@ -18,7 +18,6 @@ use protocol::preset::Preset;
 use protocol::review_link::Decision;
 use protocol::sequence::Settings;
 use protocol::sequence::colour::View;
-use protocol::subclip::Mode;
 use testkit::world::{clip_id, marker_id, probe, proxy_id, video_id};
 
 use super::Shot;

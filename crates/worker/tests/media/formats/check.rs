@@ -123,7 +123,7 @@ impl<'a> Rendered<'a> {
             let found = self.found.pictures();
             complaints.push(format!("frames by ffmpeg: {found} instead of {frames}"));
         } else if let Some(last) = source.pictures.last().cloned() {
-            let held = (0..*self.found.video.held_frames).map(|_| last.clone());
+            let held = (0..self.found.video.held_frames).map(|_| last.clone());
             source.pictures.extend(held);
         }
         for (name, part) in parts {

@@ -92,7 +92,7 @@ fn only_gpu(machine: &Machine) -> Gpu {
     let decoders = gpu
         .decoders
         .iter()
-        .map(|it| (&it.codec, it.bit_depth, it.size_max.width));
+        .map(|it| (&*it.codec, it.bit_depth, it.size_max.width));
     assert!(
         decoders.eq([("h264", 8, 4096), ("hevc", 8, 8192), ("hevc", 10, 8192)]),
         "{gpu:?}"

@@ -174,7 +174,7 @@ pub(crate) async fn store(
         is_sso: sign_in.is_sso,
         sso_session: sign_in
             .sso_session
-            .filter(|_| api.catalog.level() >= FormatLevel::THIRD),
+            .filter(|_| api.catalog.level().stores_sso_sessions()),
     };
     if offline_sign_in::is_open(api) {
         offline_sign_in::store(api, session).await?;
@@ -331,7 +331,7 @@ pub(crate) async fn change_me(
         let choose = NotifyCommand::ChooseMail { user: id, choice };
         Command::Notify(choose)
     });
-    if api.catalog.level() >= FormatLevel::FOURTH {
+    if api.catalog.level().lets_users_choose_mail() {
         commands.extend(mail.take());
     }
     let ends_sessions = change.password.is_some();
@@ -359,7 +359,7 @@ pub(crate) async fn change_me(
 /// Returns the caller for a change that a user makes to their own account. Below format level 3,
 /// only administrators can change accounts, so the caller is the node instead of the user.
 fn as_user(api: &Api, user: UserId) -> Caller {
-    if api.catalog.level() < FormatLevel::THIRD {
+    if !api.catalog.level().lets_users_change_account() {
         return Caller::Node;
     }
     Caller::Client(Actor {

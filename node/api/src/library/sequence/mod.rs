@@ -11,6 +11,7 @@ use catalog::library::fields::ChangeFields;
 use catalog::sequence::{Origin, Sequence, SequenceCommand, command};
 use catalog::{Command, Reply};
 use protocol::fields::{Changes, Fields};
+use protocol::format_level::FormatLevel;
 use protocol::http::library::sequence::{OpenSequence, OpenedSequence};
 use protocol::http::library::video::Video;
 use protocol::http::problem::Problem;
@@ -19,7 +20,7 @@ use protocol::sequence::Settings;
 use protocol::sequence::name::Selection;
 
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
 use crate::server::extract::{Id, Json};
 use crate::server::idempotency::new_id;
@@ -43,7 +44,11 @@ pub(crate) async fn open(
     access: Access,
     Json(wanted): Json<OpenSequence>,
 ) -> Result<(StatusCode, axum::Json<OpenedSequence>), Error> {
-    require_third(&api, "Uploading an image sequence")?;
+    require_level(
+        &api,
+        FormatLevel::has_image_sequences,
+        "Uploading an image sequence",
+    )?;
     let project = access.project(&api.catalog, wanted.project)?;
     if api.catalog.is_disconnected() {
         let detail = "Image sequences can't be uploaded while this site is disconnected. Try again when it has reconnected.";
@@ -140,7 +145,11 @@ pub(crate) async fn set_defaults(
     Json(settings): Json<Settings>,
 ) -> Result<axum::Json<Settings>, Error> {
     defaults_of(&api, &access, project)?;
-    require_third(&api, "Changing the settings of image sequences")?;
+    require_level(
+        &api,
+        FormatLevel::has_image_sequences,
+        "Changing the settings of image sequences",
+    )?;
     let set = SequenceCommand::SetDefaults { project, settings };
     api.catalog.propose(caller, set.into()).await?;
     defaults_of(&api, &access, project).map(axum::Json)

@@ -33,7 +33,7 @@ pub(super) async fn terminate_finished(
     let Some(blob) = blob else {
         return Ok(false);
     };
-    if catalogue.level() > FormatLevel::FIRST {
+    if catalogue.level().stores_terminated_uploads() {
         let terminate = IngestCommand::Terminate { upload };
         catalogue
             .propose(Caller::Node, Command::Ingest(terminate))

@@ -3,7 +3,6 @@
 use std::path::Path;
 
 use node_base::runtime::blocking;
-use protocol::format_level::FormatLevel;
 use protocol::http::cluster::ClusterLevel;
 use protocol::http::cluster::site::Connection;
 
@@ -63,7 +62,7 @@ impl Sequences<'_> {
             .client
             .fetch::<ClusterLevel>("/cluster/level", &[])
             .await;
-        let is_too_low = cluster.is_ok_and(|it| it.level < FormatLevel::THIRD);
+        let is_too_low = cluster.is_ok_and(|it| !it.level.has_image_sequences());
         is_too_low.then_some("Image sequences require format level 3.")
     }
 }

@@ -170,7 +170,12 @@ impl Sequences {
         let warnings = if !is_ready || !self.turn.share(now).is_some_and(Shard::is_first) {
             self.refreshed_at = None;
             Vec::new()
-        } else if self.lists.catalog.read(Catalog::level) < FormatLevel::THIRD {
+        } else if !self
+            .lists
+            .catalog
+            .read(Catalog::level)
+            .has_image_sequences()
+        {
             vec![NEEDS_UPGRADE.to_owned()]
         } else {
             if let Err(error) = self.poll(now).await {

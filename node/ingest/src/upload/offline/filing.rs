@@ -30,7 +30,7 @@ pub async fn add_to_card(
     mut file: AddFile,
 ) -> Result<(), Error> {
     let catalog = &catalog.with_local_view();
-    if catalog.level() < FormatLevel::THIRD {
+    if !catalog.level().checks_card_contents() {
         file.place.files = None;
         file.place.expected = None;
     }

@@ -13,7 +13,6 @@ use catalog::placement::{DAMAGED_PER_COMMAND, MarkDamaged};
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
 use node_base::runtime::blocking;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -64,7 +63,7 @@ pub async fn run(catalog: Handle, store: Store, shutdown: CancellationToken) {
         let mut due_at = Instant::now();
         let mut checks = SpotChecks::default();
         loop {
-            if catalog.level() >= FormatLevel::THIRD && catalog.has_majority() {
+            if catalog.level().manages_copies() && catalog.has_majority() {
                 let me = catalog.node();
                 let sample = catalog.read(|catalog| sample(catalog, me));
                 let found = mismatches(&store, sample).await;

@@ -12,7 +12,6 @@ use catalog::Catalog;
 use catalog::library::video::Video;
 use catalog::placement::{Holding, Policy, Presence};
 use catalog::render::job::Phase;
-use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::time::{Span, Timestamp};
 
@@ -162,7 +161,7 @@ impl Original<'_> {
     /// The nodes whose copies make this node's copy unnecessary, if it can be removed now.
     fn keepers(&self) -> Option<BTreeSet<NodeId>> {
         let me = self.view.me;
-        if self.catalog.level() < FormatLevel::THIRD || !self.video.copies.contains(&me) {
+        if !self.catalog.level().manages_copies() || !self.video.copies.contains(&me) {
             return None;
         }
         let presence = |node| self.view.presence(node, self.video.size_bytes);

@@ -142,7 +142,7 @@ impl Step<'_> {
         let mut authors = markers.map(|one| one.by).chain(replies.map(|one| one.by));
         let restores = matches!(
             self.command,
-            Some(Command::Trash(TrashCommand::RestoreThread(_)))
+            Some(Command::Trash(TrashCommand::RestoreThread(..)))
         );
         restores
             || authors.all(|by| matches!(by, None | Some(AuthorId::Token(_))) || self.is_author(by))
@@ -253,7 +253,7 @@ impl Step<'_> {
 pub(in crate::model) const fn is_comment(command: &Command) -> bool {
     matches!(
         command,
-        Command::Trash(TrashCommand::RestoreThread(_))
+        Command::Trash(TrashCommand::RestoreThread(..))
             | Command::Review(
                 ReviewCommand::CreateMarker(_)
                     | ReviewCommand::ChangeMarker(_)

@@ -193,13 +193,13 @@ impl Generator<'_> {
             TrashCommand::Restore { video } | TrashCommand::Delete { video } => {
                 *video = self.rng.pick(self.catalog.trash())?.video.id;
             }
-            TrashCommand::RestoreThread(id) | TrashCommand::DeleteThread(id) => {
+            TrashCommand::RestoreThread(video, id) | TrashCommand::DeleteThread(video, id) => {
                 let marker = &self.rng.pick(self.catalog.trashed_threads())?.marker;
-                *id = (marker.video, marker.id);
+                (*video, *id) = (marker.video, marker.id);
             }
-            TrashCommand::RestoreClip(id) | TrashCommand::DeleteClip(id) => {
+            TrashCommand::RestoreClip(video, id) | TrashCommand::DeleteClip(video, id) => {
                 let clip = &self.rng.pick(self.catalog.trashed_clips())?.clip;
-                *id = (clip.video, clip.id);
+                (*video, *id) = (clip.video, clip.id);
             }
         }
         Some(())
@@ -268,7 +268,7 @@ impl Generator<'_> {
             ProxyCommand::SavePreset { preset } => {
                 preset.lut = self.rng.pick(self.catalog.luts()).map(|it| *it.0);
             }
-            ProxyCommand::SavePresetWithLogo(_)
+            ProxyCommand::SavePresetWithLogo(..)
             | ProxyCommand::DeletePreset { .. }
             | ProxyCommand::SaveLutPart(_) => {}
         }

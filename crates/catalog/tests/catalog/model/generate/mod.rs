@@ -29,7 +29,6 @@ use protocol::id::{BinId, ClipId, JobId, ProjectId, ShareId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::review_link::Download;
-use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
 use testkit::world::{at_ms, blob, clip_id, marker_id, upload_id, video_id};
 

@@ -59,7 +59,7 @@ impl Source {
             | Command::InPlace(_)
             | Command::RaiseLevel(_)
             | Command::AuditCommand(AuditCommand::Archived { .. })
-            | Command::Card(CardCommand::Rename(_))
+            | Command::Card(CardCommand::Rename(..))
             | Command::Cluster(
                 ClusterCommand::HoldsCaKey(_)
                 | ClusterCommand::Ca(

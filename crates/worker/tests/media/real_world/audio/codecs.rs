@@ -61,7 +61,7 @@ fn ipcm_and_fpcm_are_decoded_at_all_sizes_and_byte_orders() {
             48_000
         };
         assert_eq!(
-            (&track.codec, track.channels, track.sample_rate),
+            (&*track.codec, track.channels, track.sample_rate),
             ("iso_pcm", 2, rate)
         );
         assert_eq!(track.sample_bits.to_string(), format[1..3]);
@@ -86,7 +86,7 @@ fn blu_ray_pcm_with_24_bits_is_decoded_exactly() {
         let source = Source::new("a.m2ts", &format!("{VIDEO} {audio} {H264} {codec}"));
         let track = &source.probe.audio[0];
         assert_eq!(
-            (&track.codec, track.channels, track.sample_bits),
+            (&*track.codec, track.channels, track.sample_bits),
             ("bluray_pcm", channels, 24)
         );
         let all = |file: &Path| floats(&decoded(file, "-vn -t 0.9 -f f32le"));

@@ -1,0 +1,3 @@
+//! Everything that exists only for older format levels.
+
+pub(crate) mod envelope;

@@ -1,0 +1,3 @@
+//! Pure: everything that exists only for older format levels.
+
+mod rules;

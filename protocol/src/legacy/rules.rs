@@ -1,0 +1,154 @@
+//! Pure: the named rules of each format level.
+//!
+//! Code asks for a rule, as in `catalog.level().has_trash()`, instead of comparing format levels.
+//! Below its level, the code must behave as the release of that level did.
+
+use crate::format_level::FormatLevel;
+
+macro_rules! rules {
+    ($($(#[$doc:meta])* $name:ident = $level:literal,)*) => {
+        impl FormatLevel {
+            $(
+                $(#[$doc])*
+                pub const fn $name(self) -> bool {
+                    self.number() >= $level
+                }
+            )*
+        }
+    };
+}
+
+rules! {
+    /// Snapshots, join requests and the data folder record the format level.
+    stores_own_level = 2,
+    /// There are users, and with them email notifications.
+    has_users = 2,
+    /// Deleted videos go to the trash.
+    has_trash = 2,
+    /// Originals can stay on external storage.
+    has_in_place_media = 2,
+    /// Matches of videos and audio recordings are stored.
+    has_audio_sync = 2,
+    /// A LUT can be stored in several parts.
+    has_large_luts = 2,
+    /// Ladders can have AV1 and a rendition at a reduced frame rate.
+    has_extra_renditions = 2,
+    /// Audio and camera raw files on cards are videos instead of sidecar files.
+    imports_audio_and_raw = 2,
+    /// A piece needs only its part of the original, in any indexed container.
+    reads_partial_originals = 2,
+    /// A video without random access plays while it renders, so its audio is split.
+    has_growing_playlists = 2,
+    /// Only the newest finished jobs are kept.
+    forgets_finished_jobs = 2,
+    /// Removed nodes don't count towards the limit on nodes.
+    ignores_removed_nodes = 2,
+    /// Tags are compared in a Unicode normal form, not only in lower case.
+    normalises_tags = 2,
+    /// The catalogue records that a client terminated its finished upload.
+    stores_terminated_uploads = 2,
+    /// No member needs a watch folder's journal in its first format.
+    has_own_watch_journal = 2,
+
+    /// `apply` checks the permissions and locks that `legacy::proposal` otherwise checks.
+    has_safeguards = 3,
+    /// Entries name users by ID, go to each affected project, and cover SSO and large LUTs.
+    has_detailed_audit_log = 3,
+    /// Users change their own name and password; before, the node does it for them.
+    lets_users_change_account = 3,
+    /// Comments record the API token that wrote them.
+    has_token_authors = 3,
+    /// A session records its session at the identity provider.
+    stores_sso_sessions = 3,
+    /// Invitation links open the web UI.
+    has_invitation_page = 3,
+    /// Upload tickets need a signing key, not only the account.
+    signs_upload_tickets = 3,
+    /// Versions, card files and the deletion lock follow a video into another project.
+    moves_video_context = 3,
+    /// Deleted comment threads go to the trash.
+    trashes_threads = 3,
+    /// Files that lose their card go to the trash.
+    trashes_card_files = 3,
+    /// The review links of a purged version continue with another version.
+    hands_over_links = 3,
+    /// Inbox items can be marked as read.
+    stores_read_state = 3,
+    /// Videos have free-form fields, a rating and a description.
+    has_video_fields = 3,
+    /// Presets can use H.264 and overlays.
+    has_review_files = 3,
+    /// The higher limit on the number of LUTs applies.
+    allows_more_luts = 3,
+    /// Automatic audio matches are ranked, and record their conflicts.
+    ranks_audio_matches = 3,
+    /// Cards record their expected files and hashes, and can be renamed.
+    checks_card_contents = 3,
+    /// More file types on cards are videos instead of sidecar files.
+    imports_more_card_formats = 3,
+    /// A recording that spans several files becomes one video.
+    joins_recordings = 3,
+    /// Image files are rendered.
+    has_still_images = 3,
+    /// Numbered frames become one video.
+    has_image_sequences = 3,
+    /// In-place videos have an essence hash, and survive a moved, rewritten or archived file.
+    relinks_in_place_media = 3,
+    /// Probes have a seek index, a lead-in and the other details that newer workers use.
+    has_detailed_probes = 3,
+    /// Pieces are sized for the farm's slots, and audio pieces are independent.
+    fits_pieces_to_slots = 3,
+    /// Segments can be rendered when a viewer requests them.
+    renders_on_demand = 3,
+    /// A video is published without an optional unit that failed.
+    omits_optional_units = 3,
+    /// Assignments name a processor, chosen from measured speeds.
+    schedules_by_speed = 3,
+    /// A slow job can have a second attempt on another node.
+    duplicates_slow_jobs = 3,
+    /// A job that is released before its lease expires doesn't count as lost.
+    forgives_released_jobs = 3,
+    /// Nodes report that they can't publish, and another node takes over.
+    reports_publish_problems = 3,
+    /// Pool workers can join.
+    has_pools = 3,
+    /// Sites have settings, rules and bandwidth limits.
+    has_sites = 3,
+    /// A node without a majority stores pending items.
+    accepts_offline_uploads = 3,
+    /// Copies of originals are placed by hash, and can be damaged, retired, lost and repaired.
+    manages_copies = 3,
+    /// Join tokens can be revoked, and expired ones don't count towards the limit.
+    manages_join_tokens = 3,
+    /// A thin worker announces which process it is.
+    identifies_worker_processes = 3,
+    /// Offline workers don't delay the next format level; they stop if they are too old.
+    upgrades_without_workers = 3,
+
+    /// `apply` refuses changes to a review link by callers who couldn't create it.
+    guards_review_links = 4,
+    /// Subclips and replies go to the trash too, and nothing leaves it early by itself.
+    trashes_everything = 4,
+    /// Uploads, moves and deletions have an audit log entry for each video.
+    audits_each_video = 4,
+    /// Audit log entries about the cluster say what changed.
+    describes_cluster_changes = 4,
+    /// Several commands are applied completely or not at all.
+    has_transactions = 4,
+    /// Users change their own email settings; before, the node does it for them.
+    lets_users_choose_mail = 4,
+    /// The holders of the CA key are recorded, and the CA can be rotated.
+    manages_ca = 4,
+    /// A pool token records the addresses that it contains.
+    stores_pool_addresses = 4,
+    /// A backup for a CLI up to `aa2fe677` needs an envelope.
+    wraps_backups = 4,
+}
+
+impl FormatLevel {
+    /// The format level from which `rule` applies, for a message that names it.
+    pub fn first_with(rule: fn(Self) -> bool) -> Self {
+        let mut levels = (Self::FIRST.number()..Self::NEWEST.number()).map(Self::new);
+        levels.find(|level| rule(*level)).unwrap_or(Self::NEWEST)
+    }
+}
