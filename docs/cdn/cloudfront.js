@@ -5,7 +5,7 @@
 const crypto = require("crypto");
 
 // CHANGE: replace this line with the output of `reelmesh signing-keys ls --for cloudfront`. Grants signed with
-// any other key are rejected. Keys rotate every 30 days by default; see docs/reference/delivery.md to automate updates.
+// any other key are rejected. Keys rotate every 30 days by default; see docs/reference/hls.md to automate updates.
 const SECRETS = { 1: "SECRET" };
 
 function opens(path, nowSeconds) {

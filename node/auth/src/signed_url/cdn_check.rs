@@ -37,7 +37,7 @@ const NO_VIDEO: &str = "00000000-0000-0000-0000-000000000000";
 /// its keys by script has had most of that lifetime to do so.
 const WARN_DIVISOR: u64 = 4;
 
-const HOW: &str = "`reelmesh signing-keys ls` prints them, and docs/reference/delivery.md explains how to automate this";
+const HOW: &str = "`reelmesh signing-keys ls` prints them, and docs/reference/hls.md explains how to automate this";
 
 /// How the CDN responded to a grant.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -416,7 +416,7 @@ async function atTheEdge(data) {
   const node = await startNode("private", "private = true", null, FOLDER, { data });
   const master = path((await firstGrant(node)).hls_url);
   assert.equal((await fetchRaw(node.url + master)).status, 200);
-  // The command from docs/reference/delivery.md.
+  // The command from docs/reference/hls.md.
   const renewed = `{ "${program}" delivery keys --for cloudfront --to ${node.url}; grep -v '^const SECRETS' docs/cdn/cloudfront.js; }`;
   const { stdout: source, stderr } = await run("sh", ["-c", renewed]);
   assert.match(source, /^const SECRETS = \{ 1: "[\w-]+", 2: "[\w-]+" \};$/m, stderr);

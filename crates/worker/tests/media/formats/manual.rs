@@ -8,7 +8,7 @@ use super::sample::TestVideo;
 use super::table;
 use crate::cases::{Expect, cases};
 
-const PAGE: &str = "../../docs/reference/formats.md";
+const PAGE: &str = "../../docs/reference/media-formats.md";
 const BEGIN: &str = "<!-- formats: written by the tests of the worker, REELMESH_BLESS=1 -->\n";
 const END: &str = "<!-- end of formats -->\n";
 
