@@ -35,7 +35,7 @@ pub const POSTERS_MS: u64 = 350;
 pub const SPRITES_MS_PER_MINUTE: u64 = 260;
 
 pub const SOURCE_KBPS: u64 = 14_000;
-/// Measured: "bit rate of the same" for 720p and 360p. The top rendition is a copy of the source.
+/// Measured: the bit rates of 720p and 360p. The top rendition is a copy of the source.
 pub const LOWER_RENDITIONS_KBPS: u64 = 2472 + 684;
 /// Assumed: each worker fetches the file's first chunk, and an index that spans its last two.
 pub const INDEX_CHUNKS: u64 = 3;

@@ -211,7 +211,7 @@ fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval, threads: u1
 }
 
 /// SVT-AV1 preset and CRF for small, medium and large frames. With SVT-AV1 2.3, the SSIM is at most
-/// 0.002 below that of x264. Figures: `docs/internals/performance.md`.
+/// 0.002 below that of x264.
 const AV1_SETTINGS: [(u32, u32); 3] = [(10, 30), (12, 25), (12, 27)];
 
 /// Settings for SVT-AV1. As with x264, keyframes are inserted only where the worker requests them.
