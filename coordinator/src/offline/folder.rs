@@ -3,9 +3,8 @@
 //! A file holds a CRC-32 (little-endian) and the encoded record. It is written under a temporary
 //! name, synced and renamed, and then the folder is synced.
 
-use std::fs::{self, File};
-use std::io::{self, Write as _};
-use std::os::unix::fs::OpenOptionsExt as _;
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
@@ -18,7 +17,6 @@ use protocol::time::Timestamp;
 use tracing::{error, warn};
 
 use crate::raft::OpenError;
-use crate::raft::storage::files::{create_dir, sync_dir};
 use crate::raft::storage::record::unseal;
 
 /// The file that holds the start of the current outage.
@@ -147,15 +145,15 @@ impl Folder {
                 _ => {}
             },
         }
-        sync_dir(folder)
+        durable::sync(folder)
     }
 
     fn create(&self, folder: &Path) -> io::Result<()> {
         let mut exists = self.exists.lock().expect("never poisoned");
         if !*exists {
-            create_dir(folder)?;
+            durable::create_dir_all(folder, 0o700)?;
             // An earlier process may have stopped between creating the folder and syncing it.
-            sync_dir(&folder.join(".."))?;
+            durable::sync(&folder.join(".."))?;
             *exists = true;
         }
         Ok(())
@@ -165,11 +163,7 @@ impl Folder {
 fn write<T: Encode>(path: &Path, value: &T) -> io::Result<()> {
     let body = codec::encode_at(FormatLevel::THIRD, value).map_err(io::Error::other)?;
     let temporary = path.with_extension(TEMPORARY);
-    let mut file = (File::options().write(true).create(true).truncate(true))
-        .mode(0o600)
-        .open(&temporary)?;
-    file.write_all(&crc32fast::hash(&body).to_le_bytes())?;
-    file.write_all(&body)?;
-    file.sync_all()?;
+    let checksum = crc32fast::hash(&body).to_le_bytes();
+    durable::write(&temporary, &[checksum.as_slice(), &body].concat(), 0o600)?;
     fs::rename(&temporary, path)
 }

@@ -20,11 +20,12 @@ const FUNCTIONS: [&str; 8] = [
 ];
 
 /// Other ways to create a file.
-const OTHERS: [&str; 6] = [
+const OTHERS: [&str; 7] = [
     "DirBuilder",
     "File::create",
     "File::options",
     "OpenOptions",
+    "durable::",
     "fs::*",
     "tempfile::",
 ];

@@ -3,11 +3,9 @@
 //! A node runs only on Linux. The client-only build also runs on the other two.
 
 use std::borrow::Cow;
-use std::fs::File;
-use std::io;
 use std::path::{MAIN_SEPARATOR, Path};
 
-pub(crate) use os::{FileExt, changed_ns, create_new, inode};
+pub(crate) use os::{FileExt, changed_ns, inode};
 
 /// Returns a relative path with `/` as the separator, as cards, checksum files and journals store
 /// it. `None` if it is not valid Unicode.
@@ -20,33 +18,11 @@ pub fn slash_path(path: &Path) -> Option<Cow<'_, str>> {
     })
 }
 
-/// Like [`File::sync_all`], but also works on SMB shares on macOS.
-pub fn sync_file(file: &File) -> io::Result<()> {
-    let result = file.sync_all();
-    // `sync_all` uses `F_FULLFSYNC` on macOS, which some file systems do not support.
-    #[cfg(target_os = "macos")]
-    if let Err(error) = &result {
-        use rustix::io::Errno;
-        if let Some(Errno::NOTSUP | Errno::NOTTY | Errno::INVAL) = Errno::from_io_error(error) {
-            return Ok(rustix::fs::fsync(file)?);
-        }
-    }
-    result
-}
-
 #[cfg(unix)]
 mod os {
-    use std::fs::{File, Metadata};
-    use std::io;
+    use std::fs::Metadata;
     pub(crate) use std::os::unix::fs::FileExt;
-    use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _};
-    use std::path::Path;
-
-    /// Creates a file that did not exist, with the permissions `mode`.
-    pub(crate) fn create_new(path: &Path, mode: u32) -> io::Result<File> {
-        let mut options = File::options();
-        options.write(true).create_new(true).mode(mode).open(path)
-    }
+    use std::os::unix::fs::MetadataExt as _;
 
     pub(crate) fn inode(metadata: &Metadata) -> u64 {
         metadata.ino()
@@ -64,7 +40,6 @@ mod os {
     use std::fs::{File, Metadata};
     use std::io::{self, ErrorKind};
     use std::os::windows::fs::FileExt as _;
-    use std::path::Path;
 
     pub(crate) trait FileExt {
         /// Fills `buffer` from `offset`. Several threads can call it at once. Unlike on Unix, it
@@ -87,11 +62,6 @@ mod os {
             }
             Ok(())
         }
-    }
-
-    /// Creates a file that did not exist. It inherits the access control list of its folder.
-    pub(crate) fn create_new(path: &Path, _mode: u32) -> io::Result<File> {
-        File::create_new(path)
     }
 
     /// Always 0. Only watched folders compare inodes, and only a node watches folders.

@@ -4,12 +4,13 @@
 //! outbox is always complete, unless it has a lower [`Durability`]. It stays there until it is
 //! published. The scratch folder is disposable and is wiped at every start.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use catalog::command::UnitTotals;
+use durable::sync;
 use media::verify;
 use protocol::id::{GenerationId, JobId, NodeId};
 use protocol::job::Unit;
@@ -211,11 +212,6 @@ fn sync_tree(folder: &Path) -> io::Result<()> {
         }
     }
     sync(folder)
-}
-
-/// Syncs a file or a folder.
-fn sync(path: &Path) -> io::Result<()> {
-    File::open(path)?.sync_all()
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! Locks the data folder, and keeps out versions that cannot read its format.
 
-use std::fs::{self, DirBuilder, File, Permissions, TryLockError};
-use std::io::{self, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
+use std::fs::{self, File, Permissions, TryLockError};
+use std::io;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -115,9 +115,9 @@ impl DataFolder {
 /// Creates the folder with mode 0700 unless it exists. Missing parents get the default mode.
 fn create(path: &Path) -> io::Result<()> {
     if let Some(parent) = path.parent() {
-        fs::create_dir_all(parent)?;
+        durable::create_dir_all(parent, 0o777)?;
     }
-    DirBuilder::new().recursive(true).mode(PRIVATE).create(path)
+    durable::create_dir_all(path, PRIVATE)
 }
 
 /// Restricts the catalogue's subfolders to the node's user in an existing data folder. The mode of
@@ -166,12 +166,8 @@ fn write(path: &Path, level: FormatLevel) -> io::Result<()> {
         level,
         program: env!("CARGO_PKG_VERSION").to_owned(),
     };
-    let beside = path.join("format.json.new");
-    let mut file = File::create(&beside)?;
-    file.write_all(&serde_json::to_vec_pretty(&format)?)?;
-    file.sync_all()?;
-    fs::rename(&beside, path.join(FORMAT))?;
-    File::open(path)?.sync_all()
+    let bytes = serde_json::to_vec_pretty(&format)?;
+    durable::replace(&path.join(FORMAT), &bytes, 0o666)
 }
 
 fn lock_file(path: &Path) -> io::Result<File> {
@@ -201,7 +197,7 @@ fn lock_out_first_level(path: &Path) -> io::Result<File> {
         fs::remove_file(&lock)?;
         fs::rename(&beside, &lock)?;
     }
-    File::open(path)?.sync_all()?;
+    durable::sync(path)?;
     Ok(held)
 }
 

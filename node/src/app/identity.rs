@@ -2,7 +2,6 @@
 
 use std::convert::Infallible;
 use std::fmt;
-use std::fs::File;
 use std::path::Path;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -197,10 +196,7 @@ pub(super) fn mark_log_created(data_dir: &Path) -> anyhow::Result<()> {
     if mark.exists() {
         return Ok(());
     }
-    File::create(&mark)
-        .and_then(|file| file.sync_all())
-        .and_then(|()| File::open(data_dir.join("tls"))?.sync_all())
-        .with_context(|| format!("cannot write {}", mark.display()))
+    durable::replace(&mark, b"", 0o666).with_context(|| format!("cannot write {}", mark.display()))
 }
 
 /// Returns when this node's Raft log was created.

@@ -5,8 +5,8 @@
 //! file and the cluster last agreed. A value in the file that differs from this record was edited
 //! there and is proposed once; any other difference was made in the cluster and is kept.
 
-use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -58,12 +58,8 @@ impl Record {
     }
 
     fn save(&self, data_dir: &Path) -> io::Result<()> {
-        let path = data_dir.join(RECORD);
-        let beside = path.with_extension("json.new");
-        let mut file = File::create(&beside)?;
-        file.write_all(&serde_json::to_vec_pretty(self)?)?;
-        file.sync_all()?;
-        fs::rename(&beside, &path)
+        let bytes = serde_json::to_vec_pretty(self)?;
+        durable::replace(&data_dir.join(RECORD), &bytes, 0o666)
     }
 
     /// Returns the settings that were edited in the file since it last agreed with the cluster.

@@ -176,7 +176,7 @@ impl Options {
         let mut builder = DirBuilder::new();
         match builder.mode(0o700).recursive(is_local).create(&folder) {
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-            created => (created.and_then(|()| sync(&folder.join(".."))))
+            created => (created.and_then(|()| durable::sync(&folder.join(".."))))
                 .map_err(Error::io("cannot create", &folder))?,
         }
         check_outside_origin(&folder)?;
@@ -202,8 +202,7 @@ impl Options {
             .map_err(Error::io("cannot write", &path))
             .and_then(|()| self.check_space(&folder, 0))
             .and_then(|()| {
-                let renamed = fs::rename(&temporary, &path).and_then(|()| sync(&folder));
-                renamed.map_err(Error::io("cannot write", &path))
+                durable::rename(&temporary, &path).map_err(Error::io("cannot write", &path))
             });
         written.inspect_err(|_| drop(fs::remove_file(&temporary)))?;
         info!(path = %path.display(), "backed up the catalogue");
@@ -291,8 +290,4 @@ fn write(backup: &Backup, path: &Path) -> io::Result<()> {
     // Drop the cached pages, so that the verification reads from the disk.
     let _ = rustix::fs::fadvise(&file, 0, None, Advice::DontNeed);
     Backup::verify(path)
-}
-
-fn sync(folder: &Path) -> io::Result<()> {
-    File::open(folder)?.sync_all()
 }

@@ -132,7 +132,7 @@ pub(crate) async fn restore(
         ..restored
     });
     catalog.shutdown().await;
-    let whole = fs::File::create(beside.join(WHOLE)).and_then(|file| file.sync_all());
+    let whole = durable::replace(&beside.join(WHOLE), b"", 0o666);
     whole.with_context(|| format!("cannot write to {}", beside.display()))?;
     finish(&data_dir)?;
     let mut restored = restored?;
@@ -179,12 +179,12 @@ pub(super) fn finish(data_dir: &Path) -> anyhow::Result<()> {
                 continue;
             }
             if old.exists() {
-                fs::create_dir_all(&aside)?;
-                fs::rename(&old, aside.join(name))?;
+                durable::create_dir_all(&aside, 0o777)?;
+                durable::rename(&old, &aside.join(name))?;
             }
             fs::rename(&new, &old)?;
         }
-        fs::File::open(data_dir)?.sync_all()?;
+        durable::sync(data_dir)?;
         fs::remove_dir_all(&beside)
     };
     work().with_context(|| format!("cannot move the restored node to {}", data_dir.display()))

@@ -77,7 +77,7 @@ const LOCK_RETRY: Duration = Duration::from_millis(20);
 /// Opens the database in `dir`, and creates it if it does not exist.
 pub(crate) fn open_database(dir: &Path, durability: Durability) -> Result<Database, OpenError> {
     let at = |doing: &'static str| OpenError::io(doing, dir);
-    files::create_dir(dir).map_err(at("create"))?;
+    durable::create_dir_all(dir, 0o700).map_err(at("create"))?;
     remove_unfinished(dir).map_err(at("clean up"))?;
     let mut left = Some(LOCKED_FOR);
     let opened = loop {
@@ -104,7 +104,7 @@ pub(crate) fn open_database(dir: &Path, durability: Durability) -> Result<Databa
     };
     let file = File::open(dir.join("db")).map_err(at("open"))?;
     file.sync_all().map_err(at("sync"))?;
-    files::sync_dir(dir).map_err(at("sync"))?;
+    durable::sync(dir).map_err(at("sync"))?;
     let sled = Sled {
         file,
         log,

@@ -1,35 +1,10 @@
-//! Helpers that make new folders and directory entries survive a power failure.
+//! Inspects storage folders, and explains errors from writing to them.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
-use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
 use crate::raft::error::DISK_FULL;
-
-/// Creates `dir` and its missing parents with mode 0700, and syncs each parent.
-pub(crate) fn create_dir(dir: &Path) -> io::Result<()> {
-    if dir.as_os_str().is_empty() || dir.is_dir() {
-        return Ok(());
-    }
-    let parent = dir.parent().unwrap_or_else(|| Path::new("/"));
-    create_dir(parent)?;
-    match fs::DirBuilder::new().mode(0o700).create(dir) {
-        Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
-        _ => {}
-    }
-    sync_dir(parent)
-}
-
-/// Syncs `dir`, which makes the names of its files durable.
-pub(crate) fn sync_dir(dir: &Path) -> io::Result<()> {
-    let dir = if dir.as_os_str().is_empty() {
-        Path::new(".")
-    } else {
-        dir
-    };
-    File::open(dir)?.sync_all()
-}
 
 /// Returns any entry of `dir`; `None` if it is empty or does not exist.
 pub(crate) fn first_in(dir: &Path) -> io::Result<Option<PathBuf>> {

@@ -22,8 +22,6 @@ use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-use super::files;
-
 /// File name in sled's folder.
 pub(crate) const NAME: &str = "journal";
 /// Size of the file, enough for a few seconds of commits under full load. It is read in full on
@@ -100,8 +98,7 @@ impl Journal {
             }
             file.sync_all()?;
         }
-        std::fs::rename(&unfinished, &path)?;
-        files::sync_dir(dir)
+        durable::rename(&unfinished, &path)
     }
 
     /// Opens the file in `dir` and calls `each` with the changes of all frames from number `first`,

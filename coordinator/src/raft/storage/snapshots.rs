@@ -75,7 +75,7 @@ impl Snapshots {
     /// Opens the folder and loads its newest intact snapshot. Blocks.
     pub(crate) fn open(dir: &Path) -> Result<(Self, Option<Loaded>), OpenError> {
         let io = OpenError::io("read", dir);
-        files::create_dir(dir).map_err(OpenError::io("create", dir))?;
+        durable::create_dir_all(dir, 0o700).map_err(OpenError::io("create", dir))?;
         let mut kept = Vec::new();
         for entry in fs::read_dir(dir).map_err(&io)? {
             let path = entry.map_err(&io)?.path();
@@ -165,7 +165,7 @@ impl Snapshots {
         let loaded = load(&received.path)?;
         let path = self.dir.join(name(&loaded.meta));
         if received.path != path {
-            File::open(&received.path)?.sync_all()?;
+            durable::sync(&received.path)?;
             self.adopt(&received.path, &path, &loaded.meta)?;
         }
         self.keep_newest(1);
@@ -217,8 +217,7 @@ impl Snapshots {
     }
 
     fn adopt(&self, beside: &Path, path: &Path, meta: &SnapshotMeta) -> io::Result<()> {
-        fs::rename(beside, path)?;
-        files::sync_dir(&self.dir)?;
+        durable::rename(beside, path)?;
         let mut kept = self.kept.lock().expect("never poisoned");
         kept.retain(|other| other.path != path);
         kept.push(Kept {

@@ -13,7 +13,7 @@ pub mod peers;
 mod rotation;
 
 use std::fs;
-use std::io::{self, Write};
+use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -31,7 +31,6 @@ use transport::Distrusted;
 use self::certificate::{UntrustedKey, authority_params, cluster_of, node_params};
 use self::credentials::{Certificate, Credentials, to_pem};
 use self::live::{Live, Prepared};
-use crate::platform;
 
 pub use self::certificate::check_public_key;
 pub use self::client::{client_config, pinned_config};
@@ -412,7 +411,7 @@ fn certify_founder(dir: &Path) -> Result<(), Error> {
 }
 
 fn create_dir(dir: &Path) -> Result<(), Error> {
-    fs::create_dir_all(dir).map_err(|source| Error::Io {
+    durable::create_dir_all(dir, 0o777).map_err(|source| Error::Io {
         path: dir.to_owned(),
         source,
     })
@@ -425,19 +424,9 @@ fn read_text(path: &Path) -> Result<String, Error> {
     })
 }
 
-/// Replaces the file atomically and durably: temporary file, fsync, rename, fsync of the folder.
 fn write(dir: &Path, name: &str, mode: u32, text: &str) -> Result<(), Error> {
     let path = dir.join(name);
-    let beside = dir.join(format!("{name}.new"));
-    let attempt = || {
-        drop(fs::remove_file(&beside));
-        let mut file = platform::create_new(&beside, mode)?;
-        file.write_all(text.as_bytes())?;
-        file.sync_all()?;
-        fs::rename(&beside, &path)?;
-        fs::File::open(dir)?.sync_all()
-    };
-    attempt().map_err(|source| Error::Io { path, source })
+    durable::replace(&path, text.as_bytes(), mode).map_err(|source| Error::Io { path, source })
 }
 
 #[cfg(test)]

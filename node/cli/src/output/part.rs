@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use node_base::platform::sync_file;
+use durable::sync_file;
 use tempfile::TempPath;
 
 use super::super::{Error, Kind, prompt};
@@ -249,5 +249,5 @@ fn parent(path: &Path) -> &Path {
 
 /// Best effort: folders cannot be synced on Windows, on network shares, or if they are write-only.
 pub(super) fn sync_folder(path: &Path) {
-    drop(File::open(path).and_then(|folder| folder.sync_all()));
+    drop(durable::sync(path));
 }

@@ -106,10 +106,10 @@ impl Journal {
             for (path, file) in known.files() {
                 write_line(&mut lines, path, Some(file))?;
             }
-            replace(&path, &lines)?;
+            durable::replace(&path, &lines, 0o666)?;
         }
         let log = Disk::options().create(true).append(true).open(&path)?;
-        sync_folder(&path)?;
+        durable::sync_parent(&path)?;
         Ok(Self {
             log,
             known,
@@ -188,7 +188,8 @@ impl Journal {
                 size_bytes < OLD_BYTES_MAX
             })
             .collect();
-        replace(&old, &codec::encode(&entries).map_err(io::Error::other)?)
+        let bytes = codec::encode(&entries).map_err(io::Error::other)?;
+        durable::replace(&old, &bytes, 0o666)
     }
 }
 
@@ -229,19 +230,6 @@ fn read(path: &Path) -> io::Result<Vec<u8>> {
         Err(error) => return Err(error),
     }
     Ok(bytes)
-}
-
-pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let beside = path.with_extension("new");
-    let mut file = Disk::create(&beside)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
-    fs::rename(&beside, path)?;
-    sync_folder(path)
-}
-
-fn sync_folder(path: &Path) -> io::Result<()> {
-    Disk::open(path.parent().unwrap_or_else(|| Path::new(".")))?.sync_all()
 }
 
 #[cfg(test)]

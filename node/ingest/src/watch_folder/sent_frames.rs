@@ -10,7 +10,6 @@ use protocol::Record;
 use protocol::id::{BlobHash, VideoId};
 use protocol::sequence::name::Pattern;
 
-use super::journal::replace;
 use crate::render_folder::Key;
 use crate::render_folder::tracker::Frames;
 
@@ -28,7 +27,7 @@ pub(super) struct Sent {
 
 /// Reads the records in `folder`, and creates it if necessary. Blocks on the disk.
 pub(super) fn read_all(folder: &Path) -> io::Result<BTreeMap<Key, Sent>> {
-    fs::create_dir_all(folder)?;
+    durable::create_dir_all(folder, 0o777)?;
     let mut all = BTreeMap::new();
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
@@ -54,7 +53,8 @@ pub(super) fn write(folder: &Path, key: &Key, sent: Option<&Sent>) -> io::Result
     };
     let record = (&key.folder, &key.pattern, sent);
     let record = bincode::encode_to_vec(record, bincode::config::standard());
-    replace(&path, &[MAGIC, &record.map_err(io::Error::other)?].concat())
+    let bytes = [MAGIC, &record.map_err(io::Error::other)?].concat();
+    durable::replace(&path, &bytes, 0o666)
 }
 
 fn path_of(folder: &Path, key: &Key) -> PathBuf {

@@ -2,7 +2,7 @@
 //!
 //! Nothing is copied or written twice.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -60,7 +60,7 @@ pub(super) fn publish(draft: &Path, target: &Path) -> io::Result<()> {
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
         _ => {}
     }
-    target.parent().map_or(Ok(()), sync)
+    durable::sync_parent(target)
 }
 
 /// Calls `create` with a free temporary name of the form that `object_store` uses and omits from
@@ -95,11 +95,7 @@ fn make(folder: &Path, within: &Path) -> io::Result<()> {
         Err(error) if error.kind() != io::ErrorKind::AlreadyExists => return Err(error),
         _ => {}
     }
-    above.map_or(Ok(()), sync)
-}
-
-fn sync(folder: &Path) -> io::Result<()> {
-    File::open(folder)?.sync_all()
+    above.map_or(Ok(()), durable::sync)
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 use catalog::render::generation::Generation;
+use durable::sync;
 use media::hls::{manifest, names, waveform};
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::job::Unit;
@@ -250,10 +251,6 @@ fn link(from: &Path, to: &Path) -> io::Result<()> {
 
 fn create_parent(path: &Path) -> io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)
-}
-
-fn sync(path: &Path) -> io::Result<()> {
-    File::open(path)?.sync_all()
 }
 
 fn ignore_missing(result: io::Result<()>) -> io::Result<()> {

@@ -8,7 +8,7 @@ use std::fs::{File, TryLockError};
 use std::io::{self, BufRead as _, BufReader, Seek as _, SeekFrom, Write as _};
 use std::path::Path;
 
-use node_base::platform::sync_file;
+use durable::sync_file;
 use protocol::name::folded;
 use serde::{Deserialize, Serialize};
 

@@ -4,8 +4,8 @@ use std::fs::File;
 use std::io::{self, Read as _, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
 
+use durable::sync_file;
 use media::checksum::{Algorithm, Hasher};
-use node_base::platform::sync_file;
 use serde::{Deserialize, Serialize};
 
 /// Bytes per read.

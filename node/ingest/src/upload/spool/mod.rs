@@ -9,7 +9,6 @@ mod log;
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read};
-use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
 use protocol::codec;
@@ -67,7 +66,7 @@ impl Spool {
     /// The folder cannot be created.
     pub fn open(root: impl Into<PathBuf>) -> Result<Self, Error> {
         let root = root.into();
-        fs::create_dir_all(&root).map_err(Error::io("cannot create", &root))?;
+        durable::create_dir_all(&root, 0o777).map_err(Error::io("cannot create", &root))?;
         Ok(Self { root })
     }
 
@@ -86,8 +85,7 @@ impl Spool {
             .ok_or_else(|| Error::Size { path: dir.clone() })?;
         fs::create_dir(&beside).map_err(Error::io("cannot create", &beside))?;
         let made = fill(&beside, meta).and_then(|()| {
-            fs::rename(&beside, &dir).map_err(Error::io("cannot rename to", &dir))?;
-            sync_dir(&self.root)?;
+            durable::rename(&beside, &dir).map_err(Error::io("cannot rename to", &dir))?;
             Ok(Folder::new(dir, meta.upload, layout, false))
         });
         if made.is_err() {
@@ -135,7 +133,7 @@ impl Spool {
     pub fn remove(&self, upload: UploadId) -> Result<(), Error> {
         let dir = self.root.join(upload.to_string());
         match fs::remove_dir_all(&dir) {
-            Ok(()) => sync_dir(&self.root),
+            Ok(()) => durable::sync(&self.root).map_err(Error::io("cannot sync", &self.root)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             Err(error) => Err(Error::io("cannot remove", &dir)(error)),
         }
@@ -168,9 +166,9 @@ fn fill(dir: &Path, meta: &Meta) -> Result<(), Error> {
         .map_err(Error::io("cannot create", &path))?;
     write_meta(dir, meta)
 }
+
 fn write_meta(dir: &Path, meta: &Meta) -> Result<(), Error> {
     let path = dir.join("session");
-    let beside = dir.join("session.new");
     let bytes = match codec::encode(meta) {
         Err(codec::Error::NeedsLevel { needed }) => codec::encode_at(needed, meta),
         encoded => encoded,
@@ -179,14 +177,7 @@ fn write_meta(dir: &Path, meta: &Meta) -> Result<(), Error> {
         path: path.clone(),
         source,
     })?;
-    let attempt = || {
-        let file = File::create(&beside)?;
-        file.write_all_at(&bytes, 0)?;
-        file.sync_all()?;
-        fs::rename(&beside, &path)
-    };
-    attempt().map_err(Error::io("cannot write", &path))?;
-    sync_dir(dir)
+    durable::replace(&path, &bytes, 0o666).map_err(Error::io("cannot write", &path))
 }
 
 fn load(dir: &Path) -> Result<(Meta, Session, Folder), Error> {
@@ -244,12 +235,6 @@ fn load(dir: &Path) -> Result<(Meta, Session, Folder), Error> {
     let is_adopted = whole_bytes.is_none() || matches!(meta.stage, Stage::Finished(_));
     let folder = Folder::new(dir.to_owned(), meta.upload, layout, is_adopted);
     Ok((meta, session, folder))
-}
-
-fn sync_dir(dir: &Path) -> Result<(), Error> {
-    File::open(dir)
-        .and_then(|dir| dir.sync_all())
-        .map_err(Error::io("cannot sync", dir))
 }
 
 #[cfg(test)]

@@ -5,10 +5,11 @@
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
-use std::io::{self, ErrorKind, Read, Write as _};
+use std::io::{self, ErrorKind, Read};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
+use durable::sync;
 use media::archive::paths::numbered;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::name::fitted;
@@ -102,7 +103,7 @@ fn add_beside(
     method: Method,
     current: &CurrentFiles,
 ) -> io::Result<Vec<PathBuf>> {
-    create_folder(root)?;
+    durable::create_dir_all(root, 0o777)?;
     let mut targets = Vec::new();
     for entry in &Label::read(blob)?.files {
         targets.push((target(root, entry)?, current.is_replaced(hash, entry)));
@@ -153,9 +154,7 @@ pub(super) fn own_folder(
         created => created.map(|()| true),
     })?;
     sync(project)?;
-    let mut file = File::create(&record)?;
-    file.write_all(name.as_bytes())?;
-    file.sync_all()?;
+    durable::write(&record, name.as_bytes(), 0o666)?;
     sync(&records)?;
     Ok(project.join(name))
 }
@@ -257,16 +256,4 @@ pub(super) fn component(text: &str) -> String {
 
 pub(super) fn has_hash(path: &Path, hash: &BlobHash) -> io::Result<bool> {
     Ok(hash_file(&mut File::open(path)?)?.0 == *hash)
-}
-
-pub(super) fn create_folder(folder: &Path) -> io::Result<()> {
-    if folder.is_dir() {
-        return Ok(());
-    }
-    fs::create_dir_all(folder)?;
-    sync(&folder.join(".."))
-}
-
-pub(super) fn sync(folder: &Path) -> io::Result<()> {
-    File::open(folder)?.sync_all()
 }

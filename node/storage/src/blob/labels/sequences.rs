@@ -151,7 +151,7 @@ impl Shot {
 
     /// Durably writes a frame, under a numbered name if a different file has its own.
     fn add_frame(&self, root: &Path, blob: &Path, frame: &Member) -> io::Result<PathBuf> {
-        named_folder::create_folder(root)?;
+        durable::create_dir_all(root, 0o777)?;
         let project = named_folder::subfolder(root, &component(&self.project))?;
         let shot = Some(self.pattern.shot(&self.folder)).filter(|name| !name.is_empty());
         let folder = named_folder::own_folder(root, &project, &self.id.to_string(), shot)?;
@@ -169,7 +169,7 @@ impl Shot {
                 Err(error) => Err(error),
             }
         })?;
-        named_folder::sync(&folder)?;
+        durable::sync(&folder)?;
         Ok(folder.join(name))
     }
 }

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, File, Permissions};
-use std::io::{self, Write as _};
+use std::io;
 use std::num::NonZeroU64;
 use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
 use std::path::{Path, PathBuf};
@@ -165,10 +165,7 @@ impl Store {
             self.frame_lists.record(*hash);
         }
         drop(file);
-        if !folder.exists() {
-            fs::create_dir_all(folder).map_err(Error::io("cannot create", folder))?;
-            sync_dir(&self.root)?;
-        }
+        durable::create_dir_all(folder, 0o777).map_err(Error::io("cannot create", folder))?;
         let mut entrance = self.entrance();
         match rename_new(from, &to) {
             Ok(()) => {}
@@ -270,9 +267,7 @@ impl Store {
         let write = || {
             let mut text = serde_json::to_vec_pretty(label)?;
             text.push(b'\n');
-            let mut file = File::create(&temporary)?;
-            file.write_all(&text)?;
-            file.sync_all()?;
+            durable::write(&temporary, &text, 0o666)?;
             let _closed = self.entrance();
             if blob.is_file() {
                 fs::rename(&temporary, Label::path(&blob))
@@ -617,15 +612,7 @@ fn entries(dir: &Path) -> Result<Vec<PathBuf>, Error> {
 }
 
 fn sync_dir(dir: &Path) -> Result<(), Error> {
-    // The parent of a relative path of one component is the empty path.
-    let dir = if dir.as_os_str().is_empty() {
-        Path::new(".")
-    } else {
-        dir
-    };
-    File::open(dir)
-        .and_then(|dir| dir.sync_all())
-        .map_err(Error::io("cannot sync", dir))
+    durable::sync(dir).map_err(Error::io("cannot sync", dir))
 }
 
 #[cfg(test)]
