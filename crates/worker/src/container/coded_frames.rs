@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use protocol::media::isobmff::Reader;
 
+use super::bits::Bits;
 use super::mpeg4::Mpeg4;
 
 /// Counts the displayed frames of one coded stream, buffer by buffer. A pair of fields is one
@@ -301,7 +302,7 @@ impl H264 {
             if bits.read(1)? == 1 {
                 for list in 0..if chroma == 3 { 12 } else { 8 } {
                     if bits.read(1)? == 1 {
-                        bits.scaling_list(if list < 6 { 16 } else { 64 })?;
+                        skip_scaling_list(&mut bits, if list < 6 { 16 } else { 64 })?;
                     }
                 }
             }
@@ -397,64 +398,18 @@ pub(super) fn unescape(payload: &[u8], limit: usize) -> Vec<u8> {
     plain
 }
 
-/// Reads bits, most significant first.
-#[derive(Debug)]
-pub(super) struct Bits<'a> {
-    bytes: &'a [u8],
-    at: usize,
-}
-
-impl<'a> Bits<'a> {
-    pub(super) const fn new(bytes: &'a [u8]) -> Self {
-        Self { bytes, at: 0 }
-    }
-
-    /// Reads up to 32 bits.
-    pub(super) fn read(&mut self, count: u32) -> Option<u32> {
-        let mut value = 0_u32;
-        for _ in 0..count.min(32) {
-            let byte = *self.bytes.get(self.at / 8)?;
-            value = value << 1 | u32::from(byte >> (7 - self.at % 8) & 1);
-            self.at += 1;
+/// Skips a scaling list (7.3.2.1.1.1).
+fn skip_scaling_list(bits: &mut Bits<'_>, size: u32) -> Option<()> {
+    let (mut last, mut next) = (8_i64, 8_i64);
+    for _ in 0..size {
+        if next != 0 {
+            next = (last + bits.signed()? + 256) % 256;
         }
-        Some(value)
-    }
-
-    /// Reads an unsigned Exp-Golomb code, ue(v) (H.264, 9.1).
-    fn unsigned(&mut self) -> Option<u32> {
-        let mut zeros = 0;
-        while self.read(1)? == 0 {
-            zeros += 1;
-            if zeros > 31 {
-                return None;
-            }
+        if next != 0 {
+            last = next;
         }
-        Some((1_u32 << zeros) - 1 + self.read(zeros)?)
     }
-
-    /// Reads a signed Exp-Golomb code, se(v).
-    fn signed(&mut self) -> Option<i64> {
-        let code = i64::from(self.unsigned()?);
-        Some(if code % 2 == 1 {
-            code / 2 + 1
-        } else {
-            -(code / 2)
-        })
-    }
-
-    /// Skips a scaling list (7.3.2.1.1.1).
-    fn scaling_list(&mut self, size: u32) -> Option<()> {
-        let (mut last, mut next) = (8_i64, 8_i64);
-        for _ in 0..size {
-            if next != 0 {
-                next = (last + self.signed()? + 256) % 256;
-            }
-            if next != 0 {
-                last = next;
-            }
-        }
-        Some(())
-    }
+    Some(())
 }
 
 #[cfg(test)]

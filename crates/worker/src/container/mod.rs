@@ -33,6 +33,7 @@ pub mod audio_clock;
 
 pub mod timing;
 
+pub(crate) mod bits;
 pub mod coded_frames;
 pub mod first_gop;
 pub mod frame_header;

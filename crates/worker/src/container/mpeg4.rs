@@ -3,7 +3,8 @@
 //! A VOP that is not coded has no image, and the decoder outputs nothing for it. It either repeats
 //! the previous frame, or fills the chunk of a B-frame that is packed into the previous chunk.
 
-use super::coded_frames::{Bits, units};
+use super::bits::Bits;
+use super::coded_frames::units;
 
 #[derive(Debug, Default)]
 pub struct Mpeg4 {

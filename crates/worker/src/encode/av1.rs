@@ -6,6 +6,8 @@
     clippy::iter_over_hash_type
 )]
 
+use crate::container::bits::Bits;
+
 /// Types of open bitstream units (OBU).
 const SEQUENCE_HEADER: u8 = 1;
 const TEMPORAL_DELIMITER: u8 = 2;
@@ -26,24 +28,21 @@ impl Config {
     pub fn of(unit: &[u8]) -> Option<Self> {
         let mut units = Units(unit);
         let (_, payload, whole) = units.find(|(kind, ..)| *kind == SEQUENCE_HEADER)?;
-        let mut bits = Bits {
-            bytes: payload,
-            at: 0,
-        };
-        let profile = bits.take(3)?;
-        let _still_picture = bits.take(1)?;
-        let is_reduced = bits.take(1)? == 1;
+        let mut bits = Bits::new(payload);
+        let profile = bits.read(3)?;
+        let _still_picture = bits.read(1)?;
+        let is_reduced = bits.read(1)? == 1;
         if !is_reduced {
-            if bits.take(1)? == 1 {
-                bits.skip_timing()?;
+            if bits.read(1)? == 1 {
+                skip_timing(&mut bits)?;
             }
-            let _initial_display_delay_present = bits.take(1)?;
-            let _operating_points = bits.take(5)?;
-            let _first_operating_point = bits.take(12)?;
+            let _initial_display_delay_present = bits.read(1)?;
+            let _operating_points = bits.read(5)?;
+            let _first_operating_point = bits.read(12)?;
         }
-        let level = bits.take(5)?;
+        let level = bits.read(5)?;
         // Levels up to 3.3 have no tiers.
-        let is_high_tier = !is_reduced && level > 7 && bits.take(1)? == 1;
+        let is_high_tier = !is_reduced && level > 7 && bits.read(1)? == 1;
         Some(Self {
             profile: u8::try_from(profile).ok()?,
             level: u8::try_from(level).ok()?,
@@ -100,38 +99,21 @@ impl<'a> Iterator for Units<'a> {
     }
 }
 
-struct Bits<'a> {
-    bytes: &'a [u8],
-    at: usize,
-}
-
-impl Bits<'_> {
-    fn take(&mut self, count: u32) -> Option<u32> {
-        let mut value = 0;
-        for _ in 0..count {
-            let byte = self.bytes.get(self.at / 8)?;
-            value = value << 1 | u32::from(byte >> (7 - self.at % 8) & 1);
-            self.at += 1;
+/// Skips `timing_info`, and `decoder_model_info` if present.
+fn skip_timing(bits: &mut Bits<'_>) -> Option<()> {
+    let _units_in_tick = bits.read(32)?;
+    let _time_scale = bits.read(32)?;
+    if bits.read(1)? == 1 {
+        let mut zeros = 0;
+        while bits.read(1)? == 0 {
+            zeros += 1;
         }
-        Some(value)
+        bits.read(zeros)?;
     }
-
-    /// Skips `timing_info`, and `decoder_model_info` if present.
-    fn skip_timing(&mut self) -> Option<()> {
-        let _units_in_tick = self.take(32)?;
-        let _time_scale = self.take(32)?;
-        if self.take(1)? == 1 {
-            let mut zeros = 0;
-            while self.take(1)? == 0 {
-                zeros += 1;
-            }
-            self.take(zeros)?;
-        }
-        if self.take(1)? == 1 {
-            self.take(5 + 32 + 5 + 5)?;
-        }
-        Some(())
+    if bits.read(1)? == 1 {
+        bits.read(5 + 32 + 5 + 5)?;
     }
+    Some(())
 }
 
 #[cfg(test)]

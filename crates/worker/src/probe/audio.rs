@@ -6,6 +6,7 @@ use super::codec::audio_name;
 use super::index::{Index, Sound};
 use super::remarks::Remarks;
 use super::scan::{Kind, Scan, Stream};
+use crate::container::bits::Bits;
 use crate::elements::is_audio_decodable;
 
 /// The codec name of a track without samples, which a demuxer doesn't expose.
@@ -199,41 +200,32 @@ fn aac_header(config: &[u8]) -> Option<(u32, u16)> {
     const PARAMETRIC_STEREO: u32 = 29;
     /// Sync word of a backward-compatible extension, which older decoders take for padding.
     const SYNC_EXTENSION: u32 = 0x2b7;
-    let mut at = 0;
-    let mut bits = |count: usize| -> Option<u32> {
-        let mut value = 0;
-        for _ in 0..count {
-            let byte = config.get(at / 8)?;
-            value = value << 1 | u32::from(byte >> (7 - at % 8) & 1);
-            at += 1;
-        }
-        Some(value)
-    };
-    let object_type = bits(5)?;
-    let mut rate = match bits(4)? {
-        15 => bits(24)?,
+    let mut bits = Bits::new(config);
+    let object_type = bits.read(5)?;
+    let mut rate = match bits.read(4)? {
+        15 => bits.read(24)?,
         number => *AAC_RATES.get(usize::try_from(number).ok()?)?,
     };
-    let mut channels = match bits(4)? {
+    let mut channels = match bits.read(4)? {
         count @ 1..=6 => count,
         7 => 8,
         // The channels are described in a program config element.
         _ => return None,
     };
     if object_type == SBR || object_type == PARAMETRIC_STEREO {
-        rate = match bits(4)? {
-            15 => bits(24)?,
+        rate = match bits.read(4)? {
+            15 => bits.read(24)?,
             number => *AAC_RATES.get(usize::try_from(number).ok()?)?,
         };
         if object_type == PARAMETRIC_STEREO {
             channels = 2;
         }
-    } else if bits(3) == Some(0)
-        && bits(11) == Some(SYNC_EXTENSION)
-        && bits(5) == Some(SBR)
-        && bits(1) == Some(1)
+    } else if bits.read(3) == Some(0)
+        && bits.read(11) == Some(SYNC_EXTENSION)
+        && bits.read(5) == Some(SBR)
+        && bits.read(1) == Some(1)
     {
-        let number = usize::try_from(bits(4)?).ok()?;
+        let number = usize::try_from(bits.read(4)?).ok()?;
         rate = AAC_RATES.get(number).copied().unwrap_or(rate);
     }
     Some((rate, u16::try_from(channels).ok()?))

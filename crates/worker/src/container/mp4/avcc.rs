@@ -2,6 +2,8 @@
 
 use protocol::media::isobmff::Reader;
 
+use crate::container::bits::Bits;
+
 /// An `avcC` box.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Avcc {
@@ -41,8 +43,8 @@ impl Avcc {
     /// Returns an id that no SPS or PPS uses.
     pub fn unused_id(&self) -> Option<u32> {
         // The SPS id follows three fixed bytes.
-        let sps = self.sps.iter().map(|set| golomb(set.get(4..)?));
-        let pps = self.pps.iter().map(|set| golomb(set.get(1..)?));
+        let sps = self.sps.iter().map(|set| set_id(set.get(4..)?));
+        let pps = self.pps.iter().map(|set| set_id(set.get(1..)?));
         let taken: Vec<u32> = sps.chain(pps).collect::<Option<_>>()?;
         (1..SPS_ID_LIMIT).find(|number| !taken.contains(number))
     }
@@ -89,15 +91,9 @@ fn sets(reader: &mut Reader<'_>, count: u8) -> Option<Vec<Vec<u8>>> {
         .collect()
 }
 
-/// Reads an unsigned Exp-Golomb code from the start of `bytes` (H.264, 9.1).
-fn golomb(bytes: &[u8]) -> Option<u32> {
-    let bit = |at: usize| Some(u32::from(bytes.get(at / 8)? >> (7 - at % 8) & 1));
-    let zeros = (0..16).find(|at| bit(*at) == Some(1))?;
-    let mut value = 0;
-    for at in zeros..=2 * zeros {
-        value = value << 1 | bit(at)?;
-    }
-    Some(value - 1)
+/// Reads the id at the start of `bytes`. No valid id comes near 16 bits.
+fn set_id(bytes: &[u8]) -> Option<u32> {
+    Bits::new(bytes).unsigned().filter(|id| *id < 0xffff)
 }
 
 #[cfg(test)]
@@ -129,7 +125,7 @@ mod tests {
         for length in 0..whole.len() - 2 {
             assert_eq!(Avcc::parse(&whole[..length]), None, "{length}");
         }
-        assert_eq!(golomb(&[0; 8]), None);
-        assert_eq!(golomb(&[]), None);
+        assert_eq!(set_id(&[0; 8]), None);
+        assert_eq!(set_id(&[]), None);
     }
 }
