@@ -57,7 +57,7 @@ pub use command::Command;
 pub use outcome::{Effect, Outcome, Rejection, Reply, Stamp};
 pub use request_dedup::Request;
 
-use access::api_token::{ApiToken, Charge};
+use access::api_token::ApiToken;
 use access::audit_log::Entry;
 use access::caller::Actor;
 use access::users::{Moved, UserTables};
@@ -94,6 +94,7 @@ use transaction::Staged;
 use upload::Upload;
 use upload::card::Card;
 use upload::offline::OfflineTables;
+use upload::quota::Charge;
 
 /// The whole catalogue. Cheap to clone: records are shared until they change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

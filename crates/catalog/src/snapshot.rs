@@ -20,7 +20,7 @@ use super::playback::{PieceRequest, SigningKey};
 use super::request_dedup::Session;
 use super::review::ReviewRecord;
 use super::upload::Upload;
-use crate::access::api_token::{ApiToken, Charge};
+use crate::access::api_token::ApiToken;
 use crate::access::audit_log::Entry;
 use crate::access::users::{Moved, UserRecord};
 use crate::cluster::ca::CaState;
@@ -46,6 +46,7 @@ use crate::review::comment::{Comment, Marker};
 use crate::transaction::Chunk;
 use crate::upload::card::Card;
 use crate::upload::offline::Receipt;
+use crate::upload::quota::Charge;
 
 /// One record of a snapshot, encoded at the catalogue's format level. Append only; a new variant
 /// needs `#[since]`.

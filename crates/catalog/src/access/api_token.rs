@@ -1,12 +1,11 @@
-//! Pure: API tokens and their storage quotas.
+//! Pure: API tokens, their scopes and the rotation of their secrets.
 
 use std::collections::BTreeMap;
 
 use protocol::Record;
-use protocol::id::{BlobHash, ProjectId, UserId, VideoId};
+use protocol::id::{BlobHash, ProjectId, UserId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
-use protocol::upload::FileKey;
 
 use super::branding::SetBranding;
 use super::caller::{Actor, AuthorId, Principal};
@@ -14,8 +13,8 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
-use crate::upload::OpenUpload;
 use crate::upload::link::{UploadLink, UploadLinkCommand};
+use crate::upload::quota::OpenCharged;
 
 /// Maximum number of API tokens.
 const TOKENS_MAX: usize = 10_000;
@@ -32,7 +31,7 @@ pub enum AccessCommand {
     RevokeToken { name: String } = 1,
     /// Changes the quota of a token.
     SetQuota(SetQuota) = 2,
-    /// Opens an upload that is charged to a token.
+    /// Opens an upload that is charged to an account.
     OpenUpload(OpenCharged) = 3,
     /// Rotates a token's secret.
     #[since(2)]
@@ -88,15 +87,6 @@ pub struct ReplaceSecret {
     pub token: BlobHash,
     /// The previous secret stays valid until this time.
     pub previous_until: Timestamp,
-}
-
-/// Opens an upload that is charged to a token.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct OpenCharged {
-    pub token: BlobHash,
-    pub open: OpenUpload,
-    /// The file key, which lets any node find the upload to resume it.
-    pub key: Option<FileKey>,
 }
 
 /// An API token, identified by the hash of its secret.
@@ -156,14 +146,6 @@ impl ApiToken {
         self.quota_bytes
             .map_or(u64::MAX, |quota| quota.saturating_sub(self.used_bytes))
     }
-}
-
-/// The bytes that one video counts against a token's quota.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub struct Charge {
-    pub video: VideoId,
-    pub token: BlobHash,
-    pub size_bytes: u64,
 }
 
 impl Catalog {
@@ -305,74 +287,6 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    fn charged_to(&self, token: BlobHash) -> Vec<VideoId> {
-        let charges = self.charges.iter();
-        let charges = charges.filter(|(_, charge)| charge.token == token);
-        charges.map(|(video, _)| *video).collect()
-    }
-
-    pub(crate) fn forget_charges(&mut self, token: BlobHash) {
-        for video in self.charged_to(token) {
-            self.charges.remove(&video);
-        }
-    }
-
-    fn open_charged(
-        &mut self,
-        context: &mut Context,
-        command: OpenCharged,
-    ) -> Result<Reply, Rejection> {
-        let OpenCharged {
-            token: hash,
-            open,
-            key,
-        } = command;
-        if self.upload(open.upload).is_some() {
-            // This is a retried command, so the upload is already charged.
-            return self.open_upload(context, open, key);
-        }
-        if key.is_some_and(|key| self.upload_by_key(&key).is_some()) {
-            return Err(Rejection::Exists {
-                what: "an upload of this very file".to_owned(),
-            });
-        }
-        let token = self.api_token(&hash).ok_or_else(|| Rejection::NotFound {
-            what: "API token".to_owned(),
-        })?;
-        let hash = token.hash;
-        let (video, size_bytes) = (open.video, open.size_bytes);
-        let used_bytes = token.used_bytes.saturating_add(size_bytes);
-        if let Some(quota_bytes) = token.quota_bytes {
-            let owner = format!("API token {:?}", token.name);
-            Rejection::check_quota(&owner, used_bytes, quota_bytes)?;
-        }
-        let reply = self.open_upload(context, open, key)?;
-        self.count_link_upload(&hash);
-        self.load_charge(Charge {
-            video,
-            token: hash,
-            size_bytes,
-        });
-        Ok(reply)
-    }
-
-    /// Charges a video to its token.
-    pub(crate) fn load_charge(&mut self, charge: Charge) {
-        if let Some(token) = self.api_tokens.get_mut(&charge.token) {
-            token.used_bytes = token.used_bytes.saturating_add(charge.size_bytes);
-            self.charges.insert(charge.video, charge);
-        }
-    }
-
-    /// Removes the charge of a deleted video from its token.
-    pub(crate) fn release_charge(&mut self, video: VideoId) {
-        if let Some(charge) = self.charges.remove(&video)
-            && let Some(token) = self.api_tokens.get_mut(&charge.token)
-        {
-            token.used_bytes = token.used_bytes.saturating_sub(charge.size_bytes);
-        }
-    }
-
     pub(crate) fn named_token(&self, name: &str) -> Result<&ApiToken, Rejection> {
         self.api_tokens()
             .find(|token| token.name == name && token.is_token())
@@ -440,19 +354,5 @@ impl Catalog {
 
     pub fn api_tokens(&self) -> impl Iterator<Item = &ApiToken> {
         self.api_tokens.values()
-    }
-
-    /// The token that a video is charged to.
-    pub fn owner(&self, video: VideoId) -> Option<BlobHash> {
-        self.charges.get(&video).map(|charge| charge.token)
-    }
-
-    /// The charge of a video: its token and size.
-    pub fn charge(&self, video: VideoId) -> Option<&Charge> {
-        self.charges.get(&video)
-    }
-
-    pub fn charges(&self) -> impl Iterator<Item = &Charge> {
-        self.charges.values()
     }
 }

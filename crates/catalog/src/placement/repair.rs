@@ -7,7 +7,6 @@ use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, JobId, NodeId, VideoId};
 
 use crate::Catalog;
-use crate::access::api_token::Charge;
 use crate::context::Context;
 use crate::library::tags::{BINS_PER_VIDEO_MAX, TAGS_PER_VIDEO_MAX};
 use crate::library::video::Video;
@@ -15,6 +14,7 @@ use crate::render::job::{Job, Phase, State};
 use crate::review::review_link::ShareItem;
 use crate::sequence::unavailable::FRAMES_UNAVAILABLE;
 use crate::upload::card::SLOTS_PER_VIDEO_MAX;
+use crate::upload::quota::Charge;
 
 /// The failure codes of jobs that can't get their original.
 const ORIGINAL_MISSING: &str = "original_missing";

@@ -9,12 +9,12 @@ use protocol::id::{ProjectId, VideoId};
 use super::command::{MergePacks, PACKS_AT_ONCE};
 use super::refusal;
 use crate::Catalog;
-use crate::access::api_token::Charge;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::placement::Holding;
+use crate::upload::quota::Charge;
 
 /// Packs below this size are merged.
 pub(super) const SMALL_BYTES: u64 = 256 << 20;

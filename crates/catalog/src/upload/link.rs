@@ -8,7 +8,8 @@ use protocol::id::{BlobHash, ProjectId, UploadId, UploadLinkId, UserId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
-use crate::access::api_token::{AccessCommand, ApiToken, OpenCharged, Scope};
+use super::quota::OpenCharged;
+use crate::access::api_token::{AccessCommand, ApiToken, Scope};
 use crate::access::authorize::{self, safeguard::denied};
 use crate::access::caller::Actor;
 use crate::context::Context;

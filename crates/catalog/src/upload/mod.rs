@@ -4,6 +4,7 @@ mod admission;
 pub mod card;
 pub mod link;
 pub mod offline;
+pub mod quota;
 pub mod resume;
 pub mod span;
 
@@ -17,13 +18,14 @@ use super::command::{Command, CompleteUpload};
 use super::context::Context;
 use super::limits::{self, count};
 use super::outcome::{Rejection, Reply};
-use crate::access::api_token::{AccessCommand, OpenCharged};
+use crate::access::api_token::AccessCommand;
 use crate::access::authorize::safeguard::denied;
 use crate::access::users::Permission;
 use crate::library::trash::TrashCommand;
 use crate::library::video::Video;
 use crate::render::job::{Job, Kind};
 use crate::sequence::pack::{Pack, PackState};
+use quota::OpenCharged;
 use resume::{IngestCommand, Mirror, OpenWithKey};
 
 /// An open upload; deleted when it is complete.
@@ -59,7 +61,7 @@ pub struct OpenUpload {
 
 impl OpenUpload {
     /// The command that opens the upload. `key` identifies the file, so that the upload can be
-    /// resumed on another node; `token` is the API token that the file is charged to.
+    /// resumed on another node; `token` is the account that the file is charged to.
     ///
     /// The command's variant depends on which of the two are given.
     pub fn into_command(self, key: Option<FileKey>, token: Option<BlobHash>) -> Command {

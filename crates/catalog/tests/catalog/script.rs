@@ -5,7 +5,7 @@
 //! subclip's file. A line that starts with `is` checks the state. All invariants are checked after
 //! every line.
 
-use catalog::access::api_token::{AccessCommand, CreateApiToken, OpenCharged, SetQuota};
+use catalog::access::api_token::{AccessCommand, CreateApiToken, SetQuota};
 use catalog::cluster::membership::{ClusterCommand, DrainNode};
 use catalog::command::{
     AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, PublishUnit,
@@ -26,6 +26,7 @@ use catalog::review::comment::{
 use catalog::review::{OrderClips, ReviewCommand};
 use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, CardCommand};
+use catalog::upload::quota::OpenCharged;
 use catalog::upload::resume::{
     AdoptOriginal, Gathered, IngestCommand, Mirror, MirrorUpload, MoveUpload, OpenWithKey,
 };

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog::access::api_token::{AccessCommand, CreateApiToken, OpenCharged, Scope, SetScope};
+use catalog::access::api_token::{AccessCommand, CreateApiToken, Scope, SetScope};
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{
@@ -21,6 +21,7 @@ use catalog::render::job::Class;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::CreateMarker;
 use catalog::upload::OpenUpload;
+use catalog::upload::quota::OpenCharged;
 use catalog::{Catalog, Command, Rejection, Reply, Stamp, invariant};
 use proptest::prelude::*;
 use protocol::id::{BlobHash, GroupId, NodeId, ProjectId, SearchId, UserId, VideoId};

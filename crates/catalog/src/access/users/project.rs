@@ -323,33 +323,6 @@ impl Catalog {
         }
     }
 
-    /// Total size of the originals in a project, excluding those in the trash.
-    pub fn bytes_in_project(&self, id: ProjectId) -> u64 {
-        (self.index.videos.bytes.get(&id)).copied().unwrap_or(0)
-    }
-
-    /// Refuses if adding `more_bytes` would exceed the project's quota.
-    pub(crate) fn check_project_quota(
-        &self,
-        id: ProjectId,
-        more_bytes: u64,
-    ) -> Result<(), Rejection> {
-        if more_bytes == 0 {
-            return Ok(());
-        }
-        match self.project(id) {
-            Some(Project {
-                name,
-                quota_bytes: Some(quota_bytes),
-                ..
-            }) => {
-                let bytes = self.bytes_in_project(id).saturating_add(more_bytes);
-                Rejection::check_quota(&format!("project {name:?}"), bytes, *quota_bytes)
-            }
-            _ => Ok(()),
-        }
-    }
-
     /// Number of nodes that store each original of a project.
     pub fn copies_in(&self, id: ProjectId) -> u32 {
         let own = self.project(id).and_then(|project| project.copies);

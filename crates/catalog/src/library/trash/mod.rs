@@ -21,7 +21,6 @@ use protocol::time::{Span, Timestamp};
 
 use super::video::Video;
 use crate::Catalog;
-use crate::access::api_token::Charge;
 use crate::access::audit_action::Action;
 use crate::access::authorize::Authorization;
 use crate::access::caller::Principal;
@@ -37,6 +36,7 @@ use crate::review::comment::{Comment, Marker};
 use crate::review::drawing::Stroke;
 use crate::upload::card::Card;
 use crate::upload::offline::{HELD_UNTIL, Held};
+use crate::upload::quota::Charge;
 use item::{Item, ItemId};
 use purge::Target;
 

@@ -6,7 +6,6 @@ use protocol::upload::FileKey;
 
 use super::{CardReport, EmptyFile, File, Held, SignIn, merge_key};
 use crate::Catalog;
-use crate::access::api_token::Charge;
 use crate::access::audit_action::Action;
 use crate::access::authorize::{self, Authorization};
 use crate::access::caller::{Actor, Principal};
@@ -15,6 +14,7 @@ use crate::cluster::membership::{AddCopy, ClusterCommand};
 use crate::context::Context;
 use crate::outcome::Reply;
 use crate::upload::OpenUpload;
+use crate::upload::quota::Charge;
 
 // Each `import_` function returns whether it changed anything.
 impl Catalog {

@@ -8,8 +8,7 @@ use catalog::command::{
 use std::collections::BTreeMap;
 
 use catalog::access::api_token::{
-    AccessCommand, ApiToken, Charge, CreateApiToken, OpenCharged, ReplaceSecret, Scope, SetQuota,
-    SetScope,
+    AccessCommand, ApiToken, CreateApiToken, ReplaceSecret, Scope, SetQuota, SetScope,
 };
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Principal};
@@ -47,6 +46,7 @@ use catalog::review::review_link::ShareCommand;
 use catalog::review::{OrderClips, ReviewCommand};
 use catalog::snapshot::Record;
 use catalog::upload::card::{AddFile, Card, CardCommand, Slot};
+use catalog::upload::quota::{Charge, OpenCharged};
 use catalog::upload::resume::{
     AdoptOriginal, Gathered, IngestCommand, Mirror, MirrorUpload, MoveUpload, OpenWithKey,
 };

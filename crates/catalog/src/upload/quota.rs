@@ -1,0 +1,139 @@
+//! Pure: charges uploads to accounts, and checks the storage quotas of accounts and projects.
+
+use protocol::Record;
+use protocol::id::{BlobHash, ProjectId, VideoId};
+use protocol::upload::FileKey;
+
+use super::OpenUpload;
+use crate::Catalog;
+use crate::access::users::Project;
+use crate::context::Context;
+use crate::outcome::{Rejection, Reply};
+
+/// Opens an upload that is charged to an account.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct OpenCharged {
+    pub token: BlobHash,
+    pub open: OpenUpload,
+    /// The file key, which lets any node find the upload to resume it.
+    pub key: Option<FileKey>,
+}
+
+/// The bytes that one video counts against an account's quota.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub struct Charge {
+    pub video: VideoId,
+    pub token: BlobHash,
+    pub size_bytes: u64,
+}
+
+impl Catalog {
+    pub(crate) fn open_charged(
+        &mut self,
+        context: &mut Context,
+        command: OpenCharged,
+    ) -> Result<Reply, Rejection> {
+        let OpenCharged {
+            token: hash,
+            open,
+            key,
+        } = command;
+        if self.upload(open.upload).is_some() {
+            // This is a retried command, so the upload is already charged.
+            return self.open_upload(context, open, key);
+        }
+        if key.is_some_and(|key| self.upload_by_key(&key).is_some()) {
+            return Err(Rejection::Exists {
+                what: "an upload of this very file".to_owned(),
+            });
+        }
+        let token = self.api_token(&hash).ok_or_else(|| Rejection::NotFound {
+            what: "API token".to_owned(),
+        })?;
+        let hash = token.hash;
+        let (video, size_bytes) = (open.video, open.size_bytes);
+        let used_bytes = token.used_bytes.saturating_add(size_bytes);
+        if let Some(quota_bytes) = token.quota_bytes {
+            let owner = format!("API token {:?}", token.name);
+            Rejection::check_quota(&owner, used_bytes, quota_bytes)?;
+        }
+        let reply = self.open_upload(context, open, key)?;
+        self.count_link_upload(&hash);
+        self.load_charge(Charge {
+            video,
+            token: hash,
+            size_bytes,
+        });
+        Ok(reply)
+    }
+
+    /// Charges a video to its account.
+    pub(crate) fn load_charge(&mut self, charge: Charge) {
+        if let Some(token) = self.api_tokens.get_mut(&charge.token) {
+            token.used_bytes = token.used_bytes.saturating_add(charge.size_bytes);
+            self.charges.insert(charge.video, charge);
+        }
+    }
+
+    /// Removes the charge of a deleted video from its account.
+    pub(crate) fn release_charge(&mut self, video: VideoId) {
+        if let Some(charge) = self.charges.remove(&video)
+            && let Some(token) = self.api_tokens.get_mut(&charge.token)
+        {
+            token.used_bytes = token.used_bytes.saturating_sub(charge.size_bytes);
+        }
+    }
+
+    /// Total size of the originals in a project, excluding those in the trash.
+    pub fn bytes_in_project(&self, id: ProjectId) -> u64 {
+        (self.index.videos.bytes.get(&id)).copied().unwrap_or(0)
+    }
+
+    /// Refuses if adding `more_bytes` would exceed the project's quota.
+    pub(crate) fn check_project_quota(
+        &self,
+        id: ProjectId,
+        more_bytes: u64,
+    ) -> Result<(), Rejection> {
+        if more_bytes == 0 {
+            return Ok(());
+        }
+        match self.project(id) {
+            Some(Project {
+                name,
+                quota_bytes: Some(quota_bytes),
+                ..
+            }) => {
+                let bytes = self.bytes_in_project(id).saturating_add(more_bytes);
+                Rejection::check_quota(&format!("project {name:?}"), bytes, *quota_bytes)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub(crate) fn charged_to(&self, token: BlobHash) -> Vec<VideoId> {
+        let charges = self.charges.iter();
+        let charges = charges.filter(|(_, charge)| charge.token == token);
+        charges.map(|(video, _)| *video).collect()
+    }
+
+    pub(crate) fn forget_charges(&mut self, token: BlobHash) {
+        for video in self.charged_to(token) {
+            self.charges.remove(&video);
+        }
+    }
+
+    /// The account that a video is charged to.
+    pub fn owner(&self, video: VideoId) -> Option<BlobHash> {
+        self.charges.get(&video).map(|charge| charge.token)
+    }
+
+    /// The charge of a video: its account and size.
+    pub fn charge(&self, video: VideoId) -> Option<&Charge> {
+        self.charges.get(&video)
+    }
+
+    pub fn charges(&self) -> impl Iterator<Item = &Charge> {
+        self.charges.values()
+    }
+}
