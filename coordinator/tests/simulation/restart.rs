@@ -27,7 +27,7 @@ async fn a_restart_undoes_no_applied_change_on_a_learner_a_follower_or_the_leade
             name: name.clone(),
             ..Default::default()
         }));
-        let is_revoked = |catalog: &Catalog| catalog.api_token(&token).is_none();
+        let is_revoked = |catalog: &Catalog| catalog.account(&token).is_none();
         apply_on(&cluster, node, create, |catalog| !is_revoked(catalog)).await;
         let revoke = Command::Access(AccessCommand::RevokeToken { name });
         apply_on(&cluster, node, revoke, is_revoked).await;

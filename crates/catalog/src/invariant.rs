@@ -69,16 +69,16 @@ fn charges_are_consistent(catalog: &Catalog, found: &mut Violations) {
             charge.video,
         );
     }
-    for token in catalog.api_tokens() {
+    for account in catalog.accounts() {
         let charges = catalog.charges();
         let sum: u64 = charges
-            .filter(|charge| charge.token == token.hash)
+            .filter(|charge| charge.token == account.hash)
             .map(|charge| charge.size_bytes)
             .sum();
         found.require(
-            sum == token.used_bytes,
-            "a token's usage is the total size of its videos",
-            &token.name,
+            sum == account.used_bytes,
+            "an account's usage is the total size of its videos",
+            &account.name,
         );
     }
 }

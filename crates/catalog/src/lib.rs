@@ -57,7 +57,7 @@ pub use command::Command;
 pub use outcome::{Effect, Outcome, Rejection, Reply, Stamp};
 pub use request_dedup::Request;
 
-use access::api_token::ApiToken;
+use access::account::Account;
 use access::audit_log::Entry;
 use access::caller::Actor;
 use access::users::{Moved, UserTables};
@@ -143,8 +143,8 @@ pub struct Catalog {
     /// Chunks of transactions that are waiting for their commit.
     staged: Staged,
     strikes: BTreeMap<(NodeId, Work), Strikes>,
-    api_tokens: BTreeMap<BlobHash, ApiToken>,
-    /// The token and size charged for each video.
+    accounts: BTreeMap<BlobHash, Account>,
+    /// The account and size charged for each video.
     charges: OrdMap<VideoId, Charge>,
     users: Shared<UserTables>,
     /// Review links, versions, approvals and drawings.

@@ -20,7 +20,7 @@ use super::playback::{PieceRequest, SigningKey};
 use super::request_dedup::Session;
 use super::review::ReviewRecord;
 use super::upload::Upload;
-use crate::access::api_token::ApiToken;
+use crate::access::account::Account;
 use crate::access::audit_log::Entry;
 use crate::access::users::{Moved, UserRecord};
 use crate::cluster::ca::CaState;
@@ -72,8 +72,8 @@ pub enum Record {
     PieceRequest(PieceRequest) = 13,
     Session(Session) = 14,
     Strikes(Strikes) = 15,
-    ApiToken(ApiToken) = 16,
-    /// A video's charge against a token's quota. It must come after the record of that token.
+    Account(Account) = 16,
+    /// A video's charge against an account's quota. It must come after the record of that account.
     Charge(Charge) = 17,
     StoredReplies(StoredReplies) = 18,
     Card(Card) = 19,
@@ -82,7 +82,7 @@ pub enum Record {
     FormatLevel(FormatLevel) = 20,
     #[since(2)]
     Users(UserRecord) = 21,
-    /// A record of the trash. It must come after the records of cards, bins and API tokens.
+    /// A record of the trash. It must come after the records of cards, bins and accounts.
     #[since(2)]
     Trash(TrashRecord) = 22,
     #[since(2)]
@@ -148,7 +148,7 @@ impl Catalog {
         .chain(self.piece_requests.iter().map(|w| Record::PieceRequest(*w)))
         .chain(self.sessions.values().map(|s| Record::Session(s.clone())))
         .chain(self.strikes.values().map(|s| Record::Strikes(s.clone())))
-        .chain(self.api_tokens().map(|t| Record::ApiToken(t.clone())))
+        .chain(self.accounts().cloned().map(Record::Account))
         .chain(self.charges().map(|c| Record::Charge(*c)))
         .chain(
             self.asked
@@ -242,14 +242,10 @@ impl Catalog {
                 let key = (strikes.node, strikes.work);
                 self.strikes.insert(key, strikes);
             }
-            Record::ApiToken(token) => {
-                // Reset the token's used bytes, because they are added up again from the charge
-                // records that follow.
-                let token = ApiToken {
-                    used_bytes: 0,
-                    ..token
-                };
-                self.api_tokens.insert(token.hash, token);
+            Record::Account(mut account) => {
+                // The used bytes are added up again from the charge records that follow.
+                account.used_bytes = 0;
+                self.accounts.insert(account.hash, account);
             }
             Record::Charge(charge) => self.load_charge(charge),
             Record::StoredReplies(asked) => self.load_stored_replies(asked),

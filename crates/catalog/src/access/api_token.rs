@@ -3,20 +3,21 @@
 use std::collections::BTreeMap;
 
 use protocol::Record;
-use protocol::id::{BlobHash, ProjectId, UserId};
+use protocol::id::{BlobHash, ProjectId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
+use super::account::{Account, AccountKind};
 use super::branding::SetBranding;
 use super::caller::{Actor, AuthorId, Principal};
 use crate::Catalog;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Rejection, Reply};
-use crate::upload::link::{UploadLink, UploadLinkCommand};
+use crate::upload::link::UploadLinkCommand;
 use crate::upload::quota::OpenCharged;
 
-/// Maximum number of API tokens.
+/// Maximum number of API tokens. The accounts of users and upload links count too.
 const TOKENS_MAX: usize = 10_000;
 /// Maximum length of a token name in characters.
 const NAME_MAX_CHARS: usize = 100;
@@ -89,63 +90,11 @@ pub struct ReplaceSecret {
     pub previous_until: Timestamp,
 }
 
-/// An API token, identified by the hash of its secret.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct ApiToken {
-    pub hash: BlobHash,
-    /// Display name; unique.
-    pub name: String,
-    pub quota_bytes: Option<u64>,
-    /// Size in bytes of all originals charged to the token, open uploads included.
-    pub used_bytes: u64,
-    pub created_at: Timestamp,
-    #[since(2)]
-    pub previous: Option<PreviousSecret>,
-    /// The user, if this record is a user's account; `None` for an ordinary API token.
-    #[since(2)]
-    pub user: Option<UserId>,
-    /// The token's permissions and expiry. `None` allows everything except administration.
-    #[since(2)]
-    pub scope: Option<Scope>,
-    /// The upload link, if this record is its account.
-    #[since(3)]
-    pub upload_link: Option<Box<UploadLink>>,
-}
-
 /// A token's previous secret, which stays valid for a while after rotation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct PreviousSecret {
     pub hash: BlobHash,
     pub valid_until: Timestamp,
-}
-
-impl ApiToken {
-    /// Creates the account record of a user. It can't be used as a token, because users sign in
-    /// instead.
-    pub(crate) fn of_user(user: UserId, hash: BlobHash, created_at: Timestamp) -> Self {
-        Self {
-            hash,
-            name: format!("person {user}"),
-            quota_bytes: None,
-            used_bytes: 0,
-            created_at,
-            previous: None,
-            user: Some(user),
-            scope: None,
-            upload_link: None,
-        }
-    }
-
-    /// Whether this is an API token, rather than the account of a user or an upload link.
-    pub fn is_token(&self) -> bool {
-        self.user.is_none() && self.upload_link.is_none()
-    }
-
-    /// Remaining quota in bytes.
-    pub fn left_bytes(&self) -> u64 {
-        self.quota_bytes
-            .map_or(u64::MAX, |quota| quota.saturating_sub(self.used_bytes))
-    }
 }
 
 impl Catalog {
@@ -158,8 +107,7 @@ impl Catalog {
             AccessCommand::CreateToken(command) => self.create_api_token(context, command),
             AccessCommand::RevokeToken { name } => {
                 let token = self.named_token(&name)?.hash;
-                self.api_tokens.remove(&token);
-                self.forget_charges(token);
+                self.remove_account(token);
                 Ok(Reply::Done)
             }
             AccessCommand::SetQuota(command) => self.set_quota(command),
@@ -175,8 +123,9 @@ impl Catalog {
         let SetScope { name, scope } = command;
         let hash = self.named_token(&name)?.hash;
         self.check_scope(scope.as_ref())?;
-        if let Some(token) = self.api_tokens.get_mut(&hash) {
-            token.scope = scope;
+        let kind = self.accounts.get_mut(&hash).map(|token| &mut token.kind);
+        if let Some(AccountKind::ApiToken { scope: old, .. }) = kind {
+            *old = scope;
         }
         Ok(Reply::Done)
     }
@@ -195,7 +144,7 @@ impl Catalog {
     fn set_quota(&mut self, command: SetQuota) -> Result<Reply, Rejection> {
         let SetQuota { name, quota_bytes } = command;
         let hash = self.named_token(&name)?.hash;
-        if let Some(token) = self.api_tokens.get_mut(&hash) {
+        if let Some(token) = self.accounts.get_mut(&hash) {
             token.quota_bytes = quota_bytes;
         }
         Ok(Reply::Done)
@@ -213,7 +162,7 @@ impl Catalog {
             scope,
         } = command;
         if self
-            .api_tokens
+            .accounts
             .get(&hash)
             .is_some_and(|token| token.name == name)
         {
@@ -232,27 +181,22 @@ impl Catalog {
         )?;
         limits::at_most(
             "the number of API tokens",
-            count(self.api_tokens.len() + 1),
+            count(self.accounts.len() + 1),
             count(TOKENS_MAX),
         )?;
-        if self.api_tokens.contains_key(&hash) || self.named_token(&name).is_ok() {
+        if self.accounts.contains_key(&hash) || self.named_token(&name).is_ok() {
             return Err(Rejection::Exists {
                 what: format!("API token {name:?}"),
             });
         }
         self.check_scope(scope.as_ref())?;
-        let token = ApiToken {
-            hash,
-            name,
-            quota_bytes,
-            used_bytes: 0,
-            created_at: context.at,
+        let kind = AccountKind::ApiToken {
             previous: None,
-            user: None,
             scope,
-            upload_link: None,
         };
-        self.api_tokens.insert(hash, token);
+        let mut token = Account::new(hash, name, context.at, kind);
+        token.quota_bytes = quota_bytes;
+        self.accounts.insert(hash, token);
         Ok(Reply::Done)
     }
 
@@ -262,24 +206,26 @@ impl Catalog {
             token: hash,
             previous_until: valid_until,
         } = command;
-        let previous = self.named_token(&name)?.hash;
-        if previous == hash {
+        let old = self.named_token(&name)?.hash;
+        if old == hash {
             return Ok(Reply::Already);
         }
-        if self.api_token(&hash).is_some() {
+        if self.account(&hash).is_some() {
             return Err(Rejection::Exists {
                 what: "an API token with this secret".to_owned(),
             });
         }
-        if let Some(mut token) = self.api_tokens.remove(&previous) {
+        if let Some(mut token) = self.accounts.remove(&old) {
             token.hash = hash;
-            token.previous = Some(PreviousSecret {
-                hash: previous,
-                valid_until,
-            });
-            self.api_tokens.insert(hash, token);
+            if let AccountKind::ApiToken { previous, .. } = &mut token.kind {
+                *previous = Some(PreviousSecret {
+                    hash: old,
+                    valid_until,
+                });
+            }
+            self.accounts.insert(hash, token);
         }
-        for video in self.charged_to(previous) {
+        for video in self.charged_to(old) {
             if let Some(charge) = self.charges.get_mut(&video) {
                 charge.token = hash;
             }
@@ -287,44 +233,12 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    pub(crate) fn named_token(&self, name: &str) -> Result<&ApiToken, Rejection> {
+    pub fn named_token(&self, name: &str) -> Result<&Account, Rejection> {
         self.api_tokens()
-            .find(|token| token.name == name && token.is_token())
+            .find(|token| token.name == name)
             .ok_or_else(|| Rejection::NotFound {
                 what: format!("API token {name:?}"),
             })
-    }
-
-    /// The token whose current or previous secret has this hash. This doesn't check that the secret
-    /// is still valid; use [`Self::authenticate`] for that.
-    pub fn api_token(&self, hash: &BlobHash) -> Option<&ApiToken> {
-        let had = |token: &&ApiToken| token.previous.is_some_and(|old| old.hash == *hash);
-        let token = self.api_tokens.get(hash);
-        token.or_else(|| self.api_tokens().find(had))
-    }
-
-    /// Returns the account for the secret with this hash, which belongs to either a signed-in user
-    /// or an API token. Returns `None` if the secret isn't valid.
-    pub fn authenticate(&self, hash: &BlobHash, now: Timestamp) -> Option<BlobHash> {
-        if let Some(credential) = self.credential(hash) {
-            let user = self.user(credential.user)?;
-            let is_valid = now < credential.valid_until && !user.is_disabled;
-            return is_valid.then(|| user.account());
-        }
-        let token = self.api_token(hash)?;
-        if !token.is_token() {
-            return None;
-        }
-        let is_present = token.hash == *hash;
-        let is_valid = is_present || token.previous.is_some_and(|old| now < old.valid_until);
-        let until = token.scope.as_ref().and_then(|scope| scope.valid_until);
-        (is_valid && until.is_none_or(|until| now < until)).then_some(token.hash)
-    }
-
-    /// The user who issued the current command.
-    pub(crate) fn calling_user(&self, context: &Context) -> Option<UserId> {
-        let account = context.by.as_ref().and_then(super::authorize::account)?;
-        self.api_tokens.get(&account)?.user
     }
 
     /// The author to record for the current command; `None` in a cluster without users.
@@ -341,8 +255,8 @@ impl Catalog {
     }
 
     pub(crate) fn writer_with(&self, account: &BlobHash) -> Option<AuthorId> {
-        let token = self.api_tokens.get(account)?;
-        if let Some(user) = token.user {
+        let token = self.accounts.get(account)?;
+        if let AccountKind::User(user) = token.kind {
             return Some(AuthorId::User(user));
         }
         // Derive the author id from the creation time as well as the name, because a revoked
@@ -352,7 +266,7 @@ impl Catalog {
         (self.level >= protocol::format_level::FormatLevel::THIRD).then_some(writer)
     }
 
-    pub fn api_tokens(&self) -> impl Iterator<Item = &ApiToken> {
-        self.api_tokens.values()
+    pub fn api_tokens(&self) -> impl Iterator<Item = &Account> {
+        (self.accounts()).filter(|account| matches!(account.kind, AccountKind::ApiToken { .. }))
     }
 }

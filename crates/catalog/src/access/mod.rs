@@ -1,5 +1,6 @@
 //! Pure: authentication, users, projects, permissions and the audit log.
 
+pub mod account;
 pub mod api_token;
 pub mod audit_action;
 pub mod audit_log;

@@ -137,10 +137,10 @@ impl Catalog {
             .by
             .as_ref()
             .and_then(crate::access::authorize::account);
-        let Some(token) = account.and_then(|account| self.api_tokens.get(&account)) else {
+        let Some(account) = account.and_then(|hash| self.accounts.get(&hash)) else {
             return String::new();
         };
-        let user = token.user.and_then(|id| self.user(id));
-        user.map_or_else(|| token.name.clone(), |user| user.shown().to_owned())
+        let user = account.user().and_then(|id| self.user(id));
+        user.map_or_else(|| account.name.clone(), |user| user.shown().to_owned())
     }
 }

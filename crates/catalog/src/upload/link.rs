@@ -4,12 +4,13 @@
 //! that account, and the only command that it can issue opens an upload.
 
 use protocol::Record;
-use protocol::id::{BlobHash, ProjectId, UploadId, UploadLinkId, UserId};
+use protocol::id::{BlobHash, ProjectId, UploadLinkId, UserId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
 use super::quota::OpenCharged;
-use crate::access::api_token::{AccessCommand, ApiToken, Scope};
+use crate::access::account::{Account, AccountKind};
+use crate::access::api_token::{AccessCommand, Scope};
 use crate::access::authorize::{self, safeguard::denied};
 use crate::access::caller::Actor;
 use crate::context::Context;
@@ -90,10 +91,19 @@ pub fn is_link_account(account: &BlobHash) -> bool {
     account.as_bytes().starts_with(ACCOUNT_PREFIX)
 }
 
+impl Account {
+    fn upload_link(&self) -> Option<&UploadLink> {
+        match &self.kind {
+            AccountKind::UploadLink { link, .. } => Some(link),
+            _ => None,
+        }
+    }
+}
+
 impl Catalog {
     /// All upload links, oldest first.
     pub fn upload_links(&self) -> impl Iterator<Item = &UploadLink> {
-        (self.api_tokens()).filter_map(|token| token.upload_link.as_deref())
+        self.accounts().filter_map(Account::upload_link)
     }
 
     pub fn upload_link(&self, id: UploadLinkId) -> Option<&UploadLink> {
@@ -101,7 +111,7 @@ impl Catalog {
     }
 
     fn link_of(&self, account: &BlobHash) -> Option<&UploadLink> {
-        self.api_tokens.get(account)?.upload_link.as_deref()
+        self.accounts.get(account)?.upload_link()
     }
 
     /// Whether a link is enabled and has not expired, and its project is not archived.
@@ -139,8 +149,8 @@ impl Catalog {
 
     /// Counts a new upload, if `account` belongs to a link.
     pub(crate) fn count_link_upload(&mut self, account: &BlobHash) {
-        let token = self.api_tokens.get_mut(account);
-        if let Some(link) = token.and_then(|token| token.upload_link.as_mut()) {
+        let kind = self.accounts.get_mut(account).map(|it| &mut it.kind);
+        if let Some(AccountKind::UploadLink { link, .. }) = kind {
             link.started += 1;
         }
     }
@@ -223,8 +233,7 @@ impl Catalog {
     fn delete_link(&mut self, context: &mut Context, id: UploadLinkId) {
         let account = link_account(id);
         self.cancel_uploads_of(context, account);
-        self.api_tokens.remove(&account);
-        self.forget_charges(account);
+        self.remove_account(account);
     }
 
     pub(crate) fn delete_upload_links_of(&mut self, context: &mut Context, project: ProjectId) {
@@ -251,33 +260,17 @@ impl Catalog {
         } else {
             link.expires_at
         };
-        let account = ApiToken {
-            hash,
-            name: format!("{} (upload link)", link.title),
-            quota_bytes: Some(link.limit_bytes),
-            used_bytes: self.api_tokens.get(&hash).map_or(0, |old| old.used_bytes),
-            created_at: link.created_at,
-            previous: None,
-            user: None,
-            scope: Some(Scope {
-                projects: Some([(link.project, AccessLevel::Editor)].into()),
-                valid_until: Some(valid_until),
-            }),
-            upload_link: Some(Box::new(link)),
-        };
-        self.api_tokens.insert(hash, account);
-    }
-
-    fn uploads_of(&self, account: BlobHash) -> Vec<UploadId> {
-        let uploads = self.uploads();
-        let own = uploads.filter(|upload| self.owner(upload.video) == Some(account));
-        own.map(|upload| upload.id).collect()
-    }
-
-    fn cancel_uploads_of(&mut self, context: &mut Context, account: BlobHash) {
-        for upload in self.uploads_of(account) {
-            drop(self.abort_upload(context, upload));
-        }
+        let scope = Some(Scope {
+            projects: Some([(link.project, AccessLevel::Editor)].into()),
+            valid_until: Some(valid_until),
+        });
+        let name = format!("{} (upload link)", link.title);
+        let (limit_bytes, created_at, link) = (link.limit_bytes, link.created_at, Box::new(link));
+        let kind = AccountKind::UploadLink { link, scope };
+        let mut account = Account::new(hash, name, created_at, kind);
+        account.quota_bytes = Some(limit_bytes);
+        account.used_bytes = self.accounts.get(&hash).map_or(0, |old| old.used_bytes);
+        self.accounts.insert(hash, account);
     }
 
     fn link_or_refuse(&self, id: UploadLinkId) -> Result<&UploadLink, Rejection> {

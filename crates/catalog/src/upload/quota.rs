@@ -47,14 +47,14 @@ impl Catalog {
                 what: "an upload of this very file".to_owned(),
             });
         }
-        let token = self.api_token(&hash).ok_or_else(|| Rejection::NotFound {
+        let account = self.account(&hash).ok_or_else(|| Rejection::NotFound {
             what: "API token".to_owned(),
         })?;
-        let hash = token.hash;
+        let hash = account.hash;
         let (video, size_bytes) = (open.video, open.size_bytes);
-        let used_bytes = token.used_bytes.saturating_add(size_bytes);
-        if let Some(quota_bytes) = token.quota_bytes {
-            let owner = format!("API token {:?}", token.name);
+        let used_bytes = account.used_bytes.saturating_add(size_bytes);
+        if let Some(quota_bytes) = account.quota_bytes {
+            let owner = format!("API token {:?}", account.name);
             Rejection::check_quota(&owner, used_bytes, quota_bytes)?;
         }
         let reply = self.open_upload(context, open, key)?;
@@ -69,8 +69,8 @@ impl Catalog {
 
     /// Charges a video to its account.
     pub(crate) fn load_charge(&mut self, charge: Charge) {
-        if let Some(token) = self.api_tokens.get_mut(&charge.token) {
-            token.used_bytes = token.used_bytes.saturating_add(charge.size_bytes);
+        if let Some(account) = self.accounts.get_mut(&charge.token) {
+            account.used_bytes = account.used_bytes.saturating_add(charge.size_bytes);
             self.charges.insert(charge.video, charge);
         }
     }
@@ -78,9 +78,9 @@ impl Catalog {
     /// Removes the charge of a deleted video from its account.
     pub(crate) fn release_charge(&mut self, video: VideoId) {
         if let Some(charge) = self.charges.remove(&video)
-            && let Some(token) = self.api_tokens.get_mut(&charge.token)
+            && let Some(account) = self.accounts.get_mut(&charge.token)
         {
-            token.used_bytes = token.used_bytes.saturating_sub(charge.size_bytes);
+            account.used_bytes = account.used_bytes.saturating_sub(charge.size_bytes);
         }
     }
 
@@ -115,12 +115,6 @@ impl Catalog {
         let charges = self.charges.iter();
         let charges = charges.filter(|(_, charge)| charge.token == token);
         charges.map(|(video, _)| *video).collect()
-    }
-
-    pub(crate) fn forget_charges(&mut self, token: BlobHash) {
-        for video in self.charged_to(token) {
-            self.charges.remove(&video);
-        }
     }
 
     /// The account that a video is charged to.

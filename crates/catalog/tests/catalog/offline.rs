@@ -148,7 +148,7 @@ fn complete_elsewhere(world: &mut World, content: u64) {
 /// The editor's charged bytes, and the number of uploads in the audit log.
 fn accounted(catalog: &Catalog) -> (u64, usize) {
     let account = catalog
-        .api_token(&account_of(user(EDITOR)))
+        .account(&account_of(user(EDITOR)))
         .expect("the editor has an account");
     let entries = catalog.audit_entries_after(0);
     let uploads = entries.filter(|entry| entry.action == "video.upload");

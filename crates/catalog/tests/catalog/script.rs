@@ -89,7 +89,7 @@ fn state_of(world: &World, what: &str) -> String {
         return catalog.generations_in(Stage::Retired).count().to_string();
     }
     if let Some(name) = what.strip_prefix("used:") {
-        let mut tokens = catalog.api_tokens();
+        let mut tokens = catalog.accounts();
         return tokens
             .find(|token| token.name == name)
             .map_or_else(|| "gone".to_owned(), |token| token.used_bytes.to_string());

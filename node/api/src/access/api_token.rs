@@ -121,15 +121,13 @@ pub(crate) async fn list(
     _: Local,
 ) -> Result<axum::Json<Page<ApiToken>>, Error> {
     let mut items: Vec<ApiToken> = api.catalog.read(|catalog| {
-        let programs = catalog.api_tokens().filter(|token| token.is_token());
-        let tokens = programs.map(|token| ApiToken {
+        let tokens = catalog.api_tokens().map(|token| ApiToken {
             name: token.name.clone(),
             quota_bytes: token.quota_bytes,
             used_bytes: token.used_bytes,
             created_at: token.created_at,
             access: token
-                .scope
-                .as_ref()
+                .scope()
                 .map_or_else(TokenAccess::default, |scope| TokenAccess {
                     projects: scope.projects.clone(),
                     valid_until: scope.valid_until,
@@ -195,15 +193,6 @@ pub(crate) async fn revoke(
 
 /// Unfinished uploads that belong to the API token `name`.
 fn unfinished(catalog: &Catalog, name: &str) -> Vec<UploadId> {
-    let token = catalog
-        .api_tokens()
-        .find(|token| token.name == name && token.is_token());
-    let Some(token) = token.map(|token| token.hash) else {
-        return Vec::new();
-    };
-    let uploads = catalog.uploads();
-    uploads
-        .filter(|upload| catalog.owner(upload.video) == Some(token))
-        .map(|upload| upload.id)
-        .collect()
+    let token = catalog.named_token(name).ok();
+    token.map_or_else(Vec::new, |token| catalog.uploads_of(token.hash))
 }

@@ -154,10 +154,10 @@ pub(crate) fn name_of(catalog: &Catalog, who: &Principal) -> String {
                 None => "a guest".to_owned(),
             }
         }
-        Principal::Account(account) => match catalog.api_token(account) {
-            Some(token) => match token.user.and_then(|id| catalog.user(id)) {
+        Principal::Account(account) => match catalog.account(account) {
+            Some(account) => match account.user().and_then(|id| catalog.user(id)) {
                 Some(user) => user.shown().to_owned(),
-                None => token.name.clone(),
+                None => account.name.clone(),
             },
             None if is_link_account(account) => "a deleted upload link".to_owned(),
             None => "a removed user".to_owned(),

@@ -177,7 +177,7 @@ fn sender(catalog: &Catalog, link: &Stored) -> Option<String> {
 
 /// Whether the caller is an API token with a quota, which a link would let it exceed.
 fn has_quota(catalog: &Catalog, access: &Access) -> bool {
-    let token = access.0.account.and_then(|it| catalog.api_token(&it));
+    let token = access.0.account.and_then(|it| catalog.account(&it));
     token.is_some_and(|token| token.quota_bytes.is_some())
 }
 
@@ -247,7 +247,7 @@ fn visible(api: &Api, access: &Access, headers: &HeaderMap) -> Vec<UploadLink> {
                 project: link.project,
                 expires_at: link.expires_at,
                 limit_bytes: link.limit_bytes,
-                used_bytes: catalog.api_token(&account).map_or(0, |it| it.used_bytes),
+                used_bytes: catalog.account(&account).map_or(0, |it| it.used_bytes),
                 files: files.len() as u64,
                 recent_files: recent_files(catalog, link, files),
                 is_disabled: link.is_disabled,

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use catalog::Catalog;
-use catalog::access::api_token::ApiToken;
+use catalog::access::account::Account;
 use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::Permissions;
 use catalog::cluster::node::{Node, Role};
@@ -151,7 +151,7 @@ impl Handle {
                     // The secret may have expired. Its hash would still identify its token, so hash
                     // it again to get a value that matches none.
                     None => catalogue
-                        .api_token(&hash)
+                        .account(&hash)
                         .map(|_| BlobHash::of(hash.as_bytes())),
                 });
         found.unwrap_or(hash)
@@ -220,10 +220,10 @@ impl Handle {
                 Ok(())
             };
         };
-        let left_bytes = self.inner().catalogue.read(|catalogue| {
-            let token = catalogue.api_token(&owner);
-            token.map(ApiToken::left_bytes)
-        });
+        let left_bytes = self
+            .inner()
+            .catalogue
+            .read(|catalogue| catalogue.account(&owner).map(Account::left_bytes));
         match left_bytes {
             None => Err(Error::Unauthorized),
             Some(left_bytes) if size_bytes > left_bytes => Err(Error::Quota {

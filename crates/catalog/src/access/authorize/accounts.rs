@@ -7,6 +7,7 @@ use protocol::id::{ProjectId, UserId};
 
 use super::{Authorization, Requirement};
 use crate::Catalog;
+use crate::access::account::Account;
 use crate::access::api_token::AccessCommand;
 use crate::access::audit_action::{Action, Audience};
 use crate::access::users::{
@@ -152,10 +153,7 @@ impl Catalog {
 
     pub(super) fn on_access(&self, command: &AccessCommand) -> Authorization {
         let of_token = |action, name: &str| {
-            let scope = self
-                .named_token(name)
-                .ok()
-                .and_then(|token| token.scope.as_ref());
+            let scope = self.named_token(name).ok().and_then(Account::scope);
             let projects = scope.and_then(|scope| scope.projects.as_ref());
             let has = |project: &Project| projects.is_some_and(|all| all.contains_key(&project.id));
             Authorization {

@@ -73,7 +73,7 @@ impl Catalog {
                 self.check_grant(&rights(), token.scope.as_ref(), None)
             }
             Command::Access(AccessCommand::SetScope(set)) => {
-                let before = self.named_token(&set.name)?.scope.as_ref();
+                let before = self.named_token(&set.name)?.scope();
                 self.check_grant(&rights(), set.scope.as_ref(), before)
             }
             _ => Ok(()),

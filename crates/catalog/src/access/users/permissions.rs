@@ -6,6 +6,7 @@ use protocol::id::{BlobHash, ProjectId, UserId};
 use protocol::role::AccessLevel;
 
 use crate::Catalog;
+use crate::access::account::Account;
 
 /// A permission within a project.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,7 +83,7 @@ impl Permissions {
 }
 
 impl Catalog {
-    /// The permissions of an account, which belongs to a user or an API token.
+    /// The permissions of an account, of any kind.
     pub fn rights(&self, account: &BlobHash) -> Permissions {
         if !self.has_users() {
             return Permissions {
@@ -90,12 +91,11 @@ impl Catalog {
                 ..Permissions::ALL
             };
         }
-        let Some(token) = self.api_tokens.get(account) else {
+        let Some(found) = self.accounts.get(account) else {
             return Permissions::NONE;
         };
-        let user = token.user.and_then(|id| self.user(id));
-        let Some(user) = user else {
-            return self.rights_of_token(token);
+        let Some(user) = found.user().and_then(|id| self.user(id)) else {
+            return self.rights_of_token(found);
         };
         if user.is_disabled {
             return Permissions::NONE;
@@ -122,10 +122,10 @@ impl Catalog {
         }
     }
 
-    /// The permissions of an API token. A token without a scope either predates user accounts or
-    /// was made for a client that needs everything, so it keeps its full access.
-    fn rights_of_token(&self, token: &crate::access::api_token::ApiToken) -> Permissions {
-        let scope = token.scope.as_ref();
+    /// The permissions of an API token or an upload link. A token without a scope either predates
+    /// user accounts or was made for a client that needs everything, so it keeps its full access.
+    fn rights_of_token(&self, token: &Account) -> Permissions {
+        let scope = token.scope();
         let (elsewhere, mut projects) = match scope.and_then(|scope| scope.projects.as_ref()) {
             None => (Some(AccessLevel::Manager), BTreeMap::new()),
             Some(levels) => {

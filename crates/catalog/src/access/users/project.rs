@@ -11,7 +11,6 @@ use protocol::time::Timestamp;
 
 use super::command::{ChangeProject, CreateProject, SetMember};
 use crate::Catalog;
-use crate::access::caller::Principal;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -139,9 +138,7 @@ impl Catalog {
         )?;
         let mut project = Project::new(id, name, context.at);
         // The creator of a project becomes its manager.
-        if let Some(Principal::Account(account)) = context.by.map(|by| by.who)
-            && let Some(user) = self.api_tokens.get(&account).and_then(|one| one.user)
-        {
+        if let Some(user) = self.calling_user(context) {
             let user = Member::User(user);
             project.members.insert(user, AccessLevel::Manager);
         }

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use protocol::Record;
-use protocol::id::{BlobHash, GroupId, UploadId, UserId};
+use protocol::id::{BlobHash, GroupId, UserId};
 use protocol::name::folded;
 use protocol::time::{Span, Timestamp};
 
 use super::Identity;
 use super::command::{ChangeUser, CreateUser, Invite, SetPassword, SignIn};
 use crate::Catalog;
-use crate::access::api_token::ApiToken;
+use crate::access::account::{Account, AccountKind};
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -181,10 +181,9 @@ impl Catalog {
             ..Default::default()
         };
         self.open_library(context);
-        self.api_tokens.insert(
-            user.account(),
-            ApiToken::of_user(id, user.account(), context.at),
-        );
+        let (hash, kind) = (user.account(), AccountKind::User(id));
+        let account = Account::new(hash, format!("person {id}"), context.at, kind);
+        self.accounts.insert(hash, account);
         self.users.users.insert(id, user);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
@@ -252,16 +251,8 @@ impl Catalog {
             self.users.group_changed(group);
         }
         self.forget_member(super::Member::User(id));
-        let account = user.account();
-        let uploads = self
-            .uploads()
-            .filter(|upload| self.owner(upload.video) == Some(account));
-        let uploads: Vec<UploadId> = uploads.map(|upload| upload.id).collect();
-        for upload in uploads {
-            drop(self.abort_upload(context, upload));
-        }
-        self.api_tokens.remove(&account);
-        self.forget_charges(account);
+        self.cancel_uploads_of(context, user.account());
+        self.remove_account(user.account());
         self.users.users.remove(&id);
         self.forget_mail_of(id);
         self.forget_inbox_of(id);

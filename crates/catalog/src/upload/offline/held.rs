@@ -97,7 +97,7 @@ impl Catalog {
         if denied.is_some() || open.is_some() {
             return denied;
         }
-        let token = file.token.and_then(|hash| self.api_token(&hash));
+        let token = file.token.and_then(|hash| self.account(&hash));
         if token.is_some_and(|token| token.left_bytes() < file.size_bytes) {
             return Some(HoldReason::TokenQuota);
         }
@@ -117,14 +117,11 @@ impl Catalog {
         if self.project(project).is_some_and(|found| found.is_closed) {
             return Some(HoldReason::ProjectArchived);
         }
-        let token = self.api_token(&account?).filter(|token| {
-            let until = token.scope.as_ref().and_then(|scope| scope.valid_until);
-            until.is_none_or(|until| self.at < until)
-        });
-        let Some(token) = token else {
+        let account = self.account(&account?);
+        let Some(account) = account.filter(|account| !account.has_expired(self.at)) else {
             return Some(HoldReason::Revoked);
         };
-        let is_permitted = self.permits(&self.rights(&token.hash), Permission::Edit, project);
+        let is_permitted = self.permits(&self.rights(&account.hash), Permission::Edit, project);
         (!is_permitted).then_some(HoldReason::NoPermission)
     }
 

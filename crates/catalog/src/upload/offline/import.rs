@@ -136,7 +136,7 @@ impl Catalog {
         };
         let at = file.at.min(context.at);
         self.create_upload(context, open, key, file.project(), at);
-        let token = file.token.and_then(|hash| self.api_token(&hash));
+        let token = file.token.and_then(|hash| self.account(&hash));
         if let Some(token) = token.map(|token| token.hash) {
             self.load_charge(Charge {
                 video,
@@ -150,7 +150,7 @@ impl Catalog {
     /// Follows the rotation of an API token's secret, whose hash identifies the token.
     fn with_current_secret(&self, by: Option<Actor>) -> Option<Actor> {
         let by = by?;
-        let token = authorize::account(&by).and_then(|hash| self.api_token(&hash));
+        let token = authorize::account(&by).and_then(|hash| self.account(&hash));
         let who = token.map_or(by.who, |token| Principal::Account(token.hash));
         Some(Actor { who, ..by })
     }

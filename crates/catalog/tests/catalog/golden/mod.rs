@@ -7,8 +7,9 @@ use catalog::command::{
 };
 use std::collections::BTreeMap;
 
+use catalog::access::account::{Account, AccountKind};
 use catalog::access::api_token::{
-    AccessCommand, ApiToken, CreateApiToken, ReplaceSecret, Scope, SetQuota, SetScope,
+    AccessCommand, CreateApiToken, ReplaceSecret, Scope, SetQuota, SetScope,
 };
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Principal};
@@ -694,6 +695,16 @@ fn card_commands() -> [CardCommand; 2] {
     ]
 }
 
+fn api_token() -> Account {
+    let (previous, scope) = (None, None);
+    let kind = AccountKind::ApiToken { previous, scope };
+    Account {
+        quota_bytes: Some(500 << 30),
+        used_bytes: 1 << 33,
+        ..Account::new(blob(1), "edit bay".to_owned(), at_ms(0), kind)
+    }
+}
+
 fn access_commands() -> [AccessCommand; 6] {
     let name = "edit bay 名".to_owned();
     [
@@ -1183,20 +1194,7 @@ fn access_records() -> [(&'static str, Record); 5] {
         ),
         ("session", Record::Session(session())),
         ("strikes", Record::Strikes(strikes())),
-        (
-            "api_token",
-            Record::ApiToken(ApiToken {
-                hash: blob(1),
-                name: "edit bay".to_owned(),
-                quota_bytes: Some(500 << 30),
-                used_bytes: 1 << 33,
-                created_at: at_ms(0),
-                previous: None,
-                user: None,
-                scope: None,
-                upload_link: None,
-            }),
-        ),
+        ("api_token", Record::Account(api_token())),
         (
             "charge",
             Record::Charge(Charge {

@@ -1,7 +1,8 @@
 //! Samples for upload links and branding.
 
 use catalog::Command;
-use catalog::access::api_token::{AccessCommand, ApiToken};
+use catalog::access::account::{Account, AccountKind};
+use catalog::access::api_token::AccessCommand;
 use catalog::access::branding::{Branding, SetBranding};
 use catalog::access::users::UserRecord;
 use catalog::review::review_link::ShareSecret;
@@ -69,23 +70,20 @@ pub(super) fn records() -> [(&'static str, Record); 2] {
         created_by: None,
         started: 3,
     };
-    let account = ApiToken {
-        hash: link_account(id()),
-        name: link.title.clone(),
-        quota_bytes: Some(link.limit_bytes),
+    let (name, quota_bytes) = (link.title.clone(), Some(link.limit_bytes));
+    let (link, scope) = (Box::new(link), None);
+    let kind = AccountKind::UploadLink { link, scope };
+    let account = Account {
+        quota_bytes,
         used_bytes: 9,
-        created_at: at_ms(0),
-        previous: None,
-        user: None,
-        scope: None,
-        upload_link: Some(Box::new(link)),
+        ..Account::new(link_account(id()), name, at_ms(0), kind)
     };
     let branding = UserRecord::Branding(Branding {
         studio: "Studio 名".to_owned(),
         logo: vec![0xff, 0xd8, 0xff],
     });
     [
-        ("upload_link", Record::ApiToken(account)),
+        ("upload_link", Record::Account(account)),
         ("branding", Record::Users(branding)),
     ]
 }

@@ -123,8 +123,7 @@ impl<'a> Run<'a> {
     fn caller(&mut self) -> Actor {
         let Studio { catalog, rng, .. } = &mut self.studio;
         let user = |number| Principal::Account(account_of(user(number)));
-        let tokens = catalog.api_tokens();
-        let token = rng.pick(tokens.filter(|it| it.user.is_none() && it.upload_link.is_none()));
+        let token = rng.pick(catalog.api_tokens());
         let links = (rng.pick(catalog.shares()), rng.pick(catalog.upload_links()));
         let project = Some(rng.project()).filter(|id| catalog.project(*id).is_some());
         let project = project.unwrap_or(ProjectId::LIBRARY);

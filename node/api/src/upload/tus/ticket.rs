@@ -51,7 +51,7 @@ pub fn owner(catalogue: &Catalogue, request: &Request) -> Option<BlobHash> {
     }
     catalogue.read(|state| {
         let owner = state.owner(state.video_of_upload(upload)?.id)?;
-        let is_known = state.api_token(&owner).is_some();
+        let is_known = state.account(&owner).is_some();
         let secrets = secrets(state, &owner);
         let is_signed = (secrets.iter()).any(|secret| is_valid(given, secret, upload, now()));
         (is_known && is_signed).then_some(owner)
@@ -75,8 +75,8 @@ fn secrets(state: &Catalog, owner: &BlobHash) -> Vec<BlobHash> {
     if is_link_account(owner) {
         return Vec::new();
     }
-    let account = state.api_token(owner);
-    if account.is_none_or(|account| account.user.is_none()) {
+    let account = state.account(owner);
+    if account.is_none_or(|account| account.user().is_none()) {
         return vec![*owner];
     }
     let keys = state.signing_keys().iter();

@@ -111,8 +111,8 @@ impl Step<'_> {
             }
             (Some(Principal::Account(account)), Some(AuthorId::Token(_))) => self
                 .before
-                .api_token(&account)
-                .is_some_and(|token| token.user.is_none()),
+                .account(&account)
+                .is_some_and(|token| token.user().is_none()),
             _ => false,
         }
     }
@@ -216,13 +216,13 @@ impl Step<'_> {
     /// project, and reveals no name that is hidden from them.
     fn is_private(&self, entry: &Entry) -> bool {
         let catalog = self.after;
-        catalog.api_tokens().all(|token| {
+        catalog.accounts().all(|token| {
             if !catalog.can_see_entry(&catalog.rights(&token.hash), entry) {
                 return true;
             }
             let role = |project| role(catalog, &token.hash, project);
             let is_admin = token
-                .user
+                .user()
                 .and_then(|id| catalog.user(id))
                 .is_some_and(|user| user.is_admin);
             let is_of_cluster = entry.project == ProjectId::LIBRARY

@@ -205,15 +205,9 @@ fn role_of(catalog: &Catalog, who: Principal, project: ProjectId) -> Option<Acce
 }
 
 fn role(catalog: &Catalog, account: &BlobHash, project: ProjectId) -> Option<AccessLevel> {
-    let (token, project) = (catalog.api_token(account)?, catalog.project(project)?);
-    let Some(user) = token.user.and_then(|id| catalog.user(id)) else {
-        return token
-            .scope
-            .as_ref()?
-            .projects
-            .as_ref()?
-            .get(&project.id)
-            .copied();
+    let (token, project) = (catalog.account(account)?, catalog.project(project)?);
+    let Some(user) = token.user().and_then(|id| catalog.user(id)) else {
+        return token.scope()?.projects.as_ref()?.get(&project.id).copied();
     };
     let includes = |member: &Member| match member {
         Member::User(id) => *id == user.id,

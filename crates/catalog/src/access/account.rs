@@ -1,0 +1,141 @@
+//! Pure: accounts, which issue commands and are charged for uploads.
+
+use protocol::Record;
+use protocol::id::{BlobHash, UploadId, UserId};
+use protocol::time::Timestamp;
+
+use super::api_token::{PreviousSecret, Scope};
+use crate::Catalog;
+use crate::context::Context;
+use crate::legacy::account::StoredAccount;
+use crate::upload::link::UploadLink;
+
+/// The identity and storage quota of an API token, a user or an upload link.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[record(as = StoredAccount)]
+pub struct Account {
+    /// The hash of an API token's secret. For the other kinds, it is derived from their ID.
+    pub hash: BlobHash,
+    /// Unique among API tokens.
+    pub name: String,
+    pub quota_bytes: Option<u64>,
+    /// Size in bytes of all originals charged to the account, open uploads included.
+    pub used_bytes: u64,
+    pub created_at: Timestamp,
+    pub kind: AccountKind,
+}
+
+/// The owner of an account. Without a `scope`, everything except administration is allowed.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum AccountKind {
+    ApiToken {
+        previous: Option<PreviousSecret>,
+        scope: Option<Scope>,
+    },
+    User(UserId),
+    UploadLink {
+        link: Box<UploadLink>,
+        scope: Option<Scope>,
+    },
+}
+
+impl Account {
+    /// An account without a quota or uploads.
+    pub fn new(hash: BlobHash, name: String, created_at: Timestamp, kind: AccountKind) -> Self {
+        Self {
+            hash,
+            name,
+            quota_bytes: None,
+            used_bytes: 0,
+            created_at,
+            kind,
+        }
+    }
+
+    pub fn user(&self) -> Option<UserId> {
+        match self.kind {
+            AccountKind::User(user) => Some(user),
+            _ => None,
+        }
+    }
+
+    pub fn scope(&self) -> Option<&Scope> {
+        match &self.kind {
+            AccountKind::ApiToken { scope, .. } | AccountKind::UploadLink { scope, .. } => {
+                scope.as_ref()
+            }
+            AccountKind::User(_) => None,
+        }
+    }
+
+    pub(crate) fn has_expired(&self, now: Timestamp) -> bool {
+        let until = self.scope().and_then(|scope| scope.valid_until);
+        until.is_some_and(|until| now >= until)
+    }
+
+    /// Remaining quota in bytes.
+    pub fn left_bytes(&self) -> u64 {
+        self.quota_bytes
+            .map_or(u64::MAX, |quota| quota.saturating_sub(self.used_bytes))
+    }
+}
+
+impl Catalog {
+    pub fn accounts(&self) -> impl Iterator<Item = &Account> {
+        self.accounts.values()
+    }
+
+    /// The account with this hash, or the API token whose previous secret has it. This doesn't
+    /// check that the secret is still valid; use [`Self::authenticate`] for that.
+    pub fn account(&self, hash: &BlobHash) -> Option<&Account> {
+        let had = |account: &&Account| match account.kind {
+            AccountKind::ApiToken { previous, .. } => previous.is_some_and(|old| old.hash == *hash),
+            _ => false,
+        };
+        let account = self.accounts.get(hash);
+        account.or_else(|| self.accounts().find(had))
+    }
+
+    /// Returns the account for the secret with this hash, which belongs to either a signed-in user
+    /// or an API token. Returns `None` if the secret isn't valid.
+    pub fn authenticate(&self, hash: &BlobHash, now: Timestamp) -> Option<BlobHash> {
+        if let Some(credential) = self.credential(hash) {
+            let user = self.user(credential.user)?;
+            let is_valid = now < credential.valid_until && !user.is_disabled;
+            return is_valid.then(|| user.account());
+        }
+        let account = self.account(hash)?;
+        let AccountKind::ApiToken { previous, .. } = account.kind else {
+            return None;
+        };
+        let is_valid = account.hash == *hash || previous.is_some_and(|old| now < old.valid_until);
+        (is_valid && !account.has_expired(now)).then_some(account.hash)
+    }
+
+    /// The user who issued the current command.
+    pub(crate) fn calling_user(&self, context: &Context) -> Option<UserId> {
+        let account = context.by.as_ref().and_then(super::authorize::account)?;
+        self.accounts.get(&account)?.user()
+    }
+
+    /// The unfinished uploads that are charged to an account.
+    pub fn uploads_of(&self, account: BlobHash) -> Vec<UploadId> {
+        let uploads = self.uploads();
+        let own = uploads.filter(|upload| self.owner(upload.video) == Some(account));
+        own.map(|upload| upload.id).collect()
+    }
+
+    pub(crate) fn cancel_uploads_of(&mut self, context: &mut Context, account: BlobHash) {
+        for upload in self.uploads_of(account) {
+            drop(self.abort_upload(context, upload));
+        }
+    }
+
+    /// Removes an account and its charges. Its videos are kept.
+    pub(crate) fn remove_account(&mut self, account: BlobHash) {
+        self.accounts.remove(&account);
+        for video in self.charged_to(account) {
+            self.charges.remove(&video);
+        }
+    }
+}
