@@ -59,6 +59,7 @@ pub use request_dedup::Request;
 
 use access::account::Account;
 use access::audit_log::Entry;
+use access::branding::Branding;
 use access::caller::Actor;
 use access::users::{Moved, UserTables};
 use cluster::ca::CaState;
@@ -147,6 +148,7 @@ pub struct Catalog {
     /// The account and size charged for each video.
     charges: OrdMap<VideoId, Charge>,
     users: Shared<UserTables>,
+    branding: Shared<Branding>,
     /// Review links, versions, approvals and drawings.
     reviews: Shared<ReviewTables>,
     /// Webhooks and their messages.

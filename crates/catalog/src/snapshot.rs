@@ -156,7 +156,7 @@ impl Catalog {
                 .map(|a| Record::StoredReplies(a.clone())),
         )
         .chain(self.cards.values().map(|c| Record::Card((**c).clone())))
-        .chain(self.users.records().map(|p| Record::Users(p)))
+        .chain(self.user_records().map(Record::Users))
         .chain(self.trash_records().map(|t| Record::Trash(t)))
         .chain((self.history.values()).map(|e| Record::History((**e).clone())))
         .chain((self.searches.values()).map(|s| Record::Search(s.clone())))
@@ -249,7 +249,7 @@ impl Catalog {
             }
             Record::Charge(charge) => self.load_charge(charge),
             Record::StoredReplies(asked) => self.load_stored_replies(asked),
-            Record::Users(record) => self.users.load(record),
+            Record::Users(record) => self.load_user_record(record),
             Record::Trash(record) => self.load_trash(record),
             Record::History(entry) => {
                 self.history.insert(entry.number, Arc::new(entry));

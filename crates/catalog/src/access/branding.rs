@@ -37,7 +37,7 @@ pub fn logo_type(logo: &[u8]) -> Option<&'static str> {
 
 impl Catalog {
     pub fn branding(&self) -> &Branding {
-        &self.users.branding
+        &self.branding
     }
 
     pub(super) fn set_branding(&mut self, command: SetBranding) -> Result<Reply, Rejection> {
@@ -54,7 +54,7 @@ impl Catalog {
         }
         let size = count(new.logo.len());
         limits::at_most("the logo's size in bytes", size, count(LOGO_MAX_BYTES))?;
-        self.users.branding = new;
+        *self.branding = new;
         Ok(Reply::Done)
     }
 }

@@ -44,7 +44,6 @@ pub(crate) struct UserTables {
     restricted: BTreeSet<ProjectId>,
     /// Projects that were removed while sealed.
     were_sealed: BTreeSet<ProjectId>,
-    pub(super) branding: Branding,
 }
 
 /// One record of a snapshot. Append only.
@@ -63,39 +62,6 @@ pub enum UserRecord {
 }
 
 impl UserTables {
-    pub(crate) fn records(&self) -> impl Iterator<Item = UserRecord> {
-        let users = self.users.values().cloned().map(UserRecord::User);
-        let groups = self.groups.values().cloned().map(UserRecord::Group);
-        let projects = self.projects.values().cloned().map(UserRecord::Project);
-        let credentials = self.credentials.values().cloned();
-        let branding = Some(self.branding.clone()).filter(|it| *it != Branding::default());
-        users
-            .chain(groups)
-            .chain(projects)
-            .chain(credentials.map(UserRecord::Credential))
-            .chain(branding.map(|it| UserRecord::Branding(it)))
-            .chain(self.were_sealed.iter().map(|id| UserRecord::WasSealed(*id)))
-    }
-
-    pub(crate) fn load(&mut self, record: UserRecord) {
-        match record {
-            UserRecord::User(user) => {
-                self.users.insert(user.id, user);
-            }
-            UserRecord::Group(group) => {
-                self.groups.insert(group.id, group);
-            }
-            UserRecord::Project(project) => self.put_project(project),
-            UserRecord::Branding(branding) => self.branding = branding,
-            UserRecord::WasSealed(project) => {
-                self.were_sealed.insert(project);
-            }
-            UserRecord::Credential(credential) => {
-                self.credentials.insert(credential.hash, credential);
-            }
-        }
-    }
-
     /// Stores a project and updates the roles of its members.
     fn put_project(&mut self, project: Project) {
         self.remove_project(project.id);
@@ -143,6 +109,37 @@ impl UserTables {
 }
 
 impl Catalog {
+    /// The records of the users' tables. Released snapshots store the branding among them.
+    pub(crate) fn user_records(&self) -> impl Iterator<Item = UserRecord> {
+        let branding = Some(self.branding().clone()).filter(|it| *it != Branding::default());
+        let were_sealed = self.users.were_sealed.iter().copied();
+        (self.users().cloned().map(UserRecord::User))
+            .chain(self.groups().cloned().map(UserRecord::Group))
+            .chain(self.projects().cloned().map(UserRecord::Project))
+            .chain((self.users.credentials.values().cloned()).map(UserRecord::Credential))
+            .chain(branding.map(UserRecord::Branding))
+            .chain(were_sealed.map(UserRecord::WasSealed))
+    }
+
+    pub(crate) fn load_user_record(&mut self, record: UserRecord) {
+        match record {
+            UserRecord::User(user) => {
+                self.users.users.insert(user.id, user);
+            }
+            UserRecord::Group(group) => {
+                self.users.groups.insert(group.id, group);
+            }
+            UserRecord::Project(project) => self.users.put_project(project),
+            UserRecord::Branding(branding) => *self.branding = branding,
+            UserRecord::WasSealed(project) => {
+                self.users.were_sealed.insert(project);
+            }
+            UserRecord::Credential(credential) => {
+                self.users.credentials.insert(credential.hash, credential);
+            }
+        }
+    }
+
     pub fn user(&self, id: UserId) -> Option<&User> {
         self.users.users.get(&id)
     }
