@@ -510,14 +510,14 @@ fn cards_are_consistent(catalog: &Catalog, found: &mut Violations) {
             video.id,
         );
         found.require(
-            !video.is_kept
+            video.is_media()
                 || (video.probe.is_none() && (video.is_part() || !video.slots.is_empty())),
             "a stored file belongs to a card or a video, and has no probe",
             video.id,
         );
         let has_part = |id: &protocol::id::VideoId| {
             (catalog.video(*id))
-                .is_some_and(|part| part.is_kept && part.span().owners.contains(&video.id))
+                .is_some_and(|part| !part.is_media() && part.span().owners.contains(&video.id))
         };
         let has_owner = |id: &protocol::id::VideoId| {
             (catalog.original(*id)).is_some_and(|owner| owner.span().parts.contains(&video.id))

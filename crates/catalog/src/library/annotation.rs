@@ -75,7 +75,7 @@ impl Catalog {
         }
         let mut reply = Reply::Already;
         for id in &command.videos {
-            let Some(video) = self.video(*id).filter(|video| !video.is_kept) else {
+            let Some(video) = self.media_file(*id) else {
                 continue;
             };
             let old = &video.annotation;
@@ -84,7 +84,7 @@ impl Catalog {
                 description: description.unwrap_or(&old.description).to_owned(),
             };
             if new != *old {
-                let mut video = (**video).clone();
+                let mut video = video.clone();
                 video.annotation = new;
                 self.put_video(context, video);
                 reply = Reply::Done;

@@ -140,7 +140,7 @@ impl Catalog {
         let mut changed = Vec::new();
         for id in videos.iter().collect::<BTreeSet<_>>() {
             // Sidecar files of cards are in no list of videos, so they have no tags or bins.
-            let Some(video) = self.videos.get(id).filter(|video| !video.is_kept) else {
+            let Some(video) = self.media_file(*id) else {
                 continue;
             };
             let foreign = add_bins.iter().filter_map(|bin| self.bin(*bin));
@@ -170,7 +170,7 @@ impl Catalog {
                 count(BINS_PER_VIDEO_MAX),
             )?;
             if labels != video.labels {
-                let mut video = (**video).clone();
+                let mut video = video.clone();
                 video.labels = labels;
                 changed.push(video);
             }

@@ -51,9 +51,8 @@ pub struct Video {
     pub labels: Labels,
     /// The video's paths on camera cards.
     pub slots: BTreeSet<Slot>,
-    /// Whether this is a sidecar file of a camera card. Such a file is stored, but is neither
-    /// processed nor shown in video lists.
-    pub is_kept: bool,
+    /// Whether the file is neither processed nor shown in video lists. See [`Video::kind`].
+    pub is_stored_only: bool,
     /// Whether the client has terminated the finished upload, so that its upload URL no longer
     /// works.
     #[since(2)]
@@ -93,6 +92,18 @@ pub struct Video {
     /// The account that last changed what proxy rules match on, and when.
     #[since(4)]
     pub edited: Option<Box<(BlobHash, Timestamp)>>,
+}
+
+/// The kinds of file that have a [`Video`] record, and so share its originals, copies and trash.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum FileKind<'a> {
+    /// A library item: a video, a still, an audio file or an image sequence.
+    Media,
+    /// A file that is only stored with its camera card.
+    Sidecar,
+    /// A further file of a spanned recording.
+    SpanPart,
+    FramePack(&'a Pack),
 }
 
 /// Status of a video. Append only.
@@ -144,13 +155,30 @@ impl Video {
         }
     }
 
+    pub fn kind(&self) -> FileKind<'_> {
+        match self.pack() {
+            Some(pack) => FileKind::FramePack(pack),
+            None if !self.is_stored_only => FileKind::Media,
+            None if self.is_part() => FileKind::SpanPart,
+            None => FileKind::Sidecar,
+        }
+    }
+
+    pub fn is_media(&self) -> bool {
+        self.kind() == FileKind::Media
+    }
+
+    pub fn is_sidecar(&self) -> bool {
+        self.kind() == FileKind::Sidecar
+    }
+
     /// Derives the status from the other fields.
     ///
     /// A video that is playable stays ready, whatever happens to a newer generation.
     pub fn status_now(&self) -> Status {
         if self.blob.is_none() {
             Status::Uploading
-        } else if self.is_kept {
+        } else if self.is_stored_only {
             Status::Kept
         } else if self.published.is_some() {
             Status::Ready
@@ -165,6 +193,11 @@ impl Video {
 }
 
 impl Catalog {
+    /// Like [`Self::video`], but finds only [`FileKind::Media`].
+    pub fn media_file(&self, id: VideoId) -> Option<&Video> {
+        self.video(id).map(AsRef::as_ref).filter(|it| it.is_media())
+    }
+
     pub(crate) fn rename_video(
         &mut self,
         context: &mut Context,

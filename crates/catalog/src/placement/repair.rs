@@ -66,10 +66,10 @@ impl Catalog {
                 ..charge
             });
         }
-        if video.is_kept {
-            self.update_is_kept(context, video);
-        } else {
+        if video.is_media() {
             self.put_video(context, video);
+        } else {
+            self.reclassify_file(context, video);
         }
         Some(id)
     }
@@ -166,7 +166,7 @@ impl Catalog {
         if let Some(pack) = file.pack().filter(|_| !self.lacks_original(file)) {
             jobs.extend(self.job_ids_of_video(pack.sequence));
         }
-        for slot in file.slots.iter().filter(|_| file.is_kept) {
+        for slot in file.slots.iter().filter(|_| !file.is_media()) {
             let clips = self.clips_of(slot).map(|(_, clip)| clip);
             for clip in clips.filter(|clip| clip.shown_from == Some(file.id)) {
                 jobs.extend(self.job_ids_of_video(clip.id));
@@ -193,7 +193,7 @@ fn merged(video: &Video, upload: &Video) -> Option<Video> {
     video.slots.extend(upload.slots.iter().cloned());
     video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
     video.annotation.merge(&upload.annotation);
-    if !video.is_kept {
+    if video.is_media() {
         let labels = &upload.labels;
         video.labels.tags.extend(labels.tags.iter().cloned());
         video.labels.bins.extend(labels.bins.iter().copied());

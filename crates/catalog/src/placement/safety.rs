@@ -67,7 +67,7 @@ impl Holding {
             source: video.source(),
             intact: video.intact_copies().collect(),
             damaged: video.damaged_copies.clone(),
-            is_listed: !video.is_kept,
+            is_listed: video.is_media(),
         })
     }
 

@@ -31,7 +31,7 @@ impl Catalog {
     /// If `video` is the camera proxy of a raw file, returns that file and its path on the card.
     pub fn raw_original_of(&self, video: &Video) -> Option<(&Slot, &Arc<Video>)> {
         let mut clips = video.slots.iter().flat_map(|slot| self.clips_of(slot));
-        clips.find(|(slot, clip)| clip.is_kept && card::is_raw(&slot.path))
+        clips.find(|(slot, clip)| !clip.is_media() && card::is_raw(&slot.path))
     }
 
     /// Whether `path` is the first file of a raw clip that the nodes have a decoder for.
@@ -83,7 +83,7 @@ impl Catalog {
         if self.level() < FormatLevel::new(2) {
             return;
         }
-        let Some(proxy) = self.videos.get(&proxy).filter(|proxy| proxy.is_kept) else {
+        let Some(proxy) = self.videos.get(&proxy).filter(|proxy| !proxy.is_media()) else {
             return;
         };
         let clips = proxy.slots.iter().flat_map(|slot| self.clips_of(slot));
@@ -91,8 +91,8 @@ impl Catalog {
         for clip in clips {
             if let Some(failure) = &clip.failure {
                 self.fall_back_to_camera_proxy(context, clip.id, failure);
-            } else if clip.is_kept {
-                self.update_is_kept(context, clip);
+            } else if !clip.is_media() {
+                self.reclassify_file(context, clip);
             }
         }
     }
@@ -101,7 +101,7 @@ impl Catalog {
     fn proxy_of(&self, clip: &Slot) -> Option<VideoId> {
         let files = self.files_from(clip, card::proxy_path_prefixes(&clip.path));
         let mut proxies = files.filter(|(slot, file)| {
-            file.is_kept && file.blob.is_some() && card::is_proxy_of(&slot.path, &clip.path)
+            !file.is_media() && file.blob.is_some() && card::is_proxy_of(&slot.path, &clip.path)
         });
         proxies.next().map(|(_, proxy)| proxy.id)
     }

@@ -299,11 +299,10 @@ impl Catalog {
 
     /// Whether a link currently shows a video.
     pub fn shares_video(&self, share: &Share, id: VideoId) -> bool {
-        let Some(video) = self.video(id) else {
+        let Some(video) = self.media_file(id) else {
             return false;
         };
         video.project == share.project
-            && !video.is_kept
             && share.items.iter().any(|item| match item {
                 ShareItem::Video(named) => *named == id,
                 ShareItem::Clip(_) if share.options.restricts_subclips => false,

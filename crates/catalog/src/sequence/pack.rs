@@ -58,7 +58,7 @@ impl Video {
         self.pack.as_deref()
     }
 
-    pub(super) fn is_pack_in(&self, state: &PackState) -> bool {
+    pub fn is_pack_in(&self, state: &PackState) -> bool {
         self.pack().is_some_and(|pack| pack.state == *state)
     }
 
@@ -241,7 +241,7 @@ impl Catalog {
             size_bytes: merge.size_bytes,
             blob: Some(merge.blob),
             copies: vec![merge.node],
-            is_kept: true,
+            is_stored_only: true,
             pack: Some(Box::new(pack)),
             ..Video::new(
                 merge.pack,

@@ -154,17 +154,14 @@ impl Catalog {
                 let before = before
                     .filter(|id| Some(*id) != file.video)
                     .and_then(|id| self.video(id));
-                let before = before
-                    .filter(|video| video.is_kept && !video.is_part() && video.slots.len() == 1);
+                let before = before.filter(|video| video.is_sidecar() && video.slots.len() == 1);
                 (before.map(|video| video.id).into_iter().collect(), false)
             }
             CardCommand::Rename(_) => (BTreeSet::new(), false),
             CardCommand::Delete { card } => {
                 let files = self.files_of_card(*card).map(|(_, file)| file);
                 let (own, others): (Vec<&Arc<Video>>, Vec<_>) = files.partition(|file| {
-                    file.is_kept
-                        && !file.is_part()
-                        && file.slots.iter().all(|slot| slot.card == *card)
+                    file.is_sidecar() && file.slots.iter().all(|slot| slot.card == *card)
                 });
                 let is_gone = !own.is_empty() && others.is_empty();
                 (own.iter().map(|file| file.id).collect(), is_gone)
@@ -245,7 +242,7 @@ impl Catalog {
         };
 
         let replaced = before.and_then(|id| self.video(id));
-        let replaces_sidecar = replaced.is_some_and(|file| file.is_kept);
+        let replaces_sidecar = replaced.is_some_and(|file| !file.is_media());
         // The card was uploaded before, and this file has changed since.
         if let Some(before) = before {
             self.leave_card(context, before, &slot);
@@ -263,7 +260,7 @@ impl Catalog {
         self.cards.insert(card, Arc::new(updated));
         if let Some(mut video) = video {
             video.slots.insert(slot.clone());
-            let rules = self.rules_for(video.is_kept || replaces_sidecar);
+            let rules = self.rules_for(!video.is_media() || replaces_sidecar);
             self.apply_card_rules(context, video, rules);
             self.expect_content(&slot, expected);
             self.make_audio_sidecars(context, &slot);
@@ -379,22 +376,21 @@ impl Catalog {
         let audio_files = audio_files.filter(|(path, _)| rules.is_audio_of(path, &clip.path));
         let audio_files: Vec<VideoId> = audio_files.map(|(_, id)| id).collect();
         for id in audio_files {
-            if let Some(audio) = self.videos.get(&id).filter(|audio| !audio.is_kept) {
-                let audio = (**audio).clone();
-                self.update_is_kept(context, audio);
+            if let Some(audio) = self.media_file(id).cloned() {
+                self.reclassify_file(context, audio);
             }
         }
     }
 
     /// Decides whether a file is a video or a sidecar file that is only stored.
-    pub(crate) fn update_is_kept(&mut self, context: &mut Context, video: Video) {
-        let rules = self.rules_for(video.is_kept);
+    pub(crate) fn reclassify_file(&mut self, context: &mut Context, video: Video) {
+        let rules = self.rules_for(!video.is_media());
         self.apply_card_rules(context, video, rules);
     }
 
     /// The newer rules don't apply to a stored sidecar file, so that an upgrade changes none.
-    fn rules_for(&self, was_kept: bool) -> Rules {
-        if was_kept {
+    fn rules_for(&self, was_stored_only: bool) -> Rules {
+        if was_stored_only {
             Rules::Level2
         } else {
             Rules::at(self.level())
@@ -402,14 +398,13 @@ impl Catalog {
     }
 
     fn apply_card_rules(&mut self, context: &mut Context, mut video: Video, rules: Rules) {
-        let was_kept = video.is_kept;
+        let was_media = video.is_media();
         let is_library_item = |slot| self.is_library_item(slot, rules);
         // A file that was probed successfully stays a video.
-        let is_kept =
+        video.is_stored_only =
             video.is_part() || (video.probe.is_none() && !video.slots.iter().any(is_library_item));
-        video.is_kept = is_kept;
-        let (id, is_whole) = (video.id, video.blob.is_some());
-        if is_kept {
+        let (id, is_media, is_whole) = (video.id, video.is_media(), video.blob.is_some());
+        if !is_media {
             video.failure = None;
             video.labels = Labels::default();
             for job in self.job_ids_of_video(id) {
@@ -417,7 +412,7 @@ impl Catalog {
             }
         }
         self.put_video(context, video);
-        if was_kept && !is_kept && is_whole {
+        if !was_media && is_media && is_whole {
             let job = context.job_id();
             self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
         }
@@ -450,7 +445,7 @@ impl Catalog {
         };
         let mut video = (**video).clone();
         video.slots.remove(slot);
-        if video.is_kept && video.slots.is_empty() && !video.is_part() {
+        if video.is_sidecar() && video.slots.is_empty() {
             self.trash_card_file(context, id, slot.card);
         } else {
             self.put_video(context, video);

@@ -165,7 +165,7 @@ impl Catalog {
             Video {
                 size_bytes,
                 upload: Some(upload),
-                is_kept: pack.is_some(),
+                is_stored_only: pack.is_some(),
                 pack: pack.map(Box::new),
                 ..Video::new(video, filename, project, at)
             },
@@ -220,12 +220,12 @@ impl Catalog {
         video.blob = Some(blob);
         video.copies = copies;
         self.number_pack(&mut video);
-        let (id, is_kept) = (video.id, video.is_kept);
+        let (id, is_media) = (video.id, video.is_media());
         if let Some(upload) = video.upload {
             self.remove_upload(context, upload);
         }
         self.put_video(context, video);
-        if !is_kept {
+        if is_media {
             let job = context.job_id();
             self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
         }

@@ -49,7 +49,7 @@ fn put_on_card(world: &mut World, number: u64, card: u64, path: &str) -> bool {
     let command = CardCommand::File(AddFile { video, place });
     apply(world, Command::Card(command));
     let video = world.catalog.video(video_id(number));
-    video.expect("it was uploaded").is_kept
+    !video.expect("it was uploaded").is_media()
 }
 
 fn upload(world: &mut World, number: u64, card: u64, path: &str) -> Status {

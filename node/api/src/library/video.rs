@@ -214,7 +214,7 @@ fn duplicates(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Err
     let mut page = api.catalog.read(|catalog| {
         let videos = catalog.videos_of_blob(&hash);
         let is_shown = |video: &&Arc<catalog::library::video::Video>| {
-            !video.is_kept && access.0.sees(video.project)
+            video.is_media() && access.0.sees(video.project)
         };
         let videos: Vec<_> = videos.filter(is_shown).collect();
         let shown = videos.iter().take(LIMIT_MAX);

@@ -38,10 +38,10 @@ pub(crate) fn card(
     };
     let files = catalog.files_of_card(card.id);
     for (_, file) in files.filter(|(_, file)| rights.sees(file.project)) {
-        if file.is_kept {
-            shown.other_files += 1;
-        } else {
+        if file.is_media() {
             shown.videos += 1;
+        } else {
+            shown.other_files += 1;
         }
         shown.size_bytes += file.size_bytes;
     }
@@ -64,7 +64,7 @@ pub(crate) fn contents(
     files.sort_by_key(|(path, _)| *path);
     let shapes: Vec<File<'_>> = (files.iter())
         .map(|&(path, video)| File {
-            path: path_for_grouping(path, video.is_none_or(|video| video.is_kept)),
+            path: path_for_grouping(path, video.is_some_and(|video| video.is_media())),
             size_bytes: video.map_or(0, |video| video.size_bytes),
         })
         .collect();
@@ -100,10 +100,10 @@ pub(crate) fn contents(
 
 /// Removes the extension of a file that was stored before format level 3 began to import its kind,
 /// so that it is still listed as a sidecar or other file, and not as a recording.
-fn path_for_grouping(path: &str, is_kept: bool) -> &str {
+fn path_for_grouping(path: &str, is_media: bool) -> &str {
     let imports = |rules: Rules| rules.is_video(path) || rules.is_audio(path);
     let is_new_kind = imports(Rules::Level3) && !imports(Rules::at(FormatLevel::SECOND));
-    let dot = path.rfind('.').filter(|_| is_kept && is_new_kind);
+    let dot = path.rfind('.').filter(|_| !is_media && is_new_kind);
     dot.map_or(path, |dot| &path[..=dot])
 }
 

@@ -109,7 +109,7 @@ pub(super) fn holders(catalog: &Catalog, video: &Video) -> Vec<NodeId> {
     if video.sequence().is_none() {
         return video.intact_copies().collect();
     }
-    let is_listed = |file: &&Video| file.pack().is_some_and(|it| it.state == PackState::Listed);
+    let is_listed = |file: &&Video| file.is_pack_in(&PackState::Listed);
     let mut packs = catalog.packs_of(video.id).filter(is_listed);
     let first = packs.next().into_iter();
     let mut nodes: Vec<NodeId> = first.flat_map(Video::intact_copies).collect();

@@ -215,10 +215,9 @@ pub(super) fn pattern_of(catalog: &Catalog, video: VideoId) -> Option<Pattern> {
 
 /// The packs that the frame list includes, oldest first, without those that are permanently lost.
 pub(super) fn listed(catalog: &Catalog, video: VideoId) -> impl Iterator<Item = &Video> {
-    catalog.packs_of(video).filter(|file| {
-        let is_listed = file.pack().is_some_and(|it| it.state == PackState::Listed);
-        is_listed && !catalog.lacks_original(file)
-    })
+    catalog
+        .packs_of(video)
+        .filter(|file| file.is_pack_in(&PackState::Listed) && !catalog.lacks_original(file))
 }
 
 /// The packs that supply frames, oldest first.

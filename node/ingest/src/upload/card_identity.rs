@@ -145,10 +145,7 @@ impl Matcher<'_> {
                     let is_same = self.has_content(&occupant, file).await;
                     // The card already has this content. Keep the existing video, which may have
                     // comments and delivered proxies.
-                    if is_same
-                        && occupant.blob.is_some()
-                        && (!occupant.is_kept || occupant.is_part())
-                    {
+                    if is_same && occupant.blob.is_some() && !occupant.is_sidecar() {
                         return None;
                     }
                     is_same

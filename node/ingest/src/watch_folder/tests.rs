@@ -139,7 +139,7 @@ impl World {
 
     fn videos(&self) -> Vec<String> {
         self.catalogue.read(|catalogue| {
-            let videos = catalogue.videos().filter(|video| !video.is_kept);
+            let videos = catalogue.videos().filter(|video| video.is_media());
             let mut names: Vec<_> = videos.map(|video| video.filename.clone()).collect();
             names.sort();
             names
@@ -322,7 +322,7 @@ async fn a_card_includes_sidecars_and_keeps_its_id_while_files_are_removed() {
         assert_eq!(cards.len(), 1);
         assert_eq!(cards[0].name, "A001");
         let files = catalogue.files_of_card(cards[0].id);
-        let files: Vec<_> = files.map(|(path, file)| (path, file.is_kept)).collect();
+        let files: Vec<_> = files.map(|(path, file)| (path, !file.is_media())).collect();
         let wanted = [
             ("CLIP/C1.MOV", false),
             ("CLIP/C1M01.XML", true),

@@ -176,7 +176,7 @@ impl Rules {
 }
 
 fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, DesiredFile)> {
-    if video.is_kept {
+    if !video.is_media() {
         return Vec::new();
     }
     let mut files = Vec::new();

@@ -111,7 +111,7 @@ impl Service {
         catalog.read(|view| {
             let has_slots = view.node(me).is_some_and(|node| node.slots > 0);
             // Sidecars and camera raw files are only stored.
-            files.retain(|file| has_slots && view.video(file.video).is_some_and(|it| !it.is_kept));
+            files.retain(|file| has_slots && view.media_file(file.video).is_some());
         });
         for (file, step) in self.queue.start(&files, free, now()) {
             let (context, video, file) = (Arc::clone(&self.context), file.video, file.clone());

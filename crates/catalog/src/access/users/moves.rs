@@ -168,7 +168,7 @@ impl Catalog {
                 let on_card = self.files_of_card(slot.card).filter(|(path, file)| {
                     let is_own = video.shown_from == Some(file.id)
                         || (file.slots.len() == 1 && is_named_after(path, &slot.path));
-                    file.is_kept && file.project == video.project && is_own
+                    !file.is_media() && file.project == video.project && is_own
                 });
                 files.extend(on_card.map(|(_, file)| file.id));
             }

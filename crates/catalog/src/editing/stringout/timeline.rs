@@ -251,7 +251,7 @@ impl Catalog {
 /// The probe result of a video that can be an item: one that is neither a still nor an audio file.
 pub fn footage_probe(video: &Video) -> Option<&Probe> {
     let probe = video.probe.as_deref();
-    probe.filter(|probe| !video.is_kept && !probe.is_still() && !probe.is_audio())
+    probe.filter(|probe| video.is_media() && !probe.is_still() && !probe.is_audio())
 }
 
 /// The source's own format, scaled down to HD. An unusual frame rate is rounded.

@@ -376,8 +376,8 @@ impl Catalog {
             }
         }
         // A sidecar file whose card is gone becomes an ordinary library item.
-        let is_alone = video.is_kept && video.slots.is_empty() && !video.is_part();
-        video.is_kept &= !is_alone;
+        let is_alone = video.is_sidecar() && video.slots.is_empty();
+        video.is_stored_only &= !is_alone;
         self.put_video(context, video);
         for part in parts {
             match Arc::unwrap_or_clone(part) {

@@ -48,7 +48,7 @@ impl Catalog {
             // This can only fail if the file doesn't exist or is still a part.
             drop(self.trash_video(context, file.id));
         } else {
-            self.update_is_kept(context, file);
+            self.reclassify_file(context, file);
         }
     }
 }

@@ -97,7 +97,7 @@ impl Catalog {
         let Ok(mut video) = self.video_or_refuse(render.video) else {
             return false;
         };
-        let is_unprobed = video.probe.is_none() && !video.is_kept && video.shown_from.is_none();
+        let is_unprobed = video.probe.is_none() && video.is_media() && video.shown_from.is_none();
         if !is_unprobed || video.blob != Some(blob) || self.generation(render.generation).is_some()
         {
             return false;

@@ -120,8 +120,7 @@ impl Catalog {
     fn is_path_free(&self, place: &Place, uploaded_at: Option<Timestamp>) -> bool {
         let other = self.file_at(&Slot::of(place)).and_then(|id| self.video(id));
         other.is_none_or(|other| {
-            let is_recording = !other.is_kept
-                || other.is_part()
+            let is_recording = !other.is_sidecar()
                 || other.size_bytes > METADATA_BYTES
                 || card::is_raw(&place.path)
                 || card::is_audio(&place.path);

@@ -127,7 +127,7 @@ impl Catalog {
         };
         video.copies.clone_from(&file.copies);
         video.copies.sort_unstable();
-        if !video.is_kept {
+        if video.is_media() {
             video.failure = file.failure.clone().map(Box::new);
             if let Some(render) = &file.render {
                 self.show_render(context, file, render, &mut video);

@@ -153,8 +153,7 @@ impl Catalog {
     /// Stops rendering a video, and probes it with the files `joining`, if there are any. A video
     /// that is ready keeps playing.
     fn hold(&mut self, context: &mut Context, id: VideoId, joining: &[VideoId]) {
-        let video = self.video(id).filter(|video| !video.is_kept);
-        let Some(mut video) = video.map(|video| (**video).clone()) else {
+        let Some(mut video) = self.media_file(id).cloned() else {
             return;
         };
         let is_changed = video.span().joining != joining;
@@ -365,7 +364,7 @@ impl Catalog {
         let part = Video {
             probe: None,
             failure: None,
-            is_kept: true,
+            is_stored_only: true,
             labels: Labels::default(),
             rules: BTreeMap::new(),
             spanned: Some(Box::new(span)),

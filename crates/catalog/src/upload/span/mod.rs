@@ -163,7 +163,7 @@ impl Catalog {
         let Some(file) = file.filter(|file| !file.slots.is_empty()).cloned() else {
             return;
         };
-        let is_metadata = file.is_kept
+        let is_metadata = !file.is_media()
             && file.blob.is_some()
             && file.size_bytes <= span::METADATA_MAX_BYTES
             && file.slots.iter().any(|slot| span::is_metadata(&slot.path));

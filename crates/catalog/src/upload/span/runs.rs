@@ -76,7 +76,7 @@ impl Catalog {
             }
             runs.extend(open);
         }
-        runs.retain(|(first, _)| !first.is_kept && belongs_to(first, card));
+        runs.retain(|(first, _)| first.is_media() && belongs_to(first, card));
         runs.into_iter().map(|(_, run)| run).collect()
     }
 
@@ -94,7 +94,7 @@ impl Catalog {
             return None;
         }
         let replaces_a_part = joined.iter().any(|id| !run.parts.contains(id));
-        let reason = if first.is_kept {
+        let reason = if !first.is_media() {
             "The previous file is part of another video."
         } else if !belongs_to(first, card) || (!file.is_part() && file.slots.len() > 1) {
             "One of the files is also on another card."

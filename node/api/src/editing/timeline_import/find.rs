@@ -50,8 +50,7 @@ impl CandidateVideos {
                 library: Library::of_chosen(candidates),
             });
         }
-        let videos = catalog.videos();
-        let videos = videos.filter(|video| !video.is_kept);
+        let videos = catalog.videos().filter(|video| video.is_media());
         let videos = videos.filter(|video| catalog.permits(permissions, act, video.project));
         let (mut ids, mut candidates, mut unprobed) = (Vec::new(), Vec::new(), Vec::new());
         for video in videos {

@@ -61,7 +61,7 @@ impl Source {
         let video = catalog
             .video(id)
             .ok_or_else(|| Error::video_not_found(id))?;
-        if video.is_kept || video.probe.as_ref().is_some_and(|probe| probe.is_still()) {
+        if !video.is_media() || video.probe.as_ref().is_some_and(|probe| probe.is_still()) {
             return Err(unavailable(
                 "This file is not a video. Download the original instead.",
             ));

@@ -228,7 +228,7 @@ async fn a_card_is_uploaded_offline_with_its_sidecars_and_empty_files() {
     let check = |all: &catalog::Catalog| {
         let card = all.cards().next().unwrap();
         let files = all.files_of_card(card.id);
-        let files: Vec<_> = files.map(|(path, file)| (path, file.is_kept)).collect();
+        let files: Vec<_> = files.map(|(path, file)| (path, !file.is_media())).collect();
         assert_eq!(
             files,
             [("BACKUP/C1.XML", true), ("C1.MP4", false), ("C1.XML", true)]

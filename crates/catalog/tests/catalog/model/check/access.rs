@@ -164,7 +164,8 @@ impl Step<'_> {
                         .is_some_and(|one| one.project != video.project)
                 };
                 // A pack or a card file moves with its video, even if it has been stacked.
-                let is_kept = |id: &VideoId| self.before.video(*id).is_some_and(|it| it.is_kept);
+                let is_kept =
+                    |id: &VideoId| self.before.video(*id).is_some_and(|it| !it.is_media());
                 versions == self.after.versions(video.id)
                     || versions.iter().any(is_kept)
                     || (self.before.level() < FormatLevel::THIRD && versions.iter().any(is_apart))

@@ -333,7 +333,7 @@ impl Generator<'_> {
     /// Picks a video, often one that hasn't been probed yet.
     fn new_version(&mut self) -> Option<VideoId> {
         let new = self
-            .file(|it| it.probe.is_none() && !it.is_kept)
+            .file(|it| it.probe.is_none() && it.is_media())
             .filter(|_| !self.rng.one_in(3));
         new.map(|it| it.id).or_else(|| self.video())
     }
