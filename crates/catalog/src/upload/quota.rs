@@ -6,7 +6,6 @@ use protocol::upload::FileKey;
 
 use super::OpenUpload;
 use crate::Catalog;
-use crate::access::users::Project;
 use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
 
@@ -33,11 +32,7 @@ impl Catalog {
         context: &mut Context,
         command: OpenCharged,
     ) -> Result<Reply, Rejection> {
-        let OpenCharged {
-            token: hash,
-            open,
-            key,
-        } = command;
+        let OpenCharged { token, open, key } = command;
         if self.upload(open.upload).is_some() {
             // This is a retried command, so the upload is already charged.
             return self.open_upload(context, open, key);
@@ -47,7 +42,7 @@ impl Catalog {
                 what: "an upload of this very file".to_owned(),
             });
         }
-        let account = self.account(&hash).ok_or_else(|| Rejection::NotFound {
+        let account = self.account(&token).ok_or_else(|| Rejection::NotFound {
             what: "API token".to_owned(),
         })?;
         let hash = account.hash;
@@ -95,20 +90,14 @@ impl Catalog {
         id: ProjectId,
         more_bytes: u64,
     ) -> Result<(), Rejection> {
-        if more_bytes == 0 {
-            return Ok(());
+        if more_bytes > 0
+            && let Some(project) = self.project(id)
+            && let Some(quota_bytes) = project.quota_bytes
+        {
+            let bytes = self.bytes_in_project(id).saturating_add(more_bytes);
+            Rejection::check_quota(&format!("project {:?}", project.name), bytes, quota_bytes)?;
         }
-        match self.project(id) {
-            Some(Project {
-                name,
-                quota_bytes: Some(quota_bytes),
-                ..
-            }) => {
-                let bytes = self.bytes_in_project(id).saturating_add(more_bytes);
-                Rejection::check_quota(&format!("project {name:?}"), bytes, *quota_bytes)
-            }
-            _ => Ok(()),
-        }
+        Ok(())
     }
 
     pub(crate) fn charged_to(&self, token: BlobHash) -> Vec<VideoId> {

@@ -2,16 +2,15 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use catalog::Command;
 use catalog::access::api_token::{self, AccessCommand, SetQuota};
 use catalog::access::caller::Caller;
-use catalog::{Catalog, Command};
 use coordinator::raft::{self, idempotency::side_step};
 use protocol::http::Page;
 use protocol::http::access::api_token::{
     ApiToken, ChangeApiToken, CreateApiToken, NewApiToken, ReplaceSecret, TokenAccess,
 };
 use protocol::http::problem::Problem;
-use protocol::id::UploadId;
 use protocol::time::Span;
 use tracing::warn;
 
@@ -175,7 +174,10 @@ pub(crate) async fn revoke(
 ) -> Result<StatusCode, Error> {
     // No other token can resume its unfinished uploads, so they are cancelled. They are read first
     // because the catalogue drops their owner together with the token.
-    let uploads = api.catalog.read(|catalog| unfinished(catalog, &name));
+    let uploads = api.catalog.read(|catalog| {
+        let token = catalog.named_token(&name).ok();
+        token.map_or_else(Vec::new, |token| catalog.uploads_of(token.hash))
+    });
     let revoke = AccessCommand::RevokeToken { name };
     api.catalog.propose(caller, Command::Access(revoke)).await?;
     // Only a node can abort an upload. The caller's permission was checked for the revocation.
@@ -189,10 +191,4 @@ pub(crate) async fn revoke(
         }
     }
     Ok(StatusCode::NO_CONTENT)
-}
-
-/// Unfinished uploads that belong to the API token `name`.
-fn unfinished(catalog: &Catalog, name: &str) -> Vec<UploadId> {
-    let token = catalog.named_token(name).ok();
-    token.map_or_else(Vec::new, |token| catalog.uploads_of(token.hash))
 }

@@ -83,7 +83,7 @@ impl Permissions {
 }
 
 impl Catalog {
-    /// The permissions of an account, of any kind.
+    /// The permissions of an account.
     pub fn rights(&self, account: &BlobHash) -> Permissions {
         if !self.has_users() {
             return Permissions {
@@ -125,8 +125,7 @@ impl Catalog {
     /// The permissions of an API token or an upload link. A token without a scope either predates
     /// user accounts or was made for a client that needs everything, so it keeps its full access.
     fn rights_of_token(&self, token: &Account) -> Permissions {
-        let scope = token.scope();
-        let (elsewhere, mut projects) = match scope.and_then(|scope| scope.projects.as_ref()) {
+        let (elsewhere, mut projects) = match token.scope().and_then(|it| it.projects.as_ref()) {
             None => (Some(AccessLevel::Manager), BTreeMap::new()),
             Some(levels) => {
                 let levels = levels.iter();
