@@ -9,9 +9,8 @@ use crate::Catalog;
 use crate::access::users::Member;
 use crate::editing::stringout::Stringout;
 use crate::outcome::{Rejection, Reply};
+use crate::rejection::Reason;
 
-/// The state in the rejection of an expectation.
-pub(crate) const CHANGED: &str = "not as expected";
 /// The text of an absent value.
 const NONE: &str = "none";
 
@@ -32,6 +31,23 @@ pub enum Subject {
     Role(ProjectId, Member) = 7,
 }
 
+impl Subject {
+    /// Names the value for users. `name` is that of the object that has it.
+    pub(crate) fn describe(self, name: &str) -> String {
+        let what = match self {
+            Self::Revision(_) => "the string-out",
+            Self::Frames(_) => "the subclip",
+            Self::Rating(_) => "the rating of",
+            Self::Project(_) => "the project of",
+            Self::PreviousVersion(_) => "the version stack of",
+            Self::Recording(_) => "the audio of",
+            Self::Parent(_) => "the location of the bin",
+            Self::Role(..) => return "this member's role".to_owned(),
+        };
+        format!("{what} {name:?}")
+    }
+}
+
 /// Fails unless `subject` has `value`, and changes nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Expectation {
@@ -45,60 +61,52 @@ impl Catalog {
     /// # Errors
     /// The value has changed.
     pub fn check_expectation(&self, expected: &Expectation) -> Result<Reply, Rejection> {
-        match self.value_of(expected.subject) {
-            Some((what, value)) if value != expected.value => Err(Rejection::WrongState {
-                what,
-                state: CHANGED.to_owned(),
-            }),
+        let subject = expected.subject;
+        match self.value_of(subject) {
+            Some((name, value)) if value != expected.value => {
+                Err(Reason::Changed { subject, name }.into())
+            }
             _ => Ok(Reply::Already),
         }
     }
 
-    /// The name and the current value of `subject`.
+    /// The name of the object that has `subject`, and the current value.
     fn value_of(&self, subject: Subject) -> Option<(String, String)> {
-        let of_video =
-            |what: &str, id| Some(format!("the {what} of {:?}", self.video(id)?.filename));
-        let (what, value) = match subject {
+        let filename = |id| self.video(id).map(|video| video.filename.clone());
+        let (name, value) = match subject {
             Subject::Revision(id) => {
                 let stringout = self.stringout(id)?;
-                let what = format!("the string-out {:?}", stringout.name);
-                (what, Some(stringout.revision()))
+                (stringout.name.clone(), Some(stringout.revision()))
             }
             Subject::Frames(id) => {
                 let clip = self.clip(id)?;
                 let frames = format!("{}-{}", clip.frames.start, clip.frames.end);
-                (format!("the subclip {:?}", clip.name), Some(frames))
+                (clip.name.clone(), Some(frames))
             }
             Subject::Rating(id) => {
                 let rating = self.video(id)?.annotation.rating;
-                (of_video("rating", id)?, Some(rating.to_string()))
+                (filename(id)?, Some(rating.to_string()))
             }
-            Subject::Project(id) => {
-                let project = self.video(id)?.project;
-                (of_video("project", id)?, Some(project.to_string()))
-            }
+            Subject::Project(id) => (filename(id)?, Some(self.video(id)?.project.to_string())),
             Subject::PreviousVersion(id) => {
                 let versions = self.versions(id);
                 let pair = versions.windows(2).find(|pair| pair[1] == id);
-                let previous = pair.map(|pair| pair[0].to_string());
-                (of_video("version stack", id)?, previous)
+                (filename(id)?, pair.map(|pair| pair[0].to_string()))
             }
             Subject::Recording(id) => {
                 let recording = self.active_recording(id).map(|it| it.recording.to_string());
-                (of_video("audio", id)?, recording)
+                (filename(id)?, recording)
             }
             Subject::Parent(id) => {
                 let bin = self.bin(id)?;
-                let parent = bin.parent.map(|parent| parent.to_string());
-                (format!("the location of the bin {:?}", bin.name), parent)
+                (bin.name.clone(), bin.parent.map(|it| it.to_string()))
             }
             Subject::Role(project, member) => {
                 let role = self.project(project)?.members.get(&member);
-                let role = role.map(|role| role.as_str().to_owned());
-                ("this member's role".to_owned(), role)
+                (String::new(), role.map(|role| role.as_str().to_owned()))
             }
         };
-        Some((what, value.unwrap_or_else(|| NONE.to_owned())))
+        Some((name, value.unwrap_or_else(|| NONE.to_owned())))
     }
 }
 

@@ -10,6 +10,7 @@ use protocol::time::Timestamp;
 
 use super::notify::mail::Notice;
 use crate::cluster::node::Role;
+use crate::rejection::Reason;
 
 /// Log position and proposal time of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -71,9 +72,9 @@ pub enum Reply {
 
 /// Why a command was refused. A refused command changes nothing.
 ///
-/// The strings in the fields are replicated state and must never change. To improve a message, edit
-/// the table in [`crate::legacy::wording`], which `Display` uses. `apply` must never store the displayed
-/// text.
+/// A new rejection is a [`Reason`]. The other variants are those of the releases: their strings are
+/// replicated state and must never change, so `Display` rewords them with
+/// [`crate::legacy::wording`]. `apply` must never store the displayed text.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Rejection {
@@ -105,6 +106,8 @@ pub enum Rejection {
     /// The caller does not have permission.
     #[since(2)]
     Denied(String) = 7,
+    #[since(4)]
+    Coded(Reason) = 8,
 }
 
 impl fmt::Display for Rejection {
@@ -114,26 +117,6 @@ impl fmt::Display for Rejection {
 }
 
 impl std::error::Error for Rejection {}
-
-/// A `Limit` rejection whose `what` field ends with this text is an exceeded quota.
-const QUOTA: &str = "keeps in bytes";
-
-impl Rejection {
-    /// Refuses if `given` bytes exceed the quota of `owner`, such as a project.
-    pub(super) fn check_quota(owner: &str, given: u64, limit: u64) -> Result<(), Self> {
-        super::limits::at_most(&format!("what {owner} {QUOTA}"), given, limit)
-    }
-
-    /// Whether the quota of an API token or a project was exceeded.
-    pub fn is_over_quota(&self) -> bool {
-        matches!(self, Self::Limit { what, .. } if what.ends_with(QUOTA))
-    }
-
-    /// Whether a value that the request expected had been changed.
-    pub fn is_changed_meanwhile(&self) -> bool {
-        matches!(self, Self::WrongState { state, .. } if state == crate::expectation::CHANGED)
-    }
-}
 
 /// A change notification, which wakes the loops that depend on the changed data.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

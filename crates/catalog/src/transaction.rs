@@ -13,8 +13,9 @@ use protocol::id::BlobHash;
 use protocol::time::{Span, Timestamp};
 
 use crate::context::Context;
-use crate::limits::{self, count};
+use crate::limits::count;
 use crate::outcome::{Rejection, Reply};
+use crate::rejection::Reason;
 use crate::{Catalog, Command};
 
 /// Maximum encoded size of a transaction. It has room for the largest timeline file.
@@ -78,17 +79,22 @@ impl Transaction {
         let mut bytes = Vec::new();
         for command in commands {
             let encoded = codec::encode_at(level, command);
-            let size = match &encoded {
+            let given = match &encoded {
                 Ok(encoded) => count(encoded.len()),
                 Err(codec::Error::TooLarge { size, .. }) => count(*size),
-                Err(_) => return Err(invalid()),
+                Err(_) => return Err(Reason::InvalidTransaction.into()),
             };
-            limits::at_most("the change's size in bytes", size, count(COMMAND_MAX_BYTES))?;
-            bytes.extend(size.to_le_bytes());
+            let limit = count(COMMAND_MAX_BYTES);
+            if given > limit {
+                return Err(Reason::ChangeTooLarge { given, limit }.into());
+            }
+            bytes.extend(given.to_le_bytes());
             bytes.extend(encoded.unwrap_or_default());
         }
-        let (size, limit) = (count(bytes.len()), count(TRANSACTION_MAX_BYTES));
-        limits::at_most("the request's size in bytes", size, limit)?;
+        let (given, limit) = (count(bytes.len()), count(TRANSACTION_MAX_BYTES));
+        if given > limit {
+            return Err(Reason::TransactionTooLarge { given, limit }.into());
+        }
         let id = BlobHash::of(&[salt, BlobHash::of(&bytes).as_bytes().as_slice()].concat());
         let chunk = |(bytes, number): (&[u8], u16)| Chunk {
             transaction: id,
@@ -96,7 +102,7 @@ impl Transaction {
             bytes: bytes.to_vec(),
         };
         let mut chunks: Vec<Chunk> = bytes.chunks(CHUNK_BYTES).zip(0..).map(chunk).collect();
-        let last = chunks.pop().ok_or_else(invalid)?;
+        let last = chunks.pop().ok_or(Reason::InvalidTransaction)?;
         let staging = chunks.into_iter().map(TransactionCommand::Stage);
         Ok(Self {
             id,
@@ -118,10 +124,9 @@ impl Catalog {
         command: TransactionCommand,
     ) -> Result<Reply, Rejection> {
         match command {
-            TransactionCommand::Stage(_) if self.staged.len() >= STAGED_MAX => Err(refusal(
-                "the cluster",
-                "busy with other large requests. Try again in a few minutes",
-            )),
+            TransactionCommand::Stage(_) if self.staged.len() >= STAGED_MAX => {
+                Err(Reason::TooManyStagedChunks.into())
+            }
             TransactionCommand::Stage(chunk) => {
                 self.load_chunk(context.at, chunk);
                 Ok(Reply::Done)
@@ -158,14 +163,12 @@ impl Catalog {
     fn staged_commands(&self, last: &Chunk) -> Result<Vec<Command>, Rejection> {
         let mut bytes = Vec::new();
         for number in 0..last.number {
-            let Some((_, chunk)) = self.staged.get(&(last.transaction, number)) else {
-                let state = "incomplete, as storing it took too long. Try again";
-                return Err(refusal("the request", state));
-            };
+            let staged = self.staged.get(&(last.transaction, number));
+            let (_, chunk) = staged.ok_or(Reason::IncompleteTransaction)?;
             bytes.extend_from_slice(&chunk.bytes);
         }
         bytes.extend_from_slice(&last.bytes);
-        let commands = decode(&bytes).ok_or_else(invalid)?;
+        let commands = decode(&bytes).ok_or(Reason::InvalidTransaction)?;
         check(&commands)?;
         Ok(commands)
     }
@@ -211,23 +214,15 @@ fn check(commands: &[Command]) -> Result<(), Rejection> {
             // Nodes inspect pool commands and format levels before they are applied, and can't do
             // so inside a transaction.
             Command::Transaction(_) | Command::Pool(_) | Command::RaiseLevel(_) => {
-                return Err(invalid());
+                return Err(Reason::InvalidTransaction.into());
             }
             Command::Add(additions) => additions.len().max(1),
             _ => 1,
         };
     }
-    let (changes, limit) = (count(changes), count(CHANGES_MAX));
-    limits::at_most("the request's number of changes", changes, limit)
-}
-
-fn invalid() -> Rejection {
-    refusal("the request", "not a valid transaction")
-}
-
-fn refusal(what: &str, state: &str) -> Rejection {
-    Rejection::WrongState {
-        what: what.to_owned(),
-        state: state.to_owned(),
+    let (given, limit) = (count(changes), count(CHANGES_MAX));
+    if given > limit {
+        return Err(Reason::TooManyChanges { given, limit }.into());
     }
+    Ok(())
 }

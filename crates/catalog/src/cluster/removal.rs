@@ -11,6 +11,7 @@ use super::node::Role;
 use crate::Catalog;
 use crate::limits::count;
 use crate::outcome::Rejection;
+use crate::rejection::Reason;
 
 impl Catalog {
     /// Refuses to remove the last voter. Unless the node is lost, also refuses to remove the only
@@ -26,7 +27,8 @@ impl Catalog {
         } else if node.role == Role::Voter && voters.count() == 1 {
             "the last voter; make another node a voter first".to_owned()
         } else if self.has_only_ca_key(id) && !is_lost {
-            "the only one that has the CA key".to_owned()
+            let name = node.name.clone();
+            return Err(Reason::OnlyCaKey { name }.into());
         } else {
             return Ok(());
         };

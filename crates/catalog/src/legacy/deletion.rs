@@ -10,6 +10,7 @@ use crate::access::users::UserCommand;
 use crate::command::Command;
 use crate::library::trash::item::Item;
 use crate::outcome::Rejection;
+use crate::rejection::Reason;
 use crate::review::ReviewCommand;
 
 impl Catalog {
@@ -45,10 +46,7 @@ impl Catalog {
         };
         let video = video.and_then(|id| self.video(id));
         if video.is_some_and(|video| self.check_lock(video, self.at).is_err()) {
-            return Err(Rejection::WrongState {
-                what: "the video".to_owned(),
-                state: "locked, and the deletion would be permanent below format level 4; upgrade all nodes, then run `reelmesh cluster finalise`".to_owned(),
-            });
+            return Err(Reason::LockedWithoutTrash.into());
         }
         Ok(())
     }

@@ -16,7 +16,7 @@ use protocol::subclip::Mode;
 
 use super::review_link::{Share, ShareItem};
 use crate::Catalog;
-use crate::access::authorize::{self, safeguard::denied};
+use crate::access::authorize;
 use crate::access::caller::Actor;
 use crate::access::users::{Permission, Permissions};
 use crate::context::Context;
@@ -25,6 +25,7 @@ use crate::editing::proxy_rule::Rule;
 use crate::editing::stringout::timeline::{Timeline, footage_probe};
 use crate::library::video::Video;
 use crate::outcome::Rejection;
+use crate::rejection::Reason;
 use crate::upload::link::is_link_account;
 
 /// The contents of the links that a caller must leave unchanged.
@@ -90,10 +91,8 @@ impl Catalog {
             (self.open_share(*id, self.at)).filter(|link| self.contents(link) != *contents)
         });
         changed.map_or(Ok(()), |link| {
-            Err(denied(&format!(
-                "this would change what guests get from the review link {:?}, which you don't have permission to change. Ask a manager to make the change, or to disable the link",
-                link.title
-            )))
+            let title = link.title.clone();
+            Err(Reason::ChangesReviewLink { title }.into())
         })
     }
 

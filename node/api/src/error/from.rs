@@ -2,6 +2,7 @@
 
 use axum::http::{HeaderValue, StatusCode, header};
 use catalog::Rejection;
+use catalog::rejection::Kind;
 use coordinator::raft;
 use media::interchange;
 use node_auth::password;
@@ -43,18 +44,16 @@ impl From<raft::Error> for Error {
 
 impl From<Rejection> for Error {
     fn from(rejection: Rejection) -> Self {
-        let (status, code) = match rejection {
-            Rejection::NotFound { .. } => (StatusCode::NOT_FOUND, "not_found"),
-            Rejection::Exists { .. } => (StatusCode::CONFLICT, "exists"),
-            Rejection::Stale { .. } => (StatusCode::CONFLICT, "stale"),
-            Rejection::Answered => (StatusCode::CONFLICT, "answered"),
-            Rejection::KeyReused => (StatusCode::UNPROCESSABLE_ENTITY, "idempotency_key_reused"),
-            Rejection::WrongState { .. } if rejection.is_changed_meanwhile() => {
-                (StatusCode::CONFLICT, "changed_meanwhile")
-            }
-            Rejection::WrongState { .. } => (StatusCode::CONFLICT, "wrong_state"),
-            Rejection::Limit { .. } => (StatusCode::UNPROCESSABLE_ENTITY, "limit_exceeded"),
-            Rejection::Denied(_) => (StatusCode::FORBIDDEN, "forbidden"),
+        let (status, code) = match rejection.kind() {
+            Kind::NotFound => (StatusCode::NOT_FOUND, "not_found"),
+            Kind::Exists => (StatusCode::CONFLICT, "exists"),
+            Kind::Stale => (StatusCode::CONFLICT, "stale"),
+            Kind::Answered => (StatusCode::CONFLICT, "answered"),
+            Kind::KeyReused => (StatusCode::UNPROCESSABLE_ENTITY, "idempotency_key_reused"),
+            Kind::Changed => (StatusCode::CONFLICT, "changed_meanwhile"),
+            Kind::WrongState => (StatusCode::CONFLICT, "wrong_state"),
+            Kind::Limit => (StatusCode::UNPROCESSABLE_ENTITY, "limit_exceeded"),
+            Kind::Denied => (StatusCode::FORBIDDEN, "forbidden"),
         };
         Self::new(status, code, sentence(&rejection))
     }

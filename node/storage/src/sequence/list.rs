@@ -7,7 +7,7 @@ use catalog::access::caller::Caller;
 use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use catalog::sequence::command::SetFrames;
 use catalog::sequence::{Contents, SequenceCommand};
-use catalog::{Command, Rejection};
+use catalog::{Command, rejection};
 use coordinator::raft;
 use futures::{StreamExt, stream};
 use node_base::runtime::blocking;
@@ -48,10 +48,10 @@ pub enum ProposeError {
 
 impl ProposeError {
     /// Whether another node has changed the sequence first.
-    pub const fn is_conflict(&self) -> bool {
+    pub fn is_conflict(&self) -> bool {
         matches!(
             self,
-            Self::Catalog(raft::Error::Rejected(Rejection::WrongState { .. }))
+            Self::Catalog(raft::Error::Rejected(why)) if why.kind() == rejection::Kind::WrongState
         )
     }
 }

@@ -1,8 +1,8 @@
 //! Pure: turns the frozen phrases in rejections and records into text for users.
 //!
-//! `apply` must produce the same bytes in every version, so its phrases can't be reworded where
-//! they are built. They are looked up in `table` when they are displayed. Never store the result in
-//! `apply`.
+//! `apply` must produce the same bytes in every version, so released phrases can't be reworded
+//! where they are built. They are looked up in `table` when they are displayed; never store the
+//! result in `apply`. A new rejection needs no phrase, because it is a `rejection::Reason`.
 //!
 //! In a stored phrase, `{x:?}` matches one quoted string, and `{x}` matches any text. Only the last
 //! `{x}` of a phrase can safely hold an unquoted name, because earlier ones end where the next
@@ -36,11 +36,9 @@ pub(crate) fn describe(rejection: &Rejection) -> String {
         Rejection::Stale { given, current } => format!(
             "stale result: the job is at epoch {current}, but the result is from epoch {given}"
         ),
-        Rejection::WrongState { what, .. } if rejection.is_changed_meanwhile() => {
-            format!("{what} has been changed in the meantime, so your change was not applied")
-        }
         Rejection::WrongState { what, state } => wrong_state(what, state),
         Rejection::Limit { what, given, limit } => out_of_range(what, *given, *limit),
+        Rejection::Coded(reason) => reason.to_string(),
         Rejection::Answered => "this request repeats one that was already answered".to_owned(),
         Rejection::KeyReused => {
             "this Idempotency-Key was already used for another request; use a new key for each request"

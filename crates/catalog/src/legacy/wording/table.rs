@@ -1,6 +1,6 @@
 //! Pure: stored phrases and the sentences that users see instead.
 //!
-//! The first matching row wins. A phrase needs a row only if its variant's fallback reads badly.
+//! The first matching row wins. Sentences can be reworded, but only released phrases have rows.
 
 /// Fields and quantities, for `{field}` and for the fallback of `Rejection::Limit`.
 pub(super) const FIELDS: &[(&str, &str)] = &[
@@ -416,11 +416,6 @@ pub(super) const WRONG_STATE: &[(&str, &str, &str)] = &[
         "node {name}",
         "the only one that holds the originals of {count} videos (drain it and wait until they are copied)",
         "node {name} holds the only copy of some originals (videos affected: {count}); drain it and wait until they have been copied, or if it is permanently lost, run `reelmesh nodes rm {name} --lost`",
-    ),
-    (
-        "node {name}",
-        "the only one that has the CA key",
-        "node {name} is the only one that has the CA key, without which no node or pool worker can join; run `reelmesh nodes drain {name}`, which waits until another voter has it, or if the node is permanently lost, run `reelmesh nodes rm {name} --lost`",
     ),
     (
         "node {id}",

@@ -87,6 +87,12 @@ fn every_stored_phrase_occurs_in_the_source() {
 }
 
 #[test]
+fn the_table_does_not_grow() {
+    let advice = "don't add a row for a new rejection; append a variant to `rejection::Reason`";
+    assert_eq!(tables().concat().len(), 200, "{advice}");
+}
+
+#[test]
 fn no_row_is_hidden_by_an_earlier_one() {
     for rows in tables() {
         for (index, (phrases, _)) in rows.iter().enumerate() {

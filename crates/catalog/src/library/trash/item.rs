@@ -15,6 +15,7 @@ use crate::access::caller::Principal;
 use crate::context::Context;
 use crate::limits::count;
 use crate::outcome::{Effect, Rejection};
+use crate::rejection::Reason;
 use crate::review::comment::{Comment, TEXTS_PER_VIDEO_MAX_BYTES};
 
 /// Maximum total size of one video's items. Those that guests deleted are counted separately, so
@@ -155,11 +156,7 @@ impl Catalog {
         if self.pushed_out_by(new).is_empty() {
             return Ok(());
         }
-        Err(Rejection::WrongState {
-            what: "the video's trash".to_owned(),
-            state: "full; a manager must first delete some of its comments or subclips permanently"
-                .to_owned(),
-        })
+        Err(Reason::TrashFull.into())
     }
 
     /// The oldest items that would have to be purged to make room for `new`.

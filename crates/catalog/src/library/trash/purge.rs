@@ -18,6 +18,7 @@ use crate::access::users::Permission;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::rejection::Reason;
 
 /// What to delete permanently.
 #[derive(Debug, Clone, Copy)]
@@ -70,10 +71,7 @@ impl Catalog {
     ) -> Result<Authorization, Rejection> {
         let is_early = self.expiry_of(target).is_some_and(|until| at < until);
         if is_early && by.is_none() && self.has_users() && self.level() >= FormatLevel::FOURTH {
-            return Err(Rejection::WrongState {
-                what: "the item in the trash".to_owned(),
-                state: "kept until it expires".to_owned(),
-            });
+            return Err(Reason::NotExpired.into());
         }
         let (rights, act) = (self.rights_of(by), Permission::Manage);
         let (id, item) = match target {
@@ -156,10 +154,7 @@ impl Catalog {
         if self.stringouts().all(|it| it.project != project) {
             return Ok(());
         }
-        Err(Rejection::WrongState {
-            what: "the project".to_owned(),
-            state: "not empty; delete its string-outs and empty its trash first".to_owned(),
-        })
+        Err(Reason::ProjectHasStringouts.into())
     }
 
     /// Removes the video of an aborted upload. Does nothing if the upload was completed.

@@ -13,6 +13,7 @@ use crate::access::caller::Principal;
 use crate::context::Context;
 use crate::editing::subclip::Clip;
 use crate::outcome::{Rejection, Reply};
+use crate::rejection::Reason;
 
 /// A subclip in the trash.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -73,8 +74,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let clip = self.trashed_clip_or_refuse(video, id)?.clip.clone();
         if self.clip(id).is_some() {
-            let what = format!("clip {id}");
-            return Err(Rejection::Exists { what });
+            return Err(Reason::SubclipExists(id).into());
         }
         self.check_frames("the subclip", video, clip.frames)?;
         self.check_number_of_clips(video)?;
@@ -89,8 +89,6 @@ impl Catalog {
         id: ClipId,
     ) -> Result<&TrashedClip, Rejection> {
         self.trashed_clip(video, id)
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("subclip {id} in the trash"),
-            })
+            .ok_or_else(|| Reason::SubclipNotInTrash(id).into())
     }
 }

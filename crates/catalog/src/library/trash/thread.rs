@@ -15,6 +15,7 @@ use crate::access::caller::{Actor, Principal};
 use crate::access::users::Permission;
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::rejection::Reason;
 use crate::review::comment::{Comment, Marker, WITHDRAWN_TEXT};
 use crate::review::drawing::Stroke;
 
@@ -215,10 +216,7 @@ impl Catalog {
                 return self.restore_reply(context, thread.marker, parent);
             }
             if self.trashed_thread(video, parent).is_some() {
-                return Err(Rejection::WrongState {
-                    what: "the comment that it replies to".to_owned(),
-                    state: "in the trash; restore that comment first".to_owned(),
-                });
+                return Err(Reason::ParentInTrash.into());
             }
             // The parent is gone, so the reply becomes a comment. Guests may never have seen it.
             thread.marker.is_shared = false;
@@ -258,8 +256,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let (video, id) = (trashed.video, CommentId::from_uuid(*trashed.id.as_uuid()));
         if self.comment(id).is_some() {
-            let what = format!("comment {id}");
-            return Err(Rejection::Exists { what });
+            return Err(Reason::ReplyExists(id).into());
         }
         self.check_number_of_replies(parent)?;
         self.check_room(context, video, &trashed.text)?;

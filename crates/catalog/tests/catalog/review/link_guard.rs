@@ -290,7 +290,7 @@ fn the_proposing_node_protects_links_below_level_4() {
         let mut world = studio(FormatLevel::THIRD);
         world.must(Some(user(MANAGER)), link);
         let propose = |by| world.catalog.proposals(Caller::Client(by), command.clone());
-        assert!(matches!(propose(editor()), Err(Rejection::Denied(_))));
+        assert!(is_denied(&propose(editor()).map(|_| Reply::Done)));
         propose(user(MANAGER)).expect("accepted");
     }
 }

@@ -1,0 +1,120 @@
+//! Pure: the codes and parameters of rejections (format level 4), and the kinds of rejection.
+
+use protocol::Record;
+use protocol::id::{ClipId, CommentId};
+
+use crate::expectation::Subject;
+use crate::outcome::Rejection;
+
+/// Why a command was refused. Only the variant and its fields are stored, so its sentence can be
+/// reworded at any time. Append only.
+///
+/// The proposing node can return a reason at any format level. `apply` can return it only from the
+/// format level that added it, because its replies are stored and sent to other nodes.
+#[derive(Debug, Clone, PartialEq, Eq, Record, thiserror::Error)]
+#[repr(u8)]
+pub enum Reason {
+    #[error("{} has been changed in the meantime, so your change was not applied", .subject.describe(.name))]
+    Changed { subject: Subject, name: String } = 0,
+    #[error("this is not possible because the request is not a valid transaction")]
+    InvalidTransaction = 1,
+    #[error(
+        "this is not possible because the request is incomplete, as storing it took too long. Try again"
+    )]
+    IncompleteTransaction = 2,
+    #[error(
+        "this is not possible because the cluster is busy with other large requests. Try again in a few minutes"
+    )]
+    TooManyStagedChunks = 3,
+    #[error("the request's size in bytes would be {given}, but the limit is {limit}")]
+    TransactionTooLarge { given: u64, limit: u64 } = 4,
+    #[error("the change's size in bytes would be {given}, but the limit is {limit}")]
+    ChangeTooLarge { given: u64, limit: u64 } = 5,
+    #[error("the request's number of changes would be {given}, but the limit is {limit}")]
+    TooManyChanges { given: u64, limit: u64 } = 6,
+    #[error(
+        "node {name} is the only one that has the CA key, without which no node or pool worker can join; run `reelmesh nodes drain {name}`, which waits until another voter has it, or if the node is permanently lost, run `reelmesh nodes rm {name} --lost`"
+    )]
+    OnlyCaKey { name: String } = 7,
+    #[error(
+        "this would change what guests get from the review link {title:?}, which you don't have permission to change. Ask a manager to make the change, or to disable the link"
+    )]
+    ChangesReviewLink { title: String } = 8,
+    #[error("this review link doesn't show these frames")]
+    FramesNotShared = 9,
+    #[error(
+        "this is not possible because the video's trash is full; a manager must first delete some of its comments or subclips permanently"
+    )]
+    TrashFull = 10,
+    #[error("this is not possible because the item in the trash is kept until it expires")]
+    NotExpired = 11,
+    #[error(
+        "this is not possible because the video is locked, and the deletion would be permanent below format level 4; upgrade all nodes, then run `reelmesh cluster finalise`"
+    )]
+    LockedWithoutTrash = 12,
+    #[error(
+        "this is not possible because the project is not empty; delete its string-outs and empty its trash first"
+    )]
+    ProjectHasStringouts = 13,
+    #[error(
+        "this is not possible because the comment that it replies to is in the trash; restore that comment first"
+    )]
+    ParentInTrash = 14,
+    #[error("there is no subclip {0} in the trash")]
+    SubclipNotInTrash(ClipId) = 15,
+    #[error("subclip {0} already exists")]
+    SubclipExists(ClipId) = 16,
+    #[error("comment {0} already exists")]
+    ReplyExists(CommentId) = 17,
+}
+
+/// The class of a rejection, which determines its HTTP status and API error code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Kind {
+    NotFound,
+    Exists,
+    Stale,
+    WrongState,
+    Limit,
+    Answered,
+    KeyReused,
+    Denied,
+    Changed,
+}
+
+impl Reason {
+    const fn kind(&self) -> Kind {
+        match self {
+            Self::Changed { .. } => Kind::Changed,
+            Self::TransactionTooLarge { .. }
+            | Self::ChangeTooLarge { .. }
+            | Self::TooManyChanges { .. } => Kind::Limit,
+            Self::ChangesReviewLink { .. } | Self::FramesNotShared => Kind::Denied,
+            Self::SubclipNotInTrash(_) => Kind::NotFound,
+            Self::SubclipExists(_) | Self::ReplyExists(_) => Kind::Exists,
+            _ => Kind::WrongState,
+        }
+    }
+}
+
+impl From<Reason> for Rejection {
+    fn from(reason: Reason) -> Self {
+        Self::Coded(reason)
+    }
+}
+
+impl Rejection {
+    pub const fn kind(&self) -> Kind {
+        match self {
+            Self::NotFound { .. } => Kind::NotFound,
+            Self::Exists { .. } => Kind::Exists,
+            Self::Stale { .. } => Kind::Stale,
+            Self::WrongState { .. } => Kind::WrongState,
+            Self::Limit { .. } => Kind::Limit,
+            Self::Answered => Kind::Answered,
+            Self::KeyReused => Kind::KeyReused,
+            Self::Denied(_) => Kind::Denied,
+            Self::Coded(reason) => reason.kind(),
+        }
+    }
+}

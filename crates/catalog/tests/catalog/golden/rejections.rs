@@ -1,0 +1,44 @@
+//! Samples for format level 4: the reasons of rejections.
+
+use catalog::Rejection;
+use catalog::expectation::Subject;
+use catalog::rejection::Reason;
+use protocol::codec;
+use protocol::format_level::FormatLevel;
+use testkit::golden::Golden;
+use testkit::world::{clip_id, comment_id};
+
+pub(super) fn check(golden: &mut Golden) {
+    let (subject, given, limit) = (Subject::Frames(clip_id(1)), 300, 200);
+    let name = || "a".to_owned();
+    let samples = [
+        Reason::Changed {
+            subject,
+            name: name(),
+        },
+        Reason::InvalidTransaction,
+        Reason::IncompleteTransaction,
+        Reason::TooManyStagedChunks,
+        Reason::TransactionTooLarge { given, limit },
+        Reason::ChangeTooLarge { given, limit },
+        Reason::TooManyChanges { given, limit },
+        Reason::OnlyCaKey { name: name() },
+        Reason::ChangesReviewLink { title: name() },
+        Reason::FramesNotShared,
+        Reason::TrashFull,
+        Reason::NotExpired,
+        Reason::LockedWithoutTrash,
+        Reason::ProjectHasStringouts,
+        Reason::ParentInTrash,
+        Reason::SubclipNotInTrash(clip_id(1)),
+        Reason::SubclipExists(clip_id(1)),
+        Reason::ReplyExists(comment_id(1)),
+    ];
+    let next = u8::try_from(samples.len()).expect("few");
+    let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);
+    let is_complete = format!("{next:?}").contains("Reason has no variant");
+    assert!(is_complete, "append a sample of the new reason");
+    for (code, reason) in samples.into_iter().enumerate() {
+        golden.check(&format!("rejection_{code}"), &Rejection::from(reason));
+    }
+}
