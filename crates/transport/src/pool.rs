@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::{BoxFuture, Shared};
+use protocol::legacy::refusal::Refusal;
 use quinn::crypto::rustls::QuicClientConfig;
 use quinn::{ClientConfig, Connection, ConnectionError, Endpoint, IdleTimeout, VarInt};
 
 use super::distrust::{Distrusted, close_on_change};
-use super::router::FULL_REASON;
 use super::{Error, endpoint};
 
 /// Timeout for name resolution and handshake.
@@ -42,7 +42,7 @@ pub enum DialError {
     Foreign { address: String, why: String },
     /// The peer refused this node, for the given reason.
     #[error("{why}")]
-    Unwanted { why: String },
+    Unwanted { why: Refusal },
     /// The peer closed an established connection because it is at its connection limit.
     #[error("the node has too many connections; try again later")]
     Full,
@@ -219,7 +219,7 @@ impl Inner {
 /// Why the peer closed a connection without serving it: it refuses this node, or it is full.
 pub fn refusal(error: &ConnectionError) -> Option<DialError> {
     match unwanted(error)? {
-        DialError::Unwanted { why } if why == FULL_REASON => Some(DialError::Full),
+        DialError::Unwanted { why: Refusal::Full } => Some(DialError::Full),
         refused => Some(refused),
     }
 }
@@ -228,7 +228,7 @@ pub fn refusal(error: &ConnectionError) -> Option<DialError> {
 fn unwanted(error: &ConnectionError) -> Option<DialError> {
     match error {
         ConnectionError::ApplicationClosed(close) if close.error_code == CLOSE_PEER_REFUSED => {
-            let why = String::from_utf8_lossy(&close.reason).into_owned();
+            let why = Refusal::from_text(String::from_utf8_lossy(&close.reason).into_owned());
             Some(DialError::Unwanted { why })
         }
         _ => None,
@@ -252,7 +252,7 @@ mod tests {
         // This is the exact close reason that nodes of released versions send.
         let full = closed("too many connections, try again later");
         assert_eq!(full, Some(DialError::Full));
-        let why = "removed".to_owned();
+        let why = Refusal::Other("removed".to_owned());
         assert_eq!(closed("removed"), Some(DialError::Unwanted { why }));
     }
 }

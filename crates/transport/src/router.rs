@@ -9,6 +9,7 @@ use futures::future::BoxFuture;
 use protocol::cluster::alpn::level_of;
 use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
+use protocol::legacy::refusal::Refusal;
 use quinn::{Connection, Endpoint, Incoming, VarInt};
 use rustls::pki_types::CertificateDer;
 use tokio::sync::Semaphore;
@@ -28,12 +29,9 @@ const HANDSHAKE_DEADLINE: Duration = Duration::from_secs(10);
 const CLOSING_DEADLINE: Duration = Duration::from_secs(5);
 
 /// QUIC application close code for a connection beyond its protocol's connection limit. Nodes of
-/// released versions use the same code to refuse a peer, so only [`FULL_REASON`] tells the two
+/// released versions use the same code to refuse a peer, so only [`Refusal::Full`] tells the two
 /// cases apart.
 const CLOSE_FULL: VarInt = VarInt::from_u32(13);
-
-/// The close reason sent with [`CLOSE_FULL`]. Peers compare it, so it must not change.
-pub(crate) const FULL_REASON: &str = "too many connections, try again later";
 
 /// QUIC application close code for a shutdown of the node; other codes are defined by each
 /// protocol.
@@ -147,7 +145,7 @@ impl Router {
         };
         match route.permits.try_acquire() {
             Ok(_permit) => route.handler.accept(connection, shutdown).await,
-            Err(_) => connection.close(CLOSE_FULL, FULL_REASON.as_bytes()),
+            Err(_) => connection.close(CLOSE_FULL, Refusal::Full.to_string().as_bytes()),
         }
     }
 }

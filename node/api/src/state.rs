@@ -164,7 +164,7 @@ pub struct Api {
     /// Time since a quorum last confirmed that this node's catalogue is current.
     pub out_of_contact: Reading<Duration>,
     /// Why the cluster rejects this node, if it does.
-    pub trouble: watch::Receiver<Option<String>>,
+    pub trouble: node_cluster::RefusalReason,
     /// Cluster-wide settings from this node's configuration file; `None` without a file.
     pub file: watch::Receiver<Option<Shared>>,
     /// Why the cluster rejects this node's announcement, if it does.

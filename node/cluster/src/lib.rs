@@ -12,6 +12,6 @@ pub mod rolling_upgrade;
 pub mod rpc;
 pub mod settings;
 
-pub use peer::{Peers, REMOVED_FROM_POOL};
+pub use peer::Peers;
 pub use raft_client::{ANY, Client, RefusalReason};
 pub use raft_server::Server;

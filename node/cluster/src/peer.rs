@@ -5,17 +5,11 @@ use std::time::Duration;
 use coordinator::raft::Handle;
 use node_base::authority::peers;
 use protocol::id::{ClusterId, NodeId};
+use protocol::legacy::refusal::{REMOVED, Refusal};
 use quinn::Connection;
 use tracing::{debug, warn};
 use transport::pool::CLOSE_PEER_REFUSED;
 use transport::router::peer_certificates;
-
-/// The close reason for a pool worker that has left or was forgotten. Workers compare it, so it
-/// must not change.
-pub const REMOVED_FROM_POOL: &str = "this worker was removed from its pool";
-
-/// Part of the close reason for a removed node. Nodes search for it, so it must not change.
-pub(super) const REMOVED: &str = "was removed from the cluster";
 
 /// Interval between checks that a connected pool worker is still in its pool.
 const RECHECK: Duration = Duration::from_millis(500);
@@ -31,9 +25,10 @@ impl Peers {
     /// Returns the id of the peer. If it is not a member, or is a pool worker, closes the
     /// connection with the reason and returns `None`.
     pub fn admit(&self, connection: &Connection) -> Option<NodeId> {
-        let judged = self.identify(connection).and_then(|node| {
+        let judged = self.identify(connection).map_err(Refusal::Other);
+        let judged = judged.and_then(|node| {
             if node.is_pool_worker() {
-                return Err("pool workers can only render".to_owned());
+                return Err(Refusal::Other("pool workers can only render".to_owned()));
             }
             self.check_membership(node)
         });
@@ -43,7 +38,7 @@ impl Peers {
     /// Like [`Self::admit`], but also accepts a pool worker. Its connection is closed when it is
     /// removed from its pool.
     pub fn admit_with_pool_workers(&self, connection: &Connection) -> Option<NodeId> {
-        let judged = self.identify(connection);
+        let judged = self.identify(connection).map_err(Refusal::Other);
         let judged = judged.and_then(|node| self.check_membership(node));
         let node = close_if_refused(connection, judged)?;
         if node.is_pool_worker() {
@@ -77,11 +72,11 @@ impl Peers {
         Ok(node)
     }
 
-    fn check_membership(&self, node: NodeId) -> Result<NodeId, String> {
+    fn check_membership(&self, node: NodeId) -> Result<NodeId, Refusal> {
         // A new replica of the catalogue is still empty, so an unknown node is admitted; only one
         // that is listed as removed is refused.
         if node.is_pool_worker() && (self.catalog).read(|it| it.was_removed_from_pool(node)) {
-            return Err(REMOVED_FROM_POOL.to_owned());
+            return Err(Refusal::RemovedFromPool);
         }
         let removed = self.catalog.read(|catalog| {
             let node = catalog.node(node)?;
@@ -89,23 +84,23 @@ impl Peers {
         });
         match removed {
             None => Ok(node),
-            Some((name, at)) => Err(format!(
+            Some((name, at)) => Err(Refusal::Removed(format!(
                 "node {node} ({name}) {REMOVED} at {at}; move its data folder aside and join again as a new node, with a new join token"
-            )),
+            ))),
         }
     }
 }
 
-fn close_if_refused(connection: &Connection, judged: Result<NodeId, String>) -> Option<NodeId> {
+fn close_if_refused(connection: &Connection, judged: Result<NodeId, Refusal>) -> Option<NodeId> {
     judged
         .inspect_err(|why| {
             let remote = connection.remote_address();
-            if why.as_str() == REMOVED_FROM_POOL {
+            if *why == Refusal::RemovedFromPool {
                 debug!(%remote, "closed the connection of a removed pool worker");
             } else {
                 warn!(%remote, "rejected a peer: {why}");
             }
-            connection.close(CLOSE_PEER_REFUSED, why.as_bytes());
+            connection.close(CLOSE_PEER_REFUSED, why.to_string().as_bytes());
         })
         .ok()
 }

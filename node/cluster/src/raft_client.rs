@@ -11,6 +11,7 @@ use futures::future::{BoxFuture, Either, select};
 use protocol::cluster::alpn::{SERVER_NAME, peer_name};
 use protocol::cluster::raft::{Answer, MESSAGE_MAX, Request};
 use protocol::id::{ClusterId, NodeId};
+use protocol::legacy::refusal::Refusal;
 use quinn::Connection;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -20,7 +21,7 @@ use transport::pool::refusal;
 use transport::{DialError, Pool, stream};
 
 /// The reason why the cluster rejected this node, or `None` if it does not.
-pub type RefusalReason = watch::Receiver<Option<String>>;
+pub type RefusalReason = watch::Receiver<Option<Refusal>>;
 
 /// Wildcard id that matches any node of the cluster at the given address.
 pub const ANY: NodeId = NodeId(0);
@@ -33,7 +34,7 @@ const REJECTED_WITHIN: Duration = Duration::from_millis(500);
 pub struct Client {
     pool: Pool,
     cluster: ClusterId,
-    trouble: Arc<watch::Sender<Option<String>>>,
+    trouble: Arc<watch::Sender<Option<Refusal>>>,
     /// The peers' addresses in the configuration file.
     configured: Arc<Mutex<BTreeMap<NodeId, String>>>,
 }
@@ -139,7 +140,7 @@ impl Client {
                 let news = known.as_ref() != Some(why);
                 if news {
                     // A pool worker recovers from this by joining again.
-                    if why != super::REMOVED_FROM_POOL {
+                    if *why != Refusal::RemovedFromPool {
                         error!("the cluster rejected this node: {why}");
                     }
                     *known = Some(why.clone());

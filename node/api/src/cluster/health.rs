@@ -15,6 +15,7 @@ use node_telemetry::metrics;
 use protocol::format_level::FormatLevel;
 use protocol::gpu::GpuState;
 use protocol::id::NodeId;
+use protocol::legacy::readiness::REJECTED;
 use protocol::time::Span;
 use serde::Serialize;
 
@@ -90,7 +91,7 @@ fn reasons(api: &Api) -> Vec<String> {
 fn reasons_unless(api: &Api, is_ready_offline: bool) -> Vec<String> {
     let mut reasons = Vec::new();
     let exclusion = api.catalog.exclusion().map(|why| why.to_string());
-    let rejection = exclusion.or_else(|| api.trouble.borrow().clone());
+    let rejection = exclusion.or_else(|| api.trouble.borrow().as_ref().map(ToString::to_string));
     // Don't report a missing leader if the cluster rejects this node. A removed node sees no leader
     // either, but its operator must not be advised to recover the cluster.
     if api.catalog.is_disk_full() {
@@ -118,8 +119,7 @@ fn reasons_unless(api: &Api, is_ready_offline: bool) -> Vec<String> {
         ));
     }
     if let Some(why) = rejection {
-        // The CLI recognises this reason by its beginning.
-        reasons.push(format!("The cluster has rejected this node: {why}."));
+        reasons.push(format!("{REJECTED} {why}."));
     }
     if let Some(why) = &*api.unannounced.borrow() {
         reasons.push(format!(

@@ -32,6 +32,9 @@ pub enum Error {
     Unreachable(String),
     #[error("the identity provider rejected the sign-in: {0}")]
     Refused(String),
+    /// The provider doesn't accept the client's ID or secret.
+    #[error("the identity provider rejected the sign-in: {0}")]
+    InvalidClient(String),
     #[error("the identity provider sent an invalid token: {0}")]
     Token(#[from] Refusal),
 }
@@ -254,9 +257,7 @@ impl Provider {
         let exchanged = self
             .exchange(&description, &flow, "none", redirect_uri)
             .await;
-        if let Err(Error::Refused(why)) = exchanged
-            && (why.contains("invalid_client") || why.starts_with("401"))
-        {
+        if matches!(exchanged, Err(Error::InvalidClient(_))) {
             let problem = format!("the identity provider rejected the secret for client {id:?}");
             return Err(wrong("client_secret_file", problem));
         }
@@ -380,7 +381,11 @@ async fn answer<T: serde::de::DeserializeOwned>(
         let why = [&told["error"], &told["error_description"]];
         let why: Vec<&str> = why.into_iter().filter_map(Value::as_str).collect();
         let why: String = why.join(": ").chars().take(200).collect();
-        return Err(Error::Refused(format!("{status} {why}").trim().to_owned()));
+        let text = format!("{status} {why}").trim().to_owned();
+        if status.as_u16() == 401 || why.contains("invalid_client") {
+            return Err(Error::InvalidClient(text));
+        }
+        return Err(Error::Refused(text));
     }
     serde_json::from_slice(&body)
         .map_err(|error| Error::Unreachable(format!("its response is invalid: {error}")))

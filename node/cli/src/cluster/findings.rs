@@ -8,6 +8,7 @@ use protocol::http::cluster::pool::Pool;
 use protocol::http::cluster::site::Connection;
 use protocol::http::library::original::SafetySummary;
 use protocol::http::library::trash::TrashedVideo;
+use protocol::legacy::readiness::Problem;
 use protocol::time::Timestamp;
 use serde::de::DeserializeOwned;
 
@@ -61,7 +62,7 @@ impl Finding {
 /// Whether a reason in `/readyz` says that the node is no longer a member. Its view of the other
 /// nodes is then outdated.
 pub fn is_rejection(reason: &str) -> bool {
-    reason.starts_with("The cluster has rejected this node:")
+    Problem::of(reason) == Problem::Rejected
 }
 
 /// The node's explanation, if it is no longer a member.

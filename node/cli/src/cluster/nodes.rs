@@ -9,11 +9,12 @@ use protocol::http::cluster::node::{Gpu, Node, NodeRemoval};
 use protocol::http::cluster::pool::Pool;
 use protocol::http::cluster::{ClusterLevel, Drain};
 use protocol::http::library::original::OriginalFile;
+use protocol::legacy::readiness::Problem;
 use protocol::time::Timestamp;
 use reqwest::Method;
 
+use super::pools;
 use super::status::Readiness;
-use super::{findings, pools};
 use crate::client::Client;
 use crate::library::originals;
 use crate::{Error, Kind, Shared, examples, prompt, table};
@@ -368,9 +369,8 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
 /// Why a node sees no leader, given the `reasons` from its `/readyz`.
 fn why_read_only(reasons: &[String]) -> &str {
     const NO_LEADER: &str = "This node sees no leader, so it is read-only. That is normal for a few seconds after it starts, and during an election. If it lasts, check that a majority of the voters are running and can reach each other; the node's /readyz has more advice.";
-    let known = reasons.iter().find(|reason| {
-        reason.contains("data disk of this node is full") || findings::is_rejection(reason)
-    });
+    let is_known = |it: &&String| matches!(Problem::of(it), Problem::DiskFull | Problem::Rejected);
+    let known = reasons.iter().find(is_known);
     known.map_or(NO_LEADER, String::as_str)
 }
 

@@ -6,6 +6,7 @@ use std::time::Duration;
 use catalog::cluster::node::Role;
 use coordinator::raft::{Exclusion, Handle, Peer};
 use futures::future::join_all;
+use protocol::legacy::refusal::Refusal;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
@@ -50,7 +51,7 @@ impl Service {
     async fn check(&self) -> std::io::Result<()> {
         let refusal = self.refusal.borrow().clone();
         let known = self.catalog.exclusion();
-        if refusal.is_some_and(|why| why.contains(crate::peer::REMOVED)) {
+        if matches!(refusal, Some(Refusal::Removed(_))) {
             self.catalog.set_exclusion(Some(Exclusion::Removed));
             if !self.marker.exists() {
                 std::fs::File::create(&self.marker)?;

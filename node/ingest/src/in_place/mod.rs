@@ -51,7 +51,6 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
-pub use warnings::HAS_ARCHIVED;
 use work_sharing::Sharding;
 
 /// Maximum number of files in one folder.

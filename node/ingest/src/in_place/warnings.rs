@@ -1,9 +1,8 @@
 //! Collects the warnings about one storage, for `/readyz` and the log.
 
-use super::{Service, remount};
+use protocol::legacy::readiness::HAS_ARCHIVED;
 
-/// Identifies the warning about archived objects.
-pub const HAS_ARCHIVED: &str = "has archived objects";
+use super::{Service, remount};
 
 impl Service {
     pub(super) fn warnings(&self) -> Vec<String> {

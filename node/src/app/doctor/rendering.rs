@@ -10,6 +10,7 @@ use node_render::process::{End, Launcher, TimeLimits};
 use node_render::sandbox::Confinement;
 use protocol::gpu::Gpu;
 use protocol::http::cluster::node as body;
+use protocol::legacy::readiness::Problem;
 use protocol::worker::{Encoder, Request, Task};
 use tempfile::TempDir;
 use tokio_util::sync::CancellationToken;
@@ -111,8 +112,8 @@ pub(super) fn describe(config: &Config, gpu: &Gpu) -> body::Gpu {
 fn check_gpu(described: &body::Gpu, node_warnings: &[String]) -> CheckResult {
     let name = format!("{} ({})", described.id, described.name);
     let is_usable = described.state == "available";
-    let disabled = format!("GPU {name} is disabled");
-    if is_usable && node_warnings.iter().any(|text| text.starts_with(&disabled)) {
+    let disabled = Problem::GpuDisabled(&name);
+    if is_usable && node_warnings.iter().any(|it| Problem::of(it) == disabled) {
         warning(
             format!("{name} passed this short test, but the running node has disabled it"),
             "run `reelmesh doctor --gpu` for a longer test",

@@ -16,6 +16,7 @@ use node_render::{Preflight, handover};
 use node_storage::bandwidth::Link;
 use node_storage::blob;
 use protocol::cluster::alpn::{self, Protocol};
+use protocol::legacy::refusal::Refusal;
 use tokio::sync::watch;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};
@@ -207,7 +208,7 @@ fn is_member(catalog: &raft::Handle) -> bool {
 /// Returns once the cluster has removed this worker. Other refusals are temporary.
 async fn removal(catalog: &raft::Handle, refusal: node_cluster::RefusalReason) {
     let (me, began) = (catalog.node(), Instant::now());
-    while refusal.borrow().as_deref() != Some(node_cluster::REMOVED_FROM_POOL)
+    while *refusal.borrow() != Some(Refusal::RemovedFromPool)
         && !catalog.read(|catalog| catalog.was_removed_from_pool(me))
         && (is_member(catalog) || began.elapsed() < FIRST_CONTACT_WITHIN)
     {
@@ -260,7 +261,7 @@ async fn leave(catalog: &raft::Handle, mut refusal: node_cluster::RefusalReason)
         tokio::select! {
             reply = catalog.propose(Caller::Node, command) => reply.is_ok(),
             // The cluster may close the connection before it confirms the removal.
-            Ok(_) = refusal.wait_for(|why| why.as_deref() == Some(node_cluster::REMOVED_FROM_POOL)) => true,
+            Ok(_) = refusal.wait_for(|why| *why == Some(Refusal::RemovedFromPool)) => true,
         }
     };
     if !timeout(LEAVE_WITHIN, removed).await.unwrap_or(false) {

@@ -4,6 +4,7 @@ use catalog::command::{AssignJob, FailJob};
 use catalog::render::job::{Job, Phase};
 use node_storage::origin::fake_store::{Behaviour, FakeStore};
 use protocol::failure::{Failure, FailureClass};
+use protocol::legacy::readiness::HAS_ARCHIVED;
 use testkit::world::at_ms;
 
 use super::identity::mp4;
