@@ -1,7 +1,10 @@
 //! Pure: frame rates, frame sizes, frame ranges, and the ladder of renditions.
 
 mod audio_fit;
+pub mod binary;
+pub mod ebml;
 pub mod isobmff;
+pub mod klv;
 pub mod lead_in;
 pub mod manifest;
 pub mod poster;

@@ -401,13 +401,13 @@ fn proxy(folder: &Path, manifest: &Manifest, task: &ProxyTask) -> Result<(), Err
 /// Checks that the file consists of exactly the boxes `ftyp`, `moov` and `mdat`.
 fn outline(folder: &Path, found: &Object) -> Result<(), Error> {
     let path = folder.join(&found.name);
-    let file = File::open(&path).map_err(|source| io_error(&path, source))?;
+    let failed = |source| io_error(&path, source);
+    let mut file = File::open(&path).map_err(failed)?;
     let mut kinds = Vec::new();
     let mut at = 0;
     // A valid file has three boxes; the limit only bounds the loop.
     while at < found.size_bytes && kinds.len() < 8 {
-        let bytes = read_head(&file, &path, at, found.size_bytes - at)?;
-        let Some(header) = Header::raw(&bytes) else {
+        let Some(header) = Header::read(&mut file, at, found.size_bytes).map_err(failed)? else {
             break;
         };
         kinds.push(String::from_utf8_lossy(&header.kind).into_owned());
@@ -453,13 +453,6 @@ fn read_bounded(path: &Path, max: u64) -> Result<Vec<u8>, Error> {
         return Err(Error::mismatch(what, format!("at most {max}"), "larger"));
     }
     Ok(bytes)
-}
-
-/// Reads enough bytes at `offset` to hold the largest box header. `available` is the number of
-/// bytes from there to the end of the file.
-fn read_head(file: &File, path: &Path, offset: u64, available: u64) -> Result<Vec<u8>, Error> {
-    let count = usize::try_from(available).unwrap_or(Header::MAX);
-    read_at(file, path, offset, count.min(Header::MAX))
 }
 
 /// Reads `count` bytes of `file` at `offset`; the caller has checked the bounds.

@@ -10,7 +10,7 @@ use protocol::media::manifest::{KeyframeRange, Manifest, Segment, Track, TrackKi
 use protocol::media::{FrameRange, FrameRate, Rendition};
 use protocol::worker::{AudioTask, LadderTask};
 
-use super::{Error, io_error, read_at, read_bounded, read_head};
+use super::{Error, io_error, read_at, read_bounded};
 
 /// Maximum size of an init segment and of a `moof` box.
 const HEADER_MAX: u64 = 16 << 20;
@@ -366,7 +366,8 @@ fn read_segment(
 ) -> Result<(u64, u64), Error> {
     let name = &segment.object.name;
     let path = folder.join(name);
-    let file = File::open(&path).map_err(|source| io_error(&path, source))?;
+    let failed = |source| io_error(&path, source);
+    let mut file = File::open(&path).map_err(failed)?;
     let damaged = |source| Error::Boxes {
         name: name.clone(),
         source,
@@ -377,10 +378,9 @@ fn read_segment(
     let mut open: Option<(u64, Fragment)> = None;
     let mut position = 0;
     while position < size {
-        let left = size - position;
-        let bytes = read_head(&file, &path, position, left)?;
-        let head =
-            Header::parse(&bytes, left).ok_or_else(|| damaged(fragment::Error::Truncated))?;
+        let head = Header::read(&mut file, position, size).map_err(failed)?;
+        let head = head.and_then(|head| head.within(size - position));
+        let head = head.ok_or_else(|| damaged(fragment::Error::Truncated))?;
         match &head.kind {
             b"moof" => {
                 if open.is_some() {

@@ -6,22 +6,19 @@
 
 use std::io::{self, BufReader, Read, Seek};
 
+use protocol::media::binary::big_endian;
+use protocol::media::ebml::{
+    self, BLOCK_GROUP, CLUSTER, EBML, INFO, SEGMENT, SIMPLE_BLOCK, TIMESTAMP, TIMESTAMP_SCALE,
+    TRACKS, Vint,
+};
+
 use super::mp4::random_access::FrameIndex;
 use super::mp4::samples::{MAX_FRAMES, Sample};
 
-const EBML: u32 = 0x1a45_dfa3;
-const SEGMENT: u32 = 0x1853_8067;
-const INFO: u32 = 0x1549_a966;
-const TIMESTAMP_SCALE: u32 = 0x2a_d7b1;
-const TRACKS: u32 = 0x1654_ae6b;
 const TRACK: u32 = 0xae;
 const TRACK_NUMBER: u32 = 0xd7;
 const TRACK_TYPE: u32 = 0x83;
 const ENCODINGS: u32 = 0x6d80;
-const CLUSTER: u32 = 0x1f43_b675;
-const TIMESTAMP: u32 = 0xe7;
-const SIMPLE_BLOCK: u32 = 0xa3;
-const BLOCK_GROUP: u32 = 0xa0;
 const BLOCK: u32 = 0xa1;
 const REFERENCE: u32 = 0xfb;
 
@@ -171,35 +168,16 @@ const HEAD_MAX_BYTES: u64 = 8 + 3;
 
 /// Parses a block header into track number, time within the cluster, flags and header size.
 fn block(bytes: &[u8]) -> Option<(u64, i16, u8, u64)> {
-    let (track, length) = variable(bytes)?;
-    let [high, low, flags] = *bytes.get(length..)?.first_chunk()?;
+    let (track, rest) = Vint::parse(bytes).ok()?;
+    let (&[high, low, flags], frame) = rest.split_first_chunk::<3>()?;
     let time = i16::from_be_bytes([high, low]);
-    Some((track?, time, flags, length as u64 + 3))
+    let head_bytes = (bytes.len() - frame.len()) as u64;
+    Some((track.known()?, time, flags, head_bytes))
 }
 
 /// An unsigned integer of up to eight bytes.
 pub(super) fn number(bytes: &[u8]) -> Option<u64> {
-    let fold = |sum, byte: &u8| sum << 8 | u64::from(*byte);
-    (bytes.len() <= 8).then(|| bytes.iter().fold(0, fold))
-}
-
-/// Reads a variable-size integer (RFC 8794, 4) and its length. The value is `None` if all its bits
-/// are set, which means an unknown size.
-pub(super) fn variable(bytes: &[u8]) -> Option<(Option<u64>, usize)> {
-    let first = *bytes.first()?;
-    let zeros = first.leading_zeros();
-    let length = zeros as usize + 1;
-    let bytes = bytes.get(..length).filter(|_| length <= 8)?;
-    let mask = u64::MAX >> (64 - 7 * (zeros + 1));
-    let value = number(bytes)? & mask;
-    Some((Some(value).filter(|value| *value != mask), length))
-}
-
-/// Reads the element id at the start of `bytes`, and its length.
-fn identifier(bytes: &[u8]) -> Option<(u32, usize)> {
-    let length = bytes.first()?.leading_zeros() as usize + 1;
-    let id = number(bytes.get(..length).filter(|_| length <= 4)?)?;
-    Some((u32::try_from(id).ok()?, length))
+    (bytes.len() <= 8).then(|| big_endian(bytes))
 }
 
 /// Iterates over the children of an element in memory, stopping at the first truncated one.
@@ -209,12 +187,8 @@ impl<'a> Iterator for Children<'a> {
     type Item = (u32, &'a [u8]);
 
     fn next(&mut self) -> Option<Self::Item> {
-        let (id, length) = identifier(self.0)?;
-        let rest = self.0.get(length..)?;
-        let (size, length) = variable(rest)?;
-        let (content, rest) = rest
-            .get(length..)?
-            .split_at_checked(usize::try_from(size?).ok()?)?;
+        let (id, size, rest) = ebml::header(self.0).ok()?;
+        let (content, rest) = rest.split_at_checked(usize::try_from(size.known()?).ok()?)?;
         self.0 = rest;
         Some((id, content))
     }
@@ -241,14 +215,11 @@ impl<F: Read + Seek> Elements<F> {
     fn next(&mut self) -> io::Result<Option<Element>> {
         let begin = self.at;
         let bytes = self.bytes((self.size_bytes - begin).min(4 + 8))?;
-        let header = || {
-            let (id, length) = identifier(&bytes)?;
-            let (size, more) = variable(bytes.get(length..)?)?;
-            let start = begin + (length + more) as u64;
-            let end = size.map(|size| start.saturating_add(size));
-            Some(Element { id, start, end })
-        };
-        let found = header();
+        let found = ebml::header(&bytes).ok().map(|(id, size, rest)| {
+            let start = begin + (bytes.len() - rest.len()) as u64;
+            let end = size.known().map(|size| start.saturating_add(size));
+            Element { id, start, end }
+        });
         if begin == 0 && found.is_none_or(|found| found.id != EBML) {
             return Ok(None);
         }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use protocol::media::isobmff::Reader;
+use protocol::media::klv;
 
 use super::mxf_op_atom::VIDEO;
 
@@ -44,6 +45,8 @@ pub(super) const PARTITION: [u8; 13] = [
     0x06, 0x0e, 0x2b, 0x34, 0x02, 0x05, 0x01, 0x01, 0x0d, 0x01, 0x02, 0x01, 0x01,
 ];
 pub(super) const METADATA: [u8; 7] = [0x06, 0x0e, 0x2b, 0x34, 0x02, 0x53, 0x01];
+/// The key's byte after [`PARTITION`] in the random index pack, which lists the partitions.
+pub(super) const RANDOM_INDEX: u8 = 0x11;
 /// Maximum number of metadata sets to read.
 const SETS_MAX: usize = 100_000;
 
@@ -94,13 +97,9 @@ impl<'a> Set<'a> {
 
 /// Parses the metadata in the first bytes of a file; `None` if it is not an MXF file.
 pub fn facts(head: &[u8]) -> Option<HeaderMetadata> {
-    let start = head
-        .windows(PARTITION.len())
-        .position(|window| window == PARTITION)?;
-    let mut rest = &head[start..];
     let mut facts = HeaderMetadata::default();
     let mut sets: BTreeMap<Uid, Set<'_>> = BTreeMap::new();
-    while let Some((key, value, after)) = packet(rest) {
+    for (key, value) in header_packets(head)? {
         if key.starts_with(&PARTITION) {
             // The operational pattern is the second-to-last field.
             let pattern = value.get(64..80).unwrap_or_default();
@@ -111,7 +110,6 @@ pub fn facts(head: &[u8]) -> Option<HeaderMetadata> {
                 sets.insert(uid, set);
             }
         }
-        rest = after;
     }
     let packages = |kind| sets.values().filter(move |set| set.kind == kind);
     let material = packages(MATERIAL_PACKAGE).next();
@@ -134,8 +132,7 @@ pub fn facts(head: &[u8]) -> Option<HeaderMetadata> {
 /// The properties with a `wanted` tag in the header metadata at the start of `head`, sorted.
 pub(super) fn properties(head: &[u8], wanted: impl Fn(u16) -> bool) -> Vec<(u16, Vec<u8>)> {
     let mut found = Vec::new();
-    let mut rest = head;
-    while let Some((key, value, after)) = packet(rest) {
+    for (key, value) in klv::packets(head) {
         // Later partitions can repeat the metadata.
         if key.starts_with(&PARTITION) && matches!(key[13], 3 | 4) {
             break;
@@ -145,7 +142,6 @@ pub(super) fn properties(head: &[u8], wanted: impl Fn(u16) -> bool) -> Vec<(u16,
             let all = all.filter(|(tag, _)| wanted(*tag));
             found.extend(all.map(|(tag, value)| (tag, value.to_vec())));
         }
-        rest = after;
     }
     found.sort_unstable();
     found
@@ -191,26 +187,17 @@ fn essence(material: &Set<'_>, sets: &BTreeMap<Uid, Set<'_>>) -> Option<Essence>
     })
 }
 
-/// Splits a KLV packet into key, value and the remaining bytes.
-pub(super) fn packet(bytes: &[u8]) -> Option<(&[u8; 16], &[u8], &[u8])> {
-    let (key, rest) = bytes.split_first_chunk::<16>()?;
-    let (length, rest) = length(rest)?;
-    let (value, rest) = rest.split_at_checked(usize::try_from(length).ok()?)?;
-    Some((key, value, rest))
+/// The packets in `head`, after any run-in; `None` if it has no partition pack.
+pub(super) fn header_packets(head: &[u8]) -> Option<impl Iterator<Item = (&[u8; 16], &[u8])>> {
+    let mut windows = head.windows(PARTITION.len());
+    let start = windows.position(|window| window == PARTITION)?;
+    Some(klv::packets(&head[start..]))
 }
 
-/// Reads a BER-encoded length, and returns it with the remaining bytes.
-pub(super) fn length(bytes: &[u8]) -> Option<(u64, &[u8])> {
-    let (&first, rest) = bytes.split_first()?;
-    if first < 0x80 {
-        return Some((u64::from(first), rest));
-    }
-    let (digits, rest) = rest.split_at_checked(usize::from(first & 0x7f))?;
-    let length = || {
-        let digits = digits.iter();
-        digits.fold(0, |sum, byte| sum << 8 | u64::from(*byte))
-    };
-    (digits.len() <= 8).then(|| (length(), rest))
+/// Whether `key` is that of a partition pack. The primer pack and the random index pack have the
+/// same prefix.
+pub(super) fn is_partition(key: &[u8; 16]) -> bool {
+    key.starts_with(&PARTITION) && matches!(key[13], 2..=4)
 }
 
 /// The components of all tracks of a package.

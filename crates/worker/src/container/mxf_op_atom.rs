@@ -6,12 +6,13 @@
 use std::io::{self, Read, Seek};
 use std::ops::Range;
 
-use protocol::media::FrameRate;
+use protocol::media::binary::big_endian;
 use protocol::media::isobmff::Reader;
+use protocol::media::{FrameRate, klv};
 
 use super::mp4::random_access::FrameIndex;
 use super::mp4::samples::{MAX_FRAMES, Sample};
-use super::mxf::{PARTITION, Set, length};
+use super::mxf::{PARTITION, RANDOM_INDEX, Set, is_partition};
 use super::seek::bytes;
 use super::timing::Timing;
 
@@ -75,9 +76,7 @@ impl Atom {
                 break;
             };
             let length = value.end - value.start;
-            // Check the partition kind too, because the keys of the primer pack and the random
-            // index pack have the same prefix.
-            if key.starts_with(&PARTITION) && matches!(key[13], 2..=4) {
+            if is_partition(&key) {
                 // The operational pattern is the second-to-last field.
                 let pattern = bytes(file, value.start + 64..value.end.min(value.start + 80))?;
                 if pattern.get(12) != Some(&0x10) {
@@ -123,15 +122,32 @@ pub(super) fn packet(
     size_bytes: u64,
 ) -> io::Result<Option<([u8; 16], Range<u64>)>> {
     let head = bytes(file, at..size_bytes.min(at.saturating_add(16 + 9)))?;
-    let Some((key, rest)) = head.split_first_chunk::<16>() else {
-        return Ok(None);
-    };
-    let Some((length, behind)) = length(rest) else {
+    let Ok((key, length, behind)) = klv::header(&head) else {
         return Ok(None);
     };
     let start = at + (head.len() - behind.len()) as u64;
     let end = start.saturating_add(length).min(size_bytes);
     Ok(Some((*key, start..end)))
+}
+
+/// Reads the offsets of the partitions from the random index pack; `None` if it is missing or larger
+/// than `max_bytes`.
+pub(super) fn partition_offsets(
+    file: &mut (impl Read + Seek),
+    size_bytes: u64,
+    max_bytes: u64,
+) -> io::Result<Option<Vec<u64>>> {
+    // The pack is the last one in the file, and ends with its own size.
+    let length = big_endian(&bytes(file, size_bytes.saturating_sub(4)..size_bytes)?);
+    let found = packet(file, size_bytes.saturating_sub(length), size_bytes)?;
+    let found = found.filter(|(key, _)| key.starts_with(&PARTITION) && key[13] == RANDOM_INDEX);
+    let Some((_, value)) = found.filter(|_| length <= max_bytes) else {
+        return Ok(None);
+    };
+    let list = bytes(file, value)?;
+    // Each entry has a stream id and an offset.
+    let entries = list.as_chunks::<12>().0.iter().take(PACKETS_MAX);
+    Ok(Some(entries.map(|entry| big_endian(&entry[4..])).collect()))
 }
 
 impl Segment {

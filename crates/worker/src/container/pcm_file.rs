@@ -3,8 +3,12 @@
 //! Files above 4 GiB have their sizes in a `ds64` chunk (EBU Tech 3306), which `wavparse` in
 //! GStreamer 1.22 does not read.
 
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io::{self, Read, Seek};
 use std::ops::Range;
+
+use protocol::media::binary::read_array_before;
+
+use super::seek;
 
 /// The parsed header of a WAV or AIFF file.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -254,14 +258,8 @@ fn chunk(
     at: u64,
     size_bytes: u64,
 ) -> io::Result<Option<([u8; 4], [u8; 4])>> {
-    if at.saturating_add(8) > size_bytes {
-        return Ok(None);
-    }
-    let mut header = [0; 8];
-    file.seek(SeekFrom::Start(at))?;
-    file.read_exact(&mut header)?;
-    let [a, b, c, d, size @ ..] = header;
-    Ok(Some(([a, b, c, d], size)))
+    let header = read_array_before::<8>(file, at, size_bytes)?;
+    Ok(header.map(|[a, b, c, d, size @ ..]| ([a, b, c, d], size)))
 }
 
 /// Reads the part of `range` that is inside the file. The result is empty if that exceeds the size
@@ -272,14 +270,10 @@ fn content(
     size_bytes: u64,
 ) -> io::Result<Vec<u8>> {
     let end = range.end.min(size_bytes);
-    let length = end.saturating_sub(range.start);
-    if length > CHUNK_MAX_BYTES {
+    if end.saturating_sub(range.start) > CHUNK_MAX_BYTES {
         return Ok(Vec::new());
     }
-    let mut bytes = Vec::new();
-    file.seek(SeekFrom::Start(range.start))?;
-    file.take(length).read_to_end(&mut bytes)?;
-    Ok(bytes)
+    seek::bytes(file, range.start..end)
 }
 
 /// Parses an AIFF or AIFF-C file, whose header fields are big-endian.

@@ -6,6 +6,7 @@ use std::io::{Read, Seek, SeekFrom};
 
 use protocol::failure::Failure;
 use protocol::media::FrameRate;
+use protocol::media::binary::read_array;
 use protocol::media::probe::{Colour, Recording, SourceTimecode, Web};
 use protocol::media::timecode::{Counting, Timecode};
 
@@ -350,10 +351,7 @@ fn camera_timecode(
     if u64::from(sample.size) < RTMD_TIMECODE + 5 {
         return None;
     }
-    let mut bytes = [0; 5];
-    file.seek(SeekFrom::Start(sample.offset + RTMD_TIMECODE))
-        .ok()?;
-    file.read_exact(&mut bytes).ok()?;
+    let bytes: [u8; 5] = read_array(file, sample.offset + RTMD_TIMECODE).ok()?;
     let [hour, minute, second, drop_frame, frame] = bytes;
     // NTSC cameras use drop-frame timecode, although many leave the flag at 0.
     let is_ntsc = rate.den() == 1001 && Counting::can_drop(rate);
@@ -476,14 +474,12 @@ fn timecode(
     file: &mut Original,
 ) -> Option<SourceTimecode> {
     let entry = track.timecode?;
-    let mut sample = [0; 4];
     let offset = track.samples.first_offset()?;
     // If the sample has not been uploaded yet, a later probe finds the timecode.
     if !file.has(offset..offset.saturating_add(4)) {
         return None;
     }
-    file.seek(SeekFrom::Start(offset)).ok()?;
-    file.read_exact(&mut sample).ok()?;
+    let sample = read_array(file, offset).ok()?;
     // An edit may skip the start of the timecode track.
     let edit = track.edits.iter().find_map(|edit| edit.media_time);
     let later = edit.unwrap_or(0) / u64::from(entry.frame_duration);

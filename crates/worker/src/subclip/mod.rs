@@ -15,6 +15,7 @@ use std::io::{Read, Seek, SeekFrom};
 
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::Gpu;
+use protocol::media::binary::read_array;
 use protocol::media::manifest::{Manifest, Object};
 use protocol::media::timecode::Timecode;
 use protocol::subclip::{Clock, Mode};
@@ -251,10 +252,7 @@ fn verify(
         let track = movie.timecode_of(video);
         let entry = track.and_then(|track| Some((track.timecode?, track.samples.first_offset()?)));
         let (entry, offset) = entry.ok_or_else(|| mismatch("it has no timecode"))?;
-        let mut sample = [0; 4];
-        file.seek(SeekFrom::Start(offset))
-            .and_then(|_| file.read_exact(&mut sample))
-            .map_err(|error| mismatch(&error.to_string()))?;
+        let sample = read_array(&mut file, offset).map_err(|error| mismatch(&error.to_string()))?;
         let frame = u32::from_be_bytes(sample);
         if frame != start.frame() || entry.drop_frame != start.counting().is_drop_frame() {
             return Err(mismatch(&format!("its timecode is not {start}")));

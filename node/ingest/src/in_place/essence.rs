@@ -2,7 +2,8 @@
 //!
 //! The hash covers the media data, and the structures that decide which frames are shown and when.
 //! The parser walks the element headers of MP4, WAV, AIFF, MXF and Matroska as the bytes arrive. It
-//! keeps only one header in memory and never seeks.
+//! keeps only one header in memory and never seeks. The hash is stored, so it must never change,
+//! even for a damaged file.
 
 #![deny(
     clippy::disallowed_methods,
@@ -14,6 +15,8 @@ use std::collections::VecDeque;
 use std::ops::Range;
 
 use protocol::id::BlobHash;
+use protocol::media::binary::HeaderError::{self, Invalid, Truncated};
+use protocol::media::{ebml, isobmff, klv};
 
 /// Size of the matrix, width and height at the end of a `tkhd` box.
 const GEOMETRY_BYTES: u64 = 44;
@@ -160,16 +163,16 @@ impl EssenceHasher {
             Some(Container::Mp4) => mp4_box(header, left),
             Some(Container::Wave) => chunk(header, left, u32::from_le_bytes),
             Some(Container::Aiff) => chunk(header, left, u32::from_be_bytes),
-            Some(Container::Mxf) => klv(header),
+            Some(Container::Mxf) => klv_packet(header),
             Some(Container::Matroska) | None => ebml_element(header),
         };
         match parsed {
-            Ok(None) => {}
-            Ok(Some(payload)) if payload.skip + payload.length <= left => {
+            Err(Truncated) => {}
+            Ok(payload) if payload.skip + payload.length <= left => {
                 self.payload = payload;
                 self.header.clear();
             }
-            Ok(Some(_)) | Err(Invalid) => self.has_failed = true,
+            Ok(_) | Err(Invalid) => self.has_failed = true,
         }
     }
 
@@ -179,8 +182,8 @@ impl EssenceHasher {
         let container = match (&first[..4], &first[4..8], &first[8..]) {
             (b"RIFF" | b"RF64" | b"BW64", _, b"WAVE") => Container::Wave,
             (b"FORM", _, b"AIFF" | b"AIFC") => Container::Aiff,
-            ([0x06, 0x0e, 0x2b, 0x34], ..) => Container::Mxf,
-            ([0x1a, 0x45, 0xdf, 0xa3], ..) => Container::Matroska,
+            (label, ..) if label == klv::LABEL => Container::Mxf,
+            (id, ..) if id == ebml::EBML.to_be_bytes() => Container::Matroska,
             (_, b"ftyp" | b"moov" | b"mdat" | b"wide" | b"free" | b"skip", _) => Container::Mp4,
             _ => {
                 self.has_failed = true;
@@ -209,29 +212,16 @@ impl EssenceHasher {
     }
 }
 
-#[derive(Debug)]
-struct Invalid;
-
-/// The payload that a header announces; `None` if the header is still incomplete.
-type Parsed = Result<Option<Payload>, Invalid>;
-
-fn big_endian(bytes: &[u8]) -> u64 {
-    let bytes = bytes.iter();
-    bytes.fold(0, |value, byte| value << 8 | u64::from(*byte))
-}
+/// The payload that a header announces.
+type Parsed = Result<Payload, HeaderError>;
 
 fn mp4_box(header: &[u8], left: u64) -> Parsed {
-    if header.len() < 8 {
-        return Ok(None);
-    }
-    let length = match big_endian(&header[..4]) {
-        0 => Some(left),
-        1 if header.len() < 16 => return Ok(None),
-        1 => big_endian(&header[8..]).checked_sub(16),
-        size => size.checked_sub(8),
+    let header = isobmff::Header::raw(header).ok_or(Truncated)?;
+    let length = match (header.head_bytes, header.size_bytes) {
+        (8, 0) => left,
+        (head_bytes, size_bytes) => size_bytes.checked_sub(head_bytes).ok_or(Invalid)?,
     };
-    let length = length.ok_or(Invalid)?;
-    Ok(Some(match &header[4..8] {
+    Ok(match &header.kind {
         b"moov" | b"trak" | b"edts" | b"mdia" | b"minf" | b"stbl" | b"moof" | b"traf" => {
             Payload::CHILDREN
         }
@@ -254,17 +244,13 @@ fn mp4_box(header: &[u8], left: u64) -> Parsed {
             }
         }
         _ => Payload::new(length, Role::Metadata),
-    }))
+    })
 }
 
 /// A chunk of a WAV or AIFF file.
 fn chunk(header: &[u8], left: u64, number: fn([u8; 4]) -> u32) -> Parsed {
-    let Some((id, size)) = header.split_first_chunk::<4>() else {
-        return Ok(None);
-    };
-    let Ok(size) = <[u8; 4]>::try_from(size).map(number) else {
-        return Ok(None);
-    };
+    let (id, size) = header.split_first_chunk::<4>().ok_or(Truncated)?;
+    let size = number(size.try_into().map_err(|_| Truncated)?);
     let role = match id {
         b"data" | b"SSND" => Role::Media,
         b"fmt " | b"COMM" => Role::Timing,
@@ -276,29 +262,19 @@ fn chunk(header: &[u8], left: u64, number: fn([u8; 4]) -> u32) -> Parsed {
         (u32::MAX, _) => return Err(Invalid),
         _ => u64::from(size),
     };
-    Ok(Some(Payload {
+    Ok(Payload {
         padding: length % 2,
         ..Payload::new(length, role)
-    }))
+    })
 }
 
 /// A key-length-value packet of an MXF file.
-fn klv(header: &[u8]) -> Parsed {
-    let Some((key, [first, rest @ ..])) = header.split_first_chunk::<16>() else {
-        return Ok(None);
-    };
-    let count = usize::from(first.saturating_sub(0x80));
-    if !key.starts_with(&[0x06, 0x0e, 0x2b, 0x34]) || count > 8 || *first == 0x80 {
+fn klv_packet(header: &[u8]) -> Parsed {
+    // 0x80 is an indefinite length, which MXF doesn't allow.
+    if header.len() > 16 && (!header.starts_with(&klv::LABEL) || header[16] == 0x80) {
         return Err(Invalid);
     }
-    if rest.len() < count {
-        return Ok(None);
-    }
-    let length = if count == 0 {
-        u64::from(*first)
-    } else {
-        big_endian(rest)
-    };
+    let (key, length, _) = klv::header(header)?;
     // Sets and packs hold the metadata, except for variable-length packs with encrypted essence.
     let is_set = key[4] == 0x02 && key[5] != 0x04;
     let is_fill = key[8..12] == [0x03, 0x01, 0x02, 0x10];
@@ -307,30 +283,17 @@ fn klv(header: &[u8]) -> Parsed {
     } else {
         Role::Media
     };
-    Ok(Some(Payload::new(length, role)))
+    Ok(Payload::new(length, role))
 }
 
 fn ebml_element(header: &[u8]) -> Parsed {
-    let width = |byte: &u8| byte.leading_zeros() as usize + 1;
-    let id_width = header.first().map_or(1, width);
-    let size_width = header.get(id_width).map_or(1, width);
-    if id_width > 4 || size_width > 8 {
-        return Err(Invalid);
-    }
-    if header.len() < id_width + size_width {
-        return Ok(None);
-    }
-    let (id, size) = header.split_at(id_width);
-    let length = big_endian(size) & ((1 << (7 * size_width)) - 1);
-    Ok(Some(match big_endian(id) {
-        // Segment, Info and Cluster.
-        0x1853_8067 | 0x1549_a966 | 0x1f43_b675 => Payload::CHILDREN,
-        // SimpleBlock and BlockGroup.
-        0xa3 | 0xa0 => Payload::new(length, Role::Media),
-        // Timestamp and TimestampScale.
-        0xe7 | 0x002a_d7b1 => Payload::new(length, Role::Timing),
-        _ => Payload::new(length, Role::Metadata),
-    }))
+    let (id, size, _) = ebml::header(header)?;
+    Ok(match id {
+        ebml::SEGMENT | ebml::INFO | ebml::CLUSTER => Payload::CHILDREN,
+        ebml::SIMPLE_BLOCK | ebml::BLOCK_GROUP => Payload::new(size.value, Role::Media),
+        ebml::TIMESTAMP | ebml::TIMESTAMP_SCALE => Payload::new(size.value, Role::Timing),
+        _ => Payload::new(size.value, Role::Metadata),
+    })
 }
 
 #[cfg(test)]
@@ -474,6 +437,23 @@ pub(super) mod tests {
                 assert!(one.is_none() || one != other, "{value} at {at}");
             }
         }
+    }
+
+    #[test]
+    fn a_truncated_last_header_is_ignored_but_an_invalid_one_is_not() {
+        let ends = |file: &[u8], truncated: &[u8], invalid: &[u8]| {
+            assert_eq!(hash(&[file, truncated]), hash(&[file]));
+            assert_eq!(essence(&[file, invalid].concat()), None);
+        };
+        let mp4 = atom("mdat", b"frames");
+        ends(&mp4, b"\0\0\0\x01free", b"\0\0\0\x07free");
+        let key = |length: &[u8]| [&klv::LABEL[..], &[1; 12], length].concat();
+        let mxf = key(b"\x06frames");
+        ends(&mxf, &key(b"\x88"), &key(b"\x89"));
+        ends(&mxf, &[1; 16], &key(b"\x80"));
+        let matroska = b"\x1a\x45\xdf\xa3\x80\xa3\x86frames";
+        ends(matroska, b"\x10", b"\x08");
+        ends(matroska, b"\xec\x01", b"\xec\0");
     }
 
     #[test]

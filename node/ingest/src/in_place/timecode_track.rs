@@ -3,8 +3,11 @@
 //! The start timecode is a sample among the media data, but editing it doesn't change the footage.
 //! The index that locates it can be at the end of the file, so it is read before the file is hashed.
 
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io::{self, Read, Seek};
 use std::ops::Range;
+
+use protocol::media::binary::read_array;
+use protocol::media::isobmff::Header;
 
 /// Maximum number of boxes that are inspected at each level.
 const BOXES_MAX: usize = 64;
@@ -49,7 +52,7 @@ fn has_timecode_samples(file: &mut (impl Read + Seek), tables: &[Atom]) -> io::R
     match tables.iter().find(|(kind, _)| kind == b"stsd") {
         // The format follows the version, the number of entries and the size of the first entry.
         Some((_, stsd)) if stsd.end - stsd.start >= 16 => {
-            Ok(&read(file, stsd.start + 12)? == b"tmcd")
+            Ok(&read_array(file, stsd.start + 12)? == b"tmcd")
         }
         _ => Ok(false),
     }
@@ -65,8 +68,8 @@ fn chunk_offsets(file: &mut (impl Read + Seek), tables: &[Atom]) -> io::Result<V
     let offsets = (0..count.min(CHUNKS_MAX)).map(|index| {
         let at = table.start + 8 + index * width;
         Ok(match width {
-            8 => u64::from_be_bytes(read(file, at)?),
-            _ => u32::from_be_bytes(read(file, at)?).into(),
+            8 => u64::from_be_bytes(read_array(file, at)?),
+            _ => u32::from_be_bytes(read_array(file, at)?).into(),
         })
     });
     offsets.collect()
@@ -91,26 +94,12 @@ fn find(
 /// The boxes in `parent`, up to the first invalid one.
 fn children(file: &mut (impl Read + Seek), parent: Range<u64>) -> io::Result<Vec<Atom>> {
     let (mut boxes, mut at) = (Vec::new(), parent.start);
-    while boxes.len() < BOXES_MAX && parent.end - at >= 8 {
-        let left = parent.end - at;
-        let [a, b, c, d, kind @ ..] = read::<8>(file, at)?;
-        let (size, header) = match u32::from_be_bytes([a, b, c, d]) {
-            0 => (left, 8),
-            1 if left >= 16 => (u64::from_be_bytes(read(file, at + 8)?), 16),
-            size => (size.into(), 8),
-        };
-        if size < header || size > left {
-            break;
-        }
-        boxes.push((kind, at + header..at + size));
-        at += size;
+    while boxes.len() < BOXES_MAX
+        && let Some(header) = Header::read(file, at, parent.end)?
+        && let Some(header) = header.within(parent.end - at)
+    {
+        boxes.push((header.kind, at + header.head_bytes..at + header.size_bytes));
+        at += header.size_bytes;
     }
     Ok(boxes)
-}
-
-fn read<const N: usize>(file: &mut (impl Read + Seek), offset: u64) -> io::Result<[u8; N]> {
-    let mut bytes = [0; N];
-    file.seek(SeekFrom::Start(offset))?;
-    file.read_exact(&mut bytes)?;
-    Ok(bytes)
 }

@@ -7,7 +7,11 @@
 pub mod fragment;
 mod locate_index;
 
+use std::io::{self, Read, Seek};
+
 pub use locate_index::{IndexLocation, find_index};
+
+use super::binary::read_array_before;
 
 /// Reads consecutive big-endian fields. Each method returns `None` if too few bytes remain.
 ///
@@ -94,20 +98,34 @@ impl Header {
     /// Maximum size of a header.
     pub const MAX: usize = 16;
 
-    /// Parses the header at the start of `bytes`. `available` is the number of bytes from there to
-    /// the end of the container, in which the whole box must fit.
+    /// Parses the header at the start of `bytes`, and checks it with [`Self::within`].
     pub fn parse(bytes: &[u8], available: u64) -> Option<Self> {
-        let header = Self::raw(bytes)?;
-        let size_bytes = match (header.head_bytes, header.size_bytes) {
+        Self::raw(bytes)?.within(available)
+    }
+
+    /// Resolves and checks the size of a raw header. `available` is the number of bytes from its
+    /// start to the end of the container, in which the whole box must fit.
+    pub fn within(self, available: u64) -> Option<Self> {
+        let size_bytes = match (self.head_bytes, self.size_bytes) {
             // Size 0 means that the box extends to the end of the container.
             (8, 0) => available,
             (_, size_bytes) => size_bytes,
         };
-        let fits = (header.head_bytes..=available).contains(&size_bytes);
-        fits.then_some(Self {
-            size_bytes,
-            ..header
-        })
+        let fits = (self.head_bytes..=available).contains(&size_bytes);
+        fits.then_some(Self { size_bytes, ..self })
+    }
+
+    /// Reads the [raw](Self::raw) header at offset `at`; `None` if it extends past the offset `end`.
+    pub fn read(file: &mut (impl Read + Seek), at: u64, end: u64) -> io::Result<Option<Self>> {
+        let Some(head) = read_array_before::<8>(file, at, end)? else {
+            return Ok(None);
+        };
+        if let Some(header) = Self::raw(&head) {
+            return Ok(Some(header));
+        }
+        // A 64-bit size follows.
+        let size = read_array_before::<8>(file, at + 8, end)?;
+        Ok(size.and_then(|size| Self::raw(&[head, size].concat())))
     }
 
     /// Parses the header at the start of `bytes` without checking its size. Size 0 means that the

@@ -1,12 +1,12 @@
 //! Reads the image metadata of the first video track in a Matroska or WebM file (RFC 9559).
 
 use protocol::media::Resolution;
+use protocol::media::ebml::{TRACKS, Vint};
 use protocol::media::probe::Crop;
 
 use super::{Aperture, Feature, ImageMetadata, Orientation, dolby_vision};
-use crate::container::matroska::{Children, number, variable};
+use crate::container::matroska::{Children, number};
 
-const TRACKS: u32 = 0x1654_ae6b;
 const VIDEO: u32 = 0xe0;
 const PIXEL_WIDTH: u32 = 0xb0;
 const PIXEL_HEIGHT: u32 = 0xba;
@@ -32,8 +32,7 @@ impl ImageMetadata {
         let mut elements = Children(head);
         elements.next()?;
         // Enter the segment without its size, which is unknown or larger than `head`.
-        let segment = elements.0.get(4..)?;
-        let segment = segment.get(variable(segment)?.1..)?;
+        let (_, segment) = Vint::parse(elements.0.get(4..)?).ok()?;
         let mut tracks = Children(child(segment, TRACKS)?);
         let (track, video) = tracks.find_map(|(_, it)| Some((it, child(it, VIDEO)?)))?;
         let size = |width, height| {

@@ -5,7 +5,7 @@ use protocol::media::isobmff::Reader;
 use protocol::media::probe::Crop;
 
 use super::{Aperture, ImageMetadata};
-use crate::container::mxf::{METADATA, PARTITION, Set, packet};
+use crate::container::mxf::{METADATA, Set, header_packets};
 
 const STORED_HEIGHT: u16 = 0x3202;
 const STORED_WIDTH: u16 = 0x3203;
@@ -48,12 +48,8 @@ impl ImageMetadata {
 }
 
 fn descriptor(head: &[u8]) -> Option<Set<'_>> {
-    let start = head
-        .windows(PARTITION.len())
-        .position(|it| it == PARTITION)?;
-    let packets = std::iter::successors(packet(&head[start..]), |(_, _, rest)| packet(rest));
-    packets
-        .filter(|(key, ..)| key.starts_with(&METADATA))
-        .map(|(key, value, _)| Set::parse(key[14], value))
+    header_packets(head)?
+        .filter(|(key, _)| key.starts_with(&METADATA))
+        .map(|(key, value)| Set::parse(key[14], value))
         .find(|set| set.property(STORED_WIDTH).is_some())
 }

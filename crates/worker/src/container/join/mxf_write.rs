@@ -1,14 +1,13 @@
 //! Pure: encodes the KLV packets of an MXF file (SMPTE ST 377-1).
 
 use crate::container::mp4::write::count;
-use crate::container::mxf::PARTITION;
+use crate::container::mxf::{PARTITION, RANDOM_INDEX};
 
 /// Values of the key's byte after [`PARTITION`].
 pub(super) const HEADER: u8 = 2;
 pub(super) const BODY: u8 = 3;
 pub(super) const FOOTER: u8 = 4;
 pub(super) const PRIMER: u8 = 5;
-pub(super) const RANDOM_INDEX: u8 = 0x11;
 /// The status of a partition that is closed and complete.
 pub(super) const CLOSED: u8 = 4;
 

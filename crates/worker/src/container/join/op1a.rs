@@ -10,13 +10,15 @@ use protocol::media::isobmff::Reader;
 
 use super::mxf_write::{
     BODY, BODY_OFFSET, BODY_SID, CLOSED, FOOTER, FOOTER_PARTITION, HEADER, HEADER_BYTE_COUNT,
-    PATTERN, PREVIOUS_PARTITION, RANDOM_INDEX, THIS_PARTITION, pack_key, put, random_index,
+    PATTERN, PREVIOUS_PARTITION, THIS_PARTITION, pack_key, put, random_index,
 };
 use super::recipe::Recipe;
 use super::{BAD_INDEX, DIFFERENT_FORMATS, Error, TOO_LONG, TRIMMED, require, size_of};
 use crate::container::mp4::samples::MAX_FRAMES;
 use crate::container::mxf::{self, METADATA, PARTITION};
-use crate::container::mxf_op_atom::{INDEX, INDEX_MAX_BYTES, PACKETS_MAX, packet};
+use crate::container::mxf_op_atom::{
+    INDEX, INDEX_MAX_BYTES, PACKETS_MAX, packet, partition_offsets,
+};
 use crate::container::seek::bytes;
 
 /// The key of a packet that readers skip.
@@ -104,16 +106,8 @@ pub fn join(files: &mut [impl Read + Seek]) -> Result<Recipe, Error> {
 
 /// The offsets of the partitions in ascending order, from the random index pack.
 fn partitions(file: &mut (impl Read + Seek), size_bytes: u64) -> Result<Vec<u64>, Error> {
-    let length = bytes(file, size_bytes.saturating_sub(4)..size_bytes)?;
-    let length = u64::from(Reader::new(&length).u32().ok_or(BAD_INDEX)?);
-    let found = packet(file, size_bytes.saturating_sub(length), size_bytes)?;
-    let (key, value) = found.ok_or(BAD_INDEX)?;
-    let is_list = key.starts_with(&PARTITION) && key[13] == RANDOM_INDEX;
-    require(is_list && length <= 12 * PACKETS_MAX as u64, BAD_INDEX)?;
-    let list = bytes(file, value)?;
-    let entries = list.as_chunks::<12>().0.iter();
-    let offsets = entries.filter_map(|entry| Reader::new(&entry[4..]).u64());
-    let offsets: Vec<u64> = offsets.collect();
+    let offsets = partition_offsets(file, size_bytes, 12 * PACKETS_MAX as u64)?;
+    let offsets = offsets.ok_or(BAD_INDEX)?;
     let is_valid = offsets.first() == Some(&0)
         && offsets.is_sorted_by(|a, b| a < b)
         && offsets.last() < Some(&size_bytes);

@@ -1,8 +1,9 @@
 //! Pure: locates the top-level boxes of an MP4 or MOV file and detects truncation.
 
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io::{self, Read, Seek};
 use std::ops::Range;
 
+use protocol::media::binary::read_array_before;
 use protocol::media::isobmff::Header;
 
 /// The top-level structure of a file. Scanning it takes a few small reads per box.
@@ -31,7 +32,7 @@ impl Layout {
         let mut layout = Self::default();
         let mut at = 0;
         for _ in 0..MAX_BOXES {
-            let Some(header) = read_header(file, at, size_bytes)? else {
+            let Some(header) = Header::read(file, at, size_bytes)?.filter(has_valid_size) else {
                 break;
             };
             let promised = match header.size_bytes {
@@ -44,7 +45,7 @@ impl Layout {
             let content = start..end.min(size_bytes).max(start);
             match &header.kind {
                 b"ftyp" if layout.brand.is_none() => {
-                    layout.brand = read_array(file, content.start, size_bytes)?;
+                    layout.brand = read_array_before(file, content.start, size_bytes)?;
                 }
                 b"moov" if layout.moov.is_none() && end <= size_bytes => {
                     layout.moov = Some(content);
@@ -65,38 +66,9 @@ impl Layout {
     }
 }
 
-/// Reads the box header at `at`; `None` at the end of the file or if the header is invalid.
-fn read_header(
-    file: &mut (impl Read + Seek),
-    at: u64,
-    size_bytes: u64,
-) -> io::Result<Option<Header>> {
-    let Some(head) = read_array::<8>(file, at, size_bytes)? else {
-        return Ok(None);
-    };
-    let mut bytes = head.to_vec();
-    if head.starts_with(&1_u32.to_be_bytes()) {
-        // Size 1 means that a 64-bit size follows.
-        let large = read_array::<8>(file, at + 8, size_bytes)?;
-        bytes.extend(large.into_iter().flatten());
-    }
-    let is_possible =
-        |header: &Header| header.size_bytes == 0 || header.size_bytes >= header.head_bytes;
-    Ok(Header::raw(&bytes).filter(is_possible))
-}
-
-fn read_array<const N: usize>(
-    file: &mut (impl Read + Seek),
-    at: u64,
-    size_bytes: u64,
-) -> io::Result<Option<[u8; N]>> {
-    if at.saturating_add(N as u64) > size_bytes {
-        return Ok(None);
-    }
-    let mut bytes = [0; N];
-    file.seek(SeekFrom::Start(at))?;
-    file.read_exact(&mut bytes)?;
-    Ok(Some(bytes))
+/// Whether the size of a raw header is valid, even if the file is truncated.
+const fn has_valid_size(header: &Header) -> bool {
+    header.size_bytes == 0 || header.size_bytes >= header.head_bytes
 }
 
 /// Whether `kind` is a plausible box type. Some cameras leave junk after the last box.

@@ -1,11 +1,12 @@
 //! Reads the `moov` box of an MP4 or MOV file, decompressing it if necessary.
 
-use std::io::{self, Read, Seek, SeekFrom};
+use std::io::{self, Read, Seek};
 use std::ops::Range;
 
 use flate2::read::ZlibDecoder;
 use protocol::media::isobmff::{Boxes, descend};
 
+use crate::container::seek;
 use crate::input::check::MAX_INDEX_BYTES;
 
 /// Content of a `moov` box.
@@ -22,13 +23,10 @@ impl Moov {
         file: &mut (impl Read + Seek),
         range: &Range<u64>,
     ) -> io::Result<Option<Self>> {
-        let length = range.end - range.start;
-        if length > MAX_INDEX_BYTES {
+        if range.end - range.start > MAX_INDEX_BYTES {
             return Ok(None);
         }
-        let mut bytes = Vec::new();
-        file.seek(SeekFrom::Start(range.start))?;
-        file.take(length).read_to_end(&mut bytes)?;
+        let bytes = seek::bytes(file, range.clone())?;
         Ok(Some(match unpacked(&bytes) {
             Some(bytes) => Self {
                 bytes,

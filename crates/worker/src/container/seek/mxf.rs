@@ -7,14 +7,13 @@ use std::io::{self, Read, Seek};
 use std::ops::Range;
 
 use protocol::media::FrameRate;
+use protocol::media::klv::LABEL;
 
 use super::{AudioPackets, Window, bytes, regular};
 use crate::container::frame_header::{self, FrameHeader, Parser};
 use crate::container::mp4::audio_packets::Packet;
 use crate::container::mxf_op_atom::{ESSENCE, packet};
 
-/// The first bytes of every key.
-const LABEL: [u8; 4] = [0x06, 0x0e, 0x2b, 0x34];
 /// The lengths of the start of a frame that are searched for its first slice header, in turn.
 const HEAD_BYTES: [u64; 3] = [512, 32 << 10, 1 << 20];
 /// Maximum size of a key and a length.

@@ -10,11 +10,9 @@ use super::mxf::{self, HEADER_MAX_BYTES, Tracks, track_number};
 use super::{Point, bytes, regular, spacing};
 use crate::container::frame_header::{Entry, Parser};
 use crate::container::mp4::random_access::FrameIndex;
-use crate::container::mxf::PARTITION;
-use crate::container::mxf_op_atom::{self, INDEX, INDEX_MAX_BYTES, PACKETS_MAX, Segment, packet};
+use crate::container::mxf::is_partition;
+use crate::container::mxf_op_atom::{self, INDEX, INDEX_MAX_BYTES, Segment, packet};
 
-/// The last but two bytes of the key of the random index pack, which lists the partitions.
-const RANDOM_INDEX: u8 = 0x11;
 /// The bytes of a key that identify an element of a system item.
 const SYSTEM_ITEM: [u8; 4] = [0x0d, 0x01, 0x03, 0x01];
 /// Maximum number of packets before the video in a content package.
@@ -80,18 +78,11 @@ fn partitions(
     file: &mut (impl Read + Seek),
     size_bytes: u64,
 ) -> io::Result<Option<(Vec<Body>, Vec<Segment>)>> {
-    let length = bytes(file, size_bytes.saturating_sub(4)..size_bytes)?;
-    let length = u64::from(regular!(Reader::new(&length).u32()));
-    let (key, value) = regular!(packet(file, size_bytes.saturating_sub(length), size_bytes)?);
-    let is_list = key.starts_with(&PARTITION) && key[13] == RANDOM_INDEX;
-    regular!((is_list && length <= INDEX_MAX_BYTES).then_some(()));
-    let list = bytes(file, value)?;
+    let offsets = mxf_op_atom::partition_offsets(file, size_bytes, INDEX_MAX_BYTES)?;
     let (mut bodies, mut segments) = (Vec::new(), Vec::new());
     let mut at = 0;
-    // Each entry has a stream id and an offset.
-    for entry in list.as_chunks::<12>().0.iter().take(PACKETS_MAX) {
-        let start = regular!(Reader::new(&entry[4..]).u64()).max(at);
-        let (key, value) = regular!(packet(file, start, size_bytes)?);
+    for start in regular!(offsets) {
+        let (key, value) = regular!(packet(file, start.max(at), size_bytes)?);
         regular!(is_partition(&key).then_some(()));
         // `BodyOffset`, in table 5 of the standard.
         let field = bytes(file, value.start + 52..value.start + 60)?;
@@ -114,8 +105,4 @@ fn partitions(
         }
     }
     Ok(Some((bodies, segments)))
-}
-
-fn is_partition(key: &[u8; 16]) -> bool {
-    key.starts_with(&PARTITION) && matches!(key[13], 2..=4)
 }
