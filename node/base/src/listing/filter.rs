@@ -12,6 +12,7 @@ use globset::{GlobBuilder, GlobSet, GlobSetBuilder};
 
 use super::frames::FrameFilter;
 use super::skipped::Reason;
+use super::stable_files::is_unfinished;
 
 /// Folders that hold deleted files, snapshots, thumbnails, or an NLE's proxies and caches.
 const IGNORED_FOLDERS: [&str; 24] = [
@@ -105,6 +106,11 @@ impl Filter {
     pub fn skips(&self, file: &str) -> bool {
         let mut paths = Path::new(file).ancestors().enumerate();
         paths.any(|(depth, path)| self.reason(path, depth > 0).is_some())
+    }
+
+    /// Like [`Self::skips`] for an object in a bucket, but also skips hidden and temporary names.
+    pub fn skips_key(&self, key: &str) -> bool {
+        key.split('/').any(is_unfinished) || self.skips(key)
     }
 }
 

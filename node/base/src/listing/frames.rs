@@ -9,9 +9,9 @@ use protocol::sequence::FrameNumber;
 use protocol::sequence::name::{self, Arrival, Group, Pattern};
 
 use super::filter::Filter;
-use super::skipped::{self, Mode, Reason};
+use super::skipped::{self, Reason};
 use super::stable_files::FileStamp;
-use super::{DEPTH_MAX, Listing, look};
+use super::{Listing, look};
 use crate::platform::slash_path;
 
 /// Decides which files are frames. The scans for sequences and for ordinary files share it, so that
@@ -141,13 +141,12 @@ pub fn list_folder(root: &Path, folder: &str, filter: &Filter) -> io::Result<Fol
             continue;
         };
         let path = join(folder, &name);
-        let reason = skipped::by_name(&name, kind.is_dir(), Mode::Watched);
-        if reason.is_some() || filter.reason(Path::new(&path), kind.is_dir()).is_some() {
+        if skipped::reason(Path::new(&path), kind, Some(filter)).is_some() {
             continue;
         }
-        if kind.is_dir() && path.split('/').count() <= DEPTH_MAX {
+        if kind.is_dir() {
             listing.subfolders.insert(path);
-        } else if kind.is_file() {
+        } else {
             files.insert(name, entry);
         }
     }

@@ -18,14 +18,11 @@ use crate::delivery_journal::FOLDER;
 use crate::platform;
 use deliveries::Deliveries;
 use filter::Filter;
-use skipped::{Mode, Reason};
+use skipped::Reason;
 use stable_files::FileStamp;
 
 /// Maximum number of files in a watched folder. Exceeding it is an error.
 pub const FILES_MAX: usize = 100_000;
-
-/// Maximum depth of subfolders to read.
-const DEPTH_MAX: usize = 24;
 
 /// Folder for imported files with `after = "move"`; its contents are ignored.
 pub const TAKEN: &str = "taken";
@@ -80,23 +77,22 @@ fn walk(
     deliveries: &mut Deliveries,
     filter: Option<&Filter>,
 ) -> io::Result<Listing> {
-    let mode = filter.map_or(Mode::Finished, |_| Mode::Watched);
     let (mut found, mut delivered) = (Listing::default(), Vec::new());
-    let relative = |path: &Path| path.strip_prefix(root).unwrap_or(path).to_owned();
     let mut skipped = BTreeMap::new();
     let mut skip = |path: &Path, reason| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         if !skipped::is_system_file(&name) {
-            skipped.insert(relative(path), reason);
+            skipped.insert(path.to_owned(), reason);
         }
     };
-    let mut folders = vec![(root.to_owned(), 0)];
-    while let Some((folder, depth)) = folders.pop() {
-        let entries = match fs::read_dir(&folder) {
+    let mut folders = vec![PathBuf::new()];
+    while let Some(folder) = folders.pop() {
+        let is_subfolder = !folder.as_os_str().is_empty();
+        let entries = match fs::read_dir(root.join(&folder)) {
             Ok(entries) => entries,
             // One unreadable subfolder must not hide the others.
-            Err(error) if depth > 0 => {
-                debug!(folder = %folder.display(), %error, "skipped an unreadable folder");
+            Err(error) if is_subfolder => {
+                debug!(folder = %root.join(&folder).display(), %error, "skipped an unreadable folder");
                 skip(&folder, Reason::Unreadable);
                 continue;
             }
@@ -106,51 +102,39 @@ fn walk(
         for entry in entries {
             let entry = match entry {
                 Ok(entry) => entry,
-                Err(_) if depth > 0 => {
+                Err(_) if is_subfolder => {
                     skip(&folder, Reason::Unreadable);
                     break;
                 }
                 Err(error) => return Err(error),
             };
-            let name = entry.file_name();
-            let name = name.to_string_lossy();
-            let path = entry.path();
+            let path = folder.join(entry.file_name());
             let Ok(kind) = entry.file_type() else {
                 skip(&path, Reason::Unreadable);
                 continue;
             };
-            if name == FOLDER && kind.is_dir() {
-                delivered.push(relative(&folder));
-            } else if let Some(reason) = skipped::by_name(&name, kind.is_dir(), mode) {
+            if kind.is_dir() && path.ends_with(FOLDER) {
+                delivered.push(folder.clone());
+            } else if let Some(reason) = skipped::reason(&path, kind, filter) {
                 skip(&path, reason);
-            } else if let Some(reason) =
-                filter.and_then(|it| it.reason(&relative(&path), kind.is_dir()))
-            {
-                skip(&path, reason);
-            } else if kind.is_dir() && depth < DEPTH_MAX {
-                folders.push((path, depth + 1));
             } else if kind.is_dir() {
-                skip(&path, Reason::TooDeep);
-            } else if kind.is_symlink() {
-                skip(&path, Reason::Symlink);
-            } else if !kind.is_file() {
-                skip(&path, Reason::Special);
+                folders.push(path);
             } else {
                 files.push(entry);
             }
         }
         if let Some(frames) = filter.and_then(|it| it.frames.as_ref()) {
-            frames.leave_out(&relative(&folder), &mut files, &mut found);
+            frames.leave_out(&folder, &mut files, &mut found);
         }
         for entry in files {
-            let path = entry.path();
+            let path = folder.join(entry.file_name());
             if let Ok(metadata) = entry.metadata() {
                 if found.files.len() >= files_max {
                     return Err(io::Error::other(format!(
                         "it contains more than {files_max} files"
                     )));
                 }
-                found.files.insert(relative(&path), look(&metadata));
+                found.files.insert(path, look(&metadata));
             } else {
                 skip(&path, Reason::Unreadable);
             }
@@ -163,6 +147,11 @@ fn walk(
     found.skipped.extend(skipped);
     deliveries.leave_out(root, delivered, &mut found)?;
     Ok(found)
+}
+
+/// Whether a folder has any entries. An unmounted mount point has none.
+pub fn has_entries(folder: &Path) -> io::Result<bool> {
+    Ok(fs::read_dir(folder)?.next().transpose()?.is_some())
 }
 
 pub fn look(metadata: &fs::Metadata) -> FileStamp {

@@ -6,7 +6,14 @@
     clippy::iter_over_hash_type
 )]
 
+use std::fs::FileType;
+use std::path::Path;
+
+use super::filter::Filter;
 use super::stable_files::is_unfinished;
+
+/// Maximum depth of subfolders to read.
+const DEPTH_MAX: usize = 24;
 
 /// Names that operating systems create on removable media. The web UI has the same list.
 const SYSTEM_FILES: [&str; 13] = [
@@ -75,20 +82,25 @@ impl Reason {
     }
 }
 
-/// Whether other programs may still be writing into the folder.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Mode {
-    Watched,
-    Finished,
-}
-
-/// Why an entry with this name is skipped, if it is.
-pub(super) fn by_name(name: &str, is_dir: bool, mode: Mode) -> Option<Reason> {
-    match mode {
-        _ if name.starts_with('.') => Some(Reason::Hidden),
-        Mode::Watched if is_unfinished(name) => Some(Reason::Temporary),
-        Mode::Watched if is_dir && name == super::TAKEN => Some(Reason::Taken),
-        Mode::Watched | Mode::Finished => None,
+/// Why the entry at this relative path is skipped; `None` for a file or folder to list. `filter` is
+/// `None` for a folder that a user uploads, into which no program is writing.
+pub(super) fn reason(path: &Path, kind: FileType, filter: Option<&Filter>) -> Option<Reason> {
+    let name = path.file_name()?.to_string_lossy();
+    let is_watched = filter.is_some();
+    if name.starts_with('.') {
+        Some(Reason::Hidden)
+    } else if is_watched && is_unfinished(&name) {
+        Some(Reason::Temporary)
+    } else if is_watched && kind.is_dir() && name == super::TAKEN {
+        Some(Reason::Taken)
+    } else if let Some(reason) = filter.and_then(|it| it.reason(path, kind.is_dir())) {
+        Some(reason)
+    } else if kind.is_dir() {
+        (path.iter().count() > DEPTH_MAX).then_some(Reason::TooDeep)
+    } else if kind.is_symlink() {
+        Some(Reason::Symlink)
+    } else {
+        (!kind.is_file()).then_some(Reason::Special)
     }
 }
 

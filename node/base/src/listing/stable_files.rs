@@ -9,6 +9,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use catalog::library::in_place::FileState;
 use protocol::time::{Span, Timestamp};
 use serde::{Deserialize, Serialize};
 
@@ -28,6 +29,15 @@ impl FileStamp {
     /// when a share is remounted.
     pub fn is_like(&self, other: &Self) -> bool {
         (self.size_bytes, self.modified_ns) == (other.size_bytes, other.modified_ns)
+    }
+
+    /// The attributes that the catalogue stores. A time that is out of range is clamped.
+    pub fn state(&self) -> FileState {
+        let time = self.modified_ns;
+        FileState {
+            size_bytes: self.size_bytes,
+            modified_ns: i64::try_from(time).unwrap_or(if time < 0 { i64::MIN } else { i64::MAX }),
+        }
     }
 }
 

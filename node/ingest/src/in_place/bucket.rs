@@ -6,9 +6,8 @@ use catalog::library::in_place::FileState;
 use futures::StreamExt;
 use node_base::config::ByteSize;
 use node_base::listing::filter::Filter;
-use node_base::listing::stable_files::is_unfinished;
 use node_storage::blob::Fetcher;
-use node_storage::origin::{Entry, Error, Origin};
+use node_storage::origin::{Entry, Error, Found, Origin};
 use protocol::id::VideoId;
 use protocol::upload::card::{Clips, is_audio, is_video};
 
@@ -98,10 +97,7 @@ async fn scan(bucket: &Origin, filter: &Filter, kept: &BTreeSet<String>) -> Resu
                 continue;
             }
         };
-        let state = FileState {
-            size_bytes: object.size_bytes,
-            modified_ns: object.modified_ms.saturating_mul(1_000_000),
-        };
+        let state = state_of(&object);
         files.insert(object.key, state);
         if files.len() > FILES_MAX {
             let text =
@@ -113,9 +109,8 @@ async fn scan(bucket: &Origin, filter: &Filter, kept: &BTreeSet<String>) -> Resu
     let sequences = take_frames(&mut files, filter);
     let clips = Clips::of(files.keys().map(String::as_str));
     files.retain(|path, state| {
-        let is_skipped = path.split('/').any(is_unfinished) || filter.skips(path);
         state.size_bytes > 0
-            && (kept.contains(path) || (!is_skipped && is_entry(&clips, filter, path)))
+            && (kept.contains(path) || (!filter.skips_key(path) && is_entry(&clips, filter, path)))
     });
     Ok(Scan {
         files,
@@ -123,6 +118,13 @@ async fn scan(bucket: &Origin, filter: &Filter, kept: &BTreeSet<String>) -> Resu
         unsupported,
         requests,
     })
+}
+
+pub(super) const fn state_of(object: &Found) -> FileState {
+    FileState {
+        size_bytes: object.size_bytes,
+        modified_ns: object.modified_ms.saturating_mul(1_000_000),
+    }
 }
 
 /// A video in a bucket.

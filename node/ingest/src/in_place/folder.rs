@@ -9,9 +9,9 @@ use catalog::library::in_place::FileState;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
 use node_base::listing::filter::Filter;
-use node_base::listing::stable_files::{self, StabilityTracker};
+use node_base::listing::stable_files::StabilityTracker;
 use node_base::runtime::blocking;
-use node_storage::blob::in_place::{self, clamped};
+use node_storage::blob::in_place;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::Clips;
 
@@ -39,13 +39,6 @@ impl Folder {
             steady: StabilityTracker::default(),
             deliveries: Deliveries::default(),
         }
-    }
-
-    /// Whether the folder has any entries. An unmounted mount point has none.
-    pub(super) async fn has_entries(&self) -> io::Result<bool> {
-        let root = self.root.clone();
-        let first = blocking(move || fs::read_dir(root)?.next().transpose());
-        Ok(first.await?.is_some())
     }
 
     /// Returns the files that are readable and still in their listed state, and the unreadable ones.
@@ -123,30 +116,23 @@ fn add_kept(root: &Path, kept: BTreeSet<String>, found: &mut listing::Listing) {
 }
 
 fn listing_of(found: listing::Listing, steady: &mut StabilityTracker, now: Timestamp) -> Listing {
-    let listing::Listing {
-        files, unreadable, ..
-    } = found;
-    let state = |look: &stable_files::FileStamp| FileState {
-        size_bytes: look.size_bytes,
-        modified_ns: clamped(look.modified_ns),
-    };
-    let text = |path: PathBuf| path.into_os_string().into_string().ok();
-    let mut found: BTreeMap<String, ListedFile> = BTreeMap::new();
-    for (path, look) in &files {
-        let one = ListedFile {
-            state: state(look),
+    let mut files: BTreeMap<String, ListedFile> = BTreeMap::new();
+    for (path, stamp) in &found.files {
+        let file = ListedFile {
+            state: stamp.state(),
             is_steady: false,
         };
-        found.extend(text(path.clone()).map(|path| (path, one)));
+        files.extend(path.to_str().map(|path| (path.to_owned(), file)));
     }
-    for (path, _) in steady.handle(now, STABLE_FOR, files) {
-        if let Some(one) = text(path).and_then(|path| found.get_mut(&path)) {
-            one.is_steady = true;
+    for (path, _) in steady.handle(now, STABLE_FOR, found.files) {
+        if let Some(file) = path.to_str().and_then(|path| files.get_mut(path)) {
+            file.is_steady = true;
         }
     }
+    let unreadable = found.unreadable.iter().filter_map(|path| path.to_str());
     Listing {
-        files: found,
-        unreadable: unreadable.into_iter().filter_map(text).collect(),
+        files,
+        unreadable: unreadable.map(str::to_owned).collect(),
         ..Listing::default()
     }
 }

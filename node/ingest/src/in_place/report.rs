@@ -3,14 +3,12 @@
 use std::collections::BTreeSet;
 
 use catalog::access::caller::Caller;
-use catalog::access::users::LIBRARY_NAME;
 use catalog::library::in_place::{AT_ONCE, FileState, FoundFile, FoundFiles, InPlaceCommand};
 use catalog::library::relink::{NewFile, NewFiles};
 use catalog::{Catalog, Command};
 use coordinator::raft;
 use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, VideoId};
-use protocol::name::is_same;
 use protocol::upload::card::is_image;
 use tracing::info;
 
@@ -157,14 +155,11 @@ impl Service {
 
 /// The project with this name, by default the library.
 pub(super) fn project(catalog: &raft::Handle, name: Option<&str>) -> Result<ProjectId, Error> {
-    match name {
-        None => Ok(ProjectId::LIBRARY),
-        Some(name) if is_same(name, LIBRARY_NAME) => Ok(ProjectId::LIBRARY),
-        Some(name) => {
-            let found = catalog.read(|all| Some(all.project_called(name)?.id));
-            found.ok_or_else(|| Error::NoProject(name.to_owned()))
-        }
-    }
+    let Some(name) = name else {
+        return Ok(ProjectId::LIBRARY);
+    };
+    let found = catalog.read(|all| all.configured_project(name));
+    found.ok_or_else(|| Error::NoProject(name.to_owned()))
 }
 
 /// Splits `files` into groups that each fit into one command.

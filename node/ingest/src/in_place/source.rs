@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use catalog::library::in_place::FileState;
+use node_base::listing;
 use node_base::listing::filter::Filter;
+use node_base::runtime::blocking;
 use protocol::time::Timestamp;
 
 use super::Error;
@@ -41,7 +43,8 @@ impl Source {
     pub(super) async fn check(&self, had_files: bool) -> Result<(), Error> {
         match self {
             Self::Folder(folder) => {
-                let has_entries = folder.has_entries().await?;
+                let root = folder.root.clone();
+                let has_entries = blocking(move || listing::has_entries(&root)).await?;
                 let is_there = has_entries || !had_files;
                 is_there.then_some(()).ok_or(Error::Empty)
             }

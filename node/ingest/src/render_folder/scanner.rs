@@ -4,19 +4,17 @@
 //! don't, so folders with sequences are also listed regularly, and watched with inotify.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
+use std::fs::File;
 use std::io;
 use std::mem::MaybeUninit;
 use std::os::fd::OwnedFd;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use catalog::library::in_place::FileState;
 use node_base::listing::filter::Filter;
 use node_base::listing::frames::{FolderListing, list_folder, split};
-use node_base::listing::look;
 use node_base::listing::stable_files::FileStamp;
-use node_storage::blob::in_place::clamped;
+use node_base::listing::{has_entries, look};
 use protocol::sequence::name::Pattern;
 use protocol::time::{Span, Timestamp};
 use rustix::fs::inotify;
@@ -102,7 +100,7 @@ impl Scanner {
     /// Lists the folders that are due. `None` if the root is unreadable or empty, as an unmounted
     /// share is.
     pub(crate) fn poll(&mut self, now: Timestamp) -> Option<Listed> {
-        fs::read_dir(&self.root).ok()?.next()?.ok()?;
+        has_entries(&self.root).ok()?.then_some(())?;
         self.read_events();
         self.sweep(now);
         let (mut urgent, mut idle) = (Vec::new(), Vec::new());
@@ -225,7 +223,7 @@ impl Scanner {
                 self.watch(&path);
             }
             let sequences = sequences.into_iter().map(|(pattern, files)| {
-                let files = files.iter().map(|(number, it)| (*number, state(it)));
+                let files = files.iter().map(|(number, it)| (*number, it.state()));
                 (pattern, files.collect())
             });
             listed.insert(path, sequences.collect());
@@ -270,19 +268,14 @@ fn stamp(path: PathBuf) -> Option<FileStamp> {
     metadata.ok().map(|it| look(&it))
 }
 
-fn state(stamp: &FileStamp) -> FileState {
-    FileState {
-        size_bytes: stamp.size_bytes,
-        modified_ns: clamped(stamp.modified_ns),
-    }
-}
-
 fn millis(since: Instant) -> u64 {
     u64::from(u32::try_from(since.elapsed().as_millis()).unwrap_or(u32::MAX))
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]

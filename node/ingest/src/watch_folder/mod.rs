@@ -21,7 +21,6 @@ use std::time::Duration;
 
 use cards::Identified;
 use catalog::access::caller::Caller;
-use catalog::access::users::LIBRARY_NAME;
 use coordinator::raft;
 use futures::future::OptionFuture;
 use globset::GlobMatcher;
@@ -38,7 +37,6 @@ use node_base::runtime::{blocking, now};
 use node_storage::mount::Mount;
 use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, VideoId};
-use protocol::name::is_same;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::{self, Place};
 use sequences::Sequences;
@@ -100,8 +98,7 @@ impl Options {
     fn project_in(&self, catalogue: &raft::Handle) -> Option<ProjectId> {
         match &self.project {
             None => Some(ProjectId::LIBRARY),
-            Some(name) if is_same(name, LIBRARY_NAME) => Some(ProjectId::LIBRARY),
-            Some(name) => catalogue.read(|all| all.project_called(name).map(|project| project.id)),
+            Some(name) => catalogue.read(|all| all.configured_project(name)),
         }
     }
 }

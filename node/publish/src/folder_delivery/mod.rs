@@ -24,7 +24,6 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use catalog::access::users::LIBRARY_NAME;
 use changes::ChangeTracker;
 use checksum_file::Next;
 use claims::PeerClaims;
@@ -42,9 +41,8 @@ use node_storage::blob;
 use node_storage::mount::Mount;
 use node_storage::origin::Origin;
 use plan::{Plan, Write};
-use protocol::id::{BlobHash, ProjectId};
+use protocol::id::BlobHash;
 use protocol::job::Unit;
-use protocol::name::is_same;
 use protocol::time::{Span, Timestamp};
 use queue::{Queue, Step, turn};
 use tokio::sync::watch;
@@ -295,11 +293,7 @@ impl Service {
     async fn follow(&mut self) {
         let project = match &self.options.project {
             None => Some(None),
-            Some(name) if is_same(name, LIBRARY_NAME) => Some(Some(ProjectId::LIBRARY)),
-            Some(name) => self.catalog.read(|all| {
-                let project = all.project_called(name);
-                project.map(|project| Some(project.id))
-            }),
+            Some(name) => (self.catalog).read(|all| all.configured_project(name).map(Some)),
         };
         let Some(project) = project else {
             // Leave the folder unchanged: the project may only have been renamed.

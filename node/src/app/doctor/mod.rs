@@ -332,9 +332,9 @@ fn delivery(path: &Path) -> CheckResult {
 
 fn place(path: &Path) -> CheckResult {
     let name = path.display();
-    match std::fs::read_dir(path).and_then(|mut files| files.next().transpose()) {
-        Ok(Some(_)) => ok(format!("the files in {name} can be read")),
-        Ok(None) => warning(
+    match node_base::listing::has_entries(path) {
+        Ok(true) => ok(format!("the files in {name} can be read")),
+        Ok(false) => warning(
             format!("{name} is empty"),
             "if this is a mount point, check that the storage is mounted",
         ),

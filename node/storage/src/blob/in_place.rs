@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::fs::Metadata;
-use std::os::unix::fs::MetadataExt;
 use std::path::PathBuf;
 
 use catalog::library::in_place::FileState;
@@ -65,15 +64,5 @@ impl InPlace {
 
 /// The size and modification time, used to detect that a file has changed.
 pub fn state(metadata: &Metadata) -> FileState {
-    let modified_ns = i128::from(metadata.mtime()) * 1_000_000_000;
-    let modified_ns = modified_ns + i128::from(metadata.mtime_nsec());
-    FileState {
-        size_bytes: metadata.len(),
-        modified_ns: clamped(modified_ns),
-    }
-}
-
-/// Clamps an out-of-range timestamp to `i64`.
-pub fn clamped(modified_ns: i128) -> i64 {
-    i64::try_from(modified_ns).unwrap_or(if modified_ns < 0 { i64::MIN } else { i64::MAX })
+    node_base::listing::look(metadata).state()
 }

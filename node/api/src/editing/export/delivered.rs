@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use catalog::Catalog;
-use catalog::access::users::LIBRARY_NAME;
 use media::interchange::Location;
 use node_base::config::DeliveryFolder;
 use node_base::delivery_journal::dir::Dir;
@@ -13,8 +12,7 @@ use node_base::delivery_journal::{FOLDER, Journals};
 use node_base::runtime::blocking;
 use node_publish::folder_delivery::desired::Rules;
 use node_publish::folder_delivery::plan::expected_proxy;
-use protocol::id::{ProjectId, ProxyId, VideoId};
-use protocol::name::is_same;
+use protocol::id::{ProxyId, VideoId};
 use tracing::debug;
 
 use super::model::Exported;
@@ -97,8 +95,7 @@ fn expected(catalog: &Catalog, delivery: &DeliveryFolder, video: VideoId) -> Opt
     }
     let project = match &delivery.project {
         None => None,
-        Some(name) if is_same(name, LIBRARY_NAME) => Some(ProjectId::LIBRARY),
-        Some(name) => Some(catalog.project_called(name)?.id),
+        Some(name) => Some(catalog.configured_project(name)?),
     };
     let sealed = catalog.projects().filter(|one| one.is_sealed);
     let rules = Rules {

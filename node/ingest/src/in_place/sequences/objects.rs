@@ -6,10 +6,10 @@ use catalog::library::in_place::FileState;
 use futures::StreamExt;
 use node_base::listing::filter::Filter;
 use node_base::listing::frames::{join, split};
-use node_base::listing::stable_files::is_unfinished;
 use node_storage::origin::{Entry, Error, Origin};
 use protocol::sequence::name::{Group, format_of};
 
+use crate::in_place::bucket::state_of;
 use crate::render_folder::Listed;
 
 /// Moves the frames out of a listing of objects.
@@ -23,7 +23,7 @@ pub(in crate::in_place) fn take_frames(
     };
     let mut folders: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for path in files.keys().filter(|it| format_of(it).is_some()) {
-        if !path.split('/').any(is_unfinished) && !filter.skips(path) {
+        if !filter.skips_key(path) {
             let (folder, name) = split(path);
             folders.entry(folder).or_default().push(name);
         }
@@ -60,10 +60,7 @@ pub(super) async fn list(bucket: &Origin, folder: &str, filter: &Filter) -> Resu
     let mut entries = bucket.entries(folder)?;
     while let Some(entry) = entries.next().await {
         if let Entry::Object(object) = entry? {
-            let state = FileState {
-                size_bytes: object.size_bytes,
-                modified_ns: object.modified_ms.saturating_mul(1_000_000),
-            };
+            let state = state_of(&object);
             files.insert(object.key, state);
         }
     }
