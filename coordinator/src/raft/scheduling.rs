@@ -250,18 +250,15 @@ async fn propose(catalog: &Handle, decision: Decision) -> Result<(), Error> {
 mod tests {
     use std::sync::atomic::{AtomicI64, Ordering};
 
-    use protocol::format_level::{FormatLevel, FormatLevels};
+    use protocol::format_level::FormatLevel;
     use protocol::id::{BlobHash, UploadId, VideoId};
+    use testkit::commands;
     use tokio::time::sleep;
 
-    use catalog::cluster::format_level::RaiseLevel;
     use catalog::cluster::node::Node;
-    use catalog::cluster::pool::{AdmitWorker, ChangePool, PoolCommand};
     use catalog::render::job::State;
-    use catalog::upload::OpenUpload;
 
     use super::*;
-    use catalog::command::CompleteUpload;
     use testkit::cluster::render_node;
 
     const NODE: NodeId = NodeId(1);
@@ -317,30 +314,23 @@ mod tests {
         async fn fill(&self) {
             let at = Timestamp::from_millis(1);
             let upload = UploadId::derived(at, 1, 0);
-            self.propose(Command::AnnounceNode {
-                node: Box::new(Node {
-                    name: "one".to_owned(),
-                    slots: 2,
-                    cpu_cores: 2,
-                    ..render_node(NODE)
-                }),
-            })
-            .await;
-            self.propose(Command::OpenUpload(OpenUpload {
-                upload,
-                video: VideoId::derived(at, 2, 0),
-                filename: "a.mov".to_owned(),
-                size_bytes: 10,
-                node: NODE,
-                ..Default::default()
+            self.propose(commands::announce(Node {
+                name: "one".to_owned(),
+                slots: 2,
+                cpu_cores: 2,
+                ..render_node(NODE)
             }))
             .await;
-            self.propose(Command::CompleteUpload(CompleteUpload {
+            self.propose(commands::open_upload(
                 upload,
-                blob: BlobHash::of(b"a"),
-                node: NODE,
-            }))
+                VideoId::derived(at, 2, 0),
+                "a.mov",
+                10,
+                NODE,
+            ))
             .await;
+            self.propose(commands::complete_upload(upload, BlobHash::of(b"a"), NODE))
+                .await;
         }
 
         fn job(&self) -> (JobId, State, u32) {
@@ -382,28 +372,11 @@ mod tests {
         let world = World::new();
         world.fill().await;
         for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
-            let nodes = [NODE].into();
-            world
-                .propose(Command::RaiseLevel(RaiseLevel { to, nodes }))
-                .await;
+            world.propose(commands::raise_level(to)).await;
         }
         let token = BlobHash::of(b"token");
-        let create = PoolCommand::CreateToken {
-            pool: ChangePool {
-                name: "night".to_owned(),
-                site: Some("here".to_owned()),
-                projects: None,
-                workers_max: None,
-            },
-            token,
-            expires_at: None,
-        };
-        let admit = PoolCommand::AdmitWorker(AdmitWorker {
-            token,
-            key: BlobHash::of(b"key"),
-            host: "blade".to_owned(),
-            levels: FormatLevels::OWN,
-        });
+        let create = commands::create_pool_token("night", Some("here"), token);
+        let admit = commands::admit_worker(token, BlobHash::of(b"key"), "blade");
         for command in [create, admit] {
             world.propose(Command::Pool(command)).await;
         }

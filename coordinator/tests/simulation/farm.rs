@@ -5,14 +5,14 @@
 use std::time::Duration;
 
 use catalog::cluster::settings::Settings;
-use catalog::command::{AssignJob, CompleteUpload, FinishJob, JobResult};
+use catalog::command::AssignJob;
 use catalog::render::job::{Job, Kind, Phase, State};
 use catalog::render::priority::{PriorityCommand, SetPriority};
 use catalog::render::scheduler::{self, View};
-use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::Priority;
+use testkit::commands;
 use tokio::time::{Instant, sleep};
 
 use super::cluster::Cluster;
@@ -101,21 +101,10 @@ pub async fn upload(cluster: &Cluster, number: u64) {
     let leader = leader_of(cluster).await.handle.node();
     let others = cluster.running();
     let node = *others.iter().find(|&&id| id != leader).expect("voters");
-    let open = OpenUpload {
-        upload,
-        video,
-        filename: format!("{number}.mov"),
-        size_bytes: 100,
-        node,
-        ..Default::default()
-    };
-    let complete = CompleteUpload {
-        upload,
-        blob: world::blob(number),
-        node,
-    };
-    propose_with_retry(cluster, Command::OpenUpload(open)).await;
-    propose_with_retry(cluster, Command::CompleteUpload(complete)).await;
+    let open = commands::open_upload(upload, video, format!("{number}.mov"), 100, node);
+    let complete = commands::complete_upload(upload, world::blob(number), node);
+    propose_with_retry(cluster, open).await;
+    propose_with_retry(cluster, complete).await;
 }
 
 /// Finishes a video's probe job immediately, reporting a long video.
@@ -136,13 +125,8 @@ pub async fn probe(cluster: &Cluster, number: u64) {
             }
             State::Running { node, .. } => {
                 let probe = world::probe(1920, 1080, LONG_FRAMES, true);
-                let finish = FinishJob {
-                    job: job.id,
-                    epoch: job.epoch,
-                    node,
-                    result: JobResult::Probe(Box::new(probe)),
-                };
-                propose_with_retry(cluster, Command::FinishJob(finish)).await;
+                let finish = commands::finish_probe(job.id, job.epoch, node, probe);
+                propose_with_retry(cluster, finish).await;
             }
             State::Done | State::Failed | State::Cancelled => return,
         }

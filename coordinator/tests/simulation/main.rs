@@ -25,15 +25,14 @@ mod system;
 mod work;
 
 use catalog::access::caller::Caller;
-use catalog::command::{CompleteUpload, RenameVideo};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use testkit::commands;
 
 use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::settings::Settings;
-use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Error};
 use protocol::format_level::FormatLevel;
@@ -469,10 +468,9 @@ async fn another_address(cluster: &Cluster) {
         while !is_reached() && began.elapsed() < Duration::from_secs(10) {
             sleep(Duration::from_secs(1)).await;
             let known = leader.read(|catalog| catalog.node(node).map(|node| (**node).clone()));
-            let node = Box::new(known.expect("a member"));
             drop(
                 leader
-                    .propose(Caller::Node, Command::AnnounceNode { node })
+                    .propose(Caller::Node, commands::announce(known.expect("a member")))
                     .await,
             );
         }
@@ -587,10 +585,7 @@ fn register(key: u64) -> VideoId {
 }
 
 fn rename(key: u64, value: u64) -> Command {
-    Command::RenameVideo(RenameVideo {
-        video: register(key),
-        filename: format!("{value}.mp4"),
-    })
+    commands::rename(register(key), format!("{value}.mp4"))
 }
 
 /// The value of a register is the name of its video.
@@ -608,14 +603,8 @@ async fn prepare(cluster: &Cluster) {
     };
     propose_with_retry(cluster, Command::SetSettings { settings }).await;
     for key in 0..REGISTERS {
-        let open = Command::OpenUpload(OpenUpload {
-            upload: world::upload_id(key),
-            video: register(key),
-            filename: "0.mp4".to_owned(),
-            size_bytes: 1,
-            node: NodeId(1),
-            ..Default::default()
-        });
+        let open =
+            commands::open_upload(world::upload_id(key), register(key), "0.mp4", 1, NodeId(1));
         propose_with_retry(cluster, open).await;
     }
 }
@@ -751,19 +740,14 @@ impl Client {
         let at = Timestamp::from_millis(1);
         let upload = UploadId::derived(at, number, 7);
         let node = contact.handle.node();
-        let open = Command::OpenUpload(OpenUpload {
+        let open = commands::open_upload(
             upload,
-            video: VideoId::derived(at, number, 7),
-            filename: format!("{number}.mov"),
-            size_bytes: 100,
+            VideoId::derived(at, number, 7),
+            format!("{number}.mov"),
+            100,
             node,
-            ..Default::default()
-        });
-        let complete = Command::CompleteUpload(CompleteUpload {
-            upload,
-            blob: world::blob(number),
-            node,
-        });
+        );
+        let complete = commands::complete_upload(upload, world::blob(number), node);
         for command in [open, complete] {
             let done = contact
                 .stop

@@ -4,19 +4,15 @@
 
 use std::time::Duration;
 
-use catalog::access::caller::{Actor, Caller, Principal};
-use catalog::access::users::{
-    ChangeUser, CreateProject, CreateUser, Member, MoveVideos, Permission, SetMember, UserCommand,
-    account_of,
-};
-use catalog::command::RenameVideo;
-use catalog::upload::OpenUpload;
+use catalog::access::caller::Caller;
+use catalog::access::users::{ChangeUser, Permission, UserCommand, account_of};
 use catalog::{Catalog, Command, Rejection};
 use coordinator::raft::Error;
 use protocol::format_level::FormatLevel;
 use protocol::id::{NodeId, ProjectId, UserId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
+use testkit::commands;
 use tokio::time::{Instant, sleep};
 
 use super::cluster::{Cluster, Contact};
@@ -41,20 +37,11 @@ pub fn users(command: UserCommand) -> Command {
 }
 
 pub fn create(user: UserId, name: String, is_admin: bool) -> Command {
-    users(UserCommand::CreateUser(CreateUser {
-        user,
-        name,
-        is_admin,
-        ..Default::default()
-    }))
+    users(commands::create_user(user, name, is_admin))
 }
 
 pub fn member(user: UserId, level: Option<AccessLevel>) -> Command {
-    users(UserCommand::SetMember(SetMember {
-        project: project(),
-        member: Member::User(user),
-        level,
-    }))
+    users(commands::set_member(project(), user, level))
 }
 
 /// Creates a project with a video, and an administrator, so that permissions are enforced.
@@ -69,27 +56,14 @@ pub async fn prepare(cluster: &Cluster) {
         }
         sleep(Duration::from_millis(100)).await;
     }
-    let open = OpenUpload {
-        upload: world::upload_id(VIDEO),
-        video: video(),
-        filename: "first.mov".to_owned(),
-        size_bytes: 1,
-        node: NodeId(1),
-        ..Default::default()
-    };
-    let new = CreateProject {
-        project: project(),
-        name: "Film".to_owned(),
-    };
-    let moved = MoveVideos {
-        videos: vec![video()],
-        to: project(),
-    };
+    let open = commands::open_upload(world::upload_id(VIDEO), video(), "first.mov", 1, NodeId(1));
+    let new = commands::create_project(project(), "Film");
+    let moved = commands::move_video(video(), project());
     for command in [
-        Command::OpenUpload(open),
+        open,
         create(user(0), "admin".to_owned(), true),
-        users(UserCommand::CreateProject(new)),
-        users(UserCommand::MoveVideos(moved)),
+        users(new),
+        users(moved),
     ] {
         propose_with_retry(cluster, command).await;
     }
@@ -173,14 +147,8 @@ async fn rename(cluster: &Cluster, contact: Contact, user: UserId, name: &str) -
     let permits = contact
         .handle
         .read(|catalog| catalog.permits(&catalog.rights(&account), Permission::Edit, project()));
-    let by = Actor {
-        who: Principal::Account(account),
-        project: project(),
-    };
-    let command = Command::RenameVideo(RenameVideo {
-        video: video(),
-        filename: name.to_owned(),
-    });
+    let by = commands::actor(account, project());
+    let command = commands::rename(video(), name);
     let proposed = contact.handle.propose(Caller::Client(by), command);
     let answer = contact.stop.run_until_cancelled(proposed).await;
     match answer {

@@ -13,10 +13,8 @@ use catalog::cluster::membership::{
     AddCopy, AdmitNode, ClusterCommand, CreateToken, DrainNode, PlaceNode,
 };
 use catalog::cluster::node::{Node, Role};
-use catalog::cluster::pool::{ChangePool, PoolCommand};
-use catalog::command::CompleteUpload;
+use catalog::cluster::pool::PoolCommand;
 use catalog::placement::{Holding, Presence, RetireCopy};
-use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Handle};
 use protocol::format_level::FormatLevels;
@@ -24,6 +22,7 @@ use protocol::http::cluster::node::NodeRemoval;
 use protocol::http::library::original::SafetyState;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::Span;
+use testkit::commands;
 use testkit::world;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -283,16 +282,7 @@ impl Admin {
             token: hash(self.tokens),
         };
         self.tokens += 1;
-        let create = PoolCommand::CreateToken {
-            pool: ChangePool {
-                name,
-                site: None,
-                projects: None,
-                workers_max: None,
-            },
-            token: hash(self.tokens),
-            expires_at: None,
-        };
+        let create = commands::create_pool_token(name, None, hash(self.tokens));
         for command in [create, revoke] {
             propose_with_retry(&self.machines.cluster, Command::Pool(command)).await;
         }
@@ -333,15 +323,14 @@ impl Admin {
         let (upload, blob) = (world::upload_id(number), world::blob(number));
         (self.machines).with_folder(node, |folder| folder.originals.insert(blob));
         self.uploaded.push(blob);
-        let open = Command::OpenUpload(OpenUpload {
+        let open = commands::open_upload(
             upload,
-            video: world::video_id(number),
-            filename: format!("{number}.mov"),
-            size_bytes: 100,
+            world::video_id(number),
+            format!("{number}.mov"),
+            100,
             node,
-            ..Default::default()
-        });
-        let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+        );
+        let complete = commands::complete_upload(upload, blob, node);
         for command in [open, complete] {
             propose_with_retry(&self.machines.cluster, command).await;
         }

@@ -8,11 +8,10 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeProject, UserCommand, account_of};
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::Kind;
-use catalog::upload::OpenUpload;
 use catalog::upload::offline::{File, Item, ItemId};
 use catalog::{Catalog, Command};
 use coordinator::offline::{Hooks, Service};
@@ -21,6 +20,7 @@ use futures::future::{BoxFuture, join_all};
 use protocol::id::{GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::role::AccessLevel;
+use testkit::commands;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::cluster::Cluster;
@@ -261,38 +261,28 @@ impl Sites {
     fn new_file(&self, number: u64, node: NodeId) -> File {
         let account = account_of(user(1));
         File {
-            upload: world::upload_id(number),
-            video: world::video_id(number),
-            filename: format!("{number}.mov"),
             size_bytes: SIZE_BYTES,
             blob: None,
-            by: Some(Actor {
-                who: Principal::Account(account),
-                project: project(),
-            }),
+            by: Some(commands::actor(account, project())),
             token: Some(account),
-            key: None,
-            place: None,
             at: self.cluster.now(),
             node,
             copies: Vec::new(),
-            render: None,
-            failure: None,
+            ..world::offline_file(number)
         }
     }
 
     /// The upload was opened just before the link failed, and may have expired since.
     async fn open_in_catalogue(&self, file: &File) {
         let upload = file.upload;
-        let open = OpenUpload {
+        let open = commands::open_upload(
             upload,
-            video: file.video,
-            filename: file.filename.clone(),
-            size_bytes: file.size_bytes,
-            node: file.node,
-            ..Default::default()
-        };
-        self.edit(Command::OpenUpload(open)).await;
+            file.video,
+            file.filename.clone(),
+            file.size_bytes,
+            file.node,
+        );
+        self.edit(open).await;
         if self.happens(500) {
             self.edit(Command::AbortUpload { upload }).await;
         }

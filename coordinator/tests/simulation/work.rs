@@ -2,10 +2,11 @@
 //! origin.
 
 use catalog::access::caller::Caller;
-use catalog::command::{FailJob, FinishJob, LoseUnit, PublishUnit, RenewLease};
+use catalog::command::{FailJob, LoseUnit, RenewLease};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use testkit::commands;
 
 use catalog::library::video::Status;
 use catalog::render::generation::{Stage, UnitState};
@@ -109,12 +110,7 @@ async fn attempt(here: NodeContext, job: Arc<Job>) {
             current.map(|_| world::result_of(catalog, &job))
         });
         let Some(result) = result else { return };
-        Command::FinishJob(FinishJob {
-            job: job.id,
-            epoch: job.epoch,
-            node,
-            result,
-        })
+        commands::finish_job(job.id, job.epoch, node, result)
     };
     // Retry until the cluster has recorded the result, or no longer needs it.
     loop {
@@ -153,11 +149,7 @@ async fn publish(here: &NodeContext) {
             let mut origin = here.origin.0.lock().expect("no panic");
             origin.entry((generation, unit)).or_default().insert(epoch);
             drop(origin);
-            Command::PublishUnit(PublishUnit {
-                generation,
-                unit,
-                epoch,
-            })
+            commands::publish_unit(generation, unit, epoch)
         } else {
             Command::LoseUnit(LoseUnit {
                 generation,

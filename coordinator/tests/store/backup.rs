@@ -1,12 +1,10 @@
 //! Tests of backups: exporting the catalogue to a file, and starting a new cluster from it.
 
 use catalog::access::caller::Caller;
-use catalog::command::CompleteUpload;
-use catalog::upload::OpenUpload;
 use std::path::Path;
 use std::sync::Arc;
+use testkit::commands;
 
-use catalog::Command;
 use coordinator::raft::{Backup, Handle, NoPeers, Options, open};
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
@@ -21,17 +19,16 @@ fn options(dir: &Path) -> Options {
 async fn upload(handle: &Handle, number: u64) {
     let at = Timestamp::from_millis(1);
     let (upload, node) = (UploadId::derived(at, number, 0), handle.node());
-    let open = Command::OpenUpload(OpenUpload {
+    let open = commands::open_upload(
         upload,
-        video: VideoId::derived(at, number, 1),
-        filename: format!("{number}.mov"),
-        size_bytes: 1,
+        VideoId::derived(at, number, 1),
+        format!("{number}.mov"),
+        1,
         node,
-        ..Default::default()
-    });
+    );
     handle.propose(Caller::Node, open).await.expect("new");
     let blob = BlobHash::of(&number.to_be_bytes());
-    let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+    let complete = commands::complete_upload(upload, blob, node);
     handle.propose(Caller::Node, complete).await.expect("open");
 }
 

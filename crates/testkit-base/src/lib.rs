@@ -3,3 +3,4 @@
 pub mod cache;
 pub mod golden;
 pub mod probe;
+pub mod samples;

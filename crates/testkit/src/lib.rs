@@ -4,6 +4,7 @@
 //! fixtures with `protocol` types. Integration tests have no such limit.
 
 pub mod cluster;
+pub mod commands;
 pub mod world;
 
-pub use testkit_base::{golden, probe};
+pub use testkit_base::{golden, probe, samples};

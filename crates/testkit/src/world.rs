@@ -7,8 +7,7 @@
 )]
 
 use catalog::command::{
-    AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, PublishUnit,
-    ReleaseJob, RenameVideo, RenewLease,
+    AssignJob, ChangeClip, CreateClip, FinishJob, LoseUnit, ReleaseJob, RenewLease,
 };
 use std::collections::BTreeMap;
 
@@ -23,7 +22,6 @@ use catalog::render::generation::{Generation, Stage};
 use catalog::render::job::{Job, Kind, State};
 use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
 use catalog::review::{OrderClips, ReviewCommand};
-use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::offline;
 use catalog::upload::resume::{
@@ -44,11 +42,11 @@ use protocol::media::probe::{AudioTrack, Probe};
 use protocol::preset::{BurnIn, EditCodec, Preset};
 use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
-use protocol::upload::card::Place;
 use protocol::upload::{ChunkHash, FileKey};
 
 use crate::cluster::{render_node, status_report};
 use crate::probe::{ProbeBuilder, stereo_track};
+use crate::{commands, samples};
 
 /// Start time of all scripts.
 pub const START_MS: i64 = 1_795_377_600_000;
@@ -61,6 +59,14 @@ pub struct World {
 }
 
 impl World {
+    /// An empty catalogue at format level `level`.
+    pub fn at_level(level: FormatLevel) -> Self {
+        Self {
+            catalog: Catalog::at_level(level),
+            log: Vec::new(),
+        }
+    }
+
     pub fn apply(&mut self, at: Timestamp, command: Command) -> Outcome {
         let stamp = Stamp {
             // Two commands per log entry, like a batch.
@@ -195,17 +201,8 @@ pub fn rendered(catalog: &Catalog, job: &Job, lease_until: Timestamp) -> [Comman
     let result = result_of(catalog, job);
     [
         Command::AssignJob(AssignJob::new(job.id, node, lease_until)),
-        Command::FinishJob(FinishJob {
-            job: job.id,
-            epoch,
-            node,
-            result,
-        }),
-        Command::PublishUnit(PublishUnit {
-            generation,
-            unit,
-            epoch,
-        }),
+        commands::finish_job(job.id, epoch, node, result),
+        commands::publish_unit(generation, unit, epoch),
     ]
 }
 
@@ -362,24 +359,16 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
         (0, ..) => {
             let mut node = node(nodes);
             node.draining = odd;
-            Command::AnnounceNode {
-                node: Box::new(node),
-            }
+            commands::announce(node)
         }
-        (1 | 2, ..) => Command::OpenUpload(OpenUpload {
-            upload: upload_id(number),
-            video: video_id(if odd { 0 } else { number }),
-            filename: ["b.mp4", "A.mov", "ärger.mkv", "", "b.mp4"][usize::from(pick % 5)]
-                .to_owned(),
-            size_bytes: u64::from(pick) << 28,
-            node: NodeId(nodes),
-            ..Default::default()
-        }),
-        (3, ..) => Command::CompleteUpload(CompleteUpload {
-            upload: upload_id(number),
-            blob: blob(number / 2),
-            node: NodeId(nodes),
-        }),
+        (1 | 2, ..) => commands::open_upload(
+            upload_id(number),
+            video_id(if odd { 0 } else { number }),
+            ["b.mp4", "A.mov", "ärger.mkv", "", "b.mp4"][usize::from(pick % 5)],
+            u64::from(pick) << 28,
+            NodeId(nodes),
+        ),
+        (3, ..) => commands::complete_upload(upload_id(number), blob(number / 2), NodeId(nodes)),
         (4, ..) if odd => Command::AbortUpload {
             upload: upload_id(number),
         },
@@ -389,10 +378,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
             settings.filename_max_chars = u32::from(pick % 8);
             Command::SetSettings { settings }
         }
-        (6, ..) => Command::RenameVideo(RenameVideo {
-            video: video_id(number),
-            filename: format!("renamed-{}.mp4", twist % 4),
-        }),
+        (6, ..) => commands::rename(video_id(number), format!("renamed-{}.mp4", twist % 4)),
         (7, ..) if odd => Command::DeleteVideo {
             video: video_id(number),
         },
@@ -411,14 +397,10 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
         } else {
             CardCommand::File(AddFile {
                 video: (twist != 2).then(|| video_id(number)),
-                place: Place {
-                    files: None,
-                    expected: Default::default(),
-                    card: card_id(number / 3),
-                    name: "A001".to_owned(),
-                    path: ["CLIP/1.MP4", "CLIP/1.XML", "SUB/1.MP4", "/"][usize::from(pick % 4)]
-                        .to_owned(),
-                },
+                place: samples::place(
+                    card_id(number / 3),
+                    ["CLIP/1.MP4", "CLIP/1.XML", "SUB/1.MP4", "/"][usize::from(pick % 4)],
+                ),
             })
         }),
         (20, ..) => Command::CreateClip(CreateClip {
@@ -447,14 +429,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
             mode: twist.is_multiple_of(5).then_some(Mode::Encode),
         }),
         (24, ..) => Command::Ingest(IngestCommand::Open(OpenWithKey {
-            open: OpenUpload {
-                upload: upload_id(number),
-                video: video_id(number),
-                filename: "c.mp4".to_owned(),
-                size_bytes: u64::from(pick) << 28,
-                node: NodeId(nodes),
-                ..Default::default()
-            },
+            open: commands::upload(number, "c.mp4", u64::from(pick) << 28, NodeId(nodes)),
             key: file_key(u64::from(twist % 3)),
         })),
         (25, ..) => Command::Ingest(match twist % 5 {
@@ -547,12 +522,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
             } else {
                 FailureClass::Crashed
             };
-            Command::FailJob(FailJob {
-                job: job.id,
-                epoch,
-                node,
-                failure: failure(class),
-            })
+            commands::fail_job(job.id, epoch, node, failure(class))
         }
         (14, Some(job), _) => Command::ReleaseJob(ReleaseJob {
             job: job.id,
@@ -580,11 +550,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                     epoch,
                 })
             } else {
-                Command::PublishUnit(PublishUnit {
-                    generation: generation.id,
-                    unit,
-                    epoch,
-                })
+                commands::publish_unit(generation.id, unit, epoch)
             }
         }
         (18, _, Some(generation)) => Command::PublishGeneration {
@@ -595,31 +561,18 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                 generation: generation.id,
             }
         }
-        _ => Command::AnnounceNode {
-            node: Box::new(node(nodes)),
-        },
+        _ => commands::announce(node(nodes)),
     }
 }
 
 /// Opens an upload.
 pub fn add(world: &mut World, number: u64, name: &str, at: i64) {
-    let open = Command::OpenUpload(OpenUpload {
-        upload: upload_id(number),
-        video: video_id(number),
-        filename: name.to_owned(),
-        size_bytes: 1,
-        node: NodeId(1),
-        ..Default::default()
-    });
+    let open = commands::open(number, name, 1, NodeId(1));
     world.apply(at_ms(at), open).reply.expect("new");
 }
 
 pub fn complete(world: &mut World, number: u64) {
-    let complete = Command::CompleteUpload(CompleteUpload {
-        upload: upload_id(number),
-        blob: blob(number),
-        node: NodeId(1),
-    });
+    let complete = commands::complete(number, NodeId(1));
     world.apply(at_ms(0), complete).reply.expect("open");
 }
 
@@ -629,11 +582,6 @@ pub fn finish_probe(world: &mut World, number: u64, found: Probe) {
     let job = job.expect("a probe waits").id;
     let assign = Command::AssignJob(AssignJob::new(job, NodeId(1), at_ms(15_000)));
     world.apply(at_ms(0), assign).reply.expect("it waits");
-    let finish = Command::FinishJob(FinishJob {
-        job,
-        epoch: 1,
-        node: NodeId(1),
-        result: JobResult::Probe(Box::new(found)),
-    });
+    let finish = commands::finish_probe(job, 1, NodeId(1), found);
     world.apply(at_ms(0), finish).reply.expect("it runs");
 }

@@ -101,11 +101,11 @@ impl LeaderTask for Raiser {
 #[cfg(test)]
 mod tests {
     use catalog::Command;
-    use catalog::access::users::{CreateUser, UserCommand};
     use catalog::cluster::node::Node;
     use catalog::snapshot::Record;
     use protocol::id::{NodeId, UserId};
     use testkit::cluster::voter;
+    use testkit::commands;
 
     use super::*;
 
@@ -125,12 +125,8 @@ mod tests {
         let records = [Record::FormatLevel(FormatLevel::SECOND), Record::Node(node)];
         let mut catalog = Catalog::from_records(records);
         assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced));
-        let create = UserCommand::CreateUser(CreateUser {
-            user: UserId::derived(announced, 1, 0),
-            name: "ana@studio.example".to_owned(),
-            is_admin: true,
-            ..Default::default()
-        });
+        let create =
+            commands::create_user(UserId::derived(announced, 1, 0), "ana@studio.example", true);
         let stamp = catalog::Stamp {
             index: 1,
             sequence: 0,

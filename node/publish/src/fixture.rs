@@ -3,15 +3,15 @@
 #![allow(clippy::unwrap_used, reason = "only tests use it")]
 
 use catalog::access::caller::Caller;
-use catalog::command::{AssignJob, CompleteUpload, FinishJob};
+use catalog::command::AssignJob;
 use std::path::{Path, PathBuf};
+use testkit::{commands, samples};
 
 use catalog::cluster::node::Node;
 use catalog::command::{JobResult, UnitTotals};
 use catalog::playback::DeliveryCommand;
 use catalog::render::job::{Kind, State};
 use catalog::render::on_demand::{RequestSegment, Stream, Viewer};
-use catalog::upload::OpenUpload;
 use catalog::{Command, Reply};
 use coordinator::raft;
 use coordinator::raft::Handle;
@@ -21,7 +21,7 @@ use protocol::media::manifest::{
     Cell, Manifest, Object, PeakLevel, Peaks, Segment, Sheet, Still, Track, TrackKind,
 };
 use protocol::media::probe::{Probe, SourceTimecode};
-use protocol::media::{FrameRange, FrameRate, Resolution};
+use protocol::media::{FrameRange, FrameRate};
 use protocol::time::Timestamp;
 use testkit::cluster::render_node;
 use testkit::probe::{ProbeBuilder, stereo_track};
@@ -66,9 +66,8 @@ async fn announced(catalog: Handle) -> Handle {
         cpu_cores: 2,
         ..render_node(ME)
     };
-    let node = Box::new(node);
     catalog
-        .propose(Caller::Node, Command::AnnounceNode { node })
+        .propose(Caller::Node, commands::announce(node))
         .await
         .unwrap();
     catalog
@@ -83,14 +82,7 @@ pub async fn open(
 ) -> (VideoId, UploadId) {
     let upload = UploadId::from_uuid(Uuid::from_u128(0x7000_0000_0000_0000_0000 | number));
     let video = VideoId::from_uuid(Uuid::from_u128(0x7000_0000_0000_0000_0000 | number));
-    let command = Command::OpenUpload(OpenUpload {
-        upload,
-        video,
-        filename: filename.to_owned(),
-        size_bytes,
-        node: ME,
-        ..Default::default()
-    });
+    let command = commands::open_upload(upload, video, filename, size_bytes, ME);
     catalog.propose(Caller::Node, command).await.unwrap();
     (video, upload)
 }
@@ -115,11 +107,7 @@ pub async fn probed_as(
 ) -> (VideoId, GenerationId) {
     let (video, upload) = open(catalog, number, filename, bytes.len() as u64).await;
     let blob = BlobHash::of(bytes);
-    let command = Command::CompleteUpload(CompleteUpload {
-        upload,
-        blob,
-        node: ME,
-    });
+    let command = commands::complete_upload(upload, blob, ME);
     catalog.propose(Caller::Node, command).await.unwrap();
     (video, finish_probe(catalog, video, probe).await)
 }
@@ -282,12 +270,7 @@ async fn finish(catalog: &Handle, job: JobId, result: JobResult) {
     let Ok(Reply::JobAssigned { epoch, .. }) = catalog.propose(Caller::Node, assign).await else {
         panic!("the job waits");
     };
-    let command = Command::FinishJob(FinishJob {
-        job,
-        epoch,
-        node: ME,
-        result,
-    });
+    let command = commands::finish_job(job, epoch, ME, result);
     catalog.propose(Caller::Node, command).await.unwrap();
 }
 
@@ -298,16 +281,7 @@ struct Files {
 impl Files {
     fn write(&mut self, stem: &str, ending: &str) -> Object {
         let bytes = format!("these are the bytes of {stem}").into_bytes();
-        let blake3 = BlobHash::of(&bytes);
-        let name = format!("{stem}-{}.{ending}", blake3.short());
-        let path = self.folder.join(&name);
-        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
-        std::fs::write(path, &bytes).unwrap();
-        Object {
-            name,
-            size_bytes: bytes.len() as u64,
-            blake3,
-        }
+        samples::write_object(&self.folder, stem, ending, &bytes)
     }
 
     fn video(&mut self, rendition: &protocol::media::Rendition, number: u32, frames: u64) -> Track {
@@ -331,24 +305,15 @@ impl Files {
     }
 
     fn audio(&mut self) -> Track {
-        Track {
-            name: "audio".to_owned(),
-            kind: TrackKind::Audio {
-                channels: 2,
-                sample_rate: 48000,
-                language: None,
-                label: None,
-            },
-            codec: "mp4a.40.2".to_owned(),
-            timescale: 48000,
-            init: self.write("audio/init", "mp4"),
-            segments: vec![Segment {
+        samples::aac_track(
+            self.write("audio/init", "mp4"),
+            vec![Segment {
                 object: self.write("audio/000000", "m4s"),
                 duration: 48000 * 2,
                 frames: 94,
                 keys: Vec::new(),
             }],
-        }
+        )
     }
 
     fn sheet(&mut self, frames: FrameRange) -> Sheet {
@@ -359,10 +324,7 @@ impl Files {
         });
         Sheet {
             object: self.write(&format!("sprites/{:08}", frames.start), "jpg"),
-            cell: Resolution {
-                width: 192,
-                height: 108,
-            },
+            cell: samples::resolution(192, 108),
             columns: 2,
             cells: cells.collect(),
         }
@@ -383,14 +345,11 @@ impl Files {
     }
 
     fn still(&mut self, class: u32, ending: &str) -> Still {
-        Still {
-            resolution: Resolution {
-                width: class,
-                height: class * 9 / 16,
-            },
-            width_class: class,
-            object: self.write(&format!("thumb-{class}"), ending),
-        }
+        samples::still(
+            class,
+            class * 9 / 16,
+            self.write(&format!("thumb-{class}"), ending),
+        )
     }
 }
 

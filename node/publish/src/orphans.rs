@@ -125,7 +125,7 @@ pub fn is_needed(needed: &BTreeSet<String>, name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use catalog::Command;
-    use catalog::access::caller::Caller;
+    use node_storage::blob::fixture::propose;
 
     use super::super::fixture;
     use super::*;
@@ -165,10 +165,7 @@ mod tests {
             check(foreign, Classification::Foreign);
         }
         check("check/0190/once", Classification::Orphan(Reason::Check));
-        handle
-            .propose(Caller::Node, Command::DeleteVideo { video })
-            .await
-            .unwrap();
+        propose(&handle, Command::DeleteVideo { video }).await;
         // Retired generations are removed elsewhere, playlists first.
         check(&key, Classification::Retired);
     }

@@ -47,23 +47,17 @@ pub fn removal(present: impl IntoIterator<Item = String>) -> Removal {
 #[cfg(test)]
 mod tests {
     use protocol::id::BlobHash;
-    use protocol::media::Resolution;
-    use protocol::media::manifest::Still;
+    use testkit::samples;
 
     use super::*;
 
     fn manifest(names: &[&str]) -> Manifest {
-        let still = |name: &&str| Still {
-            resolution: Resolution {
-                width: 320,
-                height: 180,
-            },
-            width_class: 320,
-            object: Object {
-                name: (*name).to_owned(),
-                size_bytes: 10,
-                blake3: BlobHash::of(name.as_bytes()),
-            },
+        let still = |name: &&str| {
+            samples::still(
+                320,
+                180,
+                samples::object(*name, 10, BlobHash::of(name.as_bytes())),
+            )
         };
         Manifest {
             stills: names.iter().map(still).collect(),

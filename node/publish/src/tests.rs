@@ -4,16 +4,16 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::Command;
-use catalog::access::caller::Caller;
 use catalog::library::video::Status;
 use coordinator::raft::Handle;
 use media::hls::names;
 use media::hls::names::Kind;
+use node_storage::blob::fixture::propose;
 use node_storage::origin::Origin;
 use node_storage::origin::fake_store::{Behaviour, FakeStore};
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
-use protocol::media::Resolution;
+use testkit::samples;
 use tokio_util::sync::CancellationToken;
 
 use super::faults::{Fault, Faulty};
@@ -173,11 +173,7 @@ async fn units_of_a_lost_or_damaged_outbox_are_rendered_again() {
         assert_eq!(again.len(), 1, "the posters are rendered again");
         // Skip the backoff by retrying the job manually, as a user could.
         let job = again[0].0;
-        setup
-            .catalog
-            .propose(Caller::Node, Command::RetryJob { job })
-            .await
-            .unwrap();
+        propose(&setup.catalog, Command::RetryJob { job }).await;
         fixture::render(&setup.catalog, setup.video, setup.outbox.path()).await;
         service.reconcile().await;
         service.reconcile().await;
@@ -192,7 +188,7 @@ async fn a_deleted_video_leaves_nothing_in_the_origin() {
     service.reconcile().await;
     service.reconcile().await;
     let delete = Command::DeleteVideo { video: setup.video };
-    setup.catalog.propose(Caller::Node, delete).await.unwrap();
+    propose(&setup.catalog, delete).await;
     service.context.options.retired_grace = Duration::from_hours(1);
     assert!(service.reconcile().await.fine);
     let keys = setup.keys().await;
@@ -285,10 +281,7 @@ async fn publishing_continues_after_a_kill_at_any_call_and_playlists_stay_valid(
     // Shorten the video: with the fixture's full 30 seconds, this test would take half a minute.
     let mut probe = fixture::long_probe();
     (probe.video.frames, probe.video.duration_ns) = (450, 15_015_000_000);
-    probe.video.display = Resolution {
-        width: 640,
-        height: 360,
-    };
+    probe.video.display = samples::resolution(640, 360);
     probe.video.coded = probe.video.display;
     for (conditional_put, fault) in [
         (true, Fault::Before),
@@ -310,7 +303,7 @@ async fn publishing_continues_after_a_kill_at_any_call_and_playlists_stay_valid(
             assert!(live(&catalog, video, outbox.path(), &origin, ready).await);
             // Inject the same failure while the video is being deleted.
             let delete = Command::DeleteVideo { video };
-            catalog.propose(Caller::Node, delete).await.unwrap();
+            propose(&catalog, delete).await;
             let gone = |c: &catalog::Catalog| c.generation(generation).is_none();
             store.fail_at(at, fault);
             live(&catalog, video, outbox.path(), &origin, gone).await;

@@ -19,10 +19,9 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::node::Node;
 use catalog::cluster::settings::Settings;
-use catalog::command::{AssignJob, CompleteUpload, ReleaseJob};
+use catalog::command::{AssignJob, ReleaseJob};
 use catalog::render::generation::UnitState;
 use catalog::render::job::{Job, Kind, State};
-use catalog::upload::OpenUpload;
 use coordinator::raft;
 use futures::future::BoxFuture;
 use libtest_mimic::{Arguments, Trial};
@@ -35,13 +34,14 @@ use node_render::process::{
 };
 use node_render::sandbox::{self, Enforcement, Limits};
 use node_storage::blob;
+use node_storage::blob::fixture::propose;
 use protocol::cluster::node_status::{Hold, PauseReason};
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::{Api, Filters, Gpu};
 use protocol::id::{BlobHash, JobId, NodeId, UploadId, VideoId};
 use protocol::job::{Progress, Unit};
 use protocol::media::Resolution;
-use protocol::media::manifest::{Manifest, Object, Still};
+use protocol::media::manifest::{Manifest, Still};
 use protocol::media::probe::Probe;
 use protocol::preset::Lut;
 use protocol::sequence::FrameNumber;
@@ -54,6 +54,7 @@ use rustix::net::{AddressFamily, SocketAddrUnix, SocketType};
 use rustix::process::Signal;
 use testkit::cluster::render_node;
 use testkit::probe::ProbeBuilder;
+use testkit::{commands, samples};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -626,27 +627,11 @@ impl Site {
         };
         for command in [
             Command::SetSettings { settings },
-            Command::AnnounceNode {
-                node: Box::new(description()),
-            },
-            Command::OpenUpload(OpenUpload {
-                upload,
-                video,
-                filename: filename.to_owned(),
-                size_bytes: 5,
-                node: NODE,
-                ..Default::default()
-            }),
-            Command::CompleteUpload(CompleteUpload {
-                upload,
-                blob,
-                node: NODE,
-            }),
+            commands::announce(description()),
+            commands::open_upload(upload, video, filename, 5, NODE),
+            commands::complete_upload(upload, blob, NODE),
         ] {
-            catalogue
-                .propose(Caller::Node, command)
-                .await
-                .expect("accepted");
+            propose(&catalogue, command).await;
         }
         let (rest, resting) = watch::channel(None);
         let options = node_render::Options {
@@ -834,10 +819,7 @@ async fn jobs_are_let_go() {
         reason,
         ..Default::default()
     });
-    site.catalogue
-        .propose(Caller::Node, command)
-        .await
-        .expect("accepted");
+    propose(&site.catalogue, command).await;
     process_ends(&first_pid).await;
     progress
         .wait_for(|running| !running.contains_key(&piece))
@@ -1146,10 +1128,7 @@ fn facts() -> Probe {
 /// Writes images that consist only of their headers.
 fn make_stills(output: &Path, widths: &[u32]) {
     let still = |width: u32, ending: &str| {
-        let resolution = Resolution {
-            width,
-            height: width * 9 / 16,
-        };
+        let resolution = samples::resolution(width, width * 9 / 16);
         let bytes = match ending {
             "jpg" => jpeg(resolution),
             _ => webp(resolution),
@@ -1160,11 +1139,7 @@ fn make_stills(output: &Path, widths: &[u32]) {
         Still {
             resolution,
             width_class: width,
-            object: Object {
-                name,
-                size_bytes: bytes.len() as u64,
-                blake3,
-            },
+            object: samples::object(name, bytes.len() as u64, blake3),
         }
     };
     let stills = widths

@@ -96,13 +96,10 @@ mod tests {
             let blob = BlobHash::of(&[number]);
             let (video, commands) = fixture::upload(number.into(), blob, 60, NodeId(1));
             for command in commands {
-                catalog.propose(Caller::Node, command).await.unwrap();
+                fixture::propose(&catalog, command).await;
             }
             let put = TrashCommand::Put { video };
-            catalog
-                .propose(Caller::Node, Command::Trash(put))
-                .await
-                .unwrap();
+            fixture::propose(&catalog, Command::Trash(put)).await;
         }
         let end = Timestamp::default() + catalog::library::trash::KEPT_FOR;
         let at = |now| catalog.read(|catalog| expired(catalog, now).len());
@@ -117,7 +114,7 @@ mod tests {
         file.token = Some(BlobHash::of(b"revoked"));
         let import = Item::File(file).commands(NodeId(1), true, false);
         for command in [Command::AnnounceNode { node }].into_iter().chain(import) {
-            catalog.propose(Caller::Node, command).await.unwrap();
+            fixture::propose(&catalog, command).await;
         }
         catalog.read(|catalog| {
             assert_eq!(catalog.held_uploads().count(), 1);

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::cluster::pool::{AcceptResult, PoolCommand};
-use catalog::command::{FinishJob, JobResult, RenewLease, UnitTotals};
+use catalog::command::{JobResult, RenewLease, UnitTotals};
 use catalog::render::job::{Job, Kind};
 use catalog::render::plan::{audio_encoded_frames, has_independent_audio};
 use catalog::render::scheduler::estimate::{self, Workload};
@@ -22,6 +22,7 @@ use protocol::job::{Progress, Unit};
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::upload::CHUNK_SIZE;
+use testkit::commands;
 use testkit::probe::{ProbeBuilder, stereo_track};
 use tokio::time::{Instant, sleep};
 
@@ -204,13 +205,8 @@ impl Attempt {
             }
             store(farm, machine, totals).await;
         }
-        let finish = FinishJob {
-            job: self.job.id,
-            epoch: self.job.epoch,
-            node,
-            result: self.result.clone(),
-        };
-        commit(handle, Command::FinishJob(finish)).await;
+        let finish = commands::finish_job(self.job.id, self.job.epoch, node, self.result.clone());
+        commit(handle, finish).await;
     }
 
     /// Fetches the index, and then the whole chunks that contain the job's part of the original.

@@ -16,15 +16,14 @@ use std::time::Duration;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use catalog::cluster::node::{Node, Role};
-use catalog::cluster::pool::{AdmitWorker, ChangePool, PoolCommand};
+use catalog::cluster::pool::{AdmitWorker, PoolCommand};
 use catalog::cluster::settings::Settings;
-use catalog::command::CompleteUpload;
 use catalog::library::video::Status;
-use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Reply};
 use coordinator::raft::Error;
 use protocol::format_level::FormatLevels;
 use protocol::id::{BlobHash, NodeId};
+use testkit::commands;
 use tokio::time::{Instant, sleep};
 
 use super::cluster::{Cluster, REPORT_EVERY, announce, node_record};
@@ -125,16 +124,7 @@ impl Farm {
 
     async fn create_token(&self, number: u64) -> BlobHash {
         let token = BlobHash::of(format!("token {number}").as_bytes());
-        let create = PoolCommand::CreateToken {
-            pool: ChangePool {
-                name: POOL.to_owned(),
-                site: Some(SITE.to_owned()),
-                projects: None,
-                workers_max: None,
-            },
-            token,
-            expires_at: None,
-        };
+        let create = commands::create_pool_token(POOL, Some(SITE), token);
         propose_with_retry(&self.cluster, pool_command(create)).await;
         token
     }
@@ -142,29 +132,20 @@ impl Farm {
     /// Adds a video whose original is on both holders.
     async fn upload(&self, number: u64, seconds: u64) {
         let (upload, video) = (world::upload_id(number), world::video_id(number));
-        let open = OpenUpload {
+        let open = commands::open_upload(
             upload,
             video,
-            filename: format!("{number}.mp4"),
-            size_bytes: attempt::bytes_of(costs::SOURCE_KBPS, seconds * 1000),
-            node: HOLDERS[0],
-            ..Default::default()
-        };
-        let complete = CompleteUpload {
-            upload,
-            blob: world::blob(number),
-            node: HOLDERS[0],
-        };
+            format!("{number}.mp4"),
+            attempt::bytes_of(costs::SOURCE_KBPS, seconds * 1000),
+            HOLDERS[0],
+        );
+        let complete = commands::complete_upload(upload, world::blob(number), HOLDERS[0]);
         let copy = Command::Cluster(ClusterCommand::AddCopy(AddCopy {
             video,
             blob: world::blob(number),
             node: HOLDERS[1],
         }));
-        for command in [
-            Command::OpenUpload(open),
-            Command::CompleteUpload(complete),
-            copy,
-        ] {
+        for command in [open, complete, copy] {
             propose_with_retry(&self.cluster, command).await;
         }
     }

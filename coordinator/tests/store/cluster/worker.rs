@@ -6,7 +6,7 @@ use std::time::Duration;
 use catalog::access::caller::Caller;
 use catalog::access::users::{CreateUser, UserCommand};
 use catalog::cluster::node::{Node, Role};
-use catalog::cluster::pool::{AdmitWorker, ChangePool, Departure, PoolCommand};
+use catalog::cluster::pool::{Departure, PoolCommand};
 use catalog::{Command, Rejection, Reply};
 use coordinator::raft::{Error, Eviction, Handle, Peer, RemoteOptions, open_remote};
 use protocol::cluster::raft::{Answer, Kind, Request};
@@ -14,6 +14,7 @@ use protocol::format_level::{FormatLevel, FormatLevels, Version};
 use protocol::id::{BlobHash, NodeId, UserId};
 use protocol::time::Timestamp;
 use testkit::cluster::voter;
+use testkit::commands;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
@@ -27,13 +28,11 @@ fn announced(id: u64, role: Role) -> Command {
         program: "0.2.0".to_owned(),
         levels: FormatLevels::OWN,
     };
-    Command::AnnounceNode {
-        node: Box::new(Node {
-            role,
-            version: version.to_string(),
-            ..*node
-        }),
-    }
+    commands::announce(Node {
+        role,
+        version: version.to_string(),
+        ..*node
+    })
 }
 
 fn administrator(number: u64) -> Command {
@@ -189,26 +188,12 @@ async fn a_pool_worker_is_restricted_without_users_and_learns_of_its_removal() {
     let cluster = newest_cluster().await;
     let (leader, token) = (cluster.at(1), BlobHash::of(b"token"));
     let pool = |command| Command::Pool(command);
-    let create = PoolCommand::CreateToken {
-        pool: ChangePool {
-            name: "night".to_owned(),
-            site: None,
-            projects: None,
-            workers_max: None,
-        },
-        token,
-        expires_at: None,
-    };
+    let create = commands::create_pool_token("night", None, token);
     leader
         .propose(Caller::Node, pool(create))
         .await
         .expect("created");
-    let admit = PoolCommand::AdmitWorker(AdmitWorker {
-        token,
-        key: BlobHash::of(b"key"),
-        host: "blade".to_owned(),
-        levels: FormatLevels::OWN,
-    });
+    let admit = commands::admit_worker(token, BlobHash::of(b"key"), "blade");
     let Ok(Reply::NodeAdmitted { node, .. }) = leader.propose(Caller::Node, pool(admit)).await
     else {
         panic!("not admitted");

@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use catalog::cluster::format_level::RaiseLevel;
 use catalog::command::Command;
 use catalog::editing::audio_sync::conflict::{self, Conflict};
 use catalog::editing::audio_sync::search::Search;
@@ -16,9 +15,10 @@ use catalog::library::trash::TrashCommand;
 use catalog::render::job::{Job, Kind, State};
 use catalog::{Catalog, Rejection, Reply};
 use protocol::format_level::FormatLevel;
-use protocol::id::{NodeId, VideoId};
+use protocol::id::VideoId;
 use protocol::media::FrameRate;
 use protocol::media::probe::{Probe, VideoTrack};
+use testkit::commands;
 use testkit::world::{
     World, add, at_ms, complete, finish_probe, node, preset, probe, proxy_id, rendered, video_id,
 };
@@ -36,8 +36,7 @@ impl Library {
             world: World::default(),
             now: 0,
         };
-        let node = Box::new(node(1));
-        library.apply(Command::AnnounceNode { node }).expect("new");
+        library.apply(commands::announce(node(1))).expect("new");
         library
     }
 
@@ -357,8 +356,7 @@ fn audio_sync_survives_the_trash_but_not_a_deletion() {
 fn with_two_recordings() -> Library {
     let mut library = Library::new();
     for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
-        let nodes = [NodeId(1)].into();
-        let raise = Command::RaiseLevel(RaiseLevel { to, nodes });
+        let raise = commands::raise_level(to);
         library.apply(raise).expect("the node supports it");
     }
     library.shoot(1);

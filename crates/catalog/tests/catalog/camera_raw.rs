@@ -1,29 +1,24 @@
 //! Camera raw and camera proxies: which files become videos, and which file is rendered.
 
 use catalog::Command;
-use catalog::cluster::format_level::RaiseLevel;
-use catalog::command::{AssignJob, FailJob};
+use catalog::command::AssignJob;
 use catalog::library::video::Status;
 use catalog::render::job::State;
 use catalog::upload::card::{AddFile, CardCommand};
 use protocol::failure::{Failure, FailureClass};
 use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
-use protocol::upload::card::Place;
 use testkit::world::{World, add, at_ms, card_id, complete, finish_probe, node, probe, video_id};
+use testkit::{commands, samples};
 
 struct Card(World);
 
 impl Card {
     fn new() -> Self {
         let mut world = World::default();
-        let node = Box::new(node(1));
-        let announce = Command::AnnounceNode { node };
+        let announce = commands::announce(node(1));
         world.apply(at_ms(0), announce).reply.expect("new");
-        let raise = Command::RaiseLevel(RaiseLevel {
-            to: FormatLevel::new(2),
-            nodes: [NodeId(1)].into(),
-        });
+        let raise = commands::raise_level(FormatLevel::new(2));
         world.apply(at_ms(0), raise).reply.expect("the next one");
         Self(world)
     }
@@ -31,13 +26,7 @@ impl Card {
     fn begin(&mut self, number: u64, path: &str) {
         let name = path.rsplit('/').next().expect("a name");
         add(&mut self.0, number, name, 1000);
-        let place = Place {
-            files: None,
-            expected: Default::default(),
-            card: card_id(1),
-            name: "A001".to_owned(),
-            path: path.to_owned(),
-        };
+        let place = samples::place(card_id(1), path);
         let video = Some(video_id(number));
         let file = CardCommand::File(AddFile { video, place });
         self.apply(Command::Card(file));
@@ -64,12 +53,7 @@ impl Card {
         drop(waiting);
         self.apply(Command::AssignJob(AssignJob::new(id, node, at_ms(15_000))));
         let failure = Failure::new(FailureClass::Input, code, "It cannot be read.", "");
-        self.apply(Command::FailJob(FailJob {
-            job: id,
-            epoch,
-            node,
-            failure,
-        }));
+        self.apply(commands::fail_job(id, epoch, node, failure));
     }
 
     fn status(&self, number: u64) -> Status {

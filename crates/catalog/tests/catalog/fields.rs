@@ -1,11 +1,11 @@
 //! Tests the free-form fields of videos: changes, permissions and search.
 
-use catalog::cluster::format_level::RaiseLevel;
 use catalog::library::fields::ChangeFields;
 use catalog::library::query::VideoQuery;
 use catalog::{Command, Reply};
 use protocol::format_level::FormatLevel;
-use protocol::id::{NodeId, VideoId};
+use protocol::id::VideoId;
+use testkit::commands;
 use testkit::world::{node, video_id};
 
 use crate::users::{EDITOR, World, is_denied};
@@ -29,10 +29,7 @@ pub(crate) fn studio() -> World {
 
 pub(crate) fn raise_to_third(world: &mut World) {
     let node = Box::new(node(1));
-    let raise = [FormatLevel::SECOND, FormatLevel::THIRD].map(|to| {
-        let nodes = [NodeId(1)].into();
-        Command::RaiseLevel(RaiseLevel { to, nodes })
-    });
+    let raise = [FormatLevel::SECOND, FormatLevel::THIRD].map(commands::raise_level);
     for command in [Command::AnnounceNode { node }].into_iter().chain(raise) {
         world.apply(None, command).expect("accepted");
     }

@@ -1,6 +1,5 @@
 //! Finished jobs are pruned from the catalogue, and recreated if their output is lost.
 
-use catalog::cluster::format_level::RaiseLevel;
 use catalog::playback::DeliveryCommand;
 use catalog::render::finished_jobs::KEPT;
 use catalog::render::job::{Job, Kind, Phase};
@@ -8,6 +7,7 @@ use catalog::snapshot::Record;
 use catalog::{Catalog, Command};
 use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, JobId};
+use testkit::commands;
 use testkit::world::{World, add, at_ms, complete, finish_probe, node, probe, rendered, video_id};
 
 /// Uploads, renders and publishes a video.
@@ -35,14 +35,9 @@ fn rendered_video(world: &mut World, number: u64) -> GenerationId {
 #[test]
 fn the_oldest_finished_jobs_go_and_lost_files_get_new_ones() {
     let mut world = World::default();
-    let announced = Command::AnnounceNode {
-        node: Box::new(node(1)),
-    };
+    let announced = commands::announce(node(1));
     world.apply(at_ms(0), announced).reply.expect("new");
-    let raise = Command::RaiseLevel(RaiseLevel {
-        to: FormatLevel::new(2),
-        nodes: [node(1).id].into(),
-    });
+    let raise = commands::raise_level(FormatLevel::new(2));
     world.apply(at_ms(0), raise).reply.expect("the next one");
     let first = rendered_video(&mut world, 1);
     let count = |world: &World, number| world.catalog.jobs_of_video(video_id(number)).count();

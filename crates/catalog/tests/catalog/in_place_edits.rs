@@ -1,31 +1,24 @@
 //! In-place files whose metadata is edited, or that are archived.
 
-use catalog::command::{AssignJob, FinishJob, JobResult};
-use catalog::library::in_place::{FileState, FoundFile, HashedFile, InPlaceCommand, Mount};
+use catalog::Command;
+use catalog::command::AssignJob;
+use catalog::library::in_place::{FileState, FoundFile, HashedFile, InPlaceCommand};
 use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::video::Video;
 use catalog::render::job::{Job, Kind, State};
-use catalog::{Catalog, Command};
 use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::media::probe::Probe;
+use testkit::commands;
 use testkit::world::{World, at_ms, blob, node, probe, video_id};
 
 struct Storage(World);
 
 impl Storage {
     fn new() -> Self {
-        let mut storage = Self(World {
-            catalog: Catalog::at_level(FormatLevel::THIRD),
-            log: Vec::new(),
-        });
-        let node = Box::new(node(1));
-        storage.apply(Command::AnnounceNode { node });
-        storage.change(InPlaceCommand::Mount(Mount {
-            folder: "san".to_owned(),
-            node: NodeId(1),
-            is_mounted: true,
-        }));
+        let mut storage = Self(World::at_level(FormatLevel::THIRD));
+        storage.apply(commands::announce(node(1)));
+        storage.change(commands::mount("san", NodeId(1)));
         storage
     }
 
@@ -78,12 +71,12 @@ impl Storage {
         let job = self.queued_probe();
         let assign = AssignJob::new(job.id, NodeId(1), at_ms(60_000));
         self.apply(Command::AssignJob(assign));
-        self.apply(Command::FinishJob(FinishJob {
-            job: job.id,
-            epoch: job.epoch + 1,
-            node: NodeId(1),
-            result: JobResult::Probe(Box::new(found)),
-        }));
+        self.apply(commands::finish_probe(
+            job.id,
+            job.epoch + 1,
+            NodeId(1),
+            found,
+        ));
     }
 
     fn video(&self) -> Video {

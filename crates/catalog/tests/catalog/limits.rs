@@ -1,13 +1,13 @@
 //! A probe result fits into one command, however unusual the file is.
 
-use catalog::command::{FinishJob, JobResult};
+use catalog::Request;
 use catalog::limits::fit_into_command;
-use catalog::{Command, Request};
 use protocol::codec;
 use protocol::format_level::FormatLevel;
 use protocol::id::{JobId, NodeId};
 use protocol::media::probe::{Keyframes, Probe, Recording, Seeking, SubtitleTrack};
 use protocol::media::probe_check;
+use testkit::commands;
 use testkit::world::{at_ms, probe};
 
 #[test]
@@ -67,12 +67,7 @@ fn assert_fits(probe: Probe, level: FormatLevel) {
         by: None,
         id: None,
         once: None,
-        command: Command::FinishJob(FinishJob {
-            job: JobId::derived(at_ms(0), 1, 1),
-            epoch: 1,
-            node: NodeId(1),
-            result: JobResult::Probe(Box::new(probe)),
-        }),
+        command: commands::finish_probe(JobId::derived(at_ms(0), 1, 1), 1, NodeId(1), probe),
     };
     let size = codec::encode_at(level, &request).expect("small").len();
     assert!(size < 63 << 10, "{size} bytes");

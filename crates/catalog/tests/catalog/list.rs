@@ -1,7 +1,7 @@
 //! Paged lists contain every item once and in order, even if the library changes between pages.
 
-use catalog::command::RenameVideo;
 use std::collections::BTreeSet;
+use testkit::commands;
 
 use catalog::command::Command;
 use catalog::library::bins::{CreateBin, RenameBin};
@@ -63,15 +63,8 @@ fn file(world: &mut World, number: u64) {
 
 fn bins(world: &mut World) {
     for number in 0..2 {
-        let create = ReviewCommand::CreateBin(CreateBin {
-            bin: bin_id(number),
-            name: format!("Bin {number}"),
-            ..Default::default()
-        });
-        world
-            .apply(at_ms(0), Command::Review(create))
-            .reply
-            .expect("new");
+        let create = commands::create_bin(bin_id(number), format!("Bin {number}"), None);
+        world.apply(at_ms(0), create).reply.expect("new");
     }
 }
 
@@ -80,10 +73,7 @@ fn change(world: &mut World, changes: &[(u64, Option<usize>)]) {
     for &(number, name) in changes {
         let video = video_id(number);
         let command = match name {
-            Some(name) => Command::RenameVideo(RenameVideo {
-                video,
-                filename: NAMES[name].to_owned(),
-            }),
+            Some(name) => commands::rename(video, NAMES[name]),
             None => Command::DeleteVideo { video },
         };
         world.apply(at_ms(100), command);
@@ -94,12 +84,7 @@ fn change(world: &mut World, changes: &[(u64, Option<usize>)]) {
 fn library(names: &[usize]) -> World {
     let mut world = World::default();
     let machine = node(1);
-    world.apply(
-        at_ms(0),
-        Command::AnnounceNode {
-            node: Box::new(machine),
-        },
-    );
+    world.apply(at_ms(0), commands::announce(machine));
     bins(&mut world);
     for (number, name) in (0..).zip(names) {
         // Two videos share a millisecond.

@@ -6,13 +6,13 @@ use catalog::notify::mail::NoticeSubject;
 use catalog::playback::Secret;
 use catalog::review::ReviewCommand;
 use catalog::review::approval::Reviewer;
-use catalog::review::comment::CreateComment;
 use catalog::review::pending_approval::RequestApproval;
 use catalog::{Catalog, Command, Reply};
 use protocol::id::UserId;
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};
 use protocol::time::Span;
+use testkit::commands;
 use testkit::world::{bytes_of, comment_id, marker_id, video_id};
 
 use crate::review::{approval, pin, share, stacked, video};
@@ -25,12 +25,7 @@ const EDITOR: u64 = 3;
 const OUTSIDER: u64 = 5;
 
 fn reply(number: u64, to: u64, text: &str) -> Command {
-    Command::Review(ReviewCommand::CreateComment(CreateComment {
-        comment: comment_id(number),
-        marker: marker_id(to),
-        text: text.to_owned(),
-        ..Default::default()
-    }))
+    commands::create_comment(comment_id(number), marker_id(to), text)
 }
 
 fn notify(command: NotifyCommand) -> Command {

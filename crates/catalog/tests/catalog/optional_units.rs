@@ -1,8 +1,7 @@
 //! A video is published without its posters or subtitles if their jobs fail.
 
 use catalog::Command;
-use catalog::cluster::format_level::RaiseLevel;
-use catalog::command::{AssignJob, FailJob};
+use catalog::command::AssignJob;
 use catalog::library::video::Status;
 use catalog::playback::DeliveryCommand;
 use catalog::render::job::{Job, Kind, State};
@@ -11,6 +10,7 @@ use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::job::Unit;
 use protocol::media::probe::SubtitleTrack;
+use testkit::commands;
 use testkit::world::{
     World, add, at_ms, complete, failure, finish_probe, node, probe, rendered, video_id,
 };
@@ -21,13 +21,9 @@ struct Cluster(World);
 impl Cluster {
     fn new(level: u8) -> Self {
         let mut cluster = Self(World::default());
-        let node = Box::new(node(1));
-        cluster.apply(Command::AnnounceNode { node });
+        cluster.apply(commands::announce(node(1)));
         for to in 2..=level {
-            cluster.apply(Command::RaiseLevel(RaiseLevel {
-                to: FormatLevel::new(to),
-                nodes: [NodeId(1)].into(),
-            }));
+            cluster.apply(commands::raise_level(FormatLevel::new(to)));
         }
         let mut found = probe(640, 360, 50, true);
         found.subtitles.push(SubtitleTrack {
@@ -61,12 +57,12 @@ impl Cluster {
     fn fail(&mut self, unit: Unit) {
         let (job, node) = (self.job(unit).id, NodeId(1));
         self.apply(Command::AssignJob(AssignJob::new(job, node, at_ms(15_000))));
-        self.apply(Command::FailJob(FailJob {
+        self.apply(commands::fail_job(
             job,
-            epoch: 1,
+            1,
             node,
-            failure: failure(FailureClass::Input),
-        }));
+            failure(FailureClass::Input),
+        ));
     }
 
     fn status(&self) -> Status {

@@ -6,8 +6,6 @@ use catalog::access::users::{ChangeProject, CreateProject, UserCommand};
 use catalog::cluster::ca::HoldsCaKey;
 use catalog::cluster::membership::{AddCopy, ClusterCommand, DrainNode};
 use catalog::cluster::node::Node;
-use catalog::cluster::pool::{ChangePool, PoolCommand};
-use catalog::command::CompleteUpload;
 use catalog::library::query::VideoQuery;
 use catalog::library::video::Status;
 use catalog::placement::{MarkDamaged, RetireCopy, SafetyFilter, SiteRulesChange};
@@ -18,8 +16,8 @@ use protocol::format_level::FormatLevel;
 use protocol::http::cluster::node::NodeRemoval;
 use protocol::http::library::original::{CopyShortfall, OriginalSafety, SafetyState};
 use protocol::id::{NodeId, ProjectId};
-use protocol::upload::card::Place;
 use testkit::world::{World, add, at_ms, blob, card_id, complete, node, upload_id, video_id};
+use testkit::{commands, samples};
 
 use crate::users::{create, project};
 
@@ -37,18 +35,15 @@ impl Studio {
     }
 
     fn at(level: FormatLevel) -> Self {
-        let mut studio = Self(World {
-            catalog: Catalog::at_level(level),
-            log: Vec::new(),
-        });
+        let mut studio = Self(World::at_level(level));
         for (id, site) in [(1, "berlin"), (2, "berlin"), (3, "lyon")] {
-            let node = Box::new(Node {
+            let node = Node {
                 site: site.to_owned(),
                 address: format!("node-{id}:7443"),
                 ..node(id)
-            });
+            };
             studio
-                .apply(Command::AnnounceNode { node })
+                .apply(commands::announce(node))
                 .expect("a valid node");
         }
         studio.users(create(0, true)).expect("a valid user");
@@ -135,7 +130,7 @@ impl Studio {
     /// Completes upload 2 with the content of video 1.
     fn finish_second_upload(&mut self) -> Reply {
         let (upload, blob, node) = (upload_id(2), blob(1), NodeId(2));
-        let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+        let complete = commands::complete_upload(upload, blob, node);
         self.apply(complete).expect("the upload is open")
     }
 
@@ -264,16 +259,7 @@ fn a_pool_token_is_outdated_once_the_voters_in_it_are_gone() {
     // Below format level 4, a token is only known to list the oldest node.
     for (level, last_listed) in [(FormatLevel::THIRD, 1), (FormatLevel::FOURTH, 3)] {
         let mut studio = Studio::at(level);
-        let create = PoolCommand::CreateToken {
-            pool: ChangePool {
-                name: "night".to_owned(),
-                site: None,
-                projects: None,
-                workers_max: None,
-            },
-            token: blob(9),
-            expires_at: None,
-        };
+        let create = commands::create_pool_token("night", None, blob(9));
         studio.apply(Command::Pool(create)).unwrap();
         let new = Box::new(node(4));
         studio.apply(Command::AnnounceNode { node: new }).unwrap();
@@ -338,13 +324,7 @@ fn uploading_a_lost_original_repairs_its_video() {
     assert_eq!(studio.0.catalog.count_of_jobs(Phase::Failed), 1);
 
     add(&mut studio.0, 2, "a.mov", 0);
-    let place = Place {
-        card: card_id(1),
-        name: "A001".to_owned(),
-        path: "a.mov".to_owned(),
-        files: None,
-        expected: Default::default(),
-    };
+    let place = samples::place(card_id(1), "a.mov");
     let video = Some(video_id(2));
     let file = Command::Card(CardCommand::File(AddFile { video, place }));
     studio.apply(file).unwrap();

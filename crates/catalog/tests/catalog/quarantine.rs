@@ -1,13 +1,13 @@
 //! Simulates broken videos and broken nodes in a cluster, in virtual time.
 
-use catalog::command::{CompleteUpload, FailJob, FinishJob, PublishUnit, RenewLease};
+use catalog::command::RenewLease;
 use std::collections::{BTreeMap, BTreeSet};
+use testkit::commands;
 
 use catalog::command::{Command, JobResult};
 use catalog::library::video::Status;
 use catalog::render::job::{Job, Kind, Phase, State, Work};
 use catalog::render::scheduler::{View, avoidance, plan};
-use catalog::upload::OpenUpload;
 use protocol::failure::FailureClass;
 use protocol::id::{JobId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
@@ -59,19 +59,18 @@ impl Cluster {
                 testkit::world::upload_id(number),
                 testkit::world::video_id(number),
             );
-            self.apply(Command::OpenUpload(OpenUpload {
+            self.apply(commands::open_upload(
                 upload,
                 video,
-                filename: format!("{number}.mp4"),
-                size_bytes: 1000,
-                node: NodeId(1),
-                ..Default::default()
-            }));
-            self.apply(Command::CompleteUpload(CompleteUpload {
+                format!("{number}.mp4"),
+                1000,
+                NodeId(1),
+            ));
+            self.apply(commands::complete_upload(
                 upload,
-                blob: testkit::world::blob(number),
-                node: NodeId(1),
-            }));
+                testkit::world::blob(number),
+                NodeId(1),
+            ));
             if broken {
                 self.broken_videos.insert(video);
             }
@@ -123,30 +122,21 @@ impl Cluster {
         let (id, epoch) = (job.id, job.epoch);
         if fails {
             *self.failures.entry(node).or_default() += 1;
-            return self.apply(Command::FailJob(FailJob {
-                job: id,
+            return self.apply(commands::fail_job(
+                id,
                 epoch,
                 node,
-                failure: failure(FailureClass::Verification),
-            }));
+                failure(FailureClass::Verification),
+            ));
         }
         let result = match job.kind {
             // With 1501 frames, the video is cut into pieces of two segments each.
             Kind::Probe => JobResult::Probe(Box::new(probe(1920, 1080, 1501, false))),
             Kind::Unit { .. } => result_of(&self.world.catalog, job),
         };
-        self.apply(Command::FinishJob(FinishJob {
-            job: id,
-            epoch,
-            node,
-            result,
-        }));
+        self.apply(commands::finish_job(id, epoch, node, result));
         if let Kind::Unit { generation, unit } = job.kind {
-            self.apply(Command::PublishUnit(PublishUnit {
-                generation,
-                unit,
-                epoch,
-            }));
+            self.apply(commands::publish_unit(generation, unit, epoch));
             // Try to publish after every unit. The command is refused until the last unit is
             // published.
             self.world

@@ -3,12 +3,12 @@
 use catalog::invariant;
 use catalog::library::trash::TrashCommand;
 use catalog::snapshot::Record;
-use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Stamp};
 use proptest::prelude::*;
 use protocol::codec;
 use protocol::format_level::FormatLevel;
 use protocol::time::Span;
+use testkit::commands;
 use testkit::world::{World, at_ms, bytes_of, some_command};
 
 type Step = (u8, u16, u8, i16);
@@ -156,14 +156,7 @@ proptest! {
 #[test]
 fn a_broken_catalogue_is_noticed() {
     let mut world = World::default();
-    let open = Command::OpenUpload(OpenUpload {
-        upload: testkit::world::upload_id(1),
-        video: testkit::world::video_id(1),
-        filename: "a.mp4".to_owned(),
-        size_bytes: 1,
-        node: protocol::id::NodeId(1),
-        ..Default::default()
-    });
+    let open = commands::open(1, "a.mp4", 1, protocol::id::NodeId(1));
     world.apply(at_ms(0), open);
     world.assert_invariants();
     let without_upload = (world.catalog.records()).filter(|r| !matches!(r, Record::Upload(_)));

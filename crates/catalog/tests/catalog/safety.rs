@@ -10,11 +10,10 @@ use catalog::access::users::{
 };
 use catalog::editing::bulk_add::Addition;
 use catalog::editing::proxy::ProxyCommand;
-use catalog::library::bins::CreateBin;
 use catalog::library::tags::SetLabels;
 use catalog::library::trash::{KEPT_FOR, TrashCommand};
 use catalog::review::ReviewCommand;
-use catalog::review::comment::{CreateComment, WITHDRAWN_TEXT};
+use catalog::review::comment::WITHDRAWN_TEXT;
 use catalog::review::drawing::{Draw, POINTS_PER_VIDEO_MAX};
 use catalog::review::review_link::{ShareCommand, ShareItem};
 use catalog::review::version::AddVersion;
@@ -27,6 +26,7 @@ use protocol::review_link::{Point, Shape};
 use protocol::role::AccessLevel;
 use protocol::upload::card::Place;
 use testkit::world::{at_ms, bin_id, blob, card_id, comment_id, marker_id};
+use testkit::{commands, samples};
 
 use crate::model::generate::{new_marker, new_share};
 use crate::model::{Proposer, Studio, user};
@@ -104,10 +104,7 @@ impl Studio {
             ..Default::default()
         };
         self.apply(by, Command::Access(AccessCommand::CreateToken(create)))?;
-        Ok(Actor {
-            who: Principal::Account(blob(7)),
-            project: project(of),
-        })
+        Ok(commands::actor(blob(7), project(of)))
     }
 }
 
@@ -120,10 +117,7 @@ fn users(command: UserCommand) -> Command {
 }
 
 fn move_to(video: VideoId, to: u64) -> Command {
-    users(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video],
-        to: project(to),
-    }))
+    users(commands::move_video(video, project(to)))
 }
 
 fn comment(video: VideoId) -> Command {
@@ -131,12 +125,7 @@ fn comment(video: VideoId) -> Command {
 }
 
 fn reply() -> Command {
-    Command::Review(ReviewCommand::CreateComment(CreateComment {
-        comment: comment_id(1),
-        marker: marker_id(1),
-        text: "Internal".to_owned(),
-        ..Default::default()
-    }))
+    commands::create_comment(comment_id(1), marker_id(1), "Internal")
 }
 
 fn delete_comment() -> Command {
@@ -242,11 +231,8 @@ fn an_empty_card_file_needs_the_permission_to_edit_and_replaces_no_recording() {
         let raw = studio.upload(OPEN, Some("A001.braw"));
         let empty = |path: &str| {
             let place = Place {
-                files: None,
-                expected: Default::default(),
-                card: card_id(OPEN),
                 name: "card".to_owned(),
-                path: path.to_owned(),
+                ..samples::place(card_id(OPEN), path)
             };
             Command::Card(CardCommand::File(AddFile { video: None, place }))
         };
@@ -322,14 +308,8 @@ fn a_stack_moves_whole_and_a_move_back_restores_bins_and_links() {
             .by(EDITOR, Command::Review(ReviewCommand::AddVersion(add)))
             .unwrap();
     }
-    let bin = CreateBin {
-        bin: bin_id(1),
-        name: "Selects".to_owned(),
-        ..Default::default()
-    };
-    studio
-        .by(EDITOR, Command::Review(ReviewCommand::CreateBin(bin)))
-        .unwrap();
+    let bin = commands::create_bin(bin_id(1), "Selects", None);
+    studio.by(EDITOR, bin).unwrap();
     let labels = SetLabels {
         videos: videos.into(),
         add_bins: vec![bin_id(1)],

@@ -2,11 +2,11 @@
 //!
 //! No node is overloaded, no job is forgotten, and equal views give equal plans.
 
-use catalog::command::{CompleteUpload, FailJob, FinishJob, PublishUnit};
+use catalog::command::FinishJob;
 use std::collections::{BTreeMap, BTreeSet};
+use testkit::commands;
 
 use catalog::Catalog;
-use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::node::Role;
 use catalog::command::{Command, JobResult};
 use catalog::library::video::Status;
@@ -18,7 +18,6 @@ use catalog::render::scheduler::view::{
 };
 use catalog::render::scheduler::{Decision, Forecast, View, plan};
 use catalog::snapshot::Record;
-use catalog::upload::OpenUpload;
 use proptest::prelude::*;
 use protocol::cluster::node_status::PauseReason;
 use protocol::cluster::throughput::Processor;
@@ -602,28 +601,16 @@ fn a_waiting_job_says_what_it_waits_for() {
 fn whatever_nodes_do_all_videos_become_ready() {
     let mut world = World::default();
     for id in 1..=3 {
-        let node = Box::new(node(id));
-        world.apply(at_ms(0), Command::AnnounceNode { node });
+        world.apply(at_ms(0), commands::announce(node(id)));
     }
     for number in 0..12 {
         let (upload, video) = (
             testkit::world::upload_id(number),
             testkit::world::video_id(number),
         );
-        let open = Command::OpenUpload(OpenUpload {
-            upload,
-            video,
-            filename: format!("{number}.mp4"),
-            size_bytes: 1000,
-            node: NodeId(1),
-            ..Default::default()
-        });
+        let open = commands::open_upload(upload, video, format!("{number}.mp4"), 1000, NodeId(1));
         world.apply(at_ms(0), open).reply.unwrap();
-        let complete = Command::CompleteUpload(CompleteUpload {
-            upload,
-            blob: testkit::world::blob(number),
-            node: NodeId(1),
-        });
+        let complete = commands::complete_upload(upload, testkit::world::blob(number), NodeId(1));
         world.apply(at_ms(0), complete).reply.unwrap();
     }
 
@@ -649,18 +636,10 @@ fn whatever_nodes_do_all_videos_become_ready() {
                 // The node disappeared; the lease will expire.
                 0 => continue,
                 // Fail each job at most once, so that it doesn't run out of attempts.
-                1 if job.failed_attempts == 0 => Command::FailJob(FailJob {
-                    job: job.id,
-                    epoch: job.epoch,
-                    node,
-                    failure: failure(FailureClass::Crashed),
-                }),
-                _ => Command::FinishJob(FinishJob {
-                    job: job.id,
-                    epoch: job.epoch,
-                    node,
-                    result: result_of(&world.catalog, &job),
-                }),
+                1 if job.failed_attempts == 0 => {
+                    commands::fail_job(job.id, job.epoch, node, failure(FailureClass::Crashed))
+                }
+                _ => commands::finish_job(job.id, job.epoch, node, result_of(&world.catalog, &job)),
             };
             let unit = matches!(
                 &command,
@@ -673,11 +652,7 @@ fn whatever_nodes_do_all_videos_become_ready() {
             if let (true, catalog::render::job::Kind::Unit { generation, unit }) = (unit, job.kind)
             {
                 let epoch = job.epoch;
-                let publish = Command::PublishUnit(PublishUnit {
-                    generation,
-                    unit,
-                    epoch,
-                });
+                let publish = commands::publish_unit(generation, unit, epoch);
                 world.apply(now, publish).reply.expect("rendered");
                 // Try to publish after every unit. The command is refused until the last unit is
                 // published.
@@ -695,27 +670,15 @@ fn whatever_nodes_do_all_videos_become_ready() {
 #[test]
 fn a_flood_of_renders_does_not_hide_a_probe() {
     let mut world = World::default();
-    let node = Box::new(node(1));
-    world.apply(at_ms(0), Command::AnnounceNode { node });
+    world.apply(at_ms(0), commands::announce(node(1)));
     for number in 0..1200_u64 {
         let (upload, video) = (
             testkit::world::upload_id(number),
             VideoId::derived(at_ms(0), number, 9),
         );
-        let open = Command::OpenUpload(OpenUpload {
-            upload,
-            video,
-            filename: "a.mp4".to_owned(),
-            size_bytes: 1,
-            node: NodeId(1),
-            ..Default::default()
-        });
+        let open = commands::open_upload(upload, video, "a.mp4", 1, NodeId(1));
         world.apply(at_ms(0), open).reply.unwrap();
-        let complete = Command::CompleteUpload(CompleteUpload {
-            upload,
-            blob: testkit::world::blob(number),
-            node: NodeId(1),
-        });
+        let complete = commands::complete_upload(upload, testkit::world::blob(number), NodeId(1));
         world.apply(at_ms(0), complete).reply.unwrap();
     }
     let view = View::of(
@@ -827,9 +790,7 @@ fn audio_waits_for_a_node_that_has_a_huge_original() {
 #[test]
 fn a_piece_needs_its_share_of_the_original() {
     let mut world = World::default();
-    let announced = Command::AnnounceNode {
-        node: Box::new(node(1)),
-    };
+    let announced = commands::announce(node(1));
     world.apply(at_ms(0), announced).reply.unwrap();
     testkit::world::add(&mut world, 1, "a.mov", 0);
     testkit::world::complete(&mut world, 1);
@@ -850,10 +811,7 @@ fn a_piece_needs_its_share_of_the_original() {
     world.catalog = Catalog::from_records(records.collect::<Vec<_>>());
     // At format level 1, nodes fetch the whole file.
     assert_eq!(largest(&world.catalog, Class::Bulk), Some(100));
-    let raise = Command::RaiseLevel(RaiseLevel {
-        to: FormatLevel::new(2),
-        nodes: [NodeId(1)].into(),
-    });
+    let raise = commands::raise_level(FormatLevel::new(2));
     world.apply(at_ms(0), raise).reply.unwrap();
     let largest_piece = largest(&world.catalog, Class::Bulk).unwrap();
     assert!(largest_piece < 10, "{largest_piece}");
@@ -863,8 +821,7 @@ fn a_piece_needs_its_share_of_the_original() {
 #[test]
 fn an_urgent_video_is_not_hidden_by_many_others() {
     let mut world = World::default();
-    let node = Box::new(node(1));
-    let announced = world.apply(at_ms(0), Command::AnnounceNode { node });
+    let announced = world.apply(at_ms(0), commands::announce(node(1)));
     announced.reply.expect("a new node");
     for number in 1..=1100 {
         testkit::world::add(&mut world, number, "a.mov", 1000);

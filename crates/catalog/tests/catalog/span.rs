@@ -1,13 +1,13 @@
 //! Spanned recordings: the files of one recording on a card become one video.
 
-use catalog::command::{AssignJob, CreateClip, FailJob, FinishJob, JobResult};
+use catalog::Command;
+use catalog::command::{AssignJob, CreateClip, FailJob};
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::{Status, Video};
 use catalog::playback::DeliveryCommand;
 use catalog::render::job::{Job, Kind, State};
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::span::SetClipMetadata;
-use catalog::{Catalog, Command};
 use proptest::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::format_level::FormatLevel;
@@ -18,6 +18,7 @@ use protocol::subclip::Mode;
 use protocol::upload::card::Place;
 use protocol::upload::span::ClipMetadata;
 use testkit::world::{World, add, at_ms, card_id, clip_id, complete, node, probe, video_id};
+use testkit::{commands, samples};
 
 const CHAPTERS: [&str; 4] = [
     "GX010007.MP4",
@@ -36,13 +37,9 @@ struct Card {
 
 impl Card {
     fn new() -> Self {
-        let world = World {
-            catalog: Catalog::at_level(FormatLevel::THIRD),
-            log: Vec::new(),
-        };
+        let world = World::at_level(FormatLevel::THIRD);
         let mut card = Self { world, files: None };
-        let node = Box::new(node(1));
-        card.apply(Command::AnnounceNode { node });
+        card.apply(commands::announce(node(1)));
         card
     }
 
@@ -84,10 +81,7 @@ impl Card {
         add(&mut self.world, number, name, 1000);
         let place = Place {
             files: self.files,
-            expected: Default::default(),
-            card: card_id(1),
-            name: "A001".to_owned(),
-            path: path.to_owned(),
+            ..samples::place(card_id(1), path)
         };
         let video = Some(video_id(number));
         self.apply(Command::Card(CardCommand::File(AddFile { video, place })));
@@ -135,12 +129,12 @@ impl Card {
         found.found.ends = ends.filter(|_| inputs == 1);
         found.found.parts = u32::try_from(inputs - 1).expect("few");
         self.assign(job);
-        self.apply(Command::FinishJob(FinishJob {
-            job: job.id,
-            epoch: job.epoch + 1,
-            node: NodeId(1),
-            result: JobResult::Probe(Box::new(found)),
-        }));
+        self.apply(commands::finish_probe(
+            job.id,
+            job.epoch + 1,
+            NodeId(1),
+            found,
+        ));
     }
 
     fn probe(&mut self, job: &Job) {
@@ -271,12 +265,12 @@ fn a_probe_that_lacks_a_file_joins_nothing() {
     let mut found = probe(1920, 1080, 2 * FRAMES, true);
     found.found.parts = 1;
     card.assign(&job);
-    card.apply(Command::FinishJob(FinishJob {
-        job: job.id,
-        epoch: job.epoch + 1,
-        node: NodeId(1),
-        result: JobResult::Probe(Box::new(found)),
-    }));
+    card.apply(commands::finish_probe(
+        job.id,
+        job.epoch + 1,
+        NodeId(1),
+        found,
+    ));
     assert_eq!(card.frames(1), FRAMES);
     assert_eq!(
         card.world.catalog.files_to_rejoin(video_id(1)),

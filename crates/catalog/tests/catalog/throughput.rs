@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Command;
-use catalog::cluster::format_level::RaiseLevel;
 use catalog::render::job::{Class, Job, Kind, Placement, SpeedBasis, Work};
 use catalog::render::scheduler::estimate::Workload;
 use catalog::render::scheduler::view::{EncoderFamily, Gpus, NodeView, WaitingJob};
@@ -18,6 +17,7 @@ use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{JobId, NodeId};
 use protocol::job::Priority;
 use protocol::time::{Span, Timestamp};
+use testkit::commands;
 use testkit::world::{self, World, at_ms, fresh_reports, video_id};
 
 use crate::scheduler::{carried_out, node_view, view, waiting, waiting_because};
@@ -337,12 +337,9 @@ fn cluster(level: u8) -> World {
         .reply
         .expect("the node is valid");
     for to in 2..=level {
-        let raise = RaiseLevel {
-            to: FormatLevel::new(to),
-            nodes: [NodeId(1)].into(),
-        };
+        let raise = commands::raise_level(FormatLevel::new(to));
         world
-            .apply(at_ms(0), Command::RaiseLevel(raise))
+            .apply(at_ms(0), raise)
             .reply
             .expect("all nodes support the level");
     }

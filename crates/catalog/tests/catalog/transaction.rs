@@ -6,17 +6,14 @@ use catalog::{Catalog, Command, Rejection, Reply};
 use protocol::format_level::FormatLevel;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
+use testkit::commands;
 use testkit::world::{
     World, add, at_ms, blob, clip_id, complete, finish_probe, node, probe, video_id,
 };
 
 fn library() -> World {
-    let mut world = World {
-        catalog: Catalog::at_level(FormatLevel::FOURTH),
-        log: Vec::new(),
-    };
-    let node = Box::new(node(1));
-    let announced = world.apply(at_ms(0), Command::AnnounceNode { node });
+    let mut world = World::at_level(FormatLevel::FOURTH);
+    let announced = world.apply(at_ms(0), commands::announce(node(1)));
     announced.reply.expect("new");
     add(&mut world, 1, "a.mov", 0);
     complete(&mut world, 1);

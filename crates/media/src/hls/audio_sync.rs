@@ -332,6 +332,7 @@ mod tests {
     use protocol::id::BlobHash;
     use protocol::media::manifest::{Object, Segment, TrackKind};
     use protocol::time::Timestamp;
+    use testkit_base::samples;
 
     use super::*;
 
@@ -341,11 +342,7 @@ mod tests {
     }
 
     fn object(name: &str) -> Object {
-        Object {
-            name: name.to_owned(),
-            size_bytes: 1000,
-            blake3: BlobHash::from_bytes([7; 32]),
-        }
+        samples::object(name, 1000, BlobHash::from_bytes([7; 32]))
     }
 
     /// Segments of 100 frames each, and one of 30.

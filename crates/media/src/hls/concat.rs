@@ -198,23 +198,19 @@ pub fn files(tracks: &[Concat], version: &str) -> Result<BTreeMap<String, File>,
 
 #[cfg(test)]
 mod tests {
-    use protocol::media::{FrameRate, Resolution};
+    use protocol::media::FrameRate;
+    use testkit_base::samples;
 
     use super::*;
 
     fn piece(frames: u32, codec: &str) -> Track {
-        let object = |name: &str| Object {
-            name: format!("360p/{name}"),
-            size_bytes: 100,
-            blake3: BlobHash::of(name.as_bytes()),
+        let object = |name: &str| {
+            samples::object(format!("360p/{name}"), 100, BlobHash::of(name.as_bytes()))
         };
         Track {
             name: "360p".to_owned(),
             kind: TrackKind::Video {
-                resolution: Resolution {
-                    width: 640,
-                    height: 360,
-                },
+                resolution: samples::resolution(640, 360),
                 frame_rate: FrameRate::new(25, 1).unwrap(),
             },
             codec: codec.to_owned(),

@@ -315,8 +315,9 @@ fn rendered<'a>(name: &str, manifests: &'a BTreeMap<Unit, Manifest>) -> Option<R
 
 #[cfg(test)]
 mod tests {
+    use protocol::media::FrameRate;
     use protocol::media::manifest::{KeyframeRange, TextSegment};
-    use protocol::media::{FrameRate, Resolution};
+    use testkit_base::samples;
 
     use super::*;
 
@@ -332,10 +333,7 @@ mod tests {
     fn plan(frames: u64) -> Plan {
         let video = |height: u32| PendingRendition {
             name: format!("{height}p"),
-            resolution: Resolution {
-                width: height * 16 / 9,
-                height,
-            },
+            resolution: samples::resolution(height * 16 / 9, height),
             frame_rate: FrameRate::new(30_000, 1001).unwrap(),
             codec: VideoCodec::H264,
         };

@@ -335,19 +335,11 @@ fn check_object(object: &Object, kinds: &[Kind]) -> Result<(), Error> {
 #[cfg(test)]
 mod tests {
     use protocol::id::BlobHash;
-    use protocol::media::manifest::{KeyframeRange, Still};
-    use protocol::media::{FrameRange, FrameRate, Resolution};
+    use protocol::media::manifest::KeyframeRange;
+    use protocol::media::{FrameRange, FrameRate};
+    use testkit_base::samples;
 
     use super::*;
-
-    fn object(stem: &str, ending: &str, bytes: &[u8]) -> Object {
-        let blake3 = BlobHash::of(bytes);
-        Object {
-            name: format!("{stem}-{}.{ending}", blake3.short()),
-            size_bytes: bytes.len() as u64,
-            blake3,
-        }
-    }
 
     fn piece() -> Manifest {
         Manifest {
@@ -355,17 +347,14 @@ mod tests {
             tracks: vec![Track {
                 name: "360p".to_owned(),
                 kind: TrackKind::Video {
-                    resolution: Resolution {
-                        width: 640,
-                        height: 360,
-                    },
+                    resolution: samples::resolution(640, 360),
                     frame_rate: FrameRate::new(25, 1).unwrap(),
                 },
                 codec: "avc1.4d401e".to_owned(),
                 timescale: 25,
-                init: object("360p/init", "mp4", b"init"),
+                init: samples::hashed_object("360p/init", "mp4", b"init"),
                 segments: vec![Segment {
-                    object: object("360p/000000", "m4s", b"segment"),
+                    object: samples::hashed_object("360p/000000", "m4s", b"segment"),
                     duration: 50,
                     frames: 50,
                     keys: Vec::new(),
@@ -421,14 +410,11 @@ mod tests {
         refused(|m| m.tracks[0].name = "units".to_owned() + "/..");
         refused(|m| m.tracks.clear());
         refused(|m| {
-            m.stills.push(Still {
-                resolution: Resolution {
-                    width: 320,
-                    height: 180,
-                },
-                width_class: 320,
-                object: object("thumb-320", "jpg", b"jpg"),
-            });
+            m.stills.push(samples::still(
+                320,
+                180,
+                samples::hashed_object("thumb-320", "jpg", b"jpg"),
+            ));
         });
     }
 }

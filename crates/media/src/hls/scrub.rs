@@ -132,27 +132,20 @@ fn json(value: &impl serde::Serialize) -> String {
 #[cfg(test)]
 mod tests {
     use protocol::id::BlobHash;
-    use protocol::media::Resolution;
     use protocol::media::manifest::{Cell, Object, PeakLevel, Peaks};
+    use testkit_base::samples;
 
     use super::*;
 
     fn object(name: &str) -> Object {
-        Object {
-            name: name.to_owned(),
-            size_bytes: 9,
-            blake3: BlobHash::from_bytes([7; 32]),
-        }
+        samples::object(name, 9, BlobHash::from_bytes([7; 32]))
     }
 
     fn sheet(name: &str, frames: std::ops::Range<u64>) -> Manifest {
         Manifest {
             sheets: vec![Sheet {
                 object: object(name),
-                cell: Resolution {
-                    width: 192,
-                    height: 108,
-                },
+                cell: samples::resolution(192, 108),
                 columns: 2,
                 cells: frames
                     .map(|second| Cell {

@@ -317,17 +317,14 @@ fn micros(ticks: u64, timescale: u32) -> u64 {
 #[cfg(test)]
 mod tests {
     use protocol::id::BlobHash;
+    use protocol::media::FrameRate;
     use protocol::media::manifest::{Object, TrackKind};
-    use protocol::media::{FrameRate, Resolution};
+    use testkit_base::samples;
 
     use super::*;
 
     fn object(name: String) -> Object {
-        Object {
-            name,
-            size_bytes: 1000,
-            blake3: BlobHash::from_bytes([7; 32]),
-        }
+        samples::object(name, 1000, BlobHash::from_bytes([7; 32]))
     }
 
     fn ntsc() -> FrameRate {
@@ -339,10 +336,7 @@ mod tests {
         Track {
             name: name.to_owned(),
             kind: TrackKind::Video {
-                resolution: Resolution {
-                    width: height * 16 / 9,
-                    height,
-                },
+                resolution: samples::resolution(height * 16 / 9, height),
                 frame_rate: ntsc(),
             },
             codec: "avc1.64001f".to_owned(),
@@ -370,18 +364,9 @@ mod tests {
         };
         // 6.006 s are 281.53 AAC frames.
         let ends = [0_u32, 282, 563, 845, 907];
-        let audio = Track {
-            name: "audio".to_owned(),
-            kind: TrackKind::Audio {
-                channels: 2,
-                sample_rate: 48000,
-                language: None,
-                label: None,
-            },
-            codec: "mp4a.40.2".to_owned(),
-            timescale: 48000,
-            init: object("audio/init-x.mp4".to_owned()),
-            segments: (ends.windows(2).zip(0..))
+        let audio = samples::aac_track(
+            object("audio/init-x.mp4".to_owned()),
+            (ends.windows(2).zip(0..))
                 .map(|(pair, number)| Segment {
                     object: object(format!("audio/{number:06}-x.m4s")),
                     duration: u64::from(pair[1] - pair[0]) * 1024,
@@ -389,7 +374,7 @@ mod tests {
                     keys: Vec::new(),
                 })
                 .collect(),
-        };
+        );
         [
             (Unit::Piece(0), piece(0, &[180, 180], "init-a")),
             (Unit::Piece(1), piece(2, &[180, 40], "init-b")),

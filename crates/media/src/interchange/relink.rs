@@ -309,8 +309,8 @@ fn pictures(proxy: &Proxy) -> Rule {
 #[cfg(test)]
 mod tests {
     use protocol::id::BlobHash;
-    use protocol::media::manifest::Object;
     use testkit_base::probe::{ProbeBuilder, stereo_track};
+    use testkit_base::samples;
 
     use super::*;
 
@@ -366,11 +366,7 @@ mod tests {
 
     fn proxy(facts: Probe) -> Proxy {
         Proxy {
-            object: Object {
-                name: "proxy.mov".to_owned(),
-                size_bytes: 1,
-                blake3: BlobHash::of(b""),
-            },
+            object: samples::object("proxy.mov", 1, BlobHash::of(b"")),
             decoded: facts.video.frames,
             alike: facts.video.frames,
             facts,

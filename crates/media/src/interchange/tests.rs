@@ -10,8 +10,9 @@
 use std::fmt::Write as _;
 
 use proptest::prelude::*;
+use protocol::media::FrameRate;
 use protocol::media::probe;
-use protocol::media::{FrameRate, Resolution};
+use testkit_base::samples;
 
 use super::*;
 
@@ -86,15 +87,9 @@ pub(super) fn source(num: u32, den: u32, drop_frame: bool) -> Source {
         timecode: TimecodeOrigin::Track,
         frames: 1000 * second,
         picture: FrameFormat {
-            size: Resolution {
-                width: 1920,
-                height: 1080,
-            },
+            size: samples::resolution(1920, 1080),
             pixel_aspect: (1, 1),
-            display: Resolution {
-                width: 1920,
-                height: 1080,
-            },
+            display: samples::resolution(1920, 1080),
             field_order: "progressive".to_owned(),
             colour: probe::Colour {
                 primaries: 1,

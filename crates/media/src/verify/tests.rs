@@ -4,15 +4,14 @@ use std::fs;
 use std::path::Path;
 
 use protocol::failure::{Failure, FailureClass};
-use protocol::id::BlobHash;
 use protocol::media::manifest::{
-    Cell, KeyframeRange, Manifest, Object, PeakLevel, Peaks, Segment, Sheet, Still, Track,
-    TrackKind,
+    Cell, KeyframeRange, Manifest, PeakLevel, Peaks, Segment, Sheet, Still, Track, TrackKind,
 };
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution, probe_check};
 use protocol::worker::{AudioOutput, AudioTask, Cells, LadderTask, StillsTask, Task, Urgency};
 use testkit_base::probe::{ProbeBuilder, stereo_track};
+use testkit_base::samples;
 
 use super::{Error, read_manifest, sheets, unit};
 
@@ -28,32 +27,16 @@ pub(super) fn probe() -> Probe {
 fn renditions() -> Vec<Rendition> {
     [("360p", 640, 360), ("180p", 320, 180)]
         .into_iter()
-        .map(|(name, width, height)| Rendition {
-            name: name.to_owned(),
-            resolution: Resolution { width, height },
-            video_kbps: 500,
-            skipped: 0,
-            codec: Default::default(),
-        })
+        .map(|(name, width, height)| samples::rendition(name, Resolution { width, height }, 500))
         .collect()
 }
 
 /// Eight frames in segments of three: 3, 3 and 2.
 fn ladder_task() -> Task {
     Task::Ladder(LadderTask {
-        probe: probe(),
-        frames: FrameRange { start: 0, end: 8 },
-        renditions: renditions(),
-        kept: None,
-        cuts: Vec::new(),
-        first_segment: 0,
-        keys: Vec::new(),
-        gop_frames: 3,
         segment_frames: 3,
         threads: 1,
-        by_index: false,
-        urgency: Urgency::Background,
-        cells: None,
+        ..samples::ladder_task(probe(), FrameRange { start: 0, end: 8 }, renditions(), 3)
     })
 }
 
@@ -106,19 +89,6 @@ fn fragment(start: u64, frames: u32, ticks: u32, first_sync: bool) -> Vec<u8> {
     [head(size + 8), boxed(*b"mdat", &data)].concat()
 }
 
-fn object(folder: &Path, stem: &str, extension: &str, bytes: &[u8]) -> Object {
-    let blake3 = BlobHash::of(bytes);
-    let name = format!("{stem}-{}.{extension}", blake3.short());
-    let path = folder.join(&name);
-    fs::create_dir_all(path.parent().expect("joined")).expect("a folder");
-    fs::write(path, bytes).expect("written");
-    Object {
-        name,
-        size_bytes: bytes.len() as u64,
-        blake3,
-    }
-}
-
 /// Properties of a track that a test can change before it is written.
 struct Plan {
     lengths: Vec<u32>,
@@ -152,7 +122,12 @@ fn video_track(folder: &Path, rendition: &Rendition, plan: &Plan) -> Track {
             bytes.extend(fragment(at, frames, 1001, plan.first_sync));
             at += u64::from(frames) * 1001 + plan.gap;
             Segment {
-                object: object(folder, &format!("{name}/{number:06}"), "m4s", &bytes),
+                object: samples::write_object(
+                    folder,
+                    &format!("{name}/{number:06}"),
+                    "m4s",
+                    &bytes,
+                ),
                 duration: u64::from(frames) * 1001,
                 frames,
                 keys: Vec::new(),
@@ -167,7 +142,7 @@ fn video_track(folder: &Path, rendition: &Rendition, plan: &Plan) -> Track {
         },
         codec: "avc1.64001e".to_owned(),
         timescale: 30_000,
-        init: object(folder, &format!("{name}/init"), "mp4", &init),
+        init: samples::write_object(folder, &format!("{name}/init"), "mp4", &init),
         segments,
     }
 }
@@ -369,10 +344,7 @@ fn tracks_must_be_those_that_were_asked_for() {
     let good = || [Plan::default(), Plan::default()];
     let sentence = spoiled(&good(), |_, manifest| {
         manifest.tracks[0].kind = TrackKind::Video {
-            resolution: Resolution {
-                width: 1920,
-                height: 1080,
-            },
+            resolution: samples::resolution(1920, 1080),
             frame_rate: probe().video.frame_rate,
         };
     });
@@ -385,7 +357,7 @@ fn tracks_must_be_those_that_were_asked_for() {
         let init = init_bytes(90_000, *b"vide", (640, 360));
         let old = folder.join(&manifest.tracks[0].init.name);
         fs::remove_file(old).expect("there");
-        manifest.tracks[0].init = object(folder, "360p/init", "mp4", &init);
+        manifest.tracks[0].init = samples::write_object(folder, "360p/init", "mp4", &init);
     });
     assert!(
         sentence.contains("should be 30000, but is 90000"),
@@ -414,26 +386,17 @@ fn audio_manifest(folder: &Path, frames: u32) -> Manifest {
     let init = init_bytes(48_000, *b"soun", (0, 0));
     let bytes = fragment(0, frames, 1024, true);
     Manifest {
-        tracks: vec![Track {
-            name: "audio".to_owned(),
-            kind: TrackKind::Audio {
-                channels: 2,
-                sample_rate: 48_000,
-                language: None,
-                label: None,
-            },
-            codec: "mp4a.40.2".to_owned(),
-            timescale: 48_000,
-            init: object(folder, "audio/init", "mp4", &init),
-            segments: vec![Segment {
-                object: object(folder, "audio/000000", "m4s", &bytes),
+        tracks: vec![samples::aac_track(
+            samples::write_object(folder, "audio/init", "mp4", &init),
+            vec![Segment {
+                object: samples::write_object(folder, "audio/000000", "m4s", &bytes),
                 duration: u64::from(frames) * 1024,
                 frames,
                 keys: Vec::new(),
             }],
-        }],
+        )],
         peaks: vec![Peaks {
-            object: object(folder, "audio/peaks", "dat", &outline),
+            object: samples::write_object(folder, "audio/peaks", "dat", &outline),
             track: "audio".to_owned(),
             sample_rate: 48_000,
             channels: 2,
@@ -513,10 +476,7 @@ fn every_grid_frame_has_a_thumbnail() {
     let Task::Ladder(mut task) = ladder_task() else {
         unreachable!()
     };
-    let cell = Resolution {
-        width: 32,
-        height: 18,
-    };
+    let cell = samples::resolution(32, 18);
     task.cells = Some(Cells {
         every_frames: 3,
         size: cell,
@@ -525,7 +485,7 @@ fn every_grid_frame_has_a_thumbnail() {
         let folder = tempfile::tempdir().expect("a folder");
         let rate = task.probe.video.frame_rate;
         let mut sheet = Sheet {
-            object: object(folder.path(), "sprites/0", "jpg", &jpeg(width, height)),
+            object: samples::write_object(folder.path(), "sprites/0", "jpg", &jpeg(width, height)),
             cell,
             columns: 2,
             cells: frames
@@ -572,7 +532,7 @@ fn posters_have_the_size_that_is_listed() {
         let still = |bytes: &[u8], ending: &str| Still {
             resolution: Resolution { width, height: 180 },
             width_class,
-            object: object(folder.path(), "thumb-320", ending, bytes),
+            object: samples::write_object(folder.path(), "thumb-320", ending, bytes),
         };
         let manifest = Manifest {
             stills: vec![still(bytes, "jpg"), still(webp, second)],
@@ -651,7 +611,7 @@ fn on_demand(step: u8, start: u64, lengths: &[u32]) -> Result<Manifest, Error> {
         let (frames, duration) = (length / u32::from(step), u64::from(*length) * 1001);
         let bytes = fragment(at, frames, 1001 * u32::from(step), true);
         track.segments.push(Segment {
-            object: object(folder.path(), &format!("360p/{at:06}"), "m4s", &bytes),
+            object: samples::write_object(folder.path(), &format!("360p/{at:06}"), "m4s", &bytes),
             duration,
             frames,
             keys: Vec::new(),

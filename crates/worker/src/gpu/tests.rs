@@ -9,8 +9,9 @@ use protocol::media::probe::{Colour, Probe, VideoTrack};
 use protocol::media::{FrameRange, Rendition, Resolution, VideoCodec};
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{ClipTask, Encoder, LadderTask, StillsTask, Task, Urgency};
+use protocol::worker::{ClipTask, Encoder, LadderTask, StillsTask, Task};
 use testkit_base::probe::ProbeBuilder;
+use testkit_base::samples;
 
 use super::plan::{fixed_interval, scaling_steps, stages, unused_because};
 use crate::encode::encoder::RateControl;
@@ -87,29 +88,19 @@ fn make_hdr(video: &mut VideoTrack) {
 }
 
 fn ladder(probe: Probe) -> LadderTask {
-    let rendition = |(width, height)| Rendition {
-        name: format!("{height}p"),
-        resolution: size(width, height),
-        video_kbps: 2000,
-        skipped: 0,
-        codec: Default::default(),
-    };
+    let rendition =
+        |(width, height)| samples::rendition(format!("{height}p"), size(width, height), 2000);
     LadderTask {
         cells: Some(thumbnails::sprites::pipeline::plan(&probe)),
-        probe,
-        frames: FrameRange { start: 0, end: 300 },
-        renditions: [(1920, 1080), (1280, 720), (640, 360)]
-            .map(rendition)
-            .into(),
-        kept: None,
-        cuts: Vec::new(),
-        first_segment: 0,
-        keys: Vec::new(),
-        gop_frames: 50,
         segment_frames: 150,
-        threads: 2,
-        by_index: false,
-        urgency: Urgency::Background,
+        ..samples::ladder_task(
+            probe,
+            FrameRange { start: 0, end: 300 },
+            [(1920, 1080), (1280, 720), (640, 360)]
+                .map(rendition)
+                .into(),
+            50,
+        )
     }
 }
 
@@ -342,13 +333,8 @@ fn other_tasks_use_the_stages_that_suit_them() {
     };
     let clip = |format, mode| {
         Task::Clip(ClipTask {
-            probe: source(format),
-            recording: None,
-            size_bytes: 1 << 20,
-            frames: FrameRange { start: 3, end: 90 },
-            mode,
             encoder: Some(Encoder::X264),
-            threads: 2,
+            ..samples::clip_task(source(format), FrameRange { start: 3, end: 90 }, mode)
         })
     };
     assert_eq!(used(clip(DECODED[0], Mode::Encode)), (true, true, 1));

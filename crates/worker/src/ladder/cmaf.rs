@@ -393,6 +393,7 @@ fn timings(samples: &[Sample], end: u64) -> Result<Vec<Timing>, Error> {
 mod tests {
     use super::*;
     use mp4_atom::{Any, DecodeMaybe};
+    use testkit_base::samples;
 
     const AVCC: [u8; 37] = [
         1, 0x64, 0, 0x0d, 0xff, 0xe1, 0, 20, 0x67, 0x64, 0, 0x0d, 0xac, 0xd9, 0x41, 0x41, 0xfa,
@@ -418,10 +419,7 @@ mod tests {
     #[test]
     fn a_video_init_segment_reads_back() {
         let media = Media::Video {
-            resolution: Resolution {
-                width: 640,
-                height: 360,
-            },
+            resolution: samples::resolution(640, 360),
             coding: Coding::Avc(&AVCC),
             colour: Colour {
                 primaries: 1,

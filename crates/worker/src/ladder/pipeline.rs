@@ -436,6 +436,7 @@ pub(crate) mod tests {
     use super::*;
     use protocol::media::{FrameRange, Resolution};
     use testkit_base::probe::ProbeBuilder;
+    use testkit_base::samples;
 
     pub(crate) fn probe() -> Probe {
         ProbeBuilder::new(1920, 1080, 1800)
@@ -444,13 +445,7 @@ pub(crate) mod tests {
     }
 
     fn rendition(name: &str, width: u32, height: u32, video_kbps: u32) -> Rendition {
-        Rendition {
-            name: name.to_owned(),
-            resolution: Resolution { width, height },
-            video_kbps,
-            skipped: 0,
-            codec: Default::default(),
-        }
+        samples::rendition(name, Resolution { width, height }, video_kbps)
     }
 
     fn text(probe: &Probe, renditions: &[Rendition], threads: u16) -> String {
@@ -523,10 +518,7 @@ pub(crate) mod tests {
     #[test]
     fn odd_rotated_and_interlaced_frames_are_corrected() {
         let mut probe = probe();
-        probe.video.display = Resolution {
-            width: 1079,
-            height: 1919,
-        };
+        probe.video.display = samples::resolution(1079, 1919);
         probe.video.rotation = 90;
         probe.video.field_order = "tff".to_owned();
         let text = text(&probe, &[rendition("1080p", 1078, 1918, 5000)], 2);
@@ -587,13 +579,7 @@ pub(crate) mod tests {
         (video.codec, video.chroma) = ("prores".to_owned(), "4:2:2".to_owned());
         video.bit_depth = 10;
         change(video);
-        let size = turned(
-            Resolution {
-                width: 1920,
-                height: 1080,
-            },
-            video.rotation,
-        );
+        let size = turned(samples::resolution(1920, 1080), video.rotation);
         text(
             &probe,
             &[rendition("1080p", size.width, size.height, 5000)],
@@ -642,10 +628,7 @@ pub(crate) mod tests {
     fn anamorphic_frames_are_scaled_and_not_cropped() {
         let mut probe = probe();
         probe.video.pixel_aspect = (64, 45);
-        probe.video.display = Resolution {
-            width: 1025,
-            height: 577,
-        };
+        probe.video.display = samples::resolution(1025, 577);
         let text = text(&probe, &[rendition("576p", 1024, 576, 1500)], 2);
         assert!(!text.contains("videocrop"), "{text}");
     }
@@ -666,19 +649,13 @@ pub(crate) mod tests {
     fn an_on_demand_task_has_the_regular_interval_only_if_all_its_gops_do() {
         let interval = |end, keys: &[u64]| {
             KeyframeInterval::of(&LadderTask {
-                probe: probe(),
-                frames: FrameRange { start: 60, end },
-                renditions: Vec::new(),
-                kept: None,
                 cuts: vec![60],
                 first_segment: 1,
                 keys: keys.to_vec(),
-                gop_frames: 60,
                 segment_frames: 180,
-                threads: 2,
-                cells: None,
                 by_index: true,
                 urgency: Urgency::Prefetch,
+                ..samples::ladder_task(probe(), FrameRange { start: 60, end }, Vec::new(), 60)
             })
         };
         assert_eq!(interval(130, &[60, 120]), KeyframeInterval::fixed(60));

@@ -277,21 +277,13 @@ fn bit_rate(probe: &Probe, size_bytes: u64) -> u32 {
 #[cfg(test)]
 mod tests {
     use protocol::media::{FrameRate, Resolution};
-    use protocol::worker::Encoder;
+    use testkit_base::samples;
 
     use super::*;
     use crate::ladder::pipeline::tests::probe;
 
     fn task(probe: Probe) -> ClipTask {
-        ClipTask {
-            probe,
-            recording: None,
-            size_bytes: 1 << 20,
-            frames: FrameRange { start: 3, end: 9 },
-            mode: Mode::Encode,
-            encoder: Some(Encoder::X264),
-            threads: 2,
-        }
+        samples::clip_task(probe, FrameRange { start: 3, end: 9 }, Mode::Encode)
     }
 
     #[test]

@@ -11,10 +11,12 @@ use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
 use protocol::preset::Preset;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::{LadderTask, Request, Task, Urgency};
+use protocol::worker::Task;
+use testkit_base::samples;
 
 use super::numbered::{NUMBERS, Numbered, read, set};
 use super::probe::probe;
+use super::render::joined;
 use super::subclips::{cut, grey, sound_of};
 
 type Checked = Result<(), String>;
@@ -81,15 +83,7 @@ pub(crate) fn proxy_with_lut(
     let folder = tempfile::tempdir().expect("a temporary folder");
     let task = worker::proxy::pipeline::task(facts, preset, lut, 2).map_err(|e| e.to_string())?;
     let task = Task::Proxy(Box::new(task));
-    let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
-    let request = Request {
-        input: text(source),
-        parts: Vec::new(),
-        filename: "A001_C002.mov".to_owned(),
-        output: text(folder.path()),
-        task: task.clone(),
-        gpu: None,
-    };
+    let request = samples::request(source, "A001_C002.mov", folder.path(), task.clone());
     worker::render(&request, &mut |_| ())
         .map_err(|failure| format!("{}: {} {}", failure.code, failure.message, failure.detail))?;
     let manifest: Manifest =
@@ -305,17 +299,11 @@ fn check_rendition(
     let folder = tempfile::tempdir().expect("a temporary folder");
     let display = source.video.display;
     let part = (display.height / 120).max(1);
-    let low = Rendition {
-        name: "low".to_owned(),
-        resolution: protocol::media::Resolution {
-            width: display.width / part,
-            height: display.height / part,
-        }
-        .even(),
-        video_kbps: 800,
-        skipped: 0,
-        codec: Default::default(),
-    };
+    let low = samples::rendition(
+        "low",
+        samples::resolution(display.width / part, display.height / part).even(),
+        800,
+    );
     let slower = Rendition {
         name: "slower".to_owned(),
         skipped: 2,
@@ -323,47 +311,20 @@ fn check_rendition(
     };
     let renditions = vec![low, slower];
     let gop_frames = u32::try_from(source.video.frame_rate.frames_in_ms(500)).expect("small");
-    let task = Task::Ladder(LadderTask {
-        probe: source.clone(),
-        frames: FrameRange {
+    let task = Task::Ladder(samples::ladder_task(
+        source.clone(),
+        FrameRange {
             start: 0,
             end: source.video.frames,
         },
         renditions,
         gop_frames,
-        segment_frames: gop_frames * 2,
-        kept: None,
-        cuts: Vec::new(),
-        first_segment: 0,
-        keys: Vec::new(),
-        cells: None,
-        threads: 2,
-        by_index: false,
-        urgency: Urgency::Background,
-    });
-    let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
-    let request = Request {
-        input: text(path),
-        parts: Vec::new(),
-        filename: "A001_C002.mov".to_owned(),
-        output: text(folder.path()),
-        task: task.clone(),
-        gpu: None,
-    };
+    ));
+    let request = samples::request(path, "A001_C002.mov", folder.path(), task.clone());
     worker::render(&request, &mut |_| ())
         .map_err(|failure| format!("{}: {}", failure.code, failure.detail))?;
     let manifest = verify::unit(folder.path(), &task).map_err(|error| error.to_string())?;
-    let [whole, slower] = [0, 1].map(|number| {
-        let track = &manifest.tracks[number];
-        let read = |name: &str| std::fs::read(folder.path().join(name)).expect("it is there");
-        let mut bytes = read(&track.init.name);
-        for segment in &track.segments {
-            bytes.extend(read(&segment.object.name));
-        }
-        let path = folder.path().join(format!("{}.mp4", track.name));
-        std::fs::write(&path, bytes).expect("it can be written");
-        path
-    });
+    let [whole, slower] = [0, 1].map(|number| joined(folder.path(), &manifest.tracks[number]));
     let wanted = match &manifest.frame_map {
         Some(map) => {
             check_map(source, map)?;

@@ -7,7 +7,8 @@ use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{ClipTask, Encoder, Recording, Task};
+use protocol::worker::{ClipTask, Recording, Task};
+use testkit_base::samples;
 
 use super::audio_files::made;
 use super::render::{probe, rendered};
@@ -98,13 +99,8 @@ fn the_recording_follows_the_camera_audio_track() {
 
     let clip = |take: &Take, mode| {
         Task::Clip(ClipTask {
-            probe: take.facts.clone(),
             recording: Some(Box::new(take.recording.clone())),
-            size_bytes: 1 << 20,
-            frames: FrameRange { start: 25, end: 50 },
-            mode,
-            encoder: (mode != Mode::Instant).then_some(Encoder::X264),
-            threads: 2,
+            ..samples::clip_task(take.facts.clone(), FrameRange { start: 25, end: 50 }, mode)
         })
     };
     for mode in [Mode::Instant, Mode::Smart] {

@@ -1,23 +1,12 @@
 //! Tests that edit proxies from ProRes at half resolution match those from a full decode.
 
 use std::path::Path;
-use std::process::Command;
 
 use protocol::preset::{Lut, Preset};
 
 use crate::acceptance::proxy_with_lut;
 use crate::probe::probe;
-
-fn ffmpeg(input: &[&str], options: &str, output: &Path) -> Vec<u8> {
-    let mut command = Command::new("ffmpeg");
-    command
-        .args(["-v", "error"])
-        .args(input)
-        .args(options.split(' '));
-    let done = command.arg(output).output().expect("ffmpeg is installed");
-    assert!(done.status.success(), "{done:?}");
-    done.stdout
-}
+use crate::render::ffmpeg;
 
 /// The frames of the proxy, reduced to 16×9 RGB pixels.
 fn proxy_pixels(source: &Path, preset: &Preset, lut: Option<&Lut>) -> Vec<u8> {

@@ -8,20 +8,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::probe::Probe;
-use protocol::worker::{Request, Task};
+use testkit_base::samples;
 use worker::codec::VideoCodec;
 
 use super::cases::{Case, Expect, Facts, for_each};
 
 pub(crate) fn probe(path: &Path) -> Result<Probe, Failure> {
-    worker::probe::run(&Request {
-        input: path.to_str().expect("a plain path").to_owned(),
-        parts: Vec::new(),
-        filename: "holiday.mp4".to_owned(),
-        output: String::new(),
-        task: Task::Probe,
-        gpu: None,
-    })
+    worker::probe::run(&samples::probe_request(path, "holiday.mp4"))
 }
 
 /// The results of a probe, in the format of the table.

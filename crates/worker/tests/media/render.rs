@@ -8,24 +8,17 @@ use gst::prelude::*;
 use media::verify;
 use protocol::media::manifest::{Manifest, Segment, Track};
 use protocol::media::probe::Probe;
-use protocol::media::{FrameRange, Rendition, Resolution, SHORTEST_SEGMENT_MS};
+use protocol::media::{FrameRange, SHORTEST_SEGMENT_MS};
 use protocol::worker::{
-    AudioTask, Cells, LadderTask, Output, PROGRESS_FILE_SUFFIX, Request, StillsTask, Task, Urgency,
+    AudioTask, Cells, LadderTask, Output, PROGRESS_FILE_SUFFIX, StillsTask, Task, Urgency,
 };
+use testkit_base::samples;
 
 use super::cases::{Case, Expect, Recipe, for_each};
 use super::pull::pull_all;
 
 pub(super) fn render(input: &Path, output: &Path, task: Task) -> Result<Output, String> {
-    let path = |path: &Path| path.to_str().expect("a plain path").to_owned();
-    let request = Request {
-        input: path(input),
-        parts: Vec::new(),
-        filename: "holiday.mp4".to_owned(),
-        output: path(output),
-        task,
-        gpu: None,
-    };
+    let request = samples::request(input, "holiday.mp4", output, task);
     worker::render(&request, &mut |_| ())
         .map_err(|failure| format!("{}: {}", failure.code, failure.detail))
 }
@@ -40,16 +33,12 @@ pub(super) fn probe(input: &Path) -> Result<Probe, String> {
 /// A ladder with two renditions: at the source's frame size, and at half that size.
 pub(super) fn ladder(probe: &Probe, frames: FrameRange) -> LadderTask {
     let video = &probe.video;
-    let rendition = |name: &str, part: u32, video_kbps| Rendition {
-        name: name.to_owned(),
-        resolution: Resolution {
-            width: video.display.width / part,
-            height: video.display.height / part,
-        }
-        .even(),
-        video_kbps,
-        skipped: 0,
-        codec: Default::default(),
+    let rendition = |name: &str, part: u32, video_kbps| {
+        samples::rendition(
+            name,
+            samples::resolution(video.display.width / part, video.display.height / part).even(),
+            video_kbps,
+        )
     };
     let renditions = vec![rendition("full", 1, 900), rendition("half", 2, 300)];
     // Segments of a second with GOPs of half a second, so that short files have several of both.
@@ -59,16 +48,6 @@ pub(super) fn ladder(probe: &Probe, frames: FrameRange) -> LadderTask {
         ..worker::thumbnails::sprites::pipeline::plan(probe)
     };
     LadderTask {
-        probe: probe.clone(),
-        frames,
-        renditions,
-        kept: None,
-        cuts: Vec::new(),
-        first_segment: 0,
-        keys: Vec::new(),
-        gop_frames,
-        segment_frames: gop_frames * 2,
-        threads: 2,
         cells: Some(cells),
         by_index: frames.len() != video.frames,
         urgency: if frames.start == 0 {
@@ -76,6 +55,7 @@ pub(super) fn ladder(probe: &Probe, frames: FrameRange) -> LadderTask {
         } else {
             Urgency::Background
         },
+        ..samples::ladder_task(probe.clone(), frames, renditions, gop_frames)
     }
 }
 
@@ -108,6 +88,16 @@ pub(super) fn rendered(input: &Path, folder: &Path, task: &Task) -> Result<Manif
     fs::create_dir_all(folder).map_err(|error| error.to_string())?;
     render(input, folder, task.clone())?;
     verify::unit(folder, task).map_err(|error| error.to_string())
+}
+
+/// Runs ffmpeg, and returns its standard output.
+pub(super) fn ffmpeg(input: &[&str], options: &str, output: &Path) -> Vec<u8> {
+    let mut command = std::process::Command::new("ffmpeg");
+    command.args(["-v", "error"]).args(input);
+    command.args(options.split_whitespace()).arg(output);
+    let done = command.output().expect("ffmpeg is installed");
+    assert!(done.status.success(), "{done:?}");
+    done.stdout
 }
 
 /// Joins a track to one file, as a player does.
@@ -402,14 +392,12 @@ fn a_video_can_be_watched_before_all_renditions_are_done() {
         let folder = tempfile::tempdir().expect("a temporary folder");
         let list = folder.path().join(format!("half{PROGRESS_FILE_SUFFIX}"));
         let mut early = None;
-        let request = Request {
-            input: input.to_str().expect("a plain path").to_owned(),
-            parts: Vec::new(),
-            filename: "film.mp4".to_owned(),
-            output: folder.path().to_str().expect("a plain path").to_owned(),
-            task: Task::Ladder(task.clone()),
-            gpu: None,
-        };
+        let request = samples::request(
+            &input,
+            "film.mp4",
+            folder.path(),
+            Task::Ladder(task.clone()),
+        );
         let done = worker::render(&request, &mut |_| {
             early.get_or_insert_with(|| fs::read(&list).expect("listed before any progress"));
         });

@@ -2,25 +2,18 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::Command;
 
 use protocol::media::manifest::Track;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{LadderTask, Task, Urgency};
 
-use crate::render::{ladder, probe, rendered};
+use crate::render::{ffmpeg, ladder, probe, rendered};
 
 const GOP_FRAMES: u32 = 48;
 
 fn generate(path: &Path, size: &str, codec: &str) {
     let pattern = format!("testsrc2=s={size}:r=120:d=1");
-    let done = Command::new("ffmpeg")
-        .args(["-v", "error", "-f", "lavfi", "-i", &pattern])
-        .args(codec.split(' '))
-        .arg(path)
-        .output()
-        .expect("ffmpeg is installed");
-    assert!(done.status.success(), "{done:?}");
+    ffmpeg(&["-f", "lavfi", "-i", &pattern], codec, path);
 }
 
 fn rendition(height: u32, skipped: u32) -> Rendition {

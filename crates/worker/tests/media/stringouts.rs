@@ -7,21 +7,19 @@ use std::process::Command;
 
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
-use protocol::media::{FrameRange, FrameRate, Rendition, Resolution};
+use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::preset::Lut;
 use protocol::stringout::{Conform, Format, Piece};
 use protocol::worker::{Recording, StringoutAudioTask, StringoutPieceTask, Task};
 use tempfile::TempDir;
+use testkit_base::samples;
 
 use super::audio_files::made;
 use super::numbered::{read, set};
 use super::render::{joined, ladder, probe, rendered};
 use super::subclips::grey;
 
-const SIZE: Resolution = Resolution {
-    width: 128,
-    height: 72,
-};
+const SIZE: Resolution = samples::resolution(128, 72);
 
 /// The task for the frames `source` as one piece of a string-out with `size` and `rate`.
 pub(super) fn piece(
@@ -48,13 +46,7 @@ pub(super) fn piece(
         probe: Some(probe.clone()),
         lut: None,
         recording: None,
-        renditions: vec![Rendition {
-            name: "full".to_owned(),
-            resolution: size,
-            video_kbps: 4000,
-            skipped: 0,
-            codec: Default::default(),
-        }],
+        renditions: vec![samples::rendition("full", size, 4000)],
         gop_frames: 50,
         segment_frames: 100,
         threads: 2,

@@ -11,7 +11,8 @@ use protocol::media::FrameRange;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::{ClipTask, Encoder, Request, Task};
+use protocol::worker::{ClipTask, Task};
+use testkit_base::samples;
 use worker::codec::VideoCodec;
 use worker::container::mp4::layout::Layout;
 use worker::container::mp4::movie::Movie;
@@ -19,6 +20,7 @@ use worker::container::mp4::movie::Movie;
 use super::cases::{Case, case, cases};
 use super::probe::probe;
 use super::pull::pull_all;
+use super::render::difference;
 
 /// Cuts `frames` out of `source`. The file exists as long as the returned folder.
 pub(crate) fn cut(
@@ -28,25 +30,12 @@ pub(crate) fn cut(
     mode: Mode,
 ) -> Result<(tempfile::TempDir, PathBuf), Failure> {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
     let size_bytes = source.metadata().expect("it is there").len();
     let task = Task::Clip(ClipTask {
-        probe: probe.clone(),
-        recording: None,
         size_bytes,
-        frames,
-        mode,
-        encoder: (mode != Mode::Instant).then_some(Encoder::X264),
-        threads: 2,
+        ..samples::clip_task(probe.clone(), frames, mode)
     });
-    let request = Request {
-        input: text(source),
-        parts: Vec::new(),
-        filename: "holiday.mp4".to_owned(),
-        output: text(folder.path()),
-        task: task.clone(),
-        gpu: None,
-    };
+    let request = samples::request(source, "holiday.mp4", folder.path(), task.clone());
     worker::render(&request, &mut |_| ())?;
     let manifest: Manifest = media::verify::unit(folder.path(), &task).expect("the parent agrees");
     let name = manifest.clip.expect("there is a file").name;
@@ -214,11 +203,6 @@ fn thumbnails(path: &Path) -> Vec<Vec<u8>> {
     });
     all_frames.sort_unstable();
     all_frames.into_iter().map(|(_, frame)| frame).collect()
-}
-
-fn distance(one: &[u8], other: &[u8]) -> u64 {
-    let pairs = one.iter().zip(other);
-    pairs.map(|(a, b)| u64::from(a.abs_diff(*b)).pow(2)).sum()
 }
 
 fn decode<T: Send + 'static>(
@@ -475,7 +459,7 @@ fn looks_alike(name: &str, mode: Mode) {
         assert_eq!(shown.len() as u64, frames.len(), "{name} {frames:?}");
         for (frame, number) in shown.iter().zip(seen(&source, &timed, frames)) {
             let near = number.saturating_sub(3)..(number + 4).min(all.len());
-            let best = near.min_by_key(|other| distance(frame, &all[*other]));
+            let best = near.min_by_key(|other| difference(frame, &all[*other]));
             assert_eq!(best, Some(number), "{name} {frames:?}");
         }
     }

@@ -1,7 +1,7 @@
 //! Tests that a request is applied completely or not at all, and only once.
 
 use catalog::Command;
-use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::caller::Caller;
 use catalog::access::users::account_of;
 use catalog::command::RenameVideo;
 use catalog::editing::stringout::StringoutCommand;
@@ -9,6 +9,7 @@ use catalog::editing::stringout::edit::{Edit, NewItem};
 use catalog::snapshot::Record;
 use protocol::http::editing::stringout::Stringout;
 use serde_json::{Value, json};
+use testkit::commands;
 
 use super::access::users::{test_project, user};
 use super::*;
@@ -62,10 +63,7 @@ async fn a_large_addition_is_applied_once_or_not_at_all() {
 #[tokio::test]
 async fn each_command_of_a_transaction_is_authorised_and_audited() {
     let (node, video) = Node::studio().await;
-    let editor = Caller::Client(Actor {
-        who: Principal::Account(account_of(user("editor"))),
-        project: test_project(),
-    });
+    let editor = Caller::Client(commands::actor(account_of(user("editor")), test_project()));
     let rename = |name: &str| {
         let filename = name.to_owned();
         Command::RenameVideo(RenameVideo { video, filename })

@@ -1,8 +1,9 @@
 //! Tests of the event stream.
 
 use catalog::Command;
-use catalog::access::caller::Caller;
 use futures::StreamExt;
+use node_storage::blob::fixture::propose;
+use testkit::commands;
 
 use super::*;
 use crate::events;
@@ -46,10 +47,7 @@ async fn events_report_changes() {
         told.contains("event: video\n") && told.contains(&format!("\"id\":\"{id}\"")),
         "{told}"
     );
-    node.catalog
-        .propose(Caller::Node, Command::DeleteVideo { video: id })
-        .await
-        .unwrap();
+    propose(&node.catalog, Command::DeleteVideo { video: id }).await;
     let told = loop {
         let text = next().await;
         if text.contains("event: video_deleted\n") {
@@ -76,10 +74,8 @@ async fn a_stream_gets_the_topics_that_it_asks_for() {
             name: "other".to_owned(),
             ..(node.catalog).read(|catalog| catalog.members().next().unwrap().clone())
         };
-        let announce = Command::AnnounceNode {
-            node: Box::new(other),
-        };
-        node.catalog.propose(Caller::Node, announce).await.unwrap();
+        let announce = commands::announce(other);
+        propose(&node.catalog, announce).await;
         let request = Request::get(format!("/api/v1/events{query}"));
         let request = request.header(header::HOST, "localhost");
         let response = node

@@ -2,13 +2,14 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::library::in_place::{FileState, FoundFile, FoundFiles, InPlaceCommand, Mount};
+use catalog::library::in_place::{FileState, FoundFile, FoundFiles, InPlaceCommand};
 use protocol::cluster::node_status::StatusReport;
 use protocol::http::Page;
 use protocol::http::job::{Job, JobState, RenderedAgain};
 use protocol::http::library::video::Video;
 use protocol::media::Lazy;
 use protocol::time::Timestamp;
+use testkit::commands;
 
 use super::*;
 
@@ -219,11 +220,7 @@ async fn a_lazy_video_renders_on_demand_until_all_renditions_are_requested() {
 async fn open_in_place(node: &Node) -> VideoId {
     let catalog = &node.catalog;
     let id = VideoId::from_uuid(uuid::Uuid::now_v7());
-    let mount = InPlaceCommand::Mount(Mount {
-        folder: "san".to_owned(),
-        node: catalog.node(),
-        is_mounted: true,
-    });
+    let mount = commands::mount("san", catalog.node());
     let found = InPlaceCommand::Found(FoundFiles {
         folder: "san".to_owned(),
         files: vec![FoundFile {

@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use catalog::Command;
-use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::caller::Caller;
 use catalog::access::users::{Group, SetPassword, UserCommand, account_of};
 use catalog::upload::offline::{File, Item};
 use node_auth::oidc::{Account, Flow, Groups, Provider};
@@ -18,6 +17,8 @@ use protocol::http::cluster::site::{Connection, Site};
 use protocol::id::{BlobHash, GroupId, NodeId};
 use protocol::time::{Span, Timestamp};
 use serde_json::{Value, json};
+use testkit::commands;
+use testkit::world::offline_file;
 
 use super::access::users::{test_project, user};
 use super::*;
@@ -48,9 +49,7 @@ impl Studio {
             site: "berlin".to_owned(),
             ..catalog.members().next().unwrap().clone()
         });
-        let announce = Command::AnnounceNode {
-            node: Box::new(berlin),
-        };
+        let announce = commands::announce(berlin);
         node.catalog.propose(Caller::Node, announce).await.unwrap();
         node.users(UserCommand::SetPassword(SetPassword {
             user: user("manager"),
@@ -120,18 +119,12 @@ impl Studio {
             filename: "offline.mov".to_owned(),
             size_bytes: 7,
             blob: Some(BlobHash::of(b"offline")),
-            by: Some(Actor {
-                who: Principal::Account(account),
-                project: test_project(),
-            }),
+            by: Some(commands::actor(account, test_project())),
             token: Some(account),
-            key: None,
-            place: None,
             at,
             node: me,
             copies: vec![me],
-            render: None,
-            failure: None,
+            ..offline_file(1)
         });
         let pending = self.node.catalog.pending();
         pending.update(item.id(), |_| Some(item)).await.unwrap();

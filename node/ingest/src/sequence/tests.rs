@@ -6,16 +6,15 @@ use bytes::Bytes;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{AddCopy, ClusterCommand};
-use catalog::command::CompleteUpload;
-use catalog::sequence::command::OpenSequence;
+use catalog::sequence::Origin;
 use catalog::sequence::pack::PackState;
-use catalog::sequence::{Origin, SequenceCommand};
 use catalog::upload::OpenUpload;
 use node_storage::blob::{Store, fixture};
 use protocol::id::{BlobHash, UploadId};
-use protocol::sequence::{Settings, pack};
+use protocol::sequence::pack;
 use protocol::time::Timestamp;
 use protocol::upload::{ChunkHash, FileKey};
+use testkit::commands;
 use testkit::world::video_id;
 
 use super::*;
@@ -60,14 +59,12 @@ impl World {
             service: Service::new(Fetcher::alone(store, catalog), statuses),
             video,
         };
-        let open = SequenceCommand::Open(Box::new(OpenSequence {
+        let open = commands::open_sequence(
             video,
-            pattern: "a.####.exr".parse().expect("a valid pattern"),
-            folder: "shot".to_owned(),
-            origin: Origin::Uploaded,
-            expected: None,
-            settings: Settings::default(),
-        }));
+            "a.####.exr".parse().expect("a valid pattern"),
+            "shot",
+            Origin::Uploaded,
+        );
         world.propose(fixture::announce(ME, "")).await;
         world.propose(open.into()).await;
         world
@@ -171,8 +168,8 @@ async fn a_pack_on_an_offline_node_neither_blocks_nor_overrides_a_later_one() {
         ..Default::default()
     };
     world.propose(open.into_command(None, None)).await;
-    let complete = CompleteUpload { upload, blob, node };
-    world.propose(Command::CompleteUpload(complete)).await;
+    let complete = commands::complete_upload(upload, blob, node);
+    world.propose(complete).await;
     world.add(&tar(&[("a.0001.exr", "late")])).await;
     assert_eq!(world.frames().await, ["late"]);
 

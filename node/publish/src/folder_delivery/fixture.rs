@@ -6,14 +6,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use bytes::Bytes;
 use catalog::access::caller::Caller;
-use catalog::command::{
-    AssignJob, CompleteUpload, CreateClip, FinishJob, JobResult, PublishUnit, UnitTotals,
-};
-use catalog::editing::proxy::{CreateProxy, ProxyCommand};
-use catalog::library::in_place::{FileState, FoundFile, FoundFiles, InPlaceCommand, Mount};
+use catalog::command::{AssignJob, CreateClip, JobResult, UnitTotals};
+use catalog::library::in_place::{FileState, FoundFile, FoundFiles, InPlaceCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::{Kind, State};
-use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Command, Reply};
 use coordinator::raft::Handle;
@@ -23,12 +19,13 @@ use node_storage::origin::Origin;
 use protocol::id::{BlobHash, CardId, ClipId, NodeId, ProxyId, UploadId, VideoId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
-use protocol::media::manifest::{Manifest, Object, Proxy};
+use protocol::media::manifest::{Manifest, Proxy};
 use protocol::media::probe::Probe;
 use protocol::subclip::Mode;
 use protocol::time::Timestamp;
 use protocol::upload::card::Place;
 use testkit::probe::ProbeBuilder;
+use testkit::{commands, samples};
 use uuid::Uuid;
 
 const ME: NodeId = NodeId(1);
@@ -82,22 +79,18 @@ impl Cluster {
             UploadId::from_uuid(self.uuid()),
             VideoId::from_uuid(self.uuid()),
         );
-        let open = Command::OpenUpload(OpenUpload {
+        let open = commands::open_upload(
             upload,
             video,
-            filename: path.rsplit('/').next().unwrap().to_owned(),
-            size_bytes: path.len() as u64,
-            node: ME,
-            ..Default::default()
-        });
+            path.rsplit('/').next().unwrap(),
+            path.len() as u64,
+            ME,
+        );
         self.propose(open).await;
         if let Some((card, name)) = card {
             let place = Place {
-                files: None,
-                expected: Default::default(),
-                card: CardId::from_uuid(Uuid::from_u128(card)),
                 name: name.to_owned(),
-                path: path.to_owned(),
+                ..samples::place(CardId::from_uuid(Uuid::from_u128(card)), path)
             };
             let video = Some(video);
             let file = CardCommand::File(AddFile { video, place });
@@ -108,12 +101,8 @@ impl Cluster {
         std::fs::write(&original, path).unwrap();
         self.blobs.adopt(&original, &blob).unwrap();
         let node = ME;
-        self.propose(Command::CompleteUpload(CompleteUpload {
-            upload,
-            blob,
-            node,
-        }))
-        .await;
+        self.propose(commands::complete_upload(upload, blob, node))
+            .await;
         self.finish(
             video,
             |kind| kind == Kind::Probe,
@@ -126,11 +115,7 @@ impl Cluster {
     /// Adds an in-place video.
     pub(super) async fn video_in_place(&self, path: &str) -> VideoId {
         let video = VideoId::from_uuid(self.uuid());
-        let mount = InPlaceCommand::Mount(Mount {
-            folder: "san".to_owned(),
-            node: ME,
-            is_mounted: true,
-        });
+        let mount = commands::mount("san", ME);
         self.propose(Command::InPlace(mount)).await;
         self.found_at(video, path).await;
         let render = InPlaceCommand::Render {
@@ -163,12 +148,8 @@ impl Cluster {
     pub(super) async fn proxy(&self, video: VideoId, preset: &str, content: &str) -> ProxyId {
         let proxy = ProxyId::from_uuid(self.uuid());
         let preset = preset.to_owned();
-        let create = ProxyCommand::Create(CreateProxy {
-            proxy,
-            video,
-            preset,
-        });
-        self.propose(Command::Proxy(create)).await;
+        let create = commands::create_proxy(proxy, video, preset);
+        self.propose(create).await;
         self.render(video, Unit::Proxy, content).await;
         proxy
     }
@@ -213,13 +194,8 @@ impl Cluster {
         let Kind::Unit { generation, unit } = kind else {
             panic!("it is a unit");
         };
-        let blake3 = BlobHash::of(content.as_bytes());
         let ending = if unit == Unit::Proxy { "mov" } else { "mp4" };
-        let object = Object {
-            name: format!("file-{}.{ending}", blake3.short()),
-            size_bytes: content.len() as u64,
-            blake3,
-        };
+        let object = samples::hashed_object("file", ending, content.as_bytes());
         let key = names::key(video, generation, &object.name);
         let content = Bytes::from(content.to_owned());
         self.origin.put(&key, content).await.unwrap();
@@ -241,12 +217,8 @@ impl Cluster {
         let key = names::key(video, generation, &names::unit_manifest(unit));
         let manifest = serde_json::to_vec(&manifest).unwrap();
         self.origin.put(&key, manifest.into()).await.unwrap();
-        let publish = PublishUnit {
-            generation,
-            unit,
-            epoch,
-        };
-        self.propose(Command::PublishUnit(publish)).await;
+        let publish = commands::publish_unit(generation, unit, epoch);
+        self.propose(publish).await;
         self.propose(Command::PublishGeneration { generation })
             .await;
     }
@@ -271,13 +243,8 @@ impl Cluster {
         let Reply::JobAssigned { epoch, .. } = reply else {
             panic!("the job waits");
         };
-        let finish = FinishJob {
-            job,
-            epoch,
-            node,
-            result,
-        };
-        self.propose(Command::FinishJob(finish)).await;
+        let finish = commands::finish_job(job, epoch, node, result);
+        self.propose(finish).await;
         (kind, epoch)
     }
 

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::{Api, Decoder, Filters, Gpu, GpuEncoder, GpuState, Stages};
 use protocol::id::VideoId;
-use protocol::media::Resolution;
 use protocol::time::Timestamp;
 use protocol::worker::Encoder;
+use testkit::samples;
 
 use super::fallback::{self, names};
 use super::pool::{Grant, Pool, Refusal, Sizing};
@@ -37,10 +37,7 @@ fn gpu(id: &str, api: Api, sessions: u16) -> Gpu {
             codec: "hevc".to_owned(),
             bit_depth: 10,
             chroma: "4:2:0".to_owned(),
-            size_max: Resolution {
-                width: 8192,
-                height: 8192,
-            },
+            size_max: samples::resolution(8192, 8192),
             element: "nvh265dec".to_owned(),
         }],
         filters: Filters::default(),

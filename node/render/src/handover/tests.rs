@@ -5,9 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use catalog::access::caller::Caller;
-use catalog::cluster::pool::{AdmitWorker, ChangePool, PoolCommand};
-use catalog::command::{AssignJob, FinishJob, JobResult};
+use catalog::command::AssignJob;
 use catalog::render::generation::UnitState;
 use catalog::render::job::{Job, Kind, State};
 use catalog::{Catalog, Command};
@@ -17,7 +15,6 @@ use node_base::runtime::Reading;
 use node_storage::blob::fixture;
 use protocol::cluster::alpn::RESULT;
 use protocol::cluster::result::{Offer, Reply, Request};
-use protocol::format_level::FormatLevels;
 use protocol::http::job::LogLine;
 use protocol::id::{BlobHash, GenerationId, JobId, NodeId};
 use protocol::job::Unit;
@@ -25,8 +22,9 @@ use protocol::media::manifest::{Manifest, Object, Segment, Still, Track, TrackKi
 use protocol::media::{FrameRange, FrameRate, Resolution};
 use protocol::time::Timestamp;
 use testkit::probe::ProbeBuilder;
+use testkit::{commands, samples};
 use tokio_util::sync::{CancellationToken, DropGuard};
-use transport::{Pool, Router, bind};
+use transport::{Pool, Router};
 
 use super::{BLOCK_BYTES, Inbox, Outcome, Receiver, Sender};
 use crate::job_log::{Logs, Reader};
@@ -45,23 +43,14 @@ struct World {
     _router: DropGuard,
 }
 
-async fn propose(catalog: &raft::Handle, command: Command) -> catalog::Reply {
-    catalog.propose(Caller::Node, command).await.unwrap()
-}
-
 async fn assign(catalog: &raft::Handle, job: JobId, node: NodeId) {
     let assign = AssignJob::new(job, node, Timestamp::from_millis(15_000));
-    propose(catalog, Command::AssignJob(assign)).await;
+    fixture::propose(catalog, Command::AssignJob(assign)).await;
 }
 
 async fn admit_worker(catalog: &raft::Handle, host: &str) -> NodeId {
-    let admit = PoolCommand::AdmitWorker(AdmitWorker {
-        token: BlobHash::of(b"token"),
-        key: BlobHash::of(host.as_bytes()),
-        host: host.to_owned(),
-        levels: FormatLevels::OWN,
-    });
-    match propose(catalog, Command::Pool(admit)).await {
+    let admit = commands::admit_worker(BlobHash::of(b"token"), BlobHash::of(host.as_bytes()), host);
+    match fixture::propose(catalog, Command::Pool(admit)).await {
         catalog::Reply::NodeAdmitted { node, .. } => node,
         other => panic!("{other:?}"),
     }
@@ -70,36 +59,24 @@ async fn admit_worker(catalog: &raft::Handle, host: &str) -> NodeId {
 async fn world(disk_reserve_bytes: u64) -> World {
     let dir = tempfile::tempdir().unwrap();
     let identity = Identity::open(&dir.path().join("tls")).unwrap();
-    let tls = identity.server_config(RESULT.names()).unwrap();
-    let any = "127.0.0.1:0".parse().unwrap();
-    let endpoint = bind(any, tls, identity.reset_secret()).unwrap();
-    let address = endpoint.local_addr().unwrap().to_string();
+    let (endpoint, address) = fixture::endpoint(&identity, RESULT);
 
     let catalog = raft::Handle::in_memory(RECEIVER);
     let (_, uploaded) = fixture::upload(1, BlobHash::of(b"a"), 1000, RECEIVER);
-    let token = Command::Pool(PoolCommand::CreateToken {
-        pool: ChangePool {
-            name: "night".to_owned(),
-            site: Some("farm".to_owned()),
-            projects: None,
-            workers_max: None,
-        },
-        token: BlobHash::of(b"token"),
-        expires_at: None,
-    });
+    let token = Command::Pool(commands::create_pool_token(
+        "night",
+        Some("farm"),
+        BlobHash::of(b"token"),
+    ));
     let announce = fixture::announce(RECEIVER, &address);
     for command in [announce, token].into_iter().chain(uploaded) {
-        propose(&catalog, command).await;
+        fixture::propose(&catalog, command).await;
     }
     let job = catalog.read(|catalog| catalog.jobs().next().unwrap().id);
     assign(&catalog, job, RECEIVER).await;
-    let finish = Command::FinishJob(FinishJob {
-        job,
-        epoch: 1,
-        node: RECEIVER,
-        result: JobResult::Probe(Box::new(ProbeBuilder::new(1280, 720, 250).build())),
-    });
-    propose(&catalog, finish).await;
+    let finish =
+        commands::finish_probe(job, 1, RECEIVER, ProbeBuilder::new(1280, 720, 250).build());
+    fixture::propose(&catalog, finish).await;
     let worker = admit_worker(&catalog, "one").await;
 
     let inbox = Inbox {
@@ -203,11 +180,7 @@ fn object(folder: &Path, name: &str, bytes: &[u8]) -> Object {
     let path = folder.join(&name);
     fs::create_dir_all(path.parent().unwrap()).unwrap();
     fs::write(path, bytes).unwrap();
-    Object {
-        name,
-        size_bytes: bytes.len() as u64,
-        blake3,
-    }
+    samples::object(name, bytes.len() as u64, blake3)
 }
 
 /// Writes posters that have only their headers, and `padding` bytes of image data in each JPEG.
@@ -300,10 +273,7 @@ async fn a_wrong_frame_count_fails_the_attempt() {
     let track = Track {
         name: "720p".to_owned(),
         kind: TrackKind::Video {
-            resolution: Resolution {
-                width: 1280,
-                height: 720,
-            },
+            resolution: samples::resolution(1280, 720),
             frame_rate: FrameRate::new(25, 1).unwrap(),
         },
         codec: "avc1.640028".to_owned(),
@@ -399,7 +369,7 @@ async fn a_dead_receiver_is_skipped_and_then_tried_last() {
     // Add dead receivers until one is preferred for this job.
     for id in 2.. {
         let announce = fixture::announce(NodeId(id), &address);
-        propose(&world.inbox.catalog, announce).await;
+        fixture::propose(&world.inbox.catalog, announce).await;
         if first() != RECEIVER {
             break;
         }

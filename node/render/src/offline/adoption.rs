@@ -52,8 +52,8 @@ mod tests {
     use media::verify;
     use protocol::id::BlobHash;
     use protocol::job::Unit;
-    use protocol::media::Resolution;
-    use protocol::media::manifest::{Manifest, Object, Still};
+    use protocol::media::manifest::Manifest;
+    use testkit::samples;
 
     use super::*;
     use crate::offline::queue::tests::file;
@@ -68,18 +68,11 @@ mod tests {
         let blake3 = BlobHash::of(b"image");
         let name = format!("poster-{}.jpg", blake3.short());
         let manifest = Manifest {
-            stills: vec![Still {
-                resolution: Resolution {
-                    width: 320,
-                    height: 180,
-                },
-                width_class: 320,
-                object: Object {
-                    name: name.clone(),
-                    size_bytes: 5,
-                    blake3,
-                },
-            }],
+            stills: vec![samples::still(
+                320,
+                180,
+                samples::object(name.clone(), 5, blake3),
+            )],
             ..Manifest::default()
         };
         let result = data.path().join("result");

@@ -142,8 +142,7 @@ pub(super) mod tests {
     use catalog::Catalog;
     use catalog::command::UnitTotals;
     use protocol::format_level::FormatLevel;
-    use protocol::id::NodeId;
-    use testkit::world::{at_ms, blob, probe, upload_id, video_id};
+    use testkit::world::{at_ms, offline_file, probe, video_id};
 
     use super::*;
 
@@ -154,20 +153,12 @@ pub(super) mod tests {
         probe.video.random_access = true;
         let render = Catalog::at_level(FormatLevel::NEWEST).plan_offline(video, generation, &probe);
         File {
-            upload: upload_id(number),
             video,
             filename: "a.mov".to_owned(),
             size_bytes: 1,
-            blob: Some(blob(number)),
-            by: None,
-            token: None,
-            key: None,
-            place: None,
             at: at_ms(number.cast_signed()),
-            node: NodeId(1),
-            copies: vec![NodeId(1)],
             render: Some(render.expect("a valid probe")),
-            failure: None,
+            ..offline_file(number)
         }
     }
 

@@ -172,17 +172,14 @@ fn segments_until(tracks: &[Track], end: u64) -> usize {
 #[cfg(test)]
 mod tests {
     use protocol::id::BlobHash;
-    use protocol::media::manifest::{Object, Segment, TrackKind};
-    use protocol::media::{FrameRate, Resolution};
+    use protocol::media::FrameRate;
+    use protocol::media::manifest::{Segment, TrackKind};
+    use testkit::samples;
 
     use super::*;
 
     fn track(name: &str, files: &[&str]) -> Track {
-        let object = |file: &str| Object {
-            name: format!("{name}/{file}"),
-            size_bytes: 1,
-            blake3: BlobHash::of(b"x"),
-        };
+        let object = |file: &str| samples::object(format!("{name}/{file}"), 1, BlobHash::of(b"x"));
         let segment = |file: &&str| Segment {
             object: object(file),
             duration: 4,
@@ -192,10 +189,7 @@ mod tests {
         Track {
             name: name.to_owned(),
             kind: TrackKind::Video {
-                resolution: Resolution {
-                    width: 2,
-                    height: 2,
-                },
+                resolution: samples::resolution(2, 2),
                 frame_rate: FrameRate::new(1, 1).unwrap(),
             },
             codec: "avc1.640028".to_owned(),

@@ -221,6 +221,7 @@ mod tests {
     use node_storage::blob::fixture;
     use protocol::id::{BlobHash, NodeId};
     use protocol::time::Timestamp;
+    use testkit::commands;
 
     use super::*;
 
@@ -230,17 +231,11 @@ mod tests {
         let catalogue = raft::Handle::in_memory(node);
         let (_, uploaded) = fixture::upload(1, BlobHash::of(b"a"), 1, node);
         for command in [fixture::announce(node, "")].into_iter().chain(uploaded) {
-            catalogue
-                .propose(Caller::Node, command)
-                .await
-                .expect("accepted");
+            fixture::propose(&catalogue, command).await;
         }
         let job = catalogue.read(|c| c.jobs().next().expect("a probe").id);
         let assign = Command::AssignJob(AssignJob::new(job, node, Timestamp::from_millis(10_000)));
-        catalogue
-            .propose(Caller::Node, assign)
-            .await
-            .expect("accepted");
+        fixture::propose(&catalogue, assign).await;
         // The catalogue rejects a render result for a probe job.
         let totals = UnitTotals {
             objects: 0,
@@ -249,12 +244,7 @@ mod tests {
             bad_frames: 0,
             ..Default::default()
         };
-        let finish = Command::FinishJob(FinishJob {
-            job,
-            epoch: 1,
-            node,
-            result: JobResult::Unit(totals),
-        });
+        let finish = commands::finish_job(job, 1, node, JobResult::Unit(totals));
         report(&catalogue, finish).await;
         let (phase, failed_attempts) = catalogue.read(|c| {
             let job = c.job(job).expect("there");

@@ -2,7 +2,7 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::command::{AssignJob, FinishJob, JobResult};
+use catalog::command::AssignJob;
 use catalog::playback::DeliveryCommand;
 use catalog::render::on_demand::{RequestSegment, Viewer};
 use catalog::sequence::update::Update;
@@ -11,6 +11,7 @@ use node_storage::blob::fixture;
 use protocol::id::NodeId;
 use protocol::media::Lazy;
 use protocol::time::Timestamp;
+use testkit::commands;
 use testkit::probe::{ProbeBuilder, stereo_track};
 
 use super::*;
@@ -54,13 +55,8 @@ impl Library {
         let (job, video) =
             catalog.read(|c| c.jobs().map(|job| (job.id, job.video)).next().unwrap());
         let assign = AssignJob::new(job, NODE, Timestamp::from_millis(10_000));
-        let finish = FinishJob {
-            job,
-            epoch: 1,
-            node: NODE,
-            result: JobResult::Probe(Box::new(probe)),
-        };
-        for command in [Command::AssignJob(assign), Command::FinishJob(finish)] {
+        let finish = commands::finish_probe(job, 1, NODE, probe);
+        for command in [Command::AssignJob(assign), finish] {
             catalog.propose(Caller::Node, command).await.unwrap();
         }
         let generation = catalog.read(|c| c.video(video).unwrap().building.unwrap());

@@ -1,21 +1,24 @@
-//! Test fixture: commands that fill a catalogue with nodes and originals.
+//! Test fixture: fills a catalogue with nodes and originals, and binds their endpoints.
 
-use catalog::Command;
+use catalog::access::caller::Caller;
 use catalog::cluster::node::Node;
-use catalog::command::CompleteUpload;
-use catalog::upload::OpenUpload;
+use catalog::{Command, Reply};
+use coordinator::raft::Handle;
+use node_base::authority::Identity;
+use protocol::cluster::alpn::Protocol;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use testkit::cluster::voter;
+use testkit::commands;
 
 /// Returns the command that announces a voter named `n{id}`.
 pub fn announce(id: NodeId, address: &str) -> Command {
-    let node = Box::new(Node {
+    let node = Node {
         name: format!("n{id}"),
         address: address.to_owned(),
         ..voter(id)
-    });
-    Command::AnnounceNode { node }
+    };
+    commands::announce(node)
 }
 
 /// Adds a video whose original is on `node`. Its ids are derived from `number`.
@@ -28,14 +31,22 @@ pub fn upload(
     let at = Timestamp::from_millis(1);
     let upload = UploadId::derived(at, number, 1);
     let video = VideoId::derived(at, number, 2);
-    let open = Command::OpenUpload(OpenUpload {
-        upload,
-        video,
-        filename: "a.mov".to_owned(),
-        size_bytes,
-        node,
-        ..Default::default()
-    });
-    let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+    let open = commands::open_upload(upload, video, "a.mov", size_bytes, node);
+    let complete = commands::complete_upload(upload, blob, node);
     (video, [open, complete])
+}
+
+/// Proposes `command` as the node itself, and panics if it is rejected.
+pub async fn propose(catalog: &Handle, command: Command) -> Reply {
+    let reply = catalog.propose(Caller::Node, command).await;
+    reply.expect("the command is accepted")
+}
+
+/// Binds a QUIC endpoint for `protocol` to a free loopback port. Also returns its address.
+pub fn endpoint(identity: &Identity, protocol: Protocol) -> (quinn::Endpoint, String) {
+    let tls = identity.server_config(protocol.names()).expect("valid");
+    let endpoint = transport::bind(([127, 0, 0, 1], 0).into(), tls, identity.reset_secret());
+    let endpoint = endpoint.expect("a port is free");
+    let address = endpoint.local_addr().expect("it is bound").to_string();
+    (endpoint, address)
 }

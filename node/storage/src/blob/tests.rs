@@ -17,7 +17,7 @@ use protocol::blob::PART_BYTES;
 use protocol::cluster::alpn::BLOB;
 use protocol::id::{BlobHash, NodeId};
 use tokio_util::sync::CancellationToken;
-use transport::{Pool, Router, bind};
+use transport::{Pool, Router};
 
 use super::transfer::{Error, Fetcher};
 use super::{Server, Store, fixture};
@@ -46,10 +46,7 @@ async fn world(bytes: &[u8], said: &[u8]) -> World {
     fs::write(&from, bytes).unwrap();
     holder.adopt(&from, &hash).unwrap();
 
-    let any = "127.0.0.1:0".parse().unwrap();
-    let tls = identity.server_config(BLOB.names()).unwrap();
-    let endpoint = bind(any, tls, identity.reset_secret()).unwrap();
-    let address = endpoint.local_addr().unwrap().to_string();
+    let (endpoint, address) = fixture::endpoint(&identity, BLOB);
     let server = Server {
         store: holder.clone(),
         catalog: raft::Handle::in_memory(HOLDER),

@@ -96,6 +96,7 @@ mod tests {
     use protocol::id::{BlobHash, CardId, NodeId};
     use protocol::time::Timestamp;
     use protocol::upload::card::Place;
+    use testkit::samples;
 
     use super::super::feed::Feed;
     use super::*;
@@ -103,11 +104,8 @@ mod tests {
     fn item(name: u8, version: u8) -> Arc<Item> {
         Arc::new(Item::EmptyFile(EmptyFile {
             place: Place {
-                card: CardId::of_key("A001"),
-                name: "A001".to_owned(),
-                path: name.to_string(),
                 files: Some(version.into()),
-                expected: Default::default(),
+                ..samples::place(CardId::of_key("A001"), name.to_string())
             },
             by: None,
             at: Timestamp::default(),

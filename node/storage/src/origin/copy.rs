@@ -62,6 +62,7 @@ impl Origin {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use testkit::samples;
 
     use super::*;
 
@@ -73,11 +74,7 @@ mod tests {
             content_type: "video/mp4",
             cache_control: "no-cache",
         };
-        let object = |name: &str| Object {
-            name: name.to_owned(),
-            size_bytes: 5,
-            blake3: BlobHash::of(b"whole"),
-        };
+        let object = |name: &str| samples::object(name, 5, BlobHash::of(b"whole"));
         for origin in [on_disk, Origin::in_memory()] {
             origin.put("a/whole", Bytes::from("whole")).await.unwrap();
             origin.put("a/cut", Bytes::from("who")).await.unwrap();

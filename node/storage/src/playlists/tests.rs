@@ -3,8 +3,9 @@
 use catalog::render::units::Units;
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::media::manifest::{Object, Segment, Subtitles, TextSegment, Track, TrackKind};
-use protocol::media::{FrameRange, Rendition as Rung, Resolution};
+use protocol::media::{FrameRange, Rendition as Rung};
 use protocol::time::Timestamp;
+use testkit::samples;
 
 use super::*;
 
@@ -13,11 +14,7 @@ const FPS: u64 = 30;
 const BUILDING: Building = Building { source_kbps: 0 };
 
 fn object(name: String) -> Object {
-    Object {
-        name,
-        size_bytes: 1000,
-        blake3: BlobHash::of(b"x"),
-    }
+    samples::object(name, 1000, BlobHash::of(b"x"))
 }
 
 /// A video of `frames` at 30 frames per second, in pieces of one segment of `segment` frames.
@@ -33,10 +30,7 @@ fn generation(frames: u64, segment: u32) -> Generation {
         .collect();
     let rung = |name: &str, height| Rung {
         name: name.to_owned(),
-        resolution: Resolution {
-            width: height * 16 / 9,
-            height,
-        },
+        resolution: samples::resolution(height * 16 / 9, height),
         video_kbps: 800,
         skipped: 0,
         codec: Default::default(),

@@ -3,27 +3,27 @@
 use std::collections::BTreeMap;
 use std::fs;
 
+use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{ChangeProject, CreateProject, CreateUser, UserCommand};
+use catalog::access::users::{ChangeProject, CreateProject, UserCommand};
 use catalog::cluster::node::Node;
 use catalog::placement::SiteRulesChange;
-use catalog::{Catalog, Command};
 use media::hls::names;
 use node_base::authority::Identity;
 use protocol::cluster::alpn::RENDITION;
 use protocol::cluster::node_status::StatusReport;
 use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ProjectId, UserId};
-use protocol::media::Resolution;
-use protocol::media::manifest::{Manifest, Object, Still};
+use protocol::media::manifest::Manifest;
 use testkit::world::{
     World, add, at_ms, complete, finish_probe, fresh_reports, node, probe, video_id,
 };
+use testkit::{commands, samples};
 use tokio_util::sync::CancellationToken;
-use transport::{Pool, Router, bind};
+use transport::{Pool, Router};
 
 use super::*;
-use crate::blob::fixture::announce;
+use crate::blob::fixture::{self, announce};
 
 fn generation() -> GenerationId {
     GenerationId::derived(at_ms(0), 1, 0)
@@ -36,22 +36,9 @@ fn key(name: &str) -> String {
 /// Adds posters that consist of one file with `bytes`, and returns its key.
 fn add_poster(store: &Store, bytes: &[u8], data: &Path) -> String {
     let result = tempfile::tempdir_in(data).unwrap();
-    let blake3 = BlobHash::of(bytes);
-    let name = format!("stills/poster-{}.jpg", blake3.short());
-    fs::create_dir(result.path().join("stills")).unwrap();
-    fs::write(result.path().join(&name), bytes).unwrap();
-    let still = Still {
-        resolution: Resolution {
-            width: 320,
-            height: 180,
-        },
-        width_class: 320,
-        object: Object {
-            name: name.clone(),
-            size_bytes: bytes.len() as u64,
-            blake3,
-        },
-    };
+    let object = samples::write_object(result.path(), "stills/poster", "jpg", bytes);
+    let name = object.name.clone();
+    let still = samples::still(320, 180, object);
     let manifest = Manifest {
         stills: vec![still],
         ..Manifest::default()
@@ -112,9 +99,7 @@ async fn another_node_reads_whole_files_and_ranges() {
     let bytes: Vec<u8> = (0..=250).cycle().take(3 << 20).collect();
     let poster = add_poster(&store, &bytes, data.path());
     let (holder, me) = (NodeId(1), NodeId(2));
-    let tls = identity.server_config(RENDITION.names()).unwrap();
-    let endpoint = bind("127.0.0.1:0".parse().unwrap(), tls, identity.reset_secret()).unwrap();
-    let address = endpoint.local_addr().unwrap().to_string();
+    let (endpoint, address) = fixture::endpoint(&identity, RENDITION);
     let server = Server {
         store,
         link: Link::unlimited(),
@@ -162,15 +147,11 @@ async fn another_node_reads_whole_files_and_ranges() {
 
 #[test]
 fn a_node_that_is_gone_or_full_leaves_its_renditions_to_another() {
-    let mut world = World {
-        catalog: Catalog::at_level(FormatLevel::NEWEST),
-        ..World::default()
-    };
+    let mut world = World::at_level(FormatLevel::NEWEST);
     let project = ProjectId::derived(at_ms(0), 1, 0);
     let nodes = [(1, "lyon"), (2, "lyon"), (3, "berlin")].map(|(id, site)| {
         let site = site.to_owned();
-        let node = Box::new(Node { site, ..node(id) });
-        Command::AnnounceNode { node }
+        commands::announce(Node { site, ..node(id) })
     });
     let name = "Show".to_owned();
     let rule = UserCommand::ChangeProject(ChangeProject {
@@ -182,12 +163,7 @@ fn a_node_that_is_gone_or_full_leaves_its_renditions_to_another() {
         ..ChangeProject::default()
     });
     let rules = [
-        UserCommand::CreateUser(CreateUser {
-            user: UserId::from_uuid(uuid::Uuid::from_u128(1)),
-            name: "admin".to_owned(),
-            is_admin: true,
-            ..Default::default()
-        }),
+        commands::create_user(UserId::from_uuid(uuid::Uuid::from_u128(1)), "admin", true),
         UserCommand::CreateProject(CreateProject { project, name }),
         rule,
     ];

@@ -4,19 +4,17 @@ use std::sync::Arc;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::library::in_place::{InPlaceCommand, Mount};
-use catalog::sequence::command::OpenSequence;
-use catalog::sequence::{Origin, SequenceCommand};
+use catalog::sequence::Origin;
 use coordinator::raft::Handle;
 use node_base::authority::Identity;
 use protocol::cluster::alpn::BLOB;
 use protocol::id::{BlobHash, NodeId};
-use protocol::sequence::Settings;
 use protocol::sequence::list::{Frame, FrameList, Location};
 use protocol::sequence::name::Pattern;
+use testkit::commands;
 use testkit::world::video_id;
 use tokio_util::sync::CancellationToken;
-use transport::{Pool, Router, bind};
+use transport::{Pool, Router};
 
 use super::*;
 use crate::bandwidth::Link;
@@ -32,21 +30,15 @@ fn pattern() -> Pattern {
 
 /// The catalogue of `node`, with one in-place sequence.
 async fn catalog(node: NodeId, address: &str) -> Handle {
-    let mount = InPlaceCommand::Mount(Mount {
-        folder: "farm".to_owned(),
-        node: MOUNTER,
-        is_mounted: true,
-    });
-    let open = SequenceCommand::Open(Box::new(OpenSequence {
-        video: video_id(1),
-        pattern: pattern(),
-        folder: "shot".to_owned(),
-        origin: Origin::InPlace {
+    let mount = commands::mount("farm", MOUNTER);
+    let open = commands::open_sequence(
+        video_id(1),
+        pattern(),
+        "shot",
+        Origin::InPlace {
             storage: "farm".to_owned(),
         },
-        expected: None,
-        settings: Settings::default(),
-    }));
+    );
     let catalog = Handle::in_memory(node);
     for command in [
         fixture::announce(MOUNTER, address),
@@ -72,9 +64,7 @@ async fn an_in_place_frame_is_read_through_another_node_until_it_changes() {
 
     let identity = Identity::open(&dir.path().join("tls")).unwrap();
     let store = |name: &str| Store::open(dir.path().join(name).join("blobs")).unwrap();
-    let tls = identity.server_config(BLOB.names()).unwrap();
-    let endpoint = bind(([127, 0, 0, 1], 0).into(), tls, identity.reset_secret()).unwrap();
-    let address = endpoint.local_addr().unwrap().to_string();
+    let (endpoint, address) = fixture::endpoint(&identity, BLOB);
     let server = Server {
         store: store("mounter"),
         catalog: catalog(MOUNTER, &address).await,

@@ -1,6 +1,6 @@
 //! Stands in for the nodes, which store, probe, render and publish what clients upload.
 
-use catalog::command::{AssignJob, CompleteUpload, FinishJob, JobResult, PublishUnit};
+use catalog::command::{AssignJob, FinishJob, JobResult};
 use catalog::editing::proxy_rule::RuleCommand;
 use catalog::render::generation::Stage;
 use catalog::render::job::{Job, Kind, State};
@@ -11,6 +11,7 @@ use protocol::id::{NodeId, VideoId};
 use protocol::media::probe::VideoTrack;
 use protocol::sequence::Settings;
 use protocol::time::Span;
+use testkit::commands;
 use testkit::world::{blob, probe, result_of, video_id};
 
 use super::Studio;
@@ -32,11 +33,7 @@ impl Studio {
         let before = self.catalog.clone();
         for (generation, unit, epoch) in before.rendered_units_on(NODE) {
             let generation = generation.id;
-            self.attempt(Command::PublishUnit(PublishUnit {
-                generation,
-                unit,
-                epoch,
-            }));
+            self.attempt(commands::publish_unit(generation, unit, epoch));
         }
         for generation in before.generations_in(Stage::Building).map(|it| it.id) {
             self.attempt(Command::PublishGeneration { generation });
@@ -61,11 +58,7 @@ impl Studio {
         let (before, node) = (self.catalog.clone(), NODE);
         for upload in before.uploads().filter(|it| it.donor.is_none()) {
             let (upload, blob) = (upload.id, blob(self.rng.fresh()));
-            self.attempt(Command::CompleteUpload(CompleteUpload {
-                upload,
-                blob,
-                node,
-            }));
+            self.attempt(commands::complete_upload(upload, blob, node));
         }
     }
 

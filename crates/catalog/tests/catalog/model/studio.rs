@@ -9,8 +9,6 @@ use catalog::access::users::{ChangeProject, CreateProject, UserCommand, account_
 use catalog::command::CreateClip;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::edit::{Edit, NewItem};
-use catalog::library::bins::CreateBin;
-use catalog::library::tags::SetLabels;
 use catalog::review::ReviewCommand;
 use catalog::review::review_link::{ShareCommand, ShareItem, ShareOptions};
 use catalog::sequence::SequenceCommand;
@@ -26,6 +24,7 @@ use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::Place;
 use testkit::world::{at_ms, bin_id, card_id, clip_id, node};
+use testkit::{commands, samples};
 
 use super::generate::{Generator, days, new_marker, new_share};
 use super::pipeline::{NODE, new_shot};
@@ -71,12 +70,7 @@ impl Studio {
             rng: Rng::new(seed),
             accepted: BTreeSet::new(),
         };
-        studio.must(
-            None,
-            Command::AnnounceNode {
-                node: Box::new(node(1)),
-            },
-        );
+        studio.must(None, commands::announce(node(1)));
         for number in 0..USERS {
             studio.users(create(number, number == 0));
         }
@@ -171,8 +165,7 @@ impl Studio {
     /// originals. Editors can't download originals in the first project, or share in the second, so
     /// these two get every kind of link.
     pub(super) fn fill(&mut self) {
-        let node = Box::new(node(2));
-        self.must(None, Command::AnnounceNode { node });
+        self.must(None, commands::announce(node(2)));
         self.users(UserCommand::ChangeProject(ChangeProject {
             project: project(2),
             editors_share: Some(false),
@@ -236,11 +229,7 @@ impl Studio {
         let [video, latest] = [None; 2].map(|path| self.upload(number, path));
         let (by, bin) = (Some(user(EDITOR, number)), bin_id(number));
         let (name, parent) = (self.rng.name(), None);
-        let label = SetLabels {
-            videos: vec![video],
-            add_bins: vec![bin],
-            ..Default::default()
-        };
+        let label = commands::add_to_bin(video, bin);
         let clip = CreateClip {
             clip: clip_id(number),
             video: latest,
@@ -248,14 +237,9 @@ impl Studio {
             frames: FrameRange { start: 5, end: 10 },
             ..Default::default()
         };
-        let create = ReviewCommand::CreateBin(CreateBin {
-            bin,
-            name,
-            parent,
-            ..Default::default()
-        });
-        self.must(by, Command::Review(create));
-        self.must(by, Command::Review(ReviewCommand::Label(label)));
+        let create = commands::create_bin(bin, name, parent);
+        self.must(by, create);
+        self.must(by, label);
         self.must(by, Command::CreateClip(clip));
         let subclip = ShareItem::Clip(clip_id(number));
         for item in [ShareItem::Bin(bin), subclip, ShareItem::NewestOf(latest)] {
@@ -333,10 +317,7 @@ impl Studio {
 }
 
 pub(crate) fn user(number: u64, in_project: u64) -> Actor {
-    Actor {
-        who: Principal::Account(account_of(user(number))),
-        project: project(in_project),
-    }
+    commands::actor(account_of(user(number)), project(in_project))
 }
 
 fn machine(in_project: u64) -> Actor {
@@ -349,10 +330,7 @@ fn machine(in_project: u64) -> Actor {
 /// A path on the card of the project `number`.
 pub(super) fn place(number: u64, path: &str) -> Place {
     Place {
-        files: None,
-        expected: Default::default(),
-        card: card_id(number),
         name: "card".to_owned(),
-        path: path.to_owned(),
+        ..samples::place(card_id(number), path)
     }
 }

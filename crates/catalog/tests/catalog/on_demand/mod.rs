@@ -9,7 +9,7 @@ mod scheduling;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use catalog::command::{AssignJob, FailJob};
+use catalog::command::AssignJob;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::Generation;
 use catalog::render::job::{Job, Kind, State};
@@ -22,6 +22,7 @@ use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId};
 use protocol::media::Lazy;
 use protocol::media::probe::Probe;
+use testkit::commands;
 use testkit::world::{
     World, add, at_ms, complete, failure, finish_probe, node, probe, rendered, video_id,
 };
@@ -46,15 +47,10 @@ impl Farm {
     }
 
     fn with(nodes: u64, lazy: Lazy, probe: Probe) -> Self {
-        let mut world = World {
-            catalog: Catalog::at_level(FormatLevel::THIRD),
-            log: Vec::new(),
-        };
+        let mut world = World::at_level(FormatLevel::THIRD);
         let mut settings = world.catalog.settings().clone();
         settings.ladder.lazy = lazy;
-        let announcements = (1..=nodes).map(|id| Command::AnnounceNode {
-            node: Box::new(node(id)),
-        });
+        let announcements = (1..=nodes).map(|id| commands::announce(node(id)));
         for command in announcements.chain([Command::SetSettings { settings }]) {
             world.apply(at_ms(0), command).reply.expect("accepted");
         }
@@ -152,12 +148,12 @@ impl Farm {
             node,
             lease_until,
         )));
-        self.must(Command::FailJob(FailJob {
-            job: job.id,
-            epoch: job.epoch + 1,
+        self.must(commands::fail_job(
+            job.id,
+            job.epoch + 1,
             node,
-            failure: failure(class),
-        }));
+            failure(class),
+        ));
     }
 
     fn queued_jobs(&self, of: GenerationId) -> Vec<Arc<Job>> {

@@ -1,20 +1,18 @@
 //! Tests what a pool worker can read and propose.
 
-use catalog::access::users::{MoveVideos, UserCommand};
 use catalog::cluster::node::Node;
 use catalog::cluster::pool::Departure;
 use catalog::command::CreateClip;
 use catalog::editing::audio_sync::{AudioSyncRecord, FoundBy, SyncState, SyncedSound};
-use catalog::library::tags::SetLabels;
 use catalog::library::video::Video;
 use catalog::render::job::Work;
-use catalog::review::ReviewCommand;
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command};
 use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
+use testkit::commands;
 use testkit::world::{blob, clip_id, node, video_id};
 
 use super::{Farm, LEARNER, LEASE, POOL, VOTER, announce, limit, remove, request, seal, users};
@@ -46,11 +44,7 @@ fn a_worker_is_sent_only_its_own_jobs() {
     let mut farm = Farm::new();
     let (own, other) = (farm.piece(1, 1), farm.piece(2, 1));
     let (worker, neighbour) = (farm.admit(1), farm.admit(2));
-    farm.must(Command::Review(ReviewCommand::Label(SetLabels {
-        videos: vec![video_id(1)],
-        add_tags: vec!["Unannounced sequel".to_owned()],
-        ..Default::default()
-    })));
+    farm.must(commands::add_tag(video_id(1), "Unannounced sequel"));
     farm.must(limit(&[project(1), project(2)]));
     assert!(farm.readable(worker).is_empty());
     farm.must(farm.assign(own, worker));
@@ -83,10 +77,7 @@ fn a_worker_is_sent_only_its_own_jobs() {
 
 #[test]
 fn access_ends_as_soon_as_the_pool_loses_the_project() {
-    let moved = users(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video_id(1)],
-        to: project(2),
-    }));
+    let moved = users(commands::move_video(video_id(1), project(2)));
     for change in [limit(&[project(2)]), seal(1, &[]), moved] {
         let mut farm = Farm::new();
         farm.must(seal(2, &[]));

@@ -9,25 +9,23 @@ mod worker;
 use std::collections::BTreeSet;
 
 use catalog::access::caller::{Actor, Caller};
-use catalog::access::users::{ChangeProject, CreateProject, UserCommand};
+use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::cluster::node::{Node, Role};
 use catalog::cluster::pool::{
-    AcceptResult, AdmitWorker, ChangePool, Departure, POOL_TOKENS_MAX, POOLS_MAX, PoolCommand,
+    AcceptResult, ChangePool, Departure, POOL_TOKENS_MAX, POOLS_MAX, PoolCommand,
 };
-use catalog::command::{
-    AssignJob, CompleteUpload, DuplicateJob, FailJob, FinishJob, JobResult, ReleaseJob, RenewLease,
-};
+use catalog::command::{AssignJob, DuplicateJob, FailJob, JobResult, ReleaseJob, RenewLease};
 use catalog::render::generation::UnitState;
 use catalog::render::job::{Job, Kind, Work};
 use catalog::request_dedup::{RequestId, SessionId};
-use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Rejection, Reply, Request, Stamp, invariant};
 use protocol::failure::FailureClass;
-use protocol::format_level::{FormatLevel, FormatLevels};
+use protocol::format_level::FormatLevel;
 use protocol::id::{JobId, NodeId, ProjectId};
 use protocol::job::Progress;
 use protocol::role::AccessLevel;
 use protocol::time::{Span, Timestamp};
+use testkit::commands::{self, announce};
 use testkit::world::{at_ms, blob, failure, node, probe, result_of, upload_id, video_id};
 
 use crate::model::user;
@@ -69,10 +67,7 @@ impl Farm {
         farm.must(users(create(MANAGER, false)));
         for number in 1..=2 {
             let (project, name) = (project(number), format!("Project {number}"));
-            farm.must(users(UserCommand::CreateProject(CreateProject {
-                project,
-                name,
-            })));
+            farm.must(users(commands::create_project(project, name)));
             farm.must(users(member(number, MANAGER, AccessLevel::Manager)));
         }
         farm.must(create_token(POOL, TOKEN, None));
@@ -125,21 +120,10 @@ impl Farm {
     /// Uploads a video to a project, and returns the job that probes it.
     fn upload(&mut self, number: u64, in_project: u64) -> JobId {
         let (upload, video) = (upload_id(number), video_id(number));
-        let open = Command::OpenUpload(OpenUpload {
-            upload,
-            video,
-            filename: format!("{number}.mov"),
-            size_bytes: 1,
-            node: VOTER,
-            ..Default::default()
-        });
+        let open = commands::open_upload(upload, video, format!("{number}.mov"), 1, VOTER);
         let by = Caller::Node.in_project(VOTER, project(in_project)).by();
         self.apply_by(by, open).expect("new");
-        self.must(Command::CompleteUpload(CompleteUpload {
-            upload,
-            blob: blob(number),
-            node: VOTER,
-        }));
+        self.must(commands::complete_upload(upload, blob(number), VOTER));
         self.queued(number, Work::Probe)
     }
 
@@ -205,12 +189,7 @@ impl Farm {
             Kind::Probe => JobResult::Probe(Box::new(probe(640, 360, 25, false))),
             Kind::Unit { .. } => result_of(&self.catalog, record),
         };
-        Command::FinishJob(FinishJob {
-            job,
-            epoch: record.epoch,
-            node,
-            result,
-        })
+        commands::finish_job(job, record.epoch, node, result)
     }
 
     fn accept(&self, job: JobId, worker: NodeId, holder: NodeId) -> Command {
@@ -252,11 +231,6 @@ fn pool(command: PoolCommand) -> Command {
 
 fn users(command: UserCommand) -> Command {
     Command::Users(command)
-}
-
-fn announce(node: Node) -> Command {
-    let node = Box::new(node);
-    Command::AnnounceNode { node }
 }
 
 fn unchanged(name: &str) -> ChangePool {
@@ -303,12 +277,7 @@ fn seal(number: u64, pools: &[&str]) -> Command {
 }
 
 fn admit(token: u64, key: u64) -> Command {
-    pool(PoolCommand::AdmitWorker(AdmitWorker {
-        token: blob(token),
-        key: blob(key),
-        host: "blade".to_owned(),
-        levels: FormatLevels::OWN,
-    }))
+    pool(commands::admit_worker(blob(token), blob(key), "blade"))
 }
 
 #[track_caller]

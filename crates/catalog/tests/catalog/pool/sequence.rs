@@ -1,15 +1,13 @@
 //! Tests what a pool worker is told about an image sequence, and which of its files it can read.
 
 use catalog::access::caller::Caller;
-use catalog::command::{FinishJob, JobResult};
 use catalog::editing::proxy::ProxyCommand;
-use catalog::library::in_place::{InPlaceCommand, Mount};
 use catalog::render::job::Work;
-use catalog::sequence::command::{OpenSequence, SetFrames};
+use catalog::sequence::command::SetFrames;
 use catalog::sequence::{Contents, Origin, SequenceCommand};
 use catalog::{Catalog, Command};
 use protocol::id::{NodeId, VideoId};
-use protocol::sequence::Settings;
+use testkit::commands;
 use testkit::world::{blob, video_id};
 
 use super::{Farm, LEARNER, VOTER};
@@ -50,12 +48,7 @@ impl Farm {
         self.must(SequenceCommand::SetFrames(Box::new(set)).into());
         let job = self.queued(1, Work::Probe);
         self.must(self.assign(job, VOTER));
-        self.must(Command::FinishJob(FinishJob {
-            job,
-            epoch: 1,
-            node: VOTER,
-            result: JobResult::Probe(Box::new(header_probe(1))),
-        }));
+        self.must(commands::finish_probe(job, 1, VOTER, header_probe(1)));
         let worker = self.admit(1);
         self.must(self.assign(self.queued(1, Work::Piece), worker));
         worker
@@ -83,19 +76,13 @@ fn a_worker_finds_and_reads_the_packs_and_the_lut_of_its_sequence() {
 fn a_worker_finds_the_nodes_that_mount_its_sequence() {
     let mut farm = Farm::new();
     let storage = "farm".to_owned();
-    farm.must(Command::InPlace(InPlaceCommand::Mount(Mount {
-        folder: storage.clone(),
-        node: LEARNER,
-        is_mounted: true,
-    })));
-    let open = SequenceCommand::Open(Box::new(OpenSequence {
-        video: video_id(1),
-        pattern: pattern("sh010"),
-        folder: "renders".to_owned(),
-        origin: Origin::InPlace { storage },
-        expected: None,
-        settings: Settings::default(),
-    }));
+    farm.must(Command::InPlace(commands::mount(storage.clone(), LEARNER)));
+    let open = commands::open_sequence(
+        video_id(1),
+        pattern("sh010"),
+        "renders",
+        Origin::InPlace { storage },
+    );
     let (worker, idle) = (farm.render_sequence(open.into(), &[]), farm.admit(2));
     assert!(farm.catalog.can_read_frames(worker, video_id(1)));
     assert!(!farm.catalog.can_read_frames(idle, video_id(1)));

@@ -1,13 +1,13 @@
 //! Tests the presets for review files, their logos, and the values that proxies show.
 
-use catalog::cluster::format_level::RaiseLevel;
 use catalog::command::{Command, RenameVideo};
 use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::{Rejection, Reply};
 use protocol::format_level::FormatLevel;
-use protocol::id::{BlobHash, NodeId};
+use protocol::id::BlobHash;
 use protocol::preset::overlays::{Logo, Position};
 use protocol::preset::{EditCodec, Overlays, Preset};
+use testkit::commands;
 use testkit::world::{
     World, add, at_ms, complete, finish_probe, node, preset, probe, proxy_id, video_id,
 };
@@ -23,11 +23,9 @@ fn change(world: &mut World, command: ProxyCommand) -> Result<Reply, Rejection> 
 }
 
 fn raise_to_level_3(world: &mut World) {
-    let node = Box::new(node(1));
-    apply(world, Command::AnnounceNode { node }).expect("new");
+    apply(world, commands::announce(node(1))).expect("new");
     for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
-        let nodes = [NodeId(1)].into();
-        apply(world, Command::RaiseLevel(RaiseLevel { to, nodes })).expect("the next one");
+        apply(world, commands::raise_level(to)).expect("the next one");
     }
 }
 

@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 
 use catalog::command::Command;
-use catalog::editing::proxy::{CreateProxy, Proxy, ProxyCommand, Status};
+use catalog::editing::proxy::{Proxy, ProxyCommand, Status};
 use catalog::editing::proxy_rule::{FilterError, PutRule, RuleCommand, RuleSelector};
-use catalog::library::tags::SetLabels;
 use catalog::render::job::{Job, Kind};
-use catalog::review::ReviewCommand;
 use catalog::{Rejection, Reply};
 use protocol::id::RuleId;
 use protocol::job::{Priority, Unit};
+use testkit::commands;
 use testkit::world::{
     World, add, at_ms, complete, finish_probe, node, preset, probe, proxy_id, rendered, video_id,
 };
@@ -46,8 +45,7 @@ impl Library {
             world: World::default(),
             now: 0,
         };
-        let node = Box::new(node(1));
-        let announced = library.apply(Command::AnnounceNode { node });
+        let announced = library.apply(commands::announce(node(1)));
         announced.expect("a new node");
         library
     }
@@ -190,12 +188,8 @@ fn another_preset_makes_everything_again_and_deletes_the_old_files_at_last() {
     library.put(rule(2, &[("tags", "vfx")], "prores-proxy", true));
     library.shoot(1, "Sony FX6");
     library.shoot(2, "Sony FX6");
-    let label = ReviewCommand::Label(SetLabels {
-        videos: vec![video_id(2)],
-        add_tags: vec!["VFX".to_owned()],
-        ..Default::default()
-    });
-    library.apply(Command::Review(label)).unwrap();
+    let label = commands::add_tag(video_id(2), "VFX");
+    library.apply(label).unwrap();
     library.settle();
     library.render();
     assert_eq!(library.presets(2), ["prores-proxy"]);
@@ -266,13 +260,8 @@ fn a_proxy_that_is_there_already_is_enough_and_stays() {
     let mut library = Library::new();
     library.shoot(1, "Sony FX6");
     library.put(rule(1, &[], "prores-lt", true));
-    let create = |number, preset: &str| {
-        Command::Proxy(ProxyCommand::Create(CreateProxy {
-            proxy: proxy_id(number),
-            video: video_id(1),
-            preset: preset.to_owned(),
-        }))
-    };
+    let create =
+        |number, preset: &str| commands::create_proxy(proxy_id(number), video_id(1), preset);
     library.apply(create(1, "prores-lt")).unwrap();
     library.settle();
     library.render();

@@ -6,7 +6,7 @@ mod pending_approval;
 mod stringouts;
 
 use catalog::access::caller::{Actor, Principal};
-use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
+use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::command::{FinishJob, JobResult};
 use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
@@ -22,6 +22,7 @@ use protocol::id::{BinId, GuestId, NodeId, ShareId, StackId, StrokeId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::review_link::{Decision, Download, Point, Shape};
+use testkit::commands;
 use testkit::world::{at_ms, bin_id, bytes_of, marker_id, node, probe, video_id};
 
 use crate::users::{EDITOR, World, is_denied, project};
@@ -101,9 +102,8 @@ impl World {
     /// The `studio` fixture with three more videos in the first project. All videos are probed.
     pub(crate) fn cinema() -> Self {
         let mut world = Self::studio();
-        let node = Box::new(node(1));
         world
-            .apply(None, Command::AnnounceNode { node })
+            .apply(None, commands::announce(node(1)))
             .expect("announced");
         for number in 3..=5 {
             world.upload(number, project(1));
@@ -117,12 +117,8 @@ impl World {
             ));
             world.apply(None, assign).expect("assigned");
             let epoch = world.catalog.job(job.id).expect("the job").epoch;
-            let finish = Command::FinishJob(FinishJob {
-                job: job.id,
-                epoch,
-                node: NodeId(1),
-                result: JobResult::Probe(Box::new(probe(1920, 1080, 100, false))),
-            });
+            let finish =
+                commands::finish_probe(job.id, epoch, NodeId(1), probe(1920, 1080, 100, false));
             world.apply(None, finish).expect("analysed");
         }
         world
@@ -179,10 +175,7 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     let marker = world.catalog.marker(marker_id(1)).expect("the marker");
     assert!(marker.is_shared);
     // Guests have no other permissions.
-    let rename = Command::RenameVideo(catalog::command::RenameVideo {
-        video: video_id(1),
-        filename: "mine.mov".to_owned(),
-    });
+    let rename = commands::rename(video_id(1), "mine.mov");
     assert!(is_denied(&world.guest(1, 1, rename)));
     let end = ChangeShare {
         is_ended: Some(true),
@@ -225,13 +218,8 @@ fn a_link_shows_what_its_items_are_at_that_moment() {
         }))
     };
     for (bin, parent) in [(1, None), (2, Some(bin_id(1)))] {
-        let create = ReviewCommand::CreateBin(catalog::library::bins::CreateBin {
-            bin: bin_id(bin),
-            name: format!("Bin {bin}"),
-            parent,
-            ..Default::default()
-        });
-        world.editor(Command::Review(create)).expect("a bin");
+        let create = commands::create_bin(bin_id(bin), format!("Bin {bin}"), parent);
+        world.editor(create).expect("a bin");
     }
     let items = vec![
         video(1),
@@ -249,10 +237,7 @@ fn a_link_shows_what_its_items_are_at_that_moment() {
     let put = |video| Command::Trash(TrashCommand::Put { video });
     world.editor(put(video_id(5))).expect("deleted");
     assert_eq!(world.shows(1), [video_id(1), video_id(3)]);
-    world.users(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video_id(1)],
-        to: project(2),
-    }));
+    world.users(commands::move_video(video_id(1), project(2)));
     assert_eq!(world.shows(1), [video_id(3)]);
     let closed = |is_closed| {
         UserCommand::ChangeProject(ChangeProject {
@@ -378,10 +363,7 @@ fn versions_are_stacked_taken_apart_and_survive_the_trash() {
     assert_eq!(versions(&world, 4), [4]);
     assert_eq!(versions(&world, 1), [1, 5, 3]);
     // At this format level, moving a version to another project removes it from its stack.
-    world.users(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video_id(1)],
-        to: project(2),
-    }));
+    world.users(commands::move_video(video_id(1), project(2)));
     assert_eq!(versions(&world, 1), [1]);
     assert_eq!(versions(&world, 3), [5, 3]);
 }

@@ -6,6 +6,7 @@ use catalog::review::approval::Reviewer;
 use catalog::review::pending_approval::{RequestApproval, ReviewerFilter};
 use protocol::id::UserId;
 use protocol::review_link::ReviewState;
+use testkit::commands;
 
 use super::*;
 use crate::users::user;
@@ -106,10 +107,7 @@ fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
         .editor(trash(TrashCommand::Restore { video }))
         .expect("back");
     assert_eq!(world.listed(newest()), [3, 4, 5]);
-    let rename = Command::RenameVideo(catalog::command::RenameVideo {
-        video: video_id(1),
-        filename: "another.mov".to_owned(),
-    });
+    let rename = commands::rename(video_id(1), "another.mov");
     world.editor(rename).expect("renamed");
     assert_eq!(world.listed(newest()), [3, 4, 5]);
 }

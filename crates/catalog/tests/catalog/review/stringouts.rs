@@ -7,6 +7,7 @@ use catalog::editing::stringout::timeline::{Timeline, TimelineId};
 use catalog::render::job::{Job, Kind, State};
 use protocol::id::StringoutId;
 use protocol::media::FrameRate;
+use testkit::commands;
 use testkit::world::rendered;
 
 use super::*;
@@ -149,12 +150,7 @@ fn a_full_stringout_with_the_longest_names_fits_into_a_snapshot() {
 #[test]
 fn a_deleted_or_moved_source_is_a_gap_until_it_is_back() {
     let mut world = selects();
-    let move_to = |to| {
-        UserCommand::MoveVideos(MoveVideos {
-            videos: vec![video_id(4)],
-            to: project(to),
-        })
-    };
+    let move_to = |to| commands::move_video(video_id(4), project(to));
     trash(&mut world, |video| TrashCommand::Put { video }, 3);
     world.users(move_to(2));
     assert_eq!(

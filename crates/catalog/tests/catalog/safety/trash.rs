@@ -4,13 +4,13 @@ use catalog::command::CreateClip;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::review::carry_comments::{CarriedComment, CarryComments};
 use catalog::review::comment::ChangeMarker;
-use catalog::sequence::command::OpenSequence;
-use catalog::sequence::{Origin, SequenceCommand};
+use catalog::sequence::Origin;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, invariant};
 use protocol::id::{MarkerId, NodeId, StringoutId};
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
+use testkit::commands;
 use testkit::world::{clip_id, upload_id, video_id};
 
 use super::*;
@@ -199,14 +199,12 @@ fn a_project_with_stringouts_is_not_empty() {
 fn frames_from_another_user_are_logged_at_once() {
     let mut studio = at(FormatLevel::FOURTH);
     let video = video_id(900);
-    let open = SequenceCommand::Open(Box::new(OpenSequence {
+    let open = commands::open_sequence(
         video,
-        pattern: "sh010.####.exr".parse().unwrap(),
-        folder: String::new(),
-        origin: Origin::Uploaded,
-        expected: None,
-        settings: protocol::sequence::Settings::default(),
-    }));
+        "sh010.####.exr".parse().unwrap(),
+        "",
+        Origin::Uploaded,
+    );
     studio.must(Some(user(EDITOR, LOCKED)), open.into());
     let uploads = [(EDITOR, 1), (MANAGER, 2), (MANAGER, 2), (EDITOR, 3)];
     for (number, (by, entries)) in (901..).zip(uploads) {

@@ -11,14 +11,12 @@ use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId};
 use protocol::job::Unit;
 use testkit::cluster::status_report;
-use testkit::world::{World, at_ms, blob, node, probe, upload_id, video_id};
+use testkit::commands;
+use testkit::world::{World, at_ms, blob, node, offline_file, probe, video_id};
 
 #[test]
 fn adopted_units_are_lost_only_after_a_grace_period_and_if_they_can_be_rendered_again() {
-    let mut world = World {
-        catalog: Catalog::at_level(FormatLevel::NEWEST),
-        ..World::default()
-    };
+    let mut world = World::at_level(FormatLevel::NEWEST);
     let (video, generation) = (video_id(1), GenerationId::derived(at_ms(0), 1, 0));
     let render = (world.catalog).plan_offline(video, generation, &probe(1920, 1080, 100, true));
     let mut render = render.expect("a valid probe");
@@ -31,24 +29,13 @@ fn adopted_units_are_lost_only_after_a_grace_period_and_if_they_can_be_rendered_
     };
     render.finished.insert(Unit::Stills, totals);
     let item = Item::File(File {
-        upload: upload_id(1),
         video,
         filename: "a.mov".to_owned(),
         size_bytes: 1,
-        blob: Some(blob(1)),
-        by: None,
-        token: None,
-        key: None,
-        place: None,
-        at: at_ms(0),
-        node: NodeId(1),
-        copies: vec![NodeId(1)],
         render: Some(render),
-        failure: None,
+        ..offline_file(1)
     });
-    let nodes = [1, 2].map(|id| Command::AnnounceNode {
-        node: Box::new(node(id)),
-    });
+    let nodes = [1, 2].map(|id| commands::announce(node(id)));
     for command in (nodes.into_iter()).chain(item.commands(NodeId(1), true, true)) {
         world.apply(at_ms(0), command).reply.expect("accepted");
     }

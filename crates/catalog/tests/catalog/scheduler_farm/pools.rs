@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::node::{Node, Role};
-use catalog::cluster::pool::{AdmitWorker, ChangePool, PoolCommand};
+use catalog::cluster::pool::{ChangePool, PoolCommand};
 use catalog::command::{FinishJob, PublishUnit};
 use catalog::render::job::Class;
 use catalog::render::priority::{PriorityCommand, SetPriority};
@@ -16,9 +16,10 @@ use catalog::snapshot::Record;
 use catalog::{Catalog, Command, Reply};
 use protocol::cluster::node_status::{Hold, PauseReason, StatusReport};
 use protocol::failure::FailureClass;
-use protocol::format_level::{FormatLevel, FormatLevels};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
 use protocol::job::Priority;
+use testkit::commands;
 use testkit::world::{self, World, at_ms, failure, fresh_reports, video_id};
 
 use super::publishing::PROBLEM;
@@ -172,12 +173,7 @@ fn apply(world: &mut World, command: Command) -> Reply {
 }
 
 fn announce(world: &mut World, node: Node) {
-    apply(
-        world,
-        Command::AnnounceNode {
-            node: Box::new(node),
-        },
-    );
+    apply(world, commands::announce(node));
 }
 
 fn voter(id: u64, slots: u16) -> Node {
@@ -202,8 +198,7 @@ fn cluster(slots: u16, frames: u64) -> World {
     let mut world = World::default();
     announce(&mut world, voter(1, slots));
     for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
-        let nodes = [NodeId(1)].into();
-        apply(&mut world, Command::RaiseLevel(RaiseLevel { to, nodes }));
+        apply(&mut world, commands::raise_level(to));
     }
     let create = PoolCommand::CreateToken {
         pool: limit(0),
@@ -222,12 +217,7 @@ fn add_video(world: &mut World, number: u64, frames: u64) {
 }
 
 fn add_worker(world: &mut World, slots: u16) {
-    let admit = PoolCommand::AdmitWorker(AdmitWorker {
-        token: BlobHash::of(b"token"),
-        key: BlobHash::of(b"key"),
-        host: "blade".to_owned(),
-        levels: FormatLevels::OWN,
-    });
+    let admit = commands::admit_worker(BlobHash::of(b"token"), BlobHash::of(b"key"), "blade");
     let Reply::NodeAdmitted { node: id, .. } = apply(world, Command::Pool(admit)) else {
         panic!("the worker was not admitted");
     };

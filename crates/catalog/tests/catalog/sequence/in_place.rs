@@ -2,13 +2,13 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::library::in_place::{InPlaceCommand, Mount};
 use catalog::library::trash::TrashCommand;
 use catalog::sequence::{Origin, SequenceCommand};
 use protocol::id::ProjectId;
 use protocol::media::FrameRate;
 use protocol::sequence::Settings;
 use protocol::sequence::list::Location;
+use testkit::commands;
 
 use super::{NODE, Shot, pattern};
 use crate::users::project;
@@ -16,11 +16,7 @@ use crate::users::project;
 pub(super) fn in_place() -> Shot {
     let mut shot = Shot::new();
     let storage = "farm".to_owned();
-    shot.must(Command::InPlace(InPlaceCommand::Mount(Mount {
-        folder: storage.clone(),
-        node: NODE,
-        is_mounted: true,
-    })));
+    shot.must(Command::InPlace(commands::mount(storage.clone(), NODE)));
     shot.open(2, "sh020", Origin::InPlace { storage }, None);
     shot.write(1001..=1096);
     shot.settle();

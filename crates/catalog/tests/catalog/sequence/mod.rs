@@ -8,8 +8,7 @@ mod safety;
 mod unavailable;
 mod updates;
 
-use catalog::cluster::format_level::RaiseLevel;
-use catalog::command::{AssignJob, CompleteUpload, FinishJob, JobResult, PublishUnit};
+use catalog::command::{AssignJob, JobResult};
 use catalog::library::video::Video;
 use catalog::render::generation::{Generation, Stage};
 use catalog::render::job::{Job, Kind, State};
@@ -26,6 +25,7 @@ use protocol::sequence::colour::{ColourSpace, Transform, View};
 use protocol::sequence::list::{Frame, FrameList, Location};
 use protocol::sequence::name::Pattern;
 use protocol::sequence::{Format, Header, NumberRange, SequenceProbe, Settings};
+use testkit::commands;
 use testkit::world::{World, at_ms, blob, node, probe, result_of, upload_id, video_id};
 
 const NODE: NodeId = NodeId(1);
@@ -113,11 +113,9 @@ impl Shot {
             now_ms: 0,
             writes: 0,
         };
-        let node = Box::new(node(1));
-        shot.must(Command::AnnounceNode { node });
+        shot.must(commands::announce(node(1)));
         for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
-            let nodes = [NODE].into();
-            shot.must(Command::RaiseLevel(RaiseLevel { to, nodes }));
+            shot.must(commands::raise_level(to));
         }
         shot.open(1, "sh010", Origin::Uploaded, None);
         shot
@@ -229,11 +227,11 @@ impl Shot {
 
     fn upload(&mut self, number: u64, name: &str, sequence: Option<VideoId>) -> VideoId {
         self.open_file(number, name, sequence).expect("opened");
-        self.must(Command::CompleteUpload(CompleteUpload {
-            upload: upload_id(number),
-            blob: blob(1000 + number),
-            node: NODE,
-        }));
+        self.must(commands::complete_upload(
+            upload_id(number),
+            blob(1000 + number),
+            NODE,
+        ));
         video_id(number)
     }
 
@@ -269,18 +267,9 @@ impl Shot {
     fn finish(&mut self, job: &Job, result: JobResult) {
         let (epoch, until) = (job.epoch + 1, at_ms(self.now_ms + 15_000));
         self.must(Command::AssignJob(AssignJob::new(job.id, NODE, until)));
-        self.must(Command::FinishJob(FinishJob {
-            job: job.id,
-            epoch,
-            node: NODE,
-            result,
-        }));
+        self.must(commands::finish_job(job.id, epoch, NODE, result));
         if let Kind::Unit { generation, unit } = job.kind {
-            self.must(Command::PublishUnit(PublishUnit {
-                generation,
-                unit,
-                epoch,
-            }));
+            self.must(commands::publish_unit(generation, unit, epoch));
         }
     }
 

@@ -2,14 +2,14 @@
 
 use catalog::access::caller::Caller;
 use catalog::access::users::{MoveVideos, UserCommand};
-use catalog::command::CompleteUpload;
 use catalog::sequence::command::OpenSequence;
 use catalog::sequence::{Origin, SequenceCommand};
 use catalog::upload::OpenUpload;
 use catalog::{Command, Reply};
 use protocol::id::ProjectId;
 use protocol::sequence::Settings;
-use testkit::world::{blob, upload_id, video_id};
+use testkit::commands;
+use testkit::world::{upload_id, video_id};
 
 use super::{NODE, pattern};
 use crate::fields::studio;
@@ -45,11 +45,7 @@ pub(crate) fn open_pack(number: u64, sequence: u64) -> Command {
 }
 
 pub(crate) fn complete_pack(number: u64) -> Command {
-    Command::CompleteUpload(CompleteUpload {
-        upload: upload_id(number),
-        blob: blob(number),
-        node: NODE,
-    })
+    commands::complete(number, NODE)
 }
 
 fn with_shot_in(number: u64) -> World {
@@ -112,14 +108,12 @@ fn frames_follow_a_moved_shot_only_for_its_editors() {
 #[test]
 fn a_new_version_follows_a_moved_shot_of_the_same_storage() {
     let mut world = studio();
-    let first = SequenceCommand::Open(Box::new(OpenSequence {
-        video: video_id(SHOT),
-        pattern: pattern("sh010_v001"),
-        folder: "renders".to_owned(),
-        origin: Origin::Watched,
-        expected: None,
-        settings: Settings::default(),
-    }));
+    let first = commands::open_sequence(
+        video_id(SHOT),
+        pattern("sh010_v001"),
+        "renders",
+        Origin::Watched,
+    );
     world.apply(None, first.into()).unwrap();
     let (videos, to) = (vec![video_id(SHOT)], project(1));
     let moved = Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to }));

@@ -2,15 +2,12 @@
 
 use protocol::id::BlobHash;
 use protocol::media::manifest::{KeyframeRange, Object};
+use testkit_base::samples;
 
 use super::*;
 
 fn object(name: &str, size_bytes: u64) -> Object {
-    Object {
-        name: name.to_owned(),
-        size_bytes,
-        blake3: BlobHash::from_bytes([7; 32]),
-    }
+    samples::object(name, size_bytes, BlobHash::from_bytes([7; 32]))
 }
 
 fn video(
@@ -23,10 +20,7 @@ fn video(
     Track {
         name: name.to_owned(),
         kind: TrackKind::Video {
-            resolution: Resolution {
-                width: resolution.0,
-                height: resolution.1,
-            },
+            resolution: samples::resolution(resolution.0, resolution.1),
             frame_rate: FrameRate::new(30000, 1001).unwrap(),
         },
         codec: "avc1.64001f".to_owned(),

@@ -1,6 +1,7 @@
 //! Tests a string-out with gaps, a repeated item and three frame rates in every format.
 
-use protocol::media::{FrameRate, Resolution};
+use protocol::media::FrameRate;
+use testkit_base::samples;
 
 use super::*;
 use crate::interchange::read::{self, Duplicates};
@@ -52,10 +53,7 @@ fn fixture() -> (Stringout, Vec<Source>) {
         }
     }
     let format = protocol::stringout::Format {
-        size: Resolution {
-            width: 1280,
-            height: 720,
-        },
+        size: samples::resolution(1280, 720),
         rate: FrameRate::new(25, 1).unwrap(),
     };
     (Stringout { format, items }, sources.into())

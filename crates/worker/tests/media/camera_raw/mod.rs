@@ -5,7 +5,8 @@ mod stand_in;
 use protocol::media::FrameRange;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{Request, Task};
+use protocol::worker::Task;
+use testkit_base::samples;
 
 use self::stand_in::{FRAMES, level};
 use super::acceptance::proxy;
@@ -24,14 +25,7 @@ fn clips_are_read_by_an_installed_element() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let clip = folder.path().join("original");
     std::fs::write(&clip, "raw").expect("writable");
-    let facts = worker::probe::run(&Request {
-        input: clip.to_str().expect("a plain path").to_owned(),
-        parts: Vec::new(),
-        filename: "A001_C001.BRAW".to_owned(),
-        output: String::new(),
-        task: Task::Probe,
-        gpu: None,
-    });
+    let facts = worker::probe::run(&samples::probe_request(&clip, "A001_C001.BRAW"));
     let facts = facts.expect("there is an element");
     media::verify::facts(&facts).expect("plausible");
     assert_eq!(

@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 use media::verify;
 use protocol::media::manifest::{Manifest, Track};
 use protocol::media::probe::Probe;
-use protocol::media::{FrameRange, Rendition, Resolution};
+use protocol::media::{FrameRange, Resolution};
 use protocol::preset::Preset;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::{AudioTask, LadderTask, Request, StillsTask, Task, Urgency};
+use protocol::worker::{AudioTask, LadderTask, StillsTask, Task, Urgency};
 use tempfile::TempDir;
+use testkit_base::samples;
 
 use super::compare::{
     COARSE_DIFFERENCE_MAX, DIFFERENCE_MAX, POSTER_DIFFERENCE_MAX, frequency, limited, same_audio,
@@ -216,29 +217,21 @@ impl<'a> Rendered<'a> {
             .max(1);
         let gop_frames = u32::try_from(video.frame_rate.frames_in_ms(500)).expect("small");
         let task = Task::Ladder(LadderTask {
-            probe: self.found.clone(),
-            frames,
-            renditions: vec![Rendition {
-                name: "full".to_owned(),
-                resolution: Resolution {
-                    width: (display.width / part).max(2),
-                    height: (display.height / part).max(2),
-                }
-                .even(),
-                video_kbps: 6000,
-                skipped: 0,
-                codec: Default::default(),
-            }],
-            kept: None,
-            cuts: Vec::new(),
-            first_segment: 0,
-            keys: Vec::new(),
-            gop_frames,
-            segment_frames: gop_frames * 2,
-            threads: 2,
-            cells: None,
             by_index,
-            urgency: Urgency::Background,
+            ..samples::ladder_task(
+                self.found.clone(),
+                frames,
+                vec![samples::rendition(
+                    "full",
+                    Resolution {
+                        width: (display.width / part).max(2),
+                        height: (display.height / part).max(2),
+                    }
+                    .even(),
+                    6000,
+                )],
+                gop_frames,
+            )
         });
         let (folder, manifest) = self.render(&task)?;
         let track = manifest.tracks.first().ok_or("no track")?;
@@ -423,15 +416,7 @@ impl<'a> Rendered<'a> {
 
     fn render(self, task: &Task) -> Result<(TempDir, Manifest), String> {
         let folder = tempfile::tempdir().expect("a temporary folder");
-        let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
-        let request = Request {
-            input: text(self.path),
-            parts: Vec::new(),
-            filename: "holiday.mov".to_owned(),
-            output: text(folder.path()),
-            task: task.clone(),
-            gpu: None,
-        };
+        let request = samples::request(self.path, "holiday.mov", folder.path(), task.clone());
         worker::render(&request, &mut |_| ())
             .map_err(|failure| format!("{} {}", failure.code, failure.detail))?;
         let manifest = verify::unit(folder.path(), task).map_err(|error| error.to_string())?;
@@ -481,12 +466,7 @@ fn keep(file: &Path) {
 
 /// Joins a track to one file, as a player does.
 fn joined(folder: &Path, track: &Track) -> PathBuf {
-    let mut bytes = std::fs::read(folder.join(&track.init.name)).expect("the init segment");
-    for segment in &track.segments {
-        bytes.extend(std::fs::read(folder.join(&segment.object.name)).expect("a segment"));
-    }
-    let path = folder.join(format!("{}.mp4", track.name));
-    std::fs::write(&path, bytes).expect("written");
+    let path = crate::render::joined(folder, track);
     keep(&path);
     path
 }

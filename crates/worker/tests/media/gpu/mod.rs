@@ -12,6 +12,7 @@ use protocol::media::{FrameRange, Resolution};
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
 use protocol::worker::{ClipTask, Encoder, LadderTask, Output, Task};
+use testkit_base::samples;
 
 use self::conformance::{assert_similar, check, decode, source};
 use self::machine::{Machine, Rendered};
@@ -57,13 +58,8 @@ fn proxy(probe: &Probe, preset: &str) -> Task {
 /// A re-encoded subclip of three frames.
 fn clip(probe: &Probe) -> Task {
     Task::Clip(ClipTask {
-        probe: probe.clone(),
-        recording: None,
         size_bytes: 1 << 16,
-        frames: FrameRange { start: 2, end: 5 },
-        mode: Mode::Encode,
-        encoder: Some(Encoder::X264),
-        threads: 2,
+        ..samples::clip_task(probe.clone(), FrameRange { start: 2, end: 5 }, Mode::Encode)
     })
 }
 

@@ -10,8 +10,9 @@ use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{ClipTask, Encoder, Output, Request, Task, Urgency};
+use protocol::worker::{ClipTask, Output, Request, Task, Urgency};
 use tempfile::TempDir;
+use testkit_base::samples;
 
 use crate::audio_files::made;
 use crate::render::{audio, joined, ladder};
@@ -229,13 +230,8 @@ impl Card {
         let modes = [Mode::Smart, Mode::Instant, Mode::Encode];
         for mode in modes.into_iter().take(if is_copyable { 3 } else { 1 }) {
             let (manifest, folder) = self.render(&Task::Clip(ClipTask {
-                probe: probe.clone(),
-                recording: None,
-                size_bytes: 1 << 20,
-                frames: part,
-                mode,
-                encoder: (mode != Mode::Instant).then_some(Encoder::X264),
                 threads: 1,
+                ..samples::clip_task(probe.clone(), part, mode)
             }));
             let clip = folder.join(manifest.clip.expect("a subclip").name);
             assert_eq!(self.numbers(&clip), expected(part), "{mode:?}");

@@ -14,8 +14,9 @@ use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, poster};
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{Request, StillsTask, Task};
+use protocol::worker::{StillsTask, Task};
 use tempfile::TempDir;
+use testkit_base::samples;
 
 use crate::acceptance::proxy;
 use crate::audio_files::made;
@@ -150,14 +151,10 @@ fn check(input: &Path, wanted: &[Quarters]) -> Probe {
 /// The message with which a file is refused.
 fn refusal(filename: &str, bytes: &[u8]) -> String {
     let folder = folder();
-    let result = worker::probe::run(&Request {
-        input: write(&folder, "original", bytes).display().to_string(),
-        parts: Vec::new(),
-        filename: filename.to_owned(),
-        output: String::new(),
-        task: Task::Probe,
-        gpu: None,
-    });
+    let result = worker::probe::run(&samples::probe_request(
+        &write(&folder, "original", bytes),
+        filename,
+    ));
     result.expect_err("refused").message
 }
 

@@ -6,12 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::access::users::{
-    ChangeProject, CreateProject, Member, MoveVideos, SetMember, UserCommand, account_of,
+    ChangeProject, CreateProject, Member, SetMember, UserCommand, account_of,
 };
 use protocol::id::{BlobHash, ProjectId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use serde_json::{Value, json};
+use testkit::commands;
 
 use super::users::user;
 use crate::route::{Declaration, RouteAccess};
@@ -66,11 +67,7 @@ impl Walk {
             } else {
                 access::users::test_project()
             };
-            node.users(UserCommand::MoveVideos(MoveVideos {
-                videos: vec![video],
-                to,
-            }))
-            .await;
+            node.users(commands::move_video(video, to)).await;
         }
         let document = serde_json::from_str(&crate::openapi::json()).unwrap();
         Self {

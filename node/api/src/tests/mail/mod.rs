@@ -2,7 +2,7 @@
 
 mod server;
 
-use catalog::access::users::{ChangeUser, Member, SetMember, UserCommand};
+use catalog::access::users::{ChangeUser, UserCommand};
 use node_base::config::{Mail, MailTls, PublicUrl};
 use node_notify::Mailer;
 use node_notify::mail::Service;
@@ -10,6 +10,7 @@ use protocol::http::access::users::{Invitation, Me};
 use protocol::role::MailChoice;
 use protocol::time::{Span, Timestamp};
 use server::{MailServer, PASSWORD, ReceivedMail, USER};
+use testkit::commands;
 
 use super::access::users::{test_project, user};
 use super::*;
@@ -104,11 +105,7 @@ async fn permissions_are_checked_when_an_email_is_sent() {
     studio.comment("reviewer", "@Ana Sá @Mo").await;
     studio
         .node
-        .users(UserCommand::SetMember(SetMember {
-            project: test_project(),
-            member: Member::User(user("viewer")),
-            level: None,
-        }))
+        .users(commands::set_member(test_project(), user("viewer"), None))
         .await;
     let mails = studio.sent_at(DUE).await;
     let to: Vec<&str> = mails.iter().map(|mail| mail.to.as_str()).collect();

@@ -4,18 +4,19 @@ use std::ops::Range;
 use std::path::Path;
 
 use catalog::access::caller::Caller;
-use catalog::command::{AssignJob, FinishJob, JobResult, UnitTotals};
+use catalog::command::{AssignJob, JobResult, UnitTotals};
 use catalog::render::generation::{Generation, Stage};
 use catalog::render::job::Kind;
 use catalog::{Command, Reply};
 use node_storage::playlists::is_published;
-use protocol::id::{BlobHash, JobId, NodeId};
+use protocol::id::{JobId, NodeId};
 use protocol::job::Unit;
 use protocol::media::isobmff::Boxes;
 use protocol::media::isobmff::fragment::{Defaults, Fragment};
-use protocol::media::manifest::{Manifest, Object, Segment, Still, Track, TrackKind};
-use protocol::media::{FrameRange, FrameRate, Resolution};
+use protocol::media::manifest::{Manifest, Segment, Still, Track, TrackKind};
+use protocol::media::{FrameRange, FrameRate};
 use protocol::time::Timestamp;
+use testkit::{commands, samples};
 use worker::audio::pipeline as audio;
 use worker::ladder::cmaf::{self, Coding, Colour, Media, Sample};
 
@@ -35,10 +36,7 @@ pub(super) fn video_init() -> Vec<u8> {
         1, 0x42, 0, 0x1f, 0xff, 0xe1, 0, 4, 0x67, 0x42, 0, 0x1f, 1, 0, 2, 0x68, 0xce,
     ];
     let media = Media::Video {
-        resolution: Resolution {
-            width: 640,
-            height: 360,
-        },
+        resolution: samples::resolution(640, 360),
         coding: Coding::Avc(&record),
         colour: Colour {
             primaries: 1,
@@ -140,12 +138,8 @@ pub(crate) async fn render(
             bad_frames: 0,
             ..Default::default()
         };
-        let command = Command::FinishJob(FinishJob {
-            job,
-            epoch: assign(node, job).await,
-            node: ME,
-            result: JobResult::Unit(totals),
-        });
+        let command =
+            commands::finish_job(job, assign(node, job).await, ME, JobResult::Unit(totals));
         node.catalog.propose(Caller::Node, command).await.unwrap();
         rendered.push((generation, unit));
     }
@@ -171,15 +165,7 @@ fn split(frames: FrameRange, length: u64) -> Vec<Range<u64>> {
 
 pub(super) fn write_unit(folder: &Path, generation: &Generation, unit: Unit) -> Manifest {
     let write = |stem: String, extension: &str, bytes: Vec<u8>| {
-        let blake3 = BlobHash::of(&bytes);
-        let name = format!("{stem}-{}.{extension}", blake3.short());
-        std::fs::create_dir_all(folder.join(&name).parent().unwrap()).unwrap();
-        std::fs::write(folder.join(&name), &bytes).unwrap();
-        Object {
-            name,
-            size_bytes: bytes.len() as u64,
-            blake3,
-        }
+        samples::write_object(folder, &stem, extension, &bytes)
     };
     let listed = |name: &str, runs: &[Range<u64>], ticks: u64| {
         let (first, end) = (runs[0].start, runs[runs.len() - 1].end);
@@ -229,19 +215,10 @@ pub(super) fn write_unit(folder: &Path, generation: &Generation, unit: Unit) -> 
         let aac = |frame| audio::first_frame(frame_rate.frame_to_ns(frame));
         let segments = split(frames, SEGMENT).into_iter();
         let runs = segments.map(|frames| aac(frames.start)..aac(frames.end));
-        manifest.tracks.push(Track {
-            name: "audio".to_owned(),
-            kind: TrackKind::Audio {
-                channels: 2,
-                sample_rate: 48_000,
-                language: None,
-                label: None,
-            },
-            codec: "mp4a.40.2".to_owned(),
-            timescale: 48_000,
-            init: write("audio/init".to_owned(), "mp4", audio_init()),
-            segments: runs.map(|run| listed("audio", &[run], 1024)).collect(),
-        });
+        manifest.tracks.push(samples::aac_track(
+            write("audio/init".to_owned(), "mp4", audio_init()),
+            runs.map(|run| listed("audio", &[run], 1024)).collect(),
+        ));
     }
     let text = serde_json::to_vec(&manifest).unwrap();
     std::fs::write(folder.join(Manifest::FILE_NAME), text).unwrap();

@@ -1,10 +1,10 @@
 //! Tests of private playback, CDN URLs, and priority hints from viewers.
 
 use catalog::Command;
-use catalog::access::caller::Caller;
 use catalog::cluster::settings::Settings;
 use catalog::playback::{AddKey, DeliveryCommand, Secret};
 use node_base::runtime::now;
+use node_storage::blob::fixture::propose;
 use protocol::http::library::video::Video;
 use protocol::http::playback::Grant;
 use protocol::job::Unit;
@@ -24,10 +24,7 @@ async fn private_videos_need_a_grant() {
         delivery_private: true,
         ..Settings::default()
     };
-    node.catalog
-        .propose(Caller::Node, Command::SetSettings { settings })
-        .await
-        .unwrap();
+    propose(&node.catalog, Command::SetSettings { settings }).await;
     node.call(Method::POST, &ask, &[], "")
         .await
         .check_problem(503, "no_signing_key");
@@ -40,10 +37,7 @@ async fn private_videos_need_a_grant() {
             after,
             secret: Secret([u8::try_from(after).unwrap() + 1; 32]),
         });
-        node.catalog
-            .propose(Caller::Node, Command::Delivery(add))
-            .await
-            .unwrap();
+        propose(&node.catalog, Command::Delivery(add)).await;
     };
     rotate(0).await;
     let grant: Grant = node.call(Method::POST, &ask, &[], "").await.json();
@@ -121,10 +115,7 @@ async fn all_playback_urls_have_the_address_of_the_cdn() {
         delivery_base_url: "https://cdn.example.com/reel".to_owned(),
         ..Settings::default()
     };
-    node.catalog
-        .propose(Caller::Node, Command::SetSettings { settings })
-        .await
-        .unwrap();
+    propose(&node.catalog, Command::SetSettings { settings }).await;
     let video: Video = node.get(&format!("/api/v1/videos/{id}")).await.json();
     let wanted = format!("https://cdn.example.com/reel/hls/{id}/{generation}/master.m3u8");
     assert_eq!(video.hls_url, Some(wanted));
@@ -145,7 +136,7 @@ async fn a_disconnected_node_offers_its_own_urls_instead_of_the_cdn() {
         secret: Secret([1; 32]),
     });
     for command in [Command::SetSettings { settings }, Command::Delivery(key)] {
-        node.catalog.propose(Caller::Node, command).await.unwrap();
+        propose(&node.catalog, command).await;
     }
     let (url, path) = (
         format!("/api/v1/videos/{id}"),

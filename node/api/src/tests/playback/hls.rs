@@ -1,9 +1,9 @@
 //! Tests of playlists, segments, thumbnails, sprite sheets and waveforms.
 
 use catalog::Command;
-use catalog::access::caller::Caller;
 use catalog::render::generation::UnitState;
 use node_render::preview::rendering;
+use node_storage::blob::fixture::propose;
 use node_storage::playlists::is_published;
 use protocol::http::library::video::{Video, VideoStatus};
 use protocol::job::Unit;
@@ -310,10 +310,7 @@ async fn players_and_caches_get_what_they_need() {
         .await
         .check_problem(405, "method_not_allowed");
 
-    node.catalog
-        .propose(Caller::Node, Command::DeleteVideo { video: id })
-        .await
-        .unwrap();
+    propose(&node.catalog, Command::DeleteVideo { video: id }).await;
 }
 
 #[tokio::test]

@@ -8,9 +8,11 @@ use node_storage::renditions::{Renditions, Store};
 use protocol::http::library::video::Video;
 use protocol::id::BlobHash;
 use protocol::job::Unit;
-use protocol::media::manifest::{Manifest, Object, Still};
-use protocol::media::{FrameRange, Resolution};
+use protocol::media::FrameRange;
+use protocol::media::manifest::Manifest;
 use protocol::time::Timestamp;
+use testkit::samples;
+use testkit::world::offline_file;
 
 use super::cmaf;
 use crate::tests::*;
@@ -19,22 +21,8 @@ use crate::tests::*;
 const POSTER: &[u8] = &[7; 200_000];
 
 fn write_stills(folder: &std::path::Path) -> Manifest {
-    let blake3 = BlobHash::of(POSTER);
-    let name = format!("poster-{}.jpg", blake3.short());
-    std::fs::create_dir_all(folder).unwrap();
-    std::fs::write(folder.join(&name), POSTER).unwrap();
-    let still = Still {
-        resolution: Resolution {
-            width: 640,
-            height: 360,
-        },
-        width_class: 640,
-        object: Object {
-            name,
-            size_bytes: POSTER.len() as u64,
-            blake3,
-        },
-    };
+    let poster = samples::write_object(folder, "poster", "jpg", POSTER);
+    let still = samples::still(640, 360, poster);
     let manifest = Manifest {
         stills: vec![still],
         ..Manifest::default()
@@ -84,15 +72,11 @@ async fn disconnected() -> (Node, Item, Generation) {
         filename: "a.mov".to_owned(),
         size_bytes: 1,
         blob: Some(BlobHash::of(ORIGINAL)),
-        by: None,
-        token: None,
-        key: None,
-        place: None,
         at,
         node: node.catalog.node(),
         copies: vec![node.catalog.node()],
         render: Some(render),
-        failure: None,
+        ..offline_file(1)
     });
     let stored = (node.catalog.pending()).update(item.id(), |_| Some(item.clone()));
     stored.await.unwrap();

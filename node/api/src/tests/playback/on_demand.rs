@@ -5,7 +5,6 @@ use std::ops::Range;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::settings::Settings;
-use catalog::command::FailJob;
 use catalog::playback::{AddKey, DeliveryCommand, Secret};
 use catalog::render::on_demand::Stream;
 use futures::FutureExt as _;
@@ -15,6 +14,7 @@ use protocol::http::playback::Grant;
 use protocol::job::Unit;
 use protocol::media::Lazy;
 use protocol::media::probe::VideoTrack;
+use testkit::commands;
 
 use super::cmaf::{self, FRAME, SETS};
 use crate::tests::*;
@@ -295,12 +295,7 @@ async fn a_failed_render_is_reported_with_its_reason() {
         let job = |c: &Catalog| c.job_of_unit(render, Unit::Piece(0)).unwrap().id;
         let job = it.node.catalog.read(job);
         let failure = Failure::new(FailureClass::Input, "damaged", "A frame is damaged.", "");
-        let command = Command::FailJob(FailJob {
-            job,
-            epoch: cmaf::assign(&it.node, job).await,
-            node: cmaf::ME,
-            failure,
-        });
+        let command = commands::fail_job(job, cmaf::assign(&it.node, job).await, cmaf::ME, failure);
         it.propose(command).await;
     };
     let (held, ()) = tokio::join!(it.get(name), fail);

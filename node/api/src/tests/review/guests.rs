@@ -7,6 +7,7 @@ use protocol::http::library::trash::HistoryEntry;
 use protocol::http::library::video::Video;
 use protocol::http::review::Marker;
 use protocol::http::review::review_link::{Review, ReviewNote, Share, Versions};
+use testkit::{commands, samples};
 
 use crate::tests::*;
 
@@ -483,9 +484,8 @@ async fn a_link_to_a_subclip_plays_nothing_once_the_render_is_cancelled() {
 /// Uploads the two chapters of a recording, and probes them until they are joined.
 async fn spanned_recording(node: &Node) -> [VideoId; 2] {
     use catalog::access::caller::Caller;
-    use catalog::command::{AssignJob, CompleteUpload, FinishJob, JobResult};
+    use catalog::command::{AssignJob, JobResult};
     use catalog::render::job::{Kind, State};
-    use catalog::upload::OpenUpload;
     use catalog::upload::card::{AddFile, CardCommand};
     use protocol::id::{BlobHash, NodeId};
     use testkit::world::{at_ms, card_id, probe, upload_id, video_id};
@@ -498,34 +498,17 @@ async fn spanned_recording(node: &Node) -> [VideoId; 2] {
         let (blob, spool) = (BlobHash::of(name.as_bytes()), node.data.path().join(name));
         std::fs::write(&spool, name).unwrap();
         node.api.blobs.adopt(&spool, &blob).unwrap();
-        let open = OpenUpload {
-            upload,
-            video,
-            filename: name.to_owned(),
-            size_bytes: name.len() as u64,
-            node: NodeId(1),
-            ..Default::default()
-        };
-        propose(catalog::Command::OpenUpload(open)).await;
-        let place = protocol::upload::card::Place {
-            files: None,
-            expected: Default::default(),
-            card: card_id(1),
-            name: "A001".to_owned(),
-            path: name.to_owned(),
-        };
+        let open = commands::open_upload(upload, video, name, name.len() as u64, NodeId(1));
+        propose(open).await;
+        let place = samples::place(card_id(1), name);
         let video = Some(video);
         propose(catalog::Command::Card(CardCommand::File(AddFile {
             video,
             place,
         })))
         .await;
-        let complete = CompleteUpload {
-            upload,
-            blob,
-            node: NodeId(1),
-        };
-        propose(catalog::Command::CompleteUpload(complete)).await;
+        let complete = commands::complete_upload(upload, blob, NodeId(1));
+        propose(complete).await;
     }
     while let Some((job, epoch, inputs)) = node.catalog.read(|all| {
         let mut jobs = all.jobs();
@@ -538,13 +521,8 @@ async fn spanned_recording(node: &Node) -> [VideoId; 2] {
         let assign = AssignJob::new(job, NodeId(1), at_ms(15_000));
         propose(catalog::Command::AssignJob(assign)).await;
         let result = JobResult::Probe(Box::new(found));
-        let finish = FinishJob {
-            job,
-            epoch,
-            node: NodeId(1),
-            result,
-        };
-        propose(catalog::Command::FinishJob(finish)).await;
+        let finish = commands::finish_job(job, epoch, NodeId(1), result);
+        propose(finish).await;
     }
     [71, 72].map(video_id)
 }

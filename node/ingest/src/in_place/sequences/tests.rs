@@ -2,10 +2,10 @@
 
 use std::fs;
 
-use catalog::access::caller::Caller;
 use catalog::library::video::Video;
 use node_cluster::node_status::Table;
 use node_storage::blob::Store;
+use node_storage::blob::fixture::propose;
 use protocol::id::NodeId;
 use protocol::sequence::list::{FrameList, Location};
 use tokio::sync::watch;
@@ -27,10 +27,7 @@ impl Farm {
         fs::create_dir(&root).expect("a folder");
         let catalog = raft::Handle::in_memory(NodeId(1));
         let announced = node_storage::blob::fixture::announce(NodeId(1), "");
-        catalog
-            .propose(Caller::Node, announced)
-            .await
-            .expect("a new node");
+        propose(&catalog, announced).await;
         crate::in_place::register(&catalog, "san", true)
             .await
             .expect("a new folder");
@@ -168,7 +165,7 @@ async fn a_deleted_video_returns_only_when_its_frames_change() {
     farm.poll(10).await;
     let (catalog, video) = (farm.sequences.lists.catalog.clone(), farm.videos()[0].id);
     let deletion = catalog.read(|all| all.deletion(video));
-    catalog.propose(Caller::Node, deletion).await.unwrap();
+    propose(&catalog, deletion).await;
     // Another node takes over.
     farm.sequences.refreshed_at = None;
     farm.poll(10).await;

@@ -3,8 +3,7 @@
 use std::path::PathBuf;
 use std::time::UNIX_EPOCH;
 
-use catalog::command::{AssignJob, FinishJob, JobResult};
-use catalog::library::tags::SetLabels;
+use catalog::command::AssignJob;
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::Phase;
 use catalog::review::ReviewCommand;
@@ -12,6 +11,7 @@ use catalog::review::comment::CreateMarker;
 use protocol::id::MarkerId;
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
+use testkit::commands;
 use testkit::world::{at_ms, probe};
 
 use super::super::essence::tests::{atom, mov};
@@ -98,12 +98,12 @@ impl Studio {
             let job = (self.catalog).read(|all| all.jobs_of_video(video).next().unwrap().id);
             let assign = AssignJob::new(job, NodeId(1), at_ms(15_000));
             self.propose(Command::AssignJob(assign)).await;
-            self.propose(Command::FinishJob(FinishJob {
+            self.propose(commands::finish_probe(
                 job,
-                epoch: 1,
-                node: NodeId(1),
-                result: JobResult::Probe(Box::new(probe(320, 180, 50, false))),
-            }))
+                1,
+                NodeId(1),
+                probe(320, 180, 50, false),
+            ))
             .await;
         }
         self.propose(Command::Review(ReviewCommand::CreateMarker(CreateMarker {
@@ -149,13 +149,7 @@ async fn a_copy_is_merged_with_its_tags_when_the_source_is_deleted() {
     studio.put("Archive/b.mp4", &mp4(1, "take"));
     studio.sync().await;
     let copy = studio.video("Archive/b.mp4").id;
-    studio
-        .propose(Command::Review(ReviewCommand::Label(SetLabels {
-            videos: vec![copy],
-            add_tags: vec!["archived".to_owned()],
-            ..Default::default()
-        })))
-        .await;
+    studio.propose(commands::add_tag(copy, "archived")).await;
     studio.remove("a.mp4");
     studio.sync().await;
     assert_eq!(studio.at("Archive/b.mp4"), Some((video, None)));

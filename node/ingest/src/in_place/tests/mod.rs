@@ -8,17 +8,29 @@ use std::fs;
 use std::path::Path;
 
 use catalog::access::caller::Caller;
-use catalog::command::CompleteUpload;
 use catalog::library::in_place::Loss;
 use catalog::library::video::Video;
-use catalog::upload::OpenUpload;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
 use node_storage::blob::Fetcher;
+use node_storage::blob::fixture::propose;
 use node_storage::origin::Origin;
 use protocol::id::{BlobHash, NodeId, UploadId};
+use testkit::commands;
 
 use super::*;
+
+/// Options for the only in-place storage of a cluster.
+fn storage_options(name: &str, source: Source) -> Options {
+    Options {
+        name: name.to_owned(),
+        source,
+        filter: Filter::default(),
+        configured: [name.to_owned()].into(),
+        project: None,
+        is_expected: true,
+    }
+}
 
 struct Studio {
     dir: tempfile::TempDir,
@@ -36,21 +48,14 @@ impl Studio {
         fs::create_dir(&san).unwrap();
         let catalog = Handle::in_memory(NodeId(1));
         let announced = node_storage::blob::fixture::announce(NodeId(1), "");
-        catalog.propose(Caller::Node, announced).await.unwrap();
+        propose(&catalog, announced).await;
         let blobs = Store::open(dir.path().join("blobs")).unwrap();
         blobs.read_in_place(node_storage::blob::in_place::InPlace {
             folders: [("san".to_owned(), san.clone())].into(),
             buckets: BTreeMap::new(),
             catalog: catalog.clone(),
         });
-        let options = Options {
-            name: "san".to_owned(),
-            source: Source::Folder(Folder::new(san, u64::MAX)),
-            filter: Filter::default(),
-            configured: ["san".to_owned()].into(),
-            project: None,
-            is_expected: true,
-        };
+        let options = storage_options("san", Source::Folder(Folder::new(san, u64::MAX)));
         let (_, statuses) = watch::channel(Table::default());
         let (service, told) = Service::new(options, catalog.clone(), blobs.clone(), statuses);
         Self {
@@ -165,7 +170,7 @@ async fn the_warning_about_an_invalid_name_ends_when_the_file_is_renamed() {
     let mut settings = studio.catalog.read(|all| all.settings().clone());
     settings.filename_max_chars = 100;
     let command = Command::SetSettings { settings };
-    studio.catalog.propose(Caller::Node, command).await.unwrap();
+    propose(&studio.catalog, command).await;
     let too_long = format!("{}.mov", "a".repeat(100));
     studio.write(&too_long, "one");
     studio.settle().await;
@@ -230,7 +235,7 @@ async fn originals_are_read_in_place_and_hashed_later() {
         .read(|all| all.jobs().map(|job| job.id).collect::<Vec<_>>())
     {
         let cancel = Command::CancelJob { job };
-        studio.catalog.propose(Caller::Node, cancel).await.unwrap();
+        propose(&studio.catalog, cancel).await;
     }
     let (id, found, state) = hasher.next(&mut None).unwrap();
     assert_eq!((id, found.as_str()), (video.id, "a.mov"));
@@ -255,11 +260,7 @@ async fn a_file_is_hashed_before_its_probe_if_no_node_with_the_folder_renders() 
     if let Command::AnnounceNode { node } = &mut announce {
         node.slots = 0;
     }
-    studio
-        .catalog
-        .propose(Caller::Node, announce)
-        .await
-        .unwrap();
+    propose(&studio.catalog, announce).await;
     let (video, ..) = studio.hasher().next(&mut None).unwrap();
     assert_eq!(video, studio.video("a.mov").id);
 }
@@ -316,7 +317,7 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     let dir = tempfile::tempdir().unwrap();
     let catalog = Handle::in_memory(NodeId(1));
     let announced = node_storage::blob::fixture::announce(NodeId(1), "");
-    catalog.propose(Caller::Node, announced).await.unwrap();
+    propose(&catalog, announced).await;
     let store = Arc::new(object_store::memory::InMemory::new());
     for (key, content) in [("Day 1/a.mov", "footage"), ("Day 1/a.xml", "a sidecar")] {
         let key = key.into();
@@ -339,14 +340,7 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
             read_at_most_bytes,
             originals: originals.clone(),
         };
-        let options = Options {
-            name: "footage".to_owned(),
-            source: Source::Bucket(bucket.clone()),
-            filter: Filter::default(),
-            configured: ["footage".to_owned()].into(),
-            project: None,
-            is_expected: true,
-        };
+        let options = storage_options("footage", Source::Bucket(bucket.clone()));
         let (service, told) =
             Service::new(options, catalog.clone(), blobs.clone(), statuses.clone());
         let (turn, questions) = (service.turn.clone(), Arc::clone(&service.questions));
@@ -373,10 +367,7 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     assert!(!reader.step().await.unwrap());
     let job = catalog.read(|all| all.jobs_of_video(video.id).next().map(|job| job.id));
     let job = job.expect("it is to be analysed");
-    catalog
-        .propose(Caller::Node, Command::CancelJob { job })
-        .await
-        .unwrap();
+    propose(&catalog, Command::CancelJob { job }).await;
     reader.step().await.unwrap();
     assert!(listed(&mut service, &told).await.0.copies.is_empty());
 
@@ -393,18 +384,17 @@ async fn files_are_probed_while_uploads_fill_the_queue() {
     for _ in 0..WAITING_MAX {
         let id = uuid::Uuid::now_v7();
         let (upload, node) = (UploadId::from_uuid(id), NodeId(1));
-        let open = Command::OpenUpload(OpenUpload {
+        let open = commands::open_upload(
             upload,
-            video: VideoId::from_uuid(id),
-            filename: format!("{id}.mov"),
-            size_bytes: 16,
+            VideoId::from_uuid(id),
+            format!("{id}.mov"),
+            16,
             node,
-            ..Default::default()
-        });
+        );
         let blob = BlobHash::of(id.as_bytes());
-        let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+        let complete = commands::complete_upload(upload, blob, node);
         for command in [open, complete] {
-            studio.catalog.propose(Caller::Node, command).await.unwrap();
+            propose(&studio.catalog, command).await;
         }
     }
     assert_eq!(studio.catalog.read(|all| all.jobs().count()), WAITING_MAX);

@@ -4,18 +4,13 @@ use node_base::card_manifest::id_of_key;
 use node_base::card_manifest::{CardManifest, ManifestFile};
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::upload::card::Place;
+use testkit::samples;
 
 use super::*;
 use crate::upload::card_identity::CardHistory;
 
 fn place(path: &str) -> Place {
-    Place {
-        card: CardId::of_key("A001"),
-        name: "A001".to_owned(),
-        path: path.to_owned(),
-        files: None,
-        expected: Default::default(),
-    }
+    samples::place(CardId::of_key("A001"), path)
 }
 
 /// Regression: cameras write the same small file into several folders, and the uploads of two such

@@ -6,7 +6,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{ClusterCommand, DrainNode};
 use node_base::runtime::now;
-use node_storage::blob::fixture::announce;
+use node_storage::blob::fixture::{announce, propose};
 use protocol::cluster::node_status::StatusReport;
 use protocol::id::UploadId;
 use protocol::upload::FileKey;
@@ -42,11 +42,7 @@ async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
     };
     for id in [NodeId(1), OTHER] {
         let command = announce(id, "127.0.0.1:1");
-        world
-            .catalogue
-            .propose(Caller::Node, command)
-            .await
-            .unwrap();
+        propose(&world.catalogue, command).await;
     }
     let begin = |filename| Begin {
         filename,
@@ -58,11 +54,7 @@ async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
         .begin(Caller::Node, begin("before.mov"))
         .await
         .unwrap();
-    world
-        .catalogue
-        .propose(Caller::Node, drain(true))
-        .await
-        .unwrap();
+    propose(&world.catalogue, drain(true)).await;
 
     let alone = node
         .handle
@@ -108,11 +100,7 @@ async fn a_draining_node_refuses_new_uploads_and_finishes_current_ones() {
     let id: UploadId = live.upload();
     assert!(world.catalogue.read(|all| all.upload(id).is_none()));
 
-    world
-        .catalogue
-        .propose(Caller::Node, drain(false))
-        .await
-        .unwrap();
+    propose(&world.catalogue, drain(false)).await;
     node.handle
         .begin(Caller::Node, begin("after.mov"))
         .await

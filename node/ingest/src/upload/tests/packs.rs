@@ -1,9 +1,9 @@
 //! Tests of packs of frames, uploaded over QUIC.
 
-use catalog::sequence::command::OpenSequence;
-use catalog::sequence::{Origin, SequenceCommand};
+use catalog::sequence::Origin;
 use protocol::sequence::name::Pattern;
-use protocol::sequence::{Settings, pack};
+use protocol::sequence::pack;
+use testkit::commands;
 
 use super::*;
 
@@ -11,14 +11,7 @@ use super::*;
 async fn frames_arrive_as_one_pending_pack_of_their_sequence() {
     let (world, video) = (World::new(), testkit::world::video_id(1));
     let pattern: Pattern = "a.####.exr".parse().unwrap();
-    let open = SequenceCommand::Open(Box::new(OpenSequence {
-        video,
-        pattern: pattern.clone(),
-        folder: "shot".to_owned(),
-        origin: Origin::Uploaded,
-        expected: None,
-        settings: Settings::default(),
-    }));
+    let open = commands::open_sequence(video, pattern.clone(), "shot", Origin::Uploaded);
     (world.catalogue.propose(Caller::Node, open.into()).await).unwrap();
     let node = world.start();
     let files = [("a.0001.exr", CHUNK + 5), ("a.0002.exr", 700)];

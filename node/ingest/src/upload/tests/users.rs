@@ -2,13 +2,12 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{
-    ChangeProject, CreateProject, CreateUser, Member, SetMember, SignIn, UserCommand,
-};
+use catalog::access::users::{ChangeProject, SignIn, UserCommand};
 use protocol::api_token::Secret;
 use protocol::id::{ProjectId, UserId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
+use testkit::commands;
 
 use super::*;
 
@@ -25,21 +24,9 @@ impl World {
         let project = ProjectId::derived(at, number.into(), 2);
         let secret = Secret::from_bytes([number; 32]);
         for command in [
-            UserCommand::CreateUser(CreateUser {
-                user,
-                name: format!("person {number}"),
-                is_admin: number == 1,
-                ..Default::default()
-            }),
-            UserCommand::CreateProject(CreateProject {
-                project,
-                name: format!("project {number}"),
-            }),
-            UserCommand::SetMember(SetMember {
-                project,
-                member: Member::User(user),
-                level: Some(AccessLevel::Editor),
-            }),
+            commands::create_user(user, format!("person {number}"), number == 1),
+            commands::create_project(project, format!("project {number}")),
+            commands::set_member(project, user, Some(AccessLevel::Editor)),
             UserCommand::SignIn(SignIn {
                 credential: secret.hash(),
                 user,

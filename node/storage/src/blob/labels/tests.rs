@@ -8,7 +8,7 @@ use catalog::command::RenameVideo;
 use catalog::upload::card::{AddFile, CardCommand};
 use coordinator::raft::Handle;
 use protocol::id::NodeId;
-use protocol::upload::card::Place;
+use testkit::samples;
 use uuid::Uuid;
 
 use super::named_folder::{self, Method};
@@ -121,13 +121,7 @@ async fn a_label_follows_its_video_and_is_removed_with_the_original() {
     assert_eq!(node.names(&hash), ["a.mov"]);
 
     node.rename(video, "b.mov").await;
-    let place = Place {
-        files: None,
-        expected: Default::default(),
-        card: CardId::of_key("card"),
-        name: "A001".to_owned(),
-        path: "CLIP/b.mov".to_owned(),
-    };
+    let place = samples::place(CardId::of_key("card"), "CLIP/b.mov");
     let file = AddFile {
         video: Some(video),
         place,

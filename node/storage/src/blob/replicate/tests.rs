@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use catalog::Catalog;
 use catalog::cluster::node::Node;
 use node_base::authority::Identity;
 use protocol::cluster::alpn::VERIFY;
 use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use testkit::cluster::{status_report, voter};
+use testkit::commands;
 use testkit::world::{World, at_ms, blob};
-use transport::{Pool, Router, bind};
+use transport::{Pool, Router};
 
 use super::*;
 use crate::blob::{Store, fixture};
@@ -34,20 +34,17 @@ impl Cluster {
 
     fn at_level(level: FormatLevel, sites: &[&str]) -> Self {
         let mut cluster = Self {
-            world: World {
-                catalog: Catalog::at_level(level),
-                log: Vec::new(),
-            },
+            world: World::at_level(level),
             trackers: BTreeMap::new(),
             offline: Vec::new(),
             full: Vec::new(),
         };
         for (id, site) in (1..).zip(sites) {
-            let node = Box::new(Node {
+            let node = Node {
                 site: (*site).to_owned(),
                 ..voter(NodeId(id))
-            });
-            cluster.apply(Command::AnnounceNode { node });
+            };
+            cluster.apply(commands::announce(node));
         }
         cluster
     }
@@ -260,9 +257,7 @@ async fn a_missing_file_stops_counting_until_it_is_back() {
 async fn a_keeper_reads_its_copy_and_flags_it_if_it_is_damaged() {
     let (keeper, dir) = (NodeId(1), tempfile::tempdir().unwrap());
     let identity = Identity::open(&dir.path().join("tls")).unwrap();
-    let tls = identity.server_config(VERIFY.names()).unwrap();
-    let endpoint = bind("127.0.0.1:0".parse().unwrap(), tls, identity.reset_secret()).unwrap();
-    let address = endpoint.local_addr().unwrap().to_string();
+    let (endpoint, address) = fixture::endpoint(&identity, VERIFY);
     let catalog = Handle::in_memory(keeper);
     let announce = fixture::announce(keeper, &address);
     catalog.propose(Caller::Node, announce).await.unwrap();

@@ -1,6 +1,6 @@
 //! Tests of the remuxer, whose files are read back with the parser for originals.
 
-use protocol::media::Resolution;
+use testkit_base::samples;
 
 use super::*;
 use crate::ladder::cmaf::{self, Coding, Colour, Media};
@@ -12,10 +12,7 @@ fn video_init(level: u8) -> Init {
         1, 66, 0, level, 0xff, 0xe1, 0, 4, 0x67, 66, 0, level, 1, 0, 2, 0x68, 0xce,
     ];
     let media = Media::Video {
-        resolution: Resolution {
-            width: 64,
-            height: 36,
-        },
+        resolution: samples::resolution(64, 36),
         coding: Coding::Avc(&record),
         colour: Colour {
             primaries: 1,

@@ -9,7 +9,6 @@ mod unsupported;
 
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
@@ -18,6 +17,7 @@ use protocol::subclip::Mode;
 use protocol::worker::Task;
 
 use crate::acceptance::proxy_with_lut;
+use crate::render::ffmpeg;
 use crate::render::{joined, ladder, rendered, stills};
 use crate::subclips::cut;
 
@@ -180,15 +180,6 @@ fn boxed(kind: &[u8], content: &[u8]) -> Vec<u8> {
 fn find(bytes: &[u8], wanted: &[u8]) -> usize {
     let position = bytes.windows(wanted.len()).position(|it| it == wanted);
     position.unwrap_or_else(|| panic!("{wanted:x?} is missing"))
-}
-
-fn ffmpeg(input: &[&str], options: &str, output: &Path) -> Vec<u8> {
-    let mut command = Command::new("ffmpeg");
-    command.args(["-v", "error"]).args(input);
-    command.args(options.split_whitespace()).arg(output);
-    let done = command.output().expect("ffmpeg is installed");
-    assert!(done.status.success(), "{done:?}");
-    done.stdout
 }
 
 /// Checks the mean brightness of the cells in a grid over the last frame of `file`, as ffmpeg shows

@@ -2,11 +2,11 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use catalog::Command;
-use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::caller::Caller;
 use catalog::upload::link::link_account;
 use protocol::http::upload::link::UploadLink;
 use serde_json::{Value, json};
+use testkit::commands;
 
 use super::*;
 
@@ -155,14 +155,8 @@ async fn a_guest_uploads_to_one_project_and_sees_nothing() {
             .read(|all| all.authenticate(&account, all.at())),
         None
     );
-    let caller = Caller::Client(Actor {
-        who: Principal::Account(account),
-        project: link.project,
-    });
-    let rename = Command::RenameVideo(catalog::command::RenameVideo {
-        video: video.id,
-        filename: "b.mov".to_owned(),
-    });
+    let caller = Caller::Client(commands::actor(account, link.project));
+    let rename = commands::rename(video.id, "b.mov");
     node.catalog.propose(caller, rename).await.unwrap_err();
 }
 

@@ -5,9 +5,7 @@ mod leaks;
 use catalog::Command;
 use catalog::access::api_token::{AccessCommand, CreateApiToken};
 use catalog::access::caller::Caller;
-use catalog::access::users::{
-    CreateProject, CreateUser, Member, MoveVideos, Permission, SetMember, SignIn, UserCommand,
-};
+use catalog::access::users::{Permission, SignIn, UserCommand};
 use catalog::library::trash::TrashCommand;
 use futures::StreamExt as _;
 use protocol::api_token::Secret;
@@ -19,6 +17,7 @@ use protocol::http::review::{Bin, Facets, Marker};
 use protocol::id::{BlobHash, ProjectId, UserId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
+use testkit::commands;
 
 use crate::route::RouteAccess;
 use crate::routes;
@@ -62,19 +61,11 @@ impl Node {
         let node = Self::new().await;
         let (video, _) = node.ready().await;
         for (role, level) in ROLES {
-            node.users(UserCommand::CreateUser(CreateUser {
-                user: user(role),
-                name: role.to_owned(),
-                is_admin: role == "admin",
-                ..Default::default()
-            }))
-            .await;
-            if role == "admin" {
-                node.users(UserCommand::CreateProject(CreateProject {
-                    project: test_project(),
-                    name: "Film".to_owned(),
-                }))
+            node.users(commands::create_user(user(role), role, role == "admin"))
                 .await;
+            if role == "admin" {
+                node.users(commands::create_project(test_project(), "Film"))
+                    .await;
             }
             node.users(UserCommand::SignIn(SignIn {
                 credential: secret(role).hash(),
@@ -85,19 +76,16 @@ impl Node {
             }))
             .await;
             if let Some(level) = level {
-                node.users(UserCommand::SetMember(SetMember {
-                    project: test_project(),
-                    member: Member::User(user(role)),
-                    level: Some(level),
-                }))
+                node.users(commands::set_member(
+                    test_project(),
+                    user(role),
+                    Some(level),
+                ))
                 .await;
             }
         }
-        node.users(UserCommand::MoveVideos(MoveVideos {
-            videos: vec![video],
-            to: test_project(),
-        }))
-        .await;
+        node.users(commands::move_video(video, test_project()))
+            .await;
         (node, video)
     }
 
@@ -402,16 +390,12 @@ async fn ids_in_bodies_and_queries_are_checked_too() {
     }
     // Managing the project in the path gives no access to the video in the body.
     let own = ProjectId::derived(Timestamp::from_millis(1), 7, 2);
-    node.users(UserCommand::CreateProject(CreateProject {
-        project: own,
-        name: "Own".to_owned(),
-    }))
-    .await;
-    node.users(UserCommand::SetMember(SetMember {
-        project: own,
-        member: Member::User(user("outsider")),
-        level: Some(AccessLevel::Manager),
-    }))
+    node.users(commands::create_project(own, "Own")).await;
+    node.users(commands::set_member(
+        own,
+        user("outsider"),
+        Some(AccessLevel::Manager),
+    ))
     .await;
     let take = format!(r#"{{"videos":["{video}"]}}"#);
     node.by(
@@ -595,12 +579,8 @@ async fn events_are_filtered_by_current_permissions() {
     while !text.contains("new.mov") {
         text += str::from_utf8(&viewer.next().await.unwrap().unwrap()).unwrap();
     }
-    node.users(UserCommand::SetMember(SetMember {
-        project: test_project(),
-        member: Member::User(user("viewer")),
-        level: None,
-    }))
-    .await;
+    node.users(commands::set_member(test_project(), user("viewer"), None))
+        .await;
     while !text.contains("event: reset") {
         text += str::from_utf8(&viewer.next().await.unwrap().unwrap()).unwrap();
     }
