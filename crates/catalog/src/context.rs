@@ -140,11 +140,7 @@ mod tests {
     #[test]
     fn many_effects_keep_their_order_without_duplicates() {
         let at = Timestamp::default();
-        let stamp = Stamp {
-            index: 1,
-            sequence: 0,
-            at,
-        };
+        let stamp = Stamp::new(1, at);
         let mut context = Context::new(at, stamp, None);
         let effects = (0..100_000).rev().map(|id| Effect::NodeChanged(NodeId(id)));
         for effect in effects.clone().chain(effects.clone()) {

@@ -124,11 +124,7 @@ mod tests {
         (key, request): (&str, &str),
         command: Command,
     ) -> Result<Reply, Rejection> {
-        let stamp = Stamp {
-            index: 1,
-            sequence: 0,
-            at: Timestamp::from_millis(secs * 1000),
-        };
+        let stamp = Stamp::new(1, Timestamp::from_millis(secs * 1000));
         let once = Some(IdempotencyKey {
             key: BlobHash::of(key.as_bytes()),
             request: BlobHash::of(request.as_bytes()),

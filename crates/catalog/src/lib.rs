@@ -12,6 +12,7 @@
 
 pub mod command;
 pub mod outcome;
+pub mod rejection;
 
 pub mod notify;
 pub mod placement;

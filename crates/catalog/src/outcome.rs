@@ -21,6 +21,17 @@ pub struct Stamp {
     pub at: Timestamp,
 }
 
+impl Stamp {
+    /// The stamp of the first command in log entry `index`.
+    pub const fn new(index: u64, at: Timestamp) -> Self {
+        Self {
+            index,
+            sequence: 0,
+            at,
+        }
+    }
+}
+
 /// The result of a command.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Outcome {

@@ -217,11 +217,7 @@ mod tests {
             command: Command,
         ) -> Result<Reply, Rejection> {
             self.index += 1;
-            let stamp = Stamp {
-                index: self.index,
-                sequence: 0,
-                at: Timestamp::from_millis(secs * 1000),
-            };
+            let stamp = Stamp::new(self.index, Timestamp::from_millis(secs * 1000));
             let id = Some(RequestId {
                 session,
                 number,

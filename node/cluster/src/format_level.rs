@@ -127,11 +127,7 @@ mod tests {
         assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced));
         let create =
             commands::create_user(UserId::derived(announced, 1, 0), "ana@studio.example", true);
-        let stamp = catalog::Stamp {
-            index: 1,
-            sequence: 0,
-            at: announced,
-        };
+        let stamp = catalog::Stamp::new(1, announced);
         let applied = catalog.apply(stamp, Command::Users(create));
         applied.reply.unwrap();
         assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced + HOUR));

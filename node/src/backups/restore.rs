@@ -69,7 +69,7 @@ pub(crate) struct ItemCounts {
 impl ItemCounts {
     pub(crate) fn of(catalog: &Catalog) -> Self {
         let all = (catalog.videos_after(None)).filter(|video| video.pack().is_none());
-        let (kept, videos): (Vec<_>, Vec<_>) = all.partition(|video| video.is_kept);
+        let (videos, kept): (Vec<_>, Vec<_>) = all.partition(|video| video.is_media());
         Self {
             videos: videos.len(),
             clips: catalog.clips().count(),

@@ -121,11 +121,7 @@ mod tests {
     use crate::{Command, Stamp};
 
     fn raise(catalog: &mut Catalog, to: u8, nodes: &[u64]) -> Result<Reply, Rejection> {
-        let stamp = Stamp {
-            index: 1,
-            sequence: 0,
-            at: Timestamp::default(),
-        };
+        let stamp = Stamp::new(1, Timestamp::default());
         let command = Command::RaiseLevel(RaiseLevel {
             to: FormatLevel::new(to),
             nodes: nodes.iter().copied().map(NodeId).collect(),

@@ -523,11 +523,7 @@ mod tests {
     impl World {
         fn at(&mut self, millis: i64, command: ClusterCommand) -> Result<Reply, Rejection> {
             self.index += 1;
-            let stamp = Stamp {
-                index: self.index,
-                sequence: 0,
-                at: Timestamp::from_millis(millis),
-            };
+            let stamp = Stamp::new(self.index, Timestamp::from_millis(millis));
             let reply = self.catalog.apply(stamp, Command::Cluster(command)).reply;
             assert_eq!(invariant::check(&self.catalog), Vec::new());
             reply
@@ -613,11 +609,7 @@ mod tests {
             world.at(1, admit(1, 1, "b")).expect("admitted");
             world.catalog.level = level;
             for number in 1..TOKENS_MAX {
-                let stamp = Stamp {
-                    index: 1,
-                    sequence: 0,
-                    at: Timestamp::from_millis(1),
-                };
+                let stamp = Stamp::new(1, Timestamp::from_millis(1));
                 let made = world
                     .catalog
                     .apply(stamp, Command::Cluster(numbered(number, 1000)));

@@ -123,11 +123,7 @@ impl Catalog {
         additions: &[Addition],
     ) -> Result<(), Rejection> {
         let mut scratch = Self::at_level(self.level);
-        let stamp = Stamp {
-            index: 0,
-            sequence: 0,
-            at: self.at,
-        };
+        let stamp = Stamp::new(0, self.at);
         for addition in additions {
             let video = addition.video();
             let (create, drawings) = addition.clone().split();

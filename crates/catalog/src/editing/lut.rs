@@ -227,11 +227,7 @@ mod tests {
     }
 
     fn send(catalog: &mut Catalog, secs: i64, part: LutPart) -> Result<Reply, Rejection> {
-        let stamp = Stamp {
-            index: 1,
-            sequence: 0,
-            at: Timestamp::from_millis(secs * 1000),
-        };
+        let stamp = Stamp::new(1, Timestamp::from_millis(secs * 1000));
         let command = ProxyCommand::SaveLutPart(part);
         catalog.apply(stamp, Command::Proxy(command)).reply
     }

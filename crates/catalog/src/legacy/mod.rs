@@ -6,4 +6,5 @@
 pub(crate) mod account;
 mod deletion;
 mod proposal;
+mod quota;
 pub mod wording;

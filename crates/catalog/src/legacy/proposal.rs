@@ -84,11 +84,7 @@ impl Catalog {
         let Some(links) = self.guard_links(by) else {
             return Ok(());
         };
-        let stamp = Stamp {
-            index: 0,
-            sequence: 0,
-            at: self.at,
-        };
+        let stamp = Stamp::new(0, self.at);
         let mut copy = self.clone();
         // If the command fails, `apply` reports why.
         drop(copy.carry_out(&mut Context::new(self.at, stamp, by), command.clone()));

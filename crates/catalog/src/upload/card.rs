@@ -480,11 +480,7 @@ mod tests {
                 files: *files,
                 expected: Default::default(),
             };
-            let stamp = Stamp {
-                index,
-                sequence: 0,
-                at: Timestamp::default(),
-            };
+            let stamp = Stamp::new(index, Timestamp::default());
             let add = CardCommand::File(AddFile { video: None, place });
             catalog.apply(stamp, Command::Card(add)).reply.unwrap();
             catalog.card(card).unwrap().files

@@ -1,17 +1,12 @@
 //! Tests how uploads and sign-ins from a disconnected site are shown and imported.
 
 use catalog::access::api_token::{AccessCommand, CreateApiToken, ReplaceSecret};
-use catalog::access::caller::{Actor, Principal};
-use catalog::access::users::{
-    self, ChangeProject, CreateProject, SetPassword, UserCommand, account_of,
-};
+use catalog::access::users::{self, ChangeProject, SetPassword, UserCommand, account_of};
 use catalog::cluster::membership::ClusterCommand;
-use catalog::command::CompleteUpload;
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::Status;
 use catalog::render::generation::UnitState;
 use catalog::render::job::State;
-use catalog::upload::OpenUpload;
 use catalog::upload::offline::{
     ADOPT_WITHIN, CardReport, EmptyFile, File, HoldReason, Item, SignIn,
 };
@@ -25,6 +20,7 @@ use protocol::upload::card::Place;
 use testkit::world::{
     at_ms, blob, card_id, node, offline_file, probe, totals, upload_id, video_id,
 };
+use testkit::{commands, samples};
 
 use crate::users::{ADMIN, EDITOR, World, create, is_denied, member, project, user};
 
@@ -35,16 +31,12 @@ fn studio() -> World {
     let mut world = World::default();
     world.catalog = Catalog::at_level(FormatLevel::THIRD);
     for number in 1..=2 {
-        let node = Box::new(node(number));
         world
-            .apply(None, Command::AnnounceNode { node })
+            .apply(None, commands::announce(node(number)))
             .expect("a valid node");
     }
     world.users(create(ADMIN, true));
-    world.users(UserCommand::CreateProject(CreateProject {
-        project: project(1),
-        name: "Coast".to_owned(),
-    }));
+    world.users(commands::create_project(project(1), "Coast"));
     for (user, role) in [
         (EDITOR, AccessLevel::Editor),
         (MANAGER, AccessLevel::Manager),
@@ -59,23 +51,14 @@ fn studio() -> World {
 fn file(number: u64) -> File {
     let account = account_of(user(EDITOR));
     File {
-        by: Some(Actor {
-            who: Principal::Account(account),
-            project: project(1),
-        }),
+        by: Some(commands::actor(account, project(1))),
         token: Some(account),
         ..offline_file(number)
     }
 }
 
 fn place(path: &str) -> Place {
-    Place {
-        card: card_id(1),
-        name: "A001".to_owned(),
-        path: path.to_owned(),
-        files: None,
-        expected: Default::default(),
-    }
+    samples::place(card_id(1), path)
 }
 
 fn card_file(number: u64, path: &str) -> File {
@@ -123,26 +106,15 @@ fn trash(command: TrashCommand) -> Command {
 }
 
 fn open(world: &mut World) {
-    let open = OpenUpload {
-        upload: upload_id(1),
-        video: video_id(1),
-        filename: "1.mov".to_owned(),
-        size_bytes: file(1).size_bytes,
-        node: NodeId(1),
-        ..Default::default()
-    };
+    let open = commands::upload(1, "1.mov", file(1).size_bytes, NodeId(1));
     let open = open.into_command(None, file(1).token);
     world.by(EDITOR, open).expect("an editor can upload");
 }
 
 fn complete_elsewhere(world: &mut World, content: u64) {
     open(world);
-    let complete = CompleteUpload {
-        upload: upload_id(1),
-        blob: blob(content),
-        node: NodeId(2),
-    };
-    (world.apply(None, Command::CompleteUpload(complete))).expect("the upload is open");
+    let complete = commands::complete_upload(upload_id(1), blob(content), NodeId(2));
+    (world.apply(None, complete)).expect("the upload is open");
 }
 
 /// The editor's charged bytes, and the number of uploads in the audit log.

@@ -8,13 +8,12 @@
 use catalog::access::api_token::{AccessCommand, CreateApiToken, SetQuota};
 use catalog::cluster::membership::{ClusterCommand, DrainNode};
 use catalog::command::{
-    AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, PublishUnit,
-    ReleaseJob, RenameVideo, RenewLease,
+    AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, ReleaseJob,
+    RenewLease,
 };
 use catalog::command::{Command, JobResult, UnitTotals};
-use catalog::editing::proxy::{CreateProxy, ProxyCommand, Status};
+use catalog::editing::proxy::{ProxyCommand, Status};
 use catalog::library::query::VideoQuery;
-use catalog::library::tags::SetLabels;
 use catalog::playback::{DeliveryCommand, WantUnit};
 use catalog::render::generation::Stage;
 use catalog::render::job::{Job, Kind};
@@ -38,11 +37,11 @@ use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
-use protocol::upload::card::Place;
 use testkit::world::{
     World, at_ms, blob, card_id, clip_id, comment_id, failure, file_key, marker_id, node, preset,
     probe, proxy_id, upload_id, video_id,
 };
+use testkit::{commands, samples};
 
 #[track_caller]
 fn check(script: &str) -> World {
@@ -80,6 +79,7 @@ fn answer_of(outcome: &Outcome) -> String {
         Err(Rejection::WrongState { state, .. }) => state.clone(),
         Err(Rejection::Limit { limit, .. }) => format!("limit {limit}"),
         Err(Rejection::Denied(_)) => "denied".to_owned(),
+        Err(Rejection::Coded(reason)) => format!("{reason:?}"),
     }
 }
 
@@ -261,9 +261,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
     match words[0] {
         "announce" => {
             let node = node(node_id(words[1]).0);
-            Command::AnnounceNode {
-                node: Box::new(node),
-            }
+            commands::announce(node)
         }
         "want" => Command::Delivery(DeliveryCommand::WantUnit(WantUnit {
             generation: generation(world, words[1]),
@@ -279,14 +277,13 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             settings.max_lost_attempts = words[1].parse().expect("a number");
             Command::SetSettings { settings }
         }
-        "open" => Command::OpenUpload(OpenUpload {
-            upload: upload_id(number(words[1])),
-            video: video(words[2]),
-            filename: words[3].replace('_', " "),
-            size_bytes: words[4].parse().expect("a size"),
-            node: node_id(words[5]),
-            ..Default::default()
-        }),
+        "open" => commands::open_upload(
+            upload_id(number(words[1])),
+            video(words[2]),
+            words[3].replace('_', " "),
+            words[4].parse().expect("a size"),
+            node_id(words[5]),
+        ),
         "open-key" => Command::Ingest(IngestCommand::Open(OpenWithKey {
             open: OpenUpload {
                 upload: upload_id(number(words[1])),
@@ -324,19 +321,9 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         })),
         "file" => Command::Card(CardCommand::File(AddFile {
             video: (words[1] != "empty").then(|| video(words[1])),
-            place: Place {
-                files: None,
-                expected: Default::default(),
-                card: card_id(number(words[2])),
-                name: "A001".to_owned(),
-                path: words[3].to_owned(),
-            },
+            place: samples::place(card_id(number(words[2])), words[3]),
         })),
-        "tag" => Command::Review(ReviewCommand::Label(SetLabels {
-            videos: vec![video(words[1])],
-            add_tags: vec![words[2].to_owned()],
-            ..Default::default()
-        })),
+        "tag" => commands::add_tag(video(words[1]), words[2]),
         "uncard" => Command::Card(CardCommand::Delete {
             card: card_id(number(words[1])),
         }),
@@ -419,11 +406,9 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         "cancel" => Command::CancelJob {
             job: job(world, words[1]),
         },
-        "publish" if words[1].contains('/') => Command::PublishUnit(PublishUnit {
-            generation: generation(world, words[1]),
-            unit: unit_of(words[1]),
-            epoch: epoch(2),
-        }),
+        "publish" if words[1].contains('/') => {
+            commands::publish_unit(generation(world, words[1]), unit_of(words[1]), epoch(2))
+        }
         "publish" => Command::PublishGeneration {
             generation: generation(world, words[1]),
         },
@@ -435,10 +420,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             unit: unit_of(words[1]),
             epoch: epoch(2),
         }),
-        "rename" => Command::RenameVideo(RenameVideo {
-            video: video(words[1]),
-            filename: words[2].to_owned(),
-        }),
+        "rename" => commands::rename(video(words[1]), words[2]),
         "delete" => Command::DeleteVideo {
             video: video(words[1]),
         },
@@ -471,11 +453,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         "render" => Command::RenderClip {
             clip: clip(words[1]),
         },
-        "proxy" => Command::Proxy(ProxyCommand::Create(CreateProxy {
-            proxy: proxy(words[1]),
-            video: video(words[2]),
-            preset: words[3].to_owned(),
-        })),
+        "proxy" => commands::create_proxy(proxy(words[1]), video(words[2]), words[3]),
         "unproxy" => Command::Proxy(ProxyCommand::Delete {
             proxy: proxy(words[1]),
         }),
@@ -1407,12 +1385,7 @@ fn viewers_can_only_request_pending_pieces() {
     // The probe reports the video as seekable, so it is split into pieces.
     let mut facts = probe(1280, 720, 3000, true);
     facts.video.random_access = true;
-    let probed = Command::FinishJob(FinishJob {
-        job: job(&world, "v1/probe"),
-        epoch: 1,
-        node: NodeId(1),
-        result: JobResult::Probe(Box::new(facts)),
-    });
+    let probed = commands::finish_probe(job(&world, "v1/probe"), 1, NodeId(1), facts);
     world.apply(at_ms(3000), probed);
     for line in [
         "4s want v1/piece-0001 => done",

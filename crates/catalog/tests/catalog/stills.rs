@@ -1,22 +1,19 @@
 //! Photos and ordinary `Audio` folders on cards, before and after format level 3.
 
 use catalog::Command;
-use catalog::cluster::format_level::RaiseLevel;
 use catalog::command::CreateClip;
-use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::library::video::Status;
 use catalog::limits::check_supported;
 use catalog::upload::card::{AddFile, CardCommand};
 use protocol::format_level::FormatLevel;
-use protocol::id::NodeId;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::upload::card::Place;
 use testkit::world::{
     World, add, at_ms, card_id, clip_id, complete, finish_probe, node, probe, proxy_id, video_id,
 };
+use testkit::{commands, samples};
 
 fn apply(world: &mut World, command: Command) {
     world.apply(at_ms(1000), command).reply.expect("accepted");
@@ -24,27 +21,19 @@ fn apply(world: &mut World, command: Command) {
 }
 
 fn raise(world: &mut World, to: FormatLevel) {
-    let nodes = [NodeId(1)].into();
-    apply(world, Command::RaiseLevel(RaiseLevel { to, nodes }));
+    apply(world, commands::raise_level(to));
 }
 
 fn at_level_2() -> World {
     let mut world = World::default();
-    let node = Box::new(node(1));
-    apply(&mut world, Command::AnnounceNode { node });
+    apply(&mut world, commands::announce(node(1)));
     raise(&mut world, FormatLevel::SECOND);
     world
 }
 
 /// Adds file `number` to a card, and returns whether it is only stored.
 fn put_on_card(world: &mut World, number: u64, card: u64, path: &str) -> bool {
-    let place = Place {
-        card: card_id(card),
-        name: "A001".to_owned(),
-        path: path.to_owned(),
-        files: None,
-        expected: Default::default(),
-    };
+    let place = samples::place(card_id(card), path);
     let video = Some(video_id(number));
     let command = CardCommand::File(AddFile { video, place });
     apply(world, Command::Card(command));
@@ -101,11 +90,8 @@ fn a_still_image_gets_no_edit_proxy() {
     raise(&mut world, FormatLevel::THIRD);
     upload(&mut world, 1, 1, "photo.jpg");
     finish_probe(&mut world, 1, photo());
-    let create = Command::Proxy(ProxyCommand::Create(CreateProxy {
-        proxy: proxy_id(1),
-        video: video_id(1),
-        preset: Preset::built_in()[0].name.clone(),
-    }));
+    let create =
+        commands::create_proxy(proxy_id(1), video_id(1), Preset::built_in()[0].name.clone());
     let rejection = world.apply(at_ms(1000), create).reply.unwrap_err();
     assert!(rejection.to_string().contains("still image"), "{rejection}");
 }

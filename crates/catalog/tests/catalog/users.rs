@@ -6,13 +6,11 @@ use catalog::access::api_token::{AccessCommand, CreateApiToken, Scope, SetScope}
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{
-    ChangeProject, ChangeUser, CreateProject, CreateUser, Group, Identity, Invitation, Invite,
-    Member, MoveVideos, Permission, SetMember, SetPassword, SignIn, SsoSignIn, UserCommand,
-    account_of,
+    ChangeProject, ChangeUser, CreateUser, Group, Identity, Invitation, Invite, Member, MoveVideos,
+    Permission, SetMember, SetPassword, SignIn, SsoSignIn, UserCommand, account_of,
 };
-use catalog::command::{CompleteUpload, RenameVideo};
 use catalog::editing::proxy::ProxyCommand;
-use catalog::library::bins::{CreateBin, MoveBin};
+use catalog::library::bins::MoveBin;
 use catalog::library::query::VideoQuery;
 use catalog::library::saved_search::SaveSearch;
 use catalog::library::tags::SetLabels;
@@ -20,13 +18,13 @@ use catalog::library::trash::TrashCommand;
 use catalog::render::job::Class;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::CreateMarker;
-use catalog::upload::OpenUpload;
 use catalog::upload::quota::OpenCharged;
 use catalog::{Catalog, Command, Rejection, Reply, Stamp, invariant};
 use proptest::prelude::*;
 use protocol::id::{BlobHash, GroupId, NodeId, ProjectId, SearchId, UserId, VideoId};
 use protocol::role::AccessLevel;
-use testkit::world::{at_ms, bin_id, blob, bytes_of, marker_id, upload_id, video_id};
+use testkit::commands;
+use testkit::world::{at_ms, bin_id, blob, bytes_of, marker_id, video_id};
 
 #[derive(Clone, Default)]
 pub(crate) struct World {
@@ -59,11 +57,7 @@ pub(crate) fn create(number: u64, is_admin: bool) -> UserCommand {
 }
 
 pub(crate) fn member(of: u64, number: u64, level: impl Into<Option<AccessLevel>>) -> UserCommand {
-    UserCommand::SetMember(SetMember {
-        project: project(of),
-        member: Member::User(user(number)),
-        level: level.into(),
-    })
+    commands::set_member(project(of), user(number), level.into())
 }
 
 impl World {
@@ -73,10 +67,10 @@ impl World {
         let mut world = Self::default();
         world.users(create(ADMIN, true));
         for number in 1..=2 {
-            world.users(UserCommand::CreateProject(CreateProject {
-                project: project(number),
-                name: format!("Film {number}"),
-            }));
+            world.users(commands::create_project(
+                project(number),
+                format!("Film {number}"),
+            ));
             world.upload(number, project(number));
         }
         for (number, level) in (1..).zip(AccessLevel::ALL) {
@@ -92,11 +86,7 @@ impl World {
         command: Command,
     ) -> Result<Reply, Rejection> {
         self.index += 1;
-        let stamp = Stamp {
-            index: self.index,
-            sequence: 0,
-            at: at_ms(i64::try_from(self.index).expect("few")),
-        };
+        let stamp = Stamp::new(self.index, at_ms(i64::try_from(self.index).expect("few")));
         let reply = self.catalog.apply_by(stamp, by, command).reply;
         assert_eq!(invariant::check(&self.catalog), Vec::new());
         reply
@@ -113,28 +103,14 @@ impl World {
             who: Principal::Machine(NodeId(1)),
             project,
         };
-        let open = Command::OpenUpload(OpenUpload {
-            upload: upload_id(number),
-            video: video_id(number),
-            filename: format!("{number}.mov"),
-            size_bytes: 1,
-            node: NodeId(1),
-            ..Default::default()
-        });
+        let open = commands::open(number, format!("{number}.mov"), 1, NodeId(1));
         self.apply(Some(by), open).expect("opened");
-        let complete = Command::CompleteUpload(CompleteUpload {
-            upload: upload_id(number),
-            blob: blob(number),
-            node: NodeId(1),
-        });
+        let complete = commands::complete(number, NodeId(1));
         self.apply(None, complete).expect("completed");
     }
 
     pub(crate) fn by(&mut self, number: u64, command: Command) -> Result<Reply, Rejection> {
-        let by = Actor {
-            who: Principal::Account(account_of(user(number))),
-            project: project(1),
-        };
+        let by = commands::actor(account_of(user(number)), project(1));
         self.apply(Some(by), command)
     }
 
@@ -151,14 +127,11 @@ impl World {
 }
 
 fn rename(number: u64, to: &str) -> Command {
-    Command::RenameVideo(RenameVideo {
-        video: video_id(number),
-        filename: to.to_owned(),
-    })
+    commands::rename(video_id(number), to)
 }
 
 pub(crate) fn is_denied(reply: &Result<Reply, Rejection>) -> bool {
-    matches!(reply, Err(Rejection::Denied(_)))
+    matches!(reply, Err(why) if why.kind() == catalog::rejection::Kind::Denied)
 }
 
 #[test]
@@ -199,10 +172,7 @@ fn permissions_are_checked_when_a_change_is_applied() {
     world.users(member(1, editor, AccessLevel::Viewer));
     assert!(is_denied(&world.by(editor, rename(1, "b.mov"))));
     assert!(!is_denied(&world.by(ADMIN, rename(2, "c.mov"))));
-    let unknown = Actor {
-        who: Principal::Account(blob(77)),
-        project: project(1),
-    };
+    let unknown = commands::actor(blob(77), project(1));
     assert!(is_denied(&world.apply(Some(unknown), rename(1, "d.mov"))));
     // Commands from the node itself, such as those for rendering, need no permission.
     assert_eq!(world.apply(None, rename(1, "e.mov")), Ok(Reply::Done));
@@ -234,10 +204,7 @@ fn lists_have_the_videos_of_own_projects() {
         group: Group { members, ..team },
     });
     assert_eq!(world.sees(&account_of(user(1))), [video_id(1)]);
-    world.users(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video_id(1)],
-        to: project(2),
-    }));
+    world.users(commands::move_video(video_id(1), project(2)));
     assert_eq!(world.sees(&account_of(user(1))), []);
 }
 
@@ -333,24 +300,12 @@ fn a_locked_project_keeps_its_originals() {
 #[test]
 fn bins_belong_to_a_project() {
     let mut world = World::studio();
-    let bin = |number, name: &str| {
-        Command::Review(ReviewCommand::CreateBin(CreateBin {
-            bin: bin_id(number),
-            name: name.to_owned(),
-            ..Default::default()
-        }))
-    };
+    let bin = |number, name: &str| commands::create_bin(bin_id(number), name, None);
     assert_eq!(world.by(3, bin(1, "Day 1")), Ok(Reply::Done));
     // A bin in another project can have the same name. Refusing it would reveal that the first bin
     // exists.
     assert_eq!(world.apply(None, bin(2, "Day 1")), Ok(Reply::Done));
-    let add = |bin| {
-        Command::Review(ReviewCommand::Label(SetLabels {
-            videos: vec![video_id(1)],
-            add_bins: vec![bin_id(bin)],
-            ..Default::default()
-        }))
-    };
+    let add = |bin| commands::add_to_bin(video_id(1), bin_id(bin));
     assert_eq!(world.by(3, add(1)), Ok(Reply::Done));
     assert!(world.by(3, add(2)).is_err());
 }
@@ -557,12 +512,7 @@ fn a_project_has_a_quota_and_copies_of_its_own() {
     assert_eq!(world.catalog.bytes_in_project(project(1)), 1);
     assert_eq!(world.catalog.copies_in(project(1)), 3);
     assert_eq!(world.catalog.copies_in(project(2)), 2);
-    let moved = |from, to| {
-        Command::Users(UserCommand::MoveVideos(MoveVideos {
-            videos: vec![video_id(from)],
-            to: project(to),
-        }))
-    };
+    let moved = |from, to| Command::Users(commands::move_video(video_id(from), project(to)));
     let full = world.apply(None, moved(2, 1));
     assert!(matches!(full, Err(Rejection::Limit { .. })), "{full:?}");
     assert_eq!(world.apply(None, moved(1, 1)), Ok(Reply::Already));
@@ -577,13 +527,7 @@ fn a_project_has_a_quota_and_copies_of_its_own() {
 #[test]
 fn projects_do_not_learn_how_others_write_a_tag() {
     let mut world = World::studio();
-    let tag = |video, tag: &str| {
-        Command::Review(ReviewCommand::Label(SetLabels {
-            videos: vec![video_id(video)],
-            add_tags: vec![tag.to_owned()],
-            ..Default::default()
-        }))
-    };
+    let tag = |video, tag: &str| commands::add_tag(video_id(video), tag);
     for (video, name) in [(1, "Secret"), (2, "SECRET"), (1, "secret")] {
         drop(world.apply(None, tag(video, name)));
     }
@@ -619,10 +563,7 @@ fn projects_do_not_learn_how_others_write_a_tag() {
         world.apply(None, command).expect("deleted and restored");
     }
     assert_eq!(tags(&world, 3), ["Secret"]);
-    world.users(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video_id(3)],
-        to: project(2),
-    }));
+    world.users(commands::move_video(video_id(3), project(2)));
     assert_eq!(tags(&world, 3), ["SECRET"]);
 }
 
@@ -702,24 +643,11 @@ fn an_upload_of_a_user_who_lost_access_goes_to_the_trash() {
     let open = |number| {
         Command::Access(AccessCommand::OpenUpload(OpenCharged {
             token: account_of(user(3)),
-            open: OpenUpload {
-                upload: upload_id(number),
-                video: video_id(number),
-                filename: format!("{number}.mov"),
-                size_bytes: 1,
-                node: NodeId(1),
-                ..Default::default()
-            },
+            open: commands::upload(number, format!("{number}.mov"), 1, NodeId(1)),
             key: None,
         }))
     };
-    let complete = |number| {
-        Command::CompleteUpload(CompleteUpload {
-            upload: upload_id(number),
-            blob: blob(number),
-            node: NodeId(1),
-        })
-    };
+    let complete = |number| commands::complete(number, NodeId(1));
     world.by(3, open(7)).expect("an editor uploads");
     world.by(3, open(8)).expect("an editor uploads");
     world.apply(None, complete(7)).expect("complete");
@@ -755,12 +683,7 @@ fn a_restored_backup_has_no_sessions() {
 fn bins_are_inside_each_other() {
     let mut world = World::studio();
     let create = |number, name: &str, parent: Option<u64>| {
-        Command::Review(ReviewCommand::CreateBin(CreateBin {
-            bin: bin_id(number),
-            name: name.to_owned(),
-            parent: parent.map(bin_id),
-            ..Default::default()
-        }))
+        commands::create_bin(bin_id(number), name, parent.map(bin_id))
     };
     let into = |number, parent: Option<u64>| {
         Command::Review(ReviewCommand::MoveBin(MoveBin {
@@ -780,11 +703,7 @@ fn bins_are_inside_each_other() {
     assert!(world.by(3, into(4, Some(1))).is_err(), "the name is taken");
     assert!(world.by(3, into(1, Some(3))).is_err(), "inside itself");
     assert_eq!(world.by(3, into(2, Some(1))), Ok(Reply::Done));
-    let label = Command::Review(ReviewCommand::Label(SetLabels {
-        videos: vec![video_id(1)],
-        add_bins: vec![bin_id(4)],
-        ..Default::default()
-    }));
+    let label = commands::add_to_bin(video_id(1), bin_id(4));
     assert_eq!(world.by(3, label), Ok(Reply::Done));
     let query = |bin| VideoQuery {
         bin: Some(bin_id(bin)),
@@ -844,10 +763,7 @@ fn some_command((verb, pick, twist): (u8, u8, u8)) -> UserCommand {
             ..Default::default()
         }),
         3 => UserCommand::RemoveUser { user: user(id) },
-        4 => UserCommand::CreateProject(CreateProject {
-            project: project(of),
-            name: format!("Film {}", twist % 4),
-        }),
+        4 => commands::create_project(project(of), format!("Film {}", twist % 4)),
         5 => UserCommand::RemoveProject {
             project: project(of),
         },

@@ -92,11 +92,7 @@ impl Studio {
 
     fn apply_unchecked(&mut self, command: Command) -> Result<Reply, Rejection> {
         self.index += 1;
-        let stamp = Stamp {
-            index: self.index,
-            sequence: 0,
-            at: self.now,
-        };
+        let stamp = Stamp::new(self.index, self.now);
         let by = Actor {
             who: Principal::Machine(NodeId(1)),
             project: project(1),

@@ -150,11 +150,7 @@ mod tests {
     }
 
     fn apply(catalog: &mut Catalog, at: Timestamp, command: Command) {
-        let stamp = Stamp {
-            index: 1,
-            sequence: 0,
-            at,
-        };
+        let stamp = Stamp::new(1, at);
         catalog.apply(stamp, command).reply.unwrap();
     }
 

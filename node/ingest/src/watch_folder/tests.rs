@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{ChangeProject, CreateProject, CreateUser, UserCommand};
+use catalog::access::users::{ChangeProject, CreateProject, UserCommand};
 use catalog::library::tags::SetLabels;
 use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
@@ -17,6 +17,7 @@ use node_base::listing::filter::Filter;
 use node_storage::blob::Store;
 use protocol::id::{BlobHash, NodeId, ProjectId, UserId};
 use protocol::time::{Span, Timestamp};
+use testkit::commands;
 use tokio::sync::watch;
 
 use super::journal::Journal;
@@ -241,16 +242,8 @@ async fn a_folder_waits_for_its_project_and_imports_into_it() {
     assert!(node.status.borrow().problems[0].contains("project \"coast\" doesn't exist"));
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
     for create in [
-        UserCommand::CreateUser(CreateUser {
-            user: UserId::from_uuid(uuid::Uuid::from_u128(8)),
-            name: "ana".to_owned(),
-            is_admin: true,
-            ..Default::default()
-        }),
-        UserCommand::CreateProject(CreateProject {
-            project,
-            name: "Coast".to_owned(),
-        }),
+        commands::create_user(UserId::from_uuid(uuid::Uuid::from_u128(8)), "ana", true),
+        commands::create_project(project, "Coast"),
     ] {
         let create = Command::Users(create);
         world.catalogue.propose(Caller::Node, create).await.unwrap();
@@ -639,12 +632,7 @@ async fn a_held_file_is_moved_once_it_is_restored() {
     let world = World::new();
     let propose = |command: Command| world.catalogue.propose(Caller::Node, command);
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
-    let admin = UserCommand::CreateUser(CreateUser {
-        user: UserId::from_uuid(uuid::Uuid::from_u128(8)),
-        name: "ana".to_owned(),
-        is_admin: true,
-        ..Default::default()
-    });
+    let admin = commands::create_user(UserId::from_uuid(uuid::Uuid::from_u128(8)), "ana", true);
     propose(Command::Users(admin)).await.unwrap();
     let name = "Coast".to_owned();
     let create = UserCommand::CreateProject(CreateProject { project, name });

@@ -18,6 +18,7 @@ use node_publish::folder_delivery;
 use node_storage::mount::Mount;
 use node_storage::origin::check;
 use node_storage::origin::check::{Outcome, Step};
+use protocol::legacy::readiness::Problem;
 
 pub(crate) use self::gpu_report::GpuReport;
 
@@ -394,7 +395,7 @@ async fn bucket(
 /// Reports the archived objects that the running node has found. A listing doesn't reveal them.
 fn archived(node_warnings: &[String]) -> impl Iterator<Item = CheckResult> {
     let found = node_warnings.iter();
-    let found = found.filter(|text| text.contains(in_place::HAS_ARCHIVED));
+    let found = found.filter(|text| Problem::of(text) == Problem::ArchivedObjects);
     found.map(|text| {
         warning(
             text,
@@ -535,7 +536,7 @@ mod tests {
 
     #[test]
     fn the_archived_objects_of_the_running_node_are_reported() {
-        let text = format!("The bucket s3://a {} (2 in total).", in_place::HAS_ARCHIVED);
+        let text = "The bucket s3://a has archived objects (2 in total).".to_owned();
         let warnings = ["The disk is full.".to_owned(), text.clone()];
         let found: Vec<_> = archived(&warnings).map(|it| (it.0, it.1)).collect();
         assert_eq!(found, [(Outcome::Warning, text)]);

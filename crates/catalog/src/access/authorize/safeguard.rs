@@ -16,6 +16,7 @@ use crate::access::users::{Permission, Permissions, UserCommand};
 use crate::command::Command;
 use crate::editing::stringout::StringoutCommand;
 use crate::outcome::Rejection;
+use crate::rejection::Reason;
 use crate::review::ReviewCommand;
 use crate::review::review_link::{ChangeShare, ShareCommand};
 use crate::upload::card::{AddFile, CardCommand, Slot};
@@ -111,7 +112,7 @@ impl Catalog {
             Some(((video, frames, is_shared), link))
                 if !is_shared || !self.shows_any_of(link, video, frames) =>
             {
-                Err(denied("this review link doesn't show these frames"))
+                Err(Reason::FramesNotShared.into())
             }
             _ => Ok(()),
         }

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use protocol::Record;
 use protocol::format_level::FormatLevel;
 use protocol::id::{GroupId, ProjectId, UserId};
-use protocol::name::folded;
+use protocol::name::{folded, is_same};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
@@ -93,6 +93,15 @@ impl Project {
 }
 
 impl Catalog {
+    /// The project that a section of `cluster.toml` names. The library is found even before it is
+    /// created.
+    pub fn configured_project(&self, name: &str) -> Option<ProjectId> {
+        if is_same(name, LIBRARY_NAME) {
+            return Some(ProjectId::LIBRARY);
+        }
+        self.project_called(name).map(|project| project.id)
+    }
+
     /// The project with this name, ignoring case.
     pub fn project_called(&self, name: &str) -> Option<&Project> {
         let name = folded(name.trim());

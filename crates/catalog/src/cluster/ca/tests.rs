@@ -32,11 +32,7 @@ impl Cluster {
     }
 
     fn apply(&mut self, command: Command) -> Reply {
-        let stamp = Stamp {
-            index: 1,
-            sequence: 0,
-            at: Timestamp::from_millis(1),
-        };
+        let stamp = Stamp::new(1, Timestamp::from_millis(1));
         let reply = self.catalog.apply(stamp, command).reply.unwrap();
         // A restart from a snapshot loses nothing.
         let restarted = Catalog::from_records(self.catalog.records());

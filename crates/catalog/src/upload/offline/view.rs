@@ -91,11 +91,7 @@ impl Catalog {
         view.steps += 1;
         view.waiting.extend(item.as_file().map(|file| file.video));
         let (_, at) = item.order();
-        let stamp = Stamp {
-            index: FIRST_INDEX + view.steps,
-            sequence: 0,
-            at,
-        };
+        let stamp = Stamp::new(FIRST_INDEX + view.steps, at);
         let context = &mut Context::new(at, stamp, None);
         match item {
             Item::File(file) => self.show_file(context, file),

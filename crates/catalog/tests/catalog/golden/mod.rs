@@ -80,6 +80,7 @@ mod offline;
 mod on_demand;
 mod placement;
 mod pools;
+mod rejections;
 mod reviews;
 mod rules;
 mod safety;
@@ -1358,5 +1359,6 @@ fn stored_bytes_never_change() {
     for (name, record) in records.chain(notes()) {
         golden.check(&format!("record_{name}"), &record);
     }
+    rejections::check(&mut golden);
     golden.finish(&RELEASED);
 }

@@ -9,6 +9,7 @@ use catalog::access::users::{UserCommand, account_of};
 use catalog::editing::audio_sync::SyncedSound;
 use catalog::expectation::{Expectation, Subject};
 use catalog::library::trash::TrashCommand;
+use catalog::rejection::Reason;
 use catalog::review::ReviewCommand;
 use catalog::review::review_link::ShareCommand;
 use catalog::sequence::SequenceCommand;
@@ -299,8 +300,8 @@ fn situations(step: &Step<'_>) -> Vec<Situation> {
         }
         (
             Some(Command::Users(UserCommand::RemoveProject { .. })),
-            Err(Rejection::WrongState { state, .. }),
-        ) if state.contains("string-outs") => Situation::ProjectWithStringoutsKept,
+            Err(Rejection::Coded(Reason::ProjectHasStringouts)),
+        ) => Situation::ProjectWithStringoutsKept,
         (Some(Command::Review(ReviewCommand::CreateMarker(_))), Ok(_)) if is_by_guest => {
             Situation::GuestCommented
         }
@@ -331,7 +332,10 @@ fn is_held(pair: &SyncedSound) -> bool {
 
 /// Whether a command was refused because it would change a review link.
 fn is_for_guests(reply: &Result<Reply, Rejection>) -> bool {
-    matches!(reply, Err(Rejection::Denied(why)) if why.contains("what guests get"))
+    matches!(
+        reply,
+        Err(Rejection::Coded(Reason::ChangesReviewLink { .. }))
+    )
 }
 
 const fn is_upload(command: &Command) -> bool {

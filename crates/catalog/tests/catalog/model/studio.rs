@@ -109,11 +109,7 @@ impl Studio {
         let mut reply = Reply::Already;
         for command in commands {
             self.index += 1;
-            let stamp = Stamp {
-                index: self.index,
-                sequence: 0,
-                at: self.now,
-            };
+            let stamp = Stamp::new(self.index, self.now);
             reply = self.catalog.apply_by(stamp, by, command).reply?;
         }
         self.accepted

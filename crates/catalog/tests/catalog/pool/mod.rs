@@ -76,11 +76,7 @@ impl Farm {
 
     fn stamp(&mut self) -> Stamp {
         self.index += 1;
-        Stamp {
-            index: self.index,
-            sequence: 0,
-            at: self.now,
-        }
+        Stamp::new(self.index, self.now)
     }
 
     #[track_caller]

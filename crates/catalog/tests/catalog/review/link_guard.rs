@@ -1,30 +1,26 @@
 //! Tests that what guests get changes only with the permission to share it.
 
 use catalog::access::caller::Caller;
-use catalog::cluster::format_level::RaiseLevel;
-use catalog::command::{ChangeClip, CompleteUpload, CreateClip, RenameVideo};
+use catalog::command::{ChangeClip, CreateClip};
 use catalog::editing::audio_sync::{
     AudioMatch, AudioMatches, AudioSyncCommand, Choice, DecideAudioMatch, FoundBy, SyncState,
 };
-use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::editing::proxy_rule::{PutRule, RuleCommand};
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::edit::{Edit, NewItem};
-use catalog::library::bins::CreateBin;
-use catalog::library::tags::SetLabels;
 use catalog::render::generation::Stage;
 use catalog::render::job::{Kind, State};
 use catalog::review::review_link::ShareOptions;
-use catalog::sequence::command::{OpenSequence, SetFrames};
+use catalog::sequence::command::SetFrames;
 use catalog::sequence::{Contents, Origin, SequenceCommand, changed_ranges};
-use catalog::upload::OpenUpload;
 use catalog::upload::link::{CreateUploadLink, UploadLinkCommand, link_account};
 use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, RuleId, StringoutId, UploadLinkId};
 use protocol::media::probe::{Probe, VideoTrack};
 use protocol::preset::Preset;
 use protocol::sequence::list::{Frame, FrameList, Location};
-use testkit::world::{blob, clip_id, proxy_id, rendered, upload_id};
+use testkit::commands;
+use testkit::world::{blob, clip_id, proxy_id, rendered};
 
 use super::*;
 use crate::sequence::{header_probe, pattern};
@@ -34,10 +30,7 @@ const MANAGER: u64 = 4;
 const NODE: NodeId = NodeId(1);
 
 fn user(number: u64) -> Actor {
-    Actor {
-        who: Principal::Account(catalog::access::users::account_of(user(number))),
-        project: project(1),
-    }
+    commands::actor(catalog::access::users::account_of(user(number)), project(1))
 }
 
 fn editor() -> Actor {
@@ -49,8 +42,7 @@ fn editor() -> Actor {
 fn studio(level: FormatLevel) -> World {
     let mut world = World::cinema();
     for to in (2..=level.number()).map(FormatLevel::new) {
-        let nodes = [NODE].into();
-        world.must(None, Command::RaiseLevel(RaiseLevel { to, nodes }));
+        world.must(None, commands::raise_level(to));
     }
     world.users(UserCommand::ChangeProject(ChangeProject {
         project: project(1),
@@ -71,11 +63,7 @@ fn studio(level: FormatLevel) -> World {
             frames: FrameRange { start: 5, end: 10 },
             ..Default::default()
         }),
-        Command::Review(ReviewCommand::CreateBin(CreateBin {
-            bin: bin_id(1),
-            name: "Client".to_owned(),
-            ..Default::default()
-        })),
+        commands::create_bin(bin_id(1), "Client", None),
         into_bin(3),
         Command::Stringout(StringoutCommand::Create {
             stringout: StringoutId::LEAST,
@@ -92,11 +80,7 @@ fn studio(level: FormatLevel) -> World {
 }
 
 fn into_bin(video: u64) -> Command {
-    Command::Review(ReviewCommand::Label(SetLabels {
-        videos: vec![video_id(video)],
-        add_bins: vec![bin_id(1)],
-        ..Default::default()
-    }))
+    commands::add_to_bin(video_id(video), bin_id(1))
 }
 
 fn link(items: Vec<ShareItem>, options: ShareOptions) -> Command {
@@ -125,13 +109,8 @@ impl World {
             let Some(job) = waiting.cloned() else { break };
             let mut steps = if job.kind == Kind::Probe {
                 let assign = catalog::command::AssignJob::new(job.id, NODE, at_ms(1_000_000));
-                let finish = FinishJob {
-                    job: job.id,
-                    epoch: job.epoch + 1,
-                    node: NODE,
-                    result: JobResult::Probe(Box::new(found.clone())),
-                };
-                vec![Command::AssignJob(assign), Command::FinishJob(finish)]
+                let finish = commands::finish_probe(job.id, job.epoch + 1, NODE, found.clone());
+                vec![Command::AssignJob(assign), finish]
             } else {
                 rendered(&self.catalog, &job, at_ms(1_000_000)).to_vec()
             };
@@ -144,34 +123,16 @@ impl World {
     }
 
     fn add_wav(&mut self, by: Actor, number: u64, name: &str) {
-        let open = OpenUpload {
-            upload: upload_id(number),
-            video: video_id(number),
-            filename: name.to_owned(),
-            size_bytes: 1,
-            node: NODE,
-            ..Default::default()
-        };
-        self.must(Some(by), Command::OpenUpload(open));
-        let complete = CompleteUpload {
-            upload: upload_id(number),
-            blob: blob(number),
-            node: NODE,
-        };
-        self.must(None, Command::CompleteUpload(complete));
+        let open = commands::open(number, name, 1, NODE);
+        self.must(Some(by), open);
+        let complete = commands::complete(number, NODE);
+        self.must(None, complete);
         self.settle(&recording());
     }
 
     fn add_shot(&mut self, by: Actor, number: u64, name: &str) {
-        let open = OpenSequence {
-            video: video_id(number),
-            pattern: pattern(name),
-            folder: String::new(),
-            origin: Origin::Uploaded,
-            expected: None,
-            settings: protocol::sequence::Settings::default(),
-        };
-        self.must(Some(by), SequenceCommand::Open(Box::new(open)).into());
+        let open = commands::open_sequence(video_id(number), pattern(name), "", Origin::Uploaded);
+        self.must(Some(by), open.into());
         let list = FrameList {
             pattern: pattern(name),
             packs: Vec::new(),
@@ -210,10 +171,7 @@ impl World {
         }));
         let create = catalog::access::api_token::AccessCommand::UploadLink(create);
         self.must(Some(user(MANAGER)), Command::Access(create));
-        Actor {
-            who: Principal::Account(link_account(id)),
-            project: project(1),
-        }
+        commands::actor(link_account(id), project(1))
     }
 
     fn audio(&self, video: u64) -> Option<VideoId> {
@@ -237,15 +195,8 @@ fn changes() -> Vec<(Command, Command)> {
         frames: Some(FrameRange { start: 0, end: 25 }),
         mode: None,
     });
-    let rename = Command::RenameVideo(RenameVideo {
-        video: video_id(1),
-        filename: "other.mov".to_owned(),
-    });
-    let proxy = Command::Proxy(ProxyCommand::Create(CreateProxy {
-        proxy: proxy_id(1),
-        video: video_id(1),
-        preset: Preset::built_in().remove(0).name,
-    }));
+    let rename = commands::rename(video_id(1), "other.mov");
+    let proxy = commands::create_proxy(proxy_id(1), video_id(1), Preset::built_in().remove(0).name);
     let trash = Command::Trash(TrashCommand::Put { video: video_id(1) });
     vec![
         (link(vec![ShareItem::Clip(clip_id(1))], restricted), widen),
@@ -322,15 +273,8 @@ fn an_unprobed_version_cannot_join_a_shared_stringout() {
         ..ShareOptions::default()
     };
     world.must(Some(user(MANAGER)), link(Vec::new(), options));
-    let open = OpenUpload {
-        upload: upload_id(11),
-        video: video_id(11),
-        filename: "v2.mov".to_owned(),
-        size_bytes: 1,
-        node: NODE,
-        ..Default::default()
-    };
-    world.must(Some(editor()), Command::OpenUpload(open));
+    let open = commands::open(11, "v2.mov", 1, NODE);
+    world.must(Some(editor()), open);
     assert!(is_denied(&world.editor(stacked(11, 3))));
 }
 

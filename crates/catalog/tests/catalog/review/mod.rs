@@ -7,7 +7,6 @@ mod stringouts;
 
 use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{ChangeProject, UserCommand};
-use catalog::command::{FinishJob, JobResult};
 use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
 use catalog::review::approval::SetApproval;
@@ -314,11 +313,7 @@ fn guests_cannot_use_up_the_room_of_the_team() {
             },
             project: project(1),
         };
-        let stamp = Stamp {
-            index: 10_000 + number,
-            sequence: 0,
-            at: world.catalog.at(),
-        };
+        let stamp = Stamp::new(10_000 + number, world.catalog.at());
         let command = pin(number, 1, &long);
         let outcome = world.catalog.apply_by(stamp, Some(by), command);
         if let Err(refused) = outcome.reply {

@@ -132,11 +132,7 @@ mod tests {
         for (level, accepts_legacy) in [(FormatLevel::new(2), true), (FormatLevel::THIRD, false)] {
             let mut state = Catalog::at_level(level);
             let apply = |state: &mut Catalog, index, command| {
-                let stamp = Stamp {
-                    index,
-                    sequence: 0,
-                    at,
-                };
+                let stamp = Stamp::new(index, at);
                 state.apply(stamp, command).reply.unwrap();
             };
             let add_key = |after, byte| {

@@ -99,14 +99,7 @@ async fn an_archived_object_is_reported_and_not_requested_again() {
         read_at_most_bytes: 1 << 30,
         originals: Fetcher::alone(blobs.clone(), catalog.clone()),
     };
-    let options = Options {
-        name: "footage".to_owned(),
-        source: Source::Bucket(bucket.clone()),
-        filter: Filter::default(),
-        configured: ["footage".to_owned()].into(),
-        project: None,
-        is_expected: true,
-    };
+    let options = storage_options("footage", Source::Bucket(bucket.clone()));
     let (_, statuses) = watch::channel(Table::default());
     let (mut service, told) = Service::new(options, catalog.clone(), blobs, statuses);
     let (turn, requests) = (service.turn.clone(), Arc::clone(&service.questions));

@@ -1,5 +1,6 @@
 //! Tests of the spool: durability, damage, and open files of idle uploads.
 
+use std::os::unix::fs::FileExt as _;
 use std::sync::{LazyLock, Mutex};
 
 use proptest::prelude::*;

@@ -5,19 +5,18 @@ use catalog::cluster::membership::ClusterCommand;
 use catalog::placement::MarkDamaged;
 use catalog::upload::card::CardCommand;
 use node_base::card_manifest::{CardManifest, ManifestFile};
+use node_storage::blob::fixture::propose;
 use protocol::id::{CardId, ProjectId, UploadId, VideoId};
 use protocol::upload::card::Place;
+use testkit::samples;
 
 use super::*;
 use crate::upload::card_identity::CardHistory;
 
 fn place(path: &str) -> Place {
     Place {
-        card: CardId::of_key("A001"),
-        name: "A001".to_owned(),
-        path: path.to_owned(),
         files: Some(4),
-        expected: Default::default(),
+        ..samples::place(CardId::of_key("A001"), path)
     }
 }
 
@@ -25,14 +24,11 @@ impl World {
     /// Imports the complete items, as the sync service does.
     async fn sync(&self) {
         let announce = node_storage::blob::fixture::announce(NodeId(1), "");
-        self.catalogue
-            .propose(Caller::Node, announce)
-            .await
-            .unwrap();
+        propose(&self.catalogue, announce).await;
         let pending = self.catalogue.pending();
         for item in pending.own_items().iter().filter(|item| item.is_complete()) {
             for command in item.commands(NodeId(1), true, false) {
-                self.catalogue.propose(Caller::Node, command).await.unwrap();
+                propose(&self.catalogue, command).await;
             }
             pending.remove(item.id()).await.unwrap();
         }
@@ -201,7 +197,7 @@ async fn an_upload_on_an_unreachable_node_starts_again_here_under_the_same_id() 
     };
     let (video, key) = (open.video, Source::open(&path).unwrap().unwrap().key());
     let open = open.into_command(Some(key), None);
-    world.catalogue.propose(Caller::Node, open).await.unwrap();
+    propose(&world.catalogue, open).await;
     world.catalogue.simulate_outage(true);
     assert_eq!(node.upload(&path).await.unwrap().video, video);
     world.catalogue.simulate_outage(false);
@@ -253,11 +249,7 @@ async fn uploading_a_lost_original_again_repairs_its_video_on_the_same_card() {
         node: holder,
         blobs,
     });
-    world
-        .catalogue
-        .propose(Caller::Node, Command::Cluster(damaged))
-        .await
-        .unwrap();
+    propose(&world.catalogue, Command::Cluster(damaged)).await;
     node.blobs.remove(&blob).unwrap();
     assert!(
         world
@@ -326,7 +318,7 @@ async fn a_file_count_never_becomes_an_empty_file() {
 
     world.catalogue.simulate_outage(false);
     let delete = Command::Card(CardCommand::Delete { card });
-    world.catalogue.propose(Caller::Node, delete).await.unwrap();
+    propose(&world.catalogue, delete).await;
     world.sync().await;
     assert_eq!(world.catalogue.read(|all| all.cards().count()), 0);
     node.stop().await;

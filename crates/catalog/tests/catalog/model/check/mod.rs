@@ -189,11 +189,7 @@ pub(super) fn is_retry_harmless(
 
 /// A stamp for a command on a copy of the catalogue.
 fn next_stamp(catalog: &Catalog) -> Stamp {
-    Stamp {
-        index: 1 << 40,
-        sequence: 0,
-        at: catalog.at() + Span::from_secs(1),
-    }
+    Stamp::new(1 << 40, catalog.at() + Span::from_secs(1))
 }
 
 fn role_of(catalog: &Catalog, who: Principal, project: ProjectId) -> Option<AccessLevel> {
