@@ -12,6 +12,7 @@
 
 pub mod command;
 pub mod outcome;
+pub mod rejection;
 
 pub mod notify;
 pub mod placement;
@@ -57,8 +58,9 @@ pub use command::Command;
 pub use outcome::{Effect, Outcome, Rejection, Reply, Stamp};
 pub use request_dedup::Request;
 
-use access::api_token::{ApiToken, Charge};
+use access::account::Account;
 use access::audit_log::Entry;
+use access::branding::Branding;
 use access::caller::Actor;
 use access::users::{Moved, UserTables};
 use cluster::ca::CaState;
@@ -94,6 +96,7 @@ use transaction::Staged;
 use upload::Upload;
 use upload::card::Card;
 use upload::offline::OfflineTables;
+use upload::quota::Charge;
 
 /// The whole catalogue. Cheap to clone: records are shared until they change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -142,10 +145,11 @@ pub struct Catalog {
     /// Chunks of transactions that are waiting for their commit.
     staged: Staged,
     strikes: BTreeMap<(NodeId, Work), Strikes>,
-    api_tokens: BTreeMap<BlobHash, ApiToken>,
-    /// The token and size charged for each video.
+    accounts: BTreeMap<BlobHash, Account>,
+    /// The account and size charged for each video.
     charges: OrdMap<VideoId, Charge>,
     users: Shared<UserTables>,
+    branding: Shared<Branding>,
     /// Review links, versions, approvals and drawings.
     reviews: Shared<ReviewTables>,
     /// Webhooks and their messages.

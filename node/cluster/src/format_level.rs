@@ -101,11 +101,11 @@ impl LeaderTask for Raiser {
 #[cfg(test)]
 mod tests {
     use catalog::Command;
-    use catalog::access::users::{CreateUser, UserCommand};
     use catalog::cluster::node::Node;
     use catalog::snapshot::Record;
     use protocol::id::{NodeId, UserId};
     use testkit::cluster::voter;
+    use testkit::commands;
 
     use super::*;
 
@@ -125,17 +125,9 @@ mod tests {
         let records = [Record::FormatLevel(FormatLevel::SECOND), Record::Node(node)];
         let mut catalog = Catalog::from_records(records);
         assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced));
-        let create = UserCommand::CreateUser(CreateUser {
-            user: UserId::derived(announced, 1, 0),
-            name: "ana@studio.example".to_owned(),
-            is_admin: true,
-            ..Default::default()
-        });
-        let stamp = catalog::Stamp {
-            index: 1,
-            sequence: 0,
-            at: announced,
-        };
+        let create =
+            commands::create_user(UserId::derived(announced, 1, 0), "ana@studio.example", true);
+        let stamp = catalog::Stamp::new(1, announced);
         let applied = catalog.apply(stamp, Command::Users(create));
         applied.reply.unwrap();
         assert_eq!(begins_at(&catalog, Some(HOUR)), Some(announced + HOUR));

@@ -6,7 +6,6 @@ use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, JobId, NodeId, VideoId};
 
 use crate::Catalog;
-use crate::access::api_token::Charge;
 use crate::context::Context;
 use crate::library::tags::{BINS_PER_VIDEO_MAX, TAGS_PER_VIDEO_MAX};
 use crate::library::video::Video;
@@ -14,6 +13,7 @@ use crate::render::job::{Job, Phase, State};
 use crate::review::review_link::ShareItem;
 use crate::sequence::unavailable::FRAMES_UNAVAILABLE;
 use crate::upload::card::SLOTS_PER_VIDEO_MAX;
+use crate::upload::quota::Charge;
 
 /// The failure codes of jobs that can't get their original.
 const ORIGINAL_MISSING: &str = "original_missing";
@@ -65,10 +65,10 @@ impl Catalog {
                 ..charge
             });
         }
-        if video.is_kept {
-            self.update_is_kept(context, video);
-        } else {
+        if video.is_media() {
             self.put_video(context, video);
+        } else {
+            self.reclassify_file(context, video);
         }
         Some(id)
     }
@@ -165,7 +165,7 @@ impl Catalog {
         if let Some(pack) = file.pack().filter(|_| !self.lacks_original(file)) {
             jobs.extend(self.job_ids_of_video(pack.sequence));
         }
-        for slot in file.slots.iter().filter(|_| file.is_kept) {
+        for slot in file.slots.iter().filter(|_| !file.is_media()) {
             let clips = self.clips_of(slot).map(|(_, clip)| clip);
             for clip in clips.filter(|clip| clip.shown_from == Some(file.id)) {
                 jobs.extend(self.job_ids_of_video(clip.id));
@@ -192,7 +192,7 @@ fn merged(video: &Video, upload: &Video) -> Option<Video> {
     video.slots.extend(upload.slots.iter().cloned());
     video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
     video.annotation.merge(&upload.annotation);
-    if !video.is_kept {
+    if video.is_media() {
         let labels = &upload.labels;
         video.labels.tags.extend(labels.tags.iter().cloned());
         video.labels.bins.extend(labels.bins.iter().copied());

@@ -9,12 +9,12 @@ use protocol::id::{ProjectId, VideoId};
 use super::command::{MergePacks, PACKS_AT_ONCE};
 use super::refusal;
 use crate::Catalog;
-use crate::access::api_token::Charge;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::placement::Holding;
+use crate::upload::quota::Charge;
 
 /// Packs below this size are merged.
 pub(super) const SMALL_BYTES: u64 = 256 << 20;
@@ -58,7 +58,7 @@ impl Video {
         self.pack.as_deref()
     }
 
-    pub(super) fn is_pack_in(&self, state: &PackState) -> bool {
+    pub fn is_pack_in(&self, state: &PackState) -> bool {
         self.pack().is_some_and(|pack| pack.state == *state)
     }
 
@@ -241,7 +241,7 @@ impl Catalog {
             size_bytes: merge.size_bytes,
             blob: Some(merge.blob),
             copies: vec![merge.node],
-            is_kept: true,
+            is_stored_only: true,
             pack: Some(Box::new(pack)),
             ..Video::new(
                 merge.pack,

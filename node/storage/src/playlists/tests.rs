@@ -2,8 +2,9 @@
 
 use protocol::id::{BlobHash, GenerationId, VideoId};
 use protocol::media::manifest::{Object, Segment, Subtitles, TextSegment, Track, TrackKind};
-use protocol::media::{FrameRange, Rendition as Rung, Resolution};
+use protocol::media::{FrameRange, Rendition as Rung};
 use protocol::time::Timestamp;
+use testkit::samples;
 
 use super::*;
 
@@ -12,11 +13,7 @@ const FPS: u64 = 30;
 const BUILDING: Building = Building { source_kbps: 0 };
 
 fn object(name: String) -> Object {
-    Object {
-        name,
-        size_bytes: 1000,
-        blake3: BlobHash::of(b"x"),
-    }
+    samples::object(name, 1000, BlobHash::of(b"x"))
 }
 
 /// A video of `frames` at 30 frames per second, in pieces of one segment of `segment` frames.
@@ -32,10 +29,7 @@ fn generation(frames: u64, segment: u32) -> Generation {
         .collect();
     let rung = |name: &str, height| Rung {
         name: name.to_owned(),
-        resolution: Resolution {
-            width: height * 16 / 9,
-            height,
-        },
+        resolution: samples::resolution(height * 16 / 9, height),
         video_kbps: 800,
         skipped: 0,
         codec: Default::default(),

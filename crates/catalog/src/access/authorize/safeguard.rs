@@ -15,6 +15,7 @@ use crate::access::users::{Permission, Permissions, UserCommand};
 use crate::command::Command;
 use crate::editing::stringout::StringoutCommand;
 use crate::outcome::Rejection;
+use crate::rejection::Reason;
 use crate::review::ReviewCommand;
 use crate::review::review_link::{ChangeShare, ShareCommand};
 use crate::upload::card::{AddFile, CardCommand, Slot};
@@ -72,7 +73,7 @@ impl Catalog {
                 self.check_grant(&rights(), token.scope.as_ref(), None)
             }
             Command::Access(AccessCommand::SetScope(set)) => {
-                let before = self.named_token(&set.name)?.scope.as_ref();
+                let before = self.named_token(&set.name)?.scope();
                 self.check_grant(&rights(), set.scope.as_ref(), before)
             }
             _ => Ok(()),
@@ -110,7 +111,7 @@ impl Catalog {
             Some(((video, frames, is_shared), link))
                 if !is_shared || !self.shows_any_of(link, video, frames) =>
             {
-                Err(denied("this review link doesn't show these frames"))
+                Err(Reason::FramesNotShared.into())
             }
             _ => Ok(()),
         }

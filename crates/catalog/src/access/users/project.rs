@@ -4,13 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
 use protocol::id::{GroupId, ProjectId, UserId};
-use protocol::name::folded;
+use protocol::name::{folded, is_same};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
 use super::command::{ChangeProject, CreateProject, SetMember};
 use crate::Catalog;
-use crate::access::caller::Principal;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -93,6 +92,15 @@ impl Project {
 }
 
 impl Catalog {
+    /// The project that a section of `cluster.toml` names. The library is found even before it is
+    /// created.
+    pub fn configured_project(&self, name: &str) -> Option<ProjectId> {
+        if is_same(name, LIBRARY_NAME) {
+            return Some(ProjectId::LIBRARY);
+        }
+        self.project_called(name).map(|project| project.id)
+    }
+
     /// The project with this name, ignoring case.
     pub fn project_called(&self, name: &str) -> Option<&Project> {
         let name = folded(name.trim());
@@ -138,9 +146,7 @@ impl Catalog {
         )?;
         let mut project = Project::new(id, name, context.at);
         // The creator of a project becomes its manager.
-        if let Some(Principal::Account(account)) = context.by.map(|by| by.who)
-            && let Some(user) = self.api_tokens.get(&account).and_then(|one| one.user)
-        {
+        if let Some(user) = self.calling_user(context) {
             let user = Member::User(user);
             project.members.insert(user, AccessLevel::Manager);
         }
@@ -319,33 +325,6 @@ impl Catalog {
             if project.pools.remove(name) {
                 context.wake(Effect::AccessChanged);
             }
-        }
-    }
-
-    /// Total size of the originals in a project, excluding those in the trash.
-    pub fn bytes_in_project(&self, id: ProjectId) -> u64 {
-        (self.index.videos.bytes.get(&id)).copied().unwrap_or(0)
-    }
-
-    /// Refuses if adding `more_bytes` would exceed the project's quota.
-    pub(crate) fn check_project_quota(
-        &self,
-        id: ProjectId,
-        more_bytes: u64,
-    ) -> Result<(), Rejection> {
-        if more_bytes == 0 {
-            return Ok(());
-        }
-        match self.project(id) {
-            Some(Project {
-                name,
-                quota_bytes: Some(quota_bytes),
-                ..
-            }) => {
-                let bytes = self.bytes_in_project(id).saturating_add(more_bytes);
-                Rejection::check_quota(&format!("project {name:?}"), bytes, *quota_bytes)
-            }
-            _ => Ok(()),
         }
     }
 

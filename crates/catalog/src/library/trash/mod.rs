@@ -19,7 +19,6 @@ use protocol::time::{Span, Timestamp};
 
 use super::video::Video;
 use crate::Catalog;
-use crate::access::api_token::Charge;
 use crate::access::audit_action::Action;
 use crate::access::authorize::Authorization;
 use crate::access::caller::Principal;
@@ -35,6 +34,7 @@ use crate::review::comment::{Comment, Marker};
 use crate::review::drawing::Stroke;
 use crate::upload::card::Card;
 use crate::upload::offline::{HELD_UNTIL, Held};
+use crate::upload::quota::Charge;
 use item::ItemId;
 use purge::Target;
 
@@ -374,8 +374,8 @@ impl Catalog {
             }
         }
         // A sidecar file whose card is gone becomes an ordinary library item.
-        let is_alone = video.is_kept && video.slots.is_empty() && !video.is_part();
-        video.is_kept &= !is_alone;
+        let is_alone = video.is_sidecar() && video.slots.is_empty();
+        video.is_stored_only &= !is_alone;
         self.put_video(context, video);
         for part in parts {
             match Arc::unwrap_or_clone(part) {

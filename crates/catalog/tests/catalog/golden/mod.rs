@@ -7,9 +7,9 @@ use catalog::command::{
 };
 use std::collections::BTreeMap;
 
+use catalog::access::account::{Account, AccountKind};
 use catalog::access::api_token::{
-    AccessCommand, ApiToken, Charge, CreateApiToken, OpenCharged, ReplaceSecret, Scope, SetQuota,
-    SetScope,
+    AccessCommand, CreateApiToken, ReplaceSecret, Scope, SetQuota, SetScope,
 };
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Principal};
@@ -47,6 +47,7 @@ use catalog::review::review_link::ShareCommand;
 use catalog::review::{OrderClips, ReviewCommand};
 use catalog::snapshot::Record;
 use catalog::upload::card::{AddFile, Card, CardCommand, Slot};
+use catalog::upload::quota::{Charge, OpenCharged};
 use catalog::upload::resume::{
     AdoptOriginal, Gathered, IngestCommand, Mirror, MirrorUpload, MoveUpload, OpenWithKey,
 };
@@ -79,6 +80,7 @@ mod offline;
 mod on_demand;
 mod placement;
 mod pools;
+mod rejections;
 mod reviews;
 mod rules;
 mod safety;
@@ -694,6 +696,16 @@ fn card_commands() -> [CardCommand; 2] {
     ]
 }
 
+fn api_token() -> Account {
+    let (previous, scope) = (None, None);
+    let kind = AccountKind::ApiToken { previous, scope };
+    Account {
+        quota_bytes: Some(500 << 30),
+        used_bytes: 1 << 33,
+        ..Account::new(blob(1), "edit bay".to_owned(), at_ms(0), kind)
+    }
+}
+
 fn access_commands() -> [AccessCommand; 6] {
     let name = "edit bay 名".to_owned();
     [
@@ -1186,20 +1198,7 @@ fn access_records() -> [(&'static str, Record); 5] {
         ),
         ("session", Record::Session(session())),
         ("strikes", Record::Strikes(strikes())),
-        (
-            "api_token",
-            Record::ApiToken(ApiToken {
-                hash: blob(1),
-                name: "edit bay".to_owned(),
-                quota_bytes: Some(500 << 30),
-                used_bytes: 1 << 33,
-                created_at: at_ms(0),
-                previous: None,
-                user: None,
-                scope: None,
-                upload_link: None,
-            }),
-        ),
+        ("api_token", Record::Account(api_token())),
         (
             "charge",
             Record::Charge(Charge {
@@ -1363,5 +1362,6 @@ fn stored_bytes_never_change() {
     for (name, record) in records.chain(notes()) {
         golden.check(&format!("record_{name}"), &record);
     }
+    rejections::check(&mut golden);
     golden.finish(&RELEASED);
 }

@@ -4,6 +4,7 @@ use catalog::command::{AssignJob, FailJob};
 use catalog::render::job::{Job, Phase};
 use node_storage::origin::fake_store::{Behaviour, FakeStore};
 use protocol::failure::{Failure, FailureClass};
+use protocol::legacy::readiness::HAS_ARCHIVED;
 use testkit::world::at_ms;
 
 use super::identity::mp4;
@@ -98,14 +99,7 @@ async fn an_archived_object_is_reported_and_not_requested_again() {
         read_at_most_bytes: 1 << 30,
         originals: Fetcher::alone(blobs.clone(), catalog.clone()),
     };
-    let options = Options {
-        name: "footage".to_owned(),
-        source: Source::Bucket(bucket.clone()),
-        filter: Filter::default(),
-        configured: ["footage".to_owned()].into(),
-        project: None,
-        is_expected: true,
-    };
+    let options = storage_options("footage", Source::Bucket(bucket.clone()));
     let (_, statuses) = watch::channel(Table::default());
     let (mut service, told) = Service::new(options, catalog.clone(), blobs, statuses);
     let (turn, requests) = (service.turn.clone(), Arc::clone(&service.questions));

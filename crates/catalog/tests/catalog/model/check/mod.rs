@@ -189,11 +189,7 @@ pub(super) fn is_retry_harmless(
 
 /// A stamp for a command on a copy of the catalogue.
 fn next_stamp(catalog: &Catalog) -> Stamp {
-    Stamp {
-        index: 1 << 40,
-        sequence: 0,
-        at: catalog.at() + Span::from_secs(1),
-    }
+    Stamp::new(1 << 40, catalog.at() + Span::from_secs(1))
 }
 
 fn role_of(catalog: &Catalog, who: Principal, project: ProjectId) -> Option<AccessLevel> {
@@ -205,15 +201,9 @@ fn role_of(catalog: &Catalog, who: Principal, project: ProjectId) -> Option<Acce
 }
 
 fn role(catalog: &Catalog, account: &BlobHash, project: ProjectId) -> Option<AccessLevel> {
-    let (token, project) = (catalog.api_token(account)?, catalog.project(project)?);
-    let Some(user) = token.user.and_then(|id| catalog.user(id)) else {
-        return token
-            .scope
-            .as_ref()?
-            .projects
-            .as_ref()?
-            .get(&project.id)
-            .copied();
+    let (token, project) = (catalog.account(account)?, catalog.project(project)?);
+    let Some(user) = token.user().and_then(|id| catalog.user(id)) else {
+        return token.scope()?.projects.as_ref()?.get(&project.id).copied();
     };
     let includes = |member: &Member| match member {
         Member::User(id) => *id == user.id,
