@@ -5,7 +5,6 @@ use axum::http::StatusCode;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeUser, CreateUser, Invite, UserCommand};
-use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::access::users::{Group, GroupContent, Invitation, NewUser, User, UserChange};
 use protocol::http::problem::Problem;

@@ -17,7 +17,6 @@ use coordinator::raft::Backup;
 use futures::TryStreamExt;
 use node_base::runtime::now;
 use node_telemetry::metrics;
-use protocol::format_level::FormatLevel;
 use protocol::http::CHECKSUM_HEADER;
 use protocol::http::problem::Problem;
 use tokio_util::io::ReaderStream;

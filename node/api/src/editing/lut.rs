@@ -5,7 +5,6 @@ use catalog::access::caller::Caller;
 use catalog::editing::proxy::ProxyCommand;
 use coordinator::raft::{self, Handle};
 use protocol::codec;
-use protocol::format_level::FormatLevel;
 use protocol::preset::{LUT_SIZE_MAX, Lut};
 
 /// Bytes reserved in a Raft log entry for the data around the LUT.

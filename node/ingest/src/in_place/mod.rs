@@ -40,7 +40,6 @@ use node_cluster::node_status::Table;
 use node_storage::blob::{Fetcher, Store};
 use node_storage::mount;
 use node_storage::origin;
-use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use protocol::upload::card::{Clips, check_path, is_image, is_video};

@@ -19,7 +19,6 @@ use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
 use node_base::runtime::{blocking, now};
 use node_storage::blob::bucket::Object;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use tokio::time::Instant;
 use tracing::{debug, info, warn};

@@ -6,7 +6,6 @@ use catalog::access::caller::Caller;
 use catalog::upload::card::AddFile;
 use coordinator::raft;
 use node_base::runtime::blocking;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::upload::card::{self, Place};
 use protocol::upload::{ChunkHash, display_name};

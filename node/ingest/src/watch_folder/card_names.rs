@@ -6,7 +6,6 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::upload::card::CardCommand;
 use node_base::listing::stable_files;
-use protocol::format_level::FormatLevel;
 use protocol::id::{CardId, ProjectId};
 use tracing::warn;
 

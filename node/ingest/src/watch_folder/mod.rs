@@ -35,7 +35,6 @@ use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::{self, FileStamp, StabilityTracker};
 use node_base::runtime::{blocking, now};
 use node_storage::mount::Mount;
-use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, VideoId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::{self, Place};

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 
-use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::library::in_place::FileState;
 use catalog::library::video::Video;
@@ -14,7 +13,6 @@ use catalog::sequence::Origin;
 use catalog::sequence::pack::PackState;
 use node_base::listing::frames::FrameFilter;
 use node_base::runtime::{blocking, now};
-use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::sequence::{FILE_MAX_BYTES, FrameNumber};
 use protocol::time::Timestamp;

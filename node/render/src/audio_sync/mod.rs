@@ -22,7 +22,6 @@ use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::blocking;
 use node_storage::origin::Origin;
 use protocol::cluster::node_status::PauseReason;
-use protocol::format_level::FormatLevel;
 use protocol::id::{ProjectId, VideoId};
 use protocol::media::probe::Probe;
 use tokio::sync::watch;

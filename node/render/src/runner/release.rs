@@ -3,14 +3,13 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::ReleaseJob;
-use catalog::{Catalog, Command};
 use coordinator::raft;
 use futures::future::join_all;
 use node_base::config::YieldPolicy;
 use protocol::cluster::node_status::{Hold, PauseReason};
-use protocol::format_level::FormatLevel;
 use protocol::id::JobId;
 use tokio::sync::watch;
 use tokio::time::{Instant, timeout};

@@ -14,7 +14,6 @@ use coordinator::raft::idempotency::side_step;
 use node_auth::password::LENGTH;
 use node_base::authority;
 use protocol::api_token::Secret;
-use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::access::users::{Me, MyChange, MyProject, SignIn, SignInEntry, SignedIn};
 use protocol::http::problem::Problem;

@@ -9,7 +9,6 @@ use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, Creat
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{NewNote, NewReply, NewStroke, NoteChange, ReviewNote};
 use protocol::id::{CommentId, MarkerId, StrokeId, VideoId};
-use protocol::marker::Colour;
 use protocol::media::FrameRange;
 
 use super::link::Guest;

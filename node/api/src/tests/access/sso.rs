@@ -1,6 +1,5 @@
 //! Tests of complete sign-ins against a mock identity provider.
 
-use std::collections::BTreeSet;
 use std::sync::Mutex;
 
 use axum::routing::{get, post};

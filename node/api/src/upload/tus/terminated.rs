@@ -9,7 +9,6 @@ use catalog::access::caller::Caller;
 use catalog::command::CompleteUpload;
 use catalog::upload::resume::IngestCommand;
 use coordinator::raft::{Error, Handle as Catalogue, idempotency};
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, UploadId};
 
 /// Key derivation context, so that these keys cannot collide with a client's idempotency key.

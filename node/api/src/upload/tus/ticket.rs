@@ -14,7 +14,6 @@ use catalog::Catalog;
 use catalog::upload::link::is_link_account;
 use coordinator::raft::Handle as Catalogue;
 use node_base::runtime::now;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, UploadId};
 use protocol::time::{Span, Timestamp};
 use ring::hmac;

@@ -22,7 +22,6 @@ use node_base::listing::frames::FrameFilter;
 use node_base::runtime::now;
 use node_storage::blob::Fetcher;
 use node_storage::sequence::{ProposeError, Reader};
-use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use protocol::time::{Span, Timestamp};
 use tokio::time::Instant;

@@ -8,7 +8,6 @@ use catalog::upload::offline::{CardReport, EmptyFile, File, Item, ItemId};
 use coordinator::raft;
 use node_base::runtime::{blocking, now};
 use node_storage::blob;
-use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, UploadId, VideoId};
 use protocol::upload::card::Place;
 
