@@ -49,7 +49,8 @@ export const killRendering = async ({ cluster, random, complain, quantiles, figu
   }
   if (took.length === 0) complain("no node was killed while it rendered");
   else quantiles("work of a killed node is taken from it", took, " (wanted: 20000)");
-  if (took.some((ms) => ms > 20_000)) complain("work of a killed node lay about for more than 20 s");
+  if (took.some((ms) => ms > 20_000))
+    complain(`reassigning the jobs of a killed node took more than 20 s: ${took.map(Math.round).join(", ")} ms`);
   let video;
   const hasEnded = async () => {
     video = await cluster.json(first, `/api/v1/videos/${id}`);

@@ -1,6 +1,8 @@
 // Faults in the environment of a node: its clock, the storage of the origin, its port and the other nodes.
 
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { jsonLines } from "../process.mjs";
 import { eventually, pause } from "../wait.mjs";
 
 const DAY_MS = 86_400_000;
@@ -50,6 +52,19 @@ export const wrongClock = async ({ cluster, writers, complain, figures }) => {
   figures.push(`a node 400 days ahead: it led ${turns < 6 ? "after" : "in none of"} ${turns} hand-overs, new videos are ${Math.round(ahead / 1000)} s ahead`);
 };
 
+/**
+ * Uploads an MP4 file as a new video, and returns its ID. An appended `free` box changes the file's hash. Otherwise the
+ * cluster would return the video that `killRendering` has already published.
+ */
+const uploadAsNewVideo = async (cluster, clip) => {
+  const copy = join(cluster.folder, "missing-mount.mp4");
+  writeFileSync(copy, Buffer.concat([readFileSync(clip), Buffer.from("\0\0\0\x08free")]));
+  const events = jsonLines(await cluster.run("upload", "--json", "--to", cluster.nodes[0].url, copy));
+  const uploaded = events.find(({ event }) => event === "uploaded");
+  if (uploaded.was_there) throw new Error("the upload returned an existing video");
+  return uploaded.video;
+};
+
 /** The storage of the origin is not mounted: nothing may be written to the empty folder. */
 export const missingMount = async ({ cluster, complain, clip, figures }) => {
   const [first] = cluster.nodes;
@@ -59,10 +74,11 @@ export const missingMount = async ({ cluster, complain, clip, figures }) => {
   let video;
   const find = () => cluster.json(first, `/api/v1/videos/${video}`);
   if (clip) {
-    const upload = await cluster.run("upload", "--json", "--to", first.url, clip);
-    video = upload.match(/"video":"([0-9a-f-]{36})"/)[1];
+    video = await uploadAsNewVideo(cluster, clip);
     if (await eventually(async () => (await find())?.status === "ready", 40))
       complain("a video is ready whose files went into a folder that is not the origin");
+    const written = readdirSync(cluster.origin, { recursive: true }).find((path) => path.includes(video));
+    if (written) complain(`${written} was written to the bare mount point`);
   }
   await cluster.mountOrigin();
   const since = performance.now();
@@ -103,7 +119,7 @@ export const changedPort = async ({ cluster, complain, figures }) => {
   const since = performance.now();
   moved.launch();
   if (!(await eventually(async () => (await cluster.readiness(moved))?.ok, 20)))
-    complain("a node at another port is not ready after 20 s");
+    complain(`a node at another port is not ready after 20 s: ${(await sentences(cluster, moved)) || "no response"}`);
   figures.push(`a node at another port is ready after ${Math.round(performance.now() - since)} ms`);
   await cluster.apply();
 };
