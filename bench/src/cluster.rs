@@ -22,7 +22,7 @@ pub(crate) struct Member {
 
 impl Member {
     /// Its site, namespace and IP address.
-    const fn place(self) -> (&'static str, &'static str, &'static str) {
+    const fn location(self) -> (&'static str, &'static str, &'static str) {
         if self.is_near {
             ("near", NEAR_NAMESPACE, NEAR)
         } else {
@@ -53,7 +53,7 @@ impl Cluster {
         let init = ["cluster", "init", "--config", &config, "--node", "n0"];
         cluster.run(NEAR_NAMESPACE, &init)?;
         for (node, member) in members.iter().enumerate() {
-            let mut serve = inside(member.place().1, program);
+            let mut serve = inside(member.location().1, program);
             serve.args(["serve", "--config", &config, "--node", &format!("n{node}")]);
             if node > 0 {
                 let token = cluster.cli(0, &["tokens", "create", "--role", member.role])?;
@@ -76,7 +76,7 @@ impl Cluster {
             "[cluster]\ncopies = {copies}\n[origin]\nurl = \"file://{folder}/origin\"\nshared = true\n"
         );
         for (node, member) in (0..).zip(&self.members) {
-            let (site, _, address) = member.place();
+            let (site, _, address) = member.location();
             writeln!(
                 text,
                 "[[node]]\nname = \"n{node}\"\nsite = \"{site}\"\nrole = \"{}\"\nslots = 0\n\
@@ -108,12 +108,12 @@ impl Cluster {
     fn cli(&self, node: usize, words: &[&str]) -> anyhow::Result<String> {
         let url = format!("http://127.0.0.1:{}", usize::from(FIRST_HTTP_PORT) + node);
         let words = [words, &["--server", &url]].concat();
-        self.run(self.members[node].place().1, &words)
+        self.run(self.members[node].location().1, &words)
     }
 
     /// Uploads a file from `namespace` to `node`.
     pub(crate) fn upload(&self, namespace: &str, node: usize, path: &Path) -> anyhow::Result<()> {
-        let address = self.members[node].place().2;
+        let address = self.members[node].location().2;
         let url = format!("http://{address}:{}", usize::from(FIRST_HTTP_PORT) + node);
         let path = path.to_str().context("the path is not UTF-8")?;
         self.run(namespace, &["upload", "--server", &url, path])
@@ -124,7 +124,7 @@ impl Cluster {
     pub(crate) fn term(&self, node: usize) -> anyhow::Result<u64> {
         let port = usize::from(FIRST_HTTP_PORT) + node;
         let url = format!("http://127.0.0.1:{port}/metrics");
-        let mut curl = inside(self.members[node].place().1, Path::new("curl"));
+        let mut curl = inside(self.members[node].location().1, Path::new("curl"));
         let output = curl.args(["-fsS", "--noproxy", "*", &url]).output()?;
         let metrics = String::from_utf8(output.stdout)?;
         let term = (metrics.lines()).find_map(|line| line.strip_prefix("reelmesh_raft_term "));

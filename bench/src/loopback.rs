@@ -239,8 +239,8 @@ fn warm() {
 
 /// Free memory in bytes.
 fn memory_free() -> Option<usize> {
-    let told = fs::read_to_string("/proc/meminfo").ok()?;
-    let line = told
+    let meminfo = fs::read_to_string("/proc/meminfo").ok()?;
+    let line = meminfo
         .lines()
         .find_map(|line| line.strip_prefix("MemFree:"))?;
     let kib: usize = line.split_whitespace().next()?.parse().ok()?;

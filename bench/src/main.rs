@@ -107,7 +107,7 @@ fn main() -> anyhow::Result<()> {
     }
 }
 
-fn table(wanted: &str) -> anyhow::Result<()> {
+fn table(filter: &str) -> anyhow::Result<()> {
     let keys = tempfile::tempdir()?;
     node_base::authority::Identity::open(keys.path())?;
     println!(
@@ -115,7 +115,7 @@ fn table(wanted: &str) -> anyhow::Result<()> {
         "link of 200 Mbit/s", "Reelmesh", "TCP cubic", "TCP bbr"
     );
     for profile in profiles() {
-        if !profile.name.contains(wanted) {
+        if !profile.name.contains(filter) {
             continue;
         }
         let mut cells = Vec::new();
@@ -141,13 +141,13 @@ fn table(wanted: &str) -> anyhow::Result<()> {
             profile.name, cells[0], cells[1], cells[2]
         );
     }
-    shared(wanted, keys.path())
+    shared(filter, keys.path())
 }
 
 /// Measures fairness: the share of the link that a TCP flow keeps next to a QUIC upload.
-fn shared(wanted: &str, keys: &Path) -> anyhow::Result<()> {
+fn shared(filter: &str, keys: &Path) -> anyhow::Result<()> {
     let profile = profile("50 ms, clean, shared", 200, 50);
-    if !profile.name.contains(wanted) {
+    if !profile.name.contains(filter) {
         return Ok(());
     }
     for (name, order) in [

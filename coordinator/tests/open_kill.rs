@@ -137,14 +137,14 @@ async fn killed_while_writing() {
         let mut child = spawn("child_that_writes", dir.path());
         let output = child.stdout.take().expect("piped");
         let mut acknowledged = 0;
-        let mut told = 0;
+        let mut ack_count = 0;
         let mut killed = false;
         for line in BufReader::new(output).lines().map_while(Result::ok) {
             if let Some(count) = line.strip_prefix("have ") {
                 acknowledged = count.parse().expect("a number");
-                told += 1;
+                ack_count += 1;
             }
-            if told == round * 5 && !killed {
+            if ack_count == round * 5 && !killed {
                 std::thread::sleep(Duration::from_micros(500 * round));
                 child.kill().expect("ours");
                 killed = true;

@@ -67,7 +67,8 @@ pub enum Concern {
     /// The user was mentioned with `@`.
     Mentioned = 2,
     /// The user was asked to approve a video.
-    Asked = 3,
+    #[serde(rename = "asked")]
+    ApprovalRequest = 3,
 }
 
 /// The string is not the name of a role.

@@ -86,7 +86,7 @@ pub fn check_smart_render(video: &VideoTrack) -> Result<(), &'static str> {
 
 impl Mode {
     /// Returns a sentence that describes how this mode renders a subclip of `video`.
-    pub fn told(self, video: &VideoTrack) -> String {
+    pub fn describe(self, video: &VideoTrack) -> String {
         if video.codec == VideoTrack::PLACEHOLDER_CODEC {
             return "The audio is saved as a sample-accurate WAV file.".to_owned();
         }
@@ -131,9 +131,9 @@ impl Clock {
     /// `None` if the rate is too high for timecodes.
     pub fn of(probe: &Probe) -> Option<Self> {
         let rate = probe.video.frame_rate;
-        let told = probe.timecode.as_ref();
-        let told = told.and_then(|told| Timecode::parse(&told.text, rate).ok());
-        let start = match told {
+        let given = probe.timecode.as_ref();
+        let given = given.and_then(|given| Timecode::parse(&given.text, rate).ok());
+        let start = match given {
             Some(start) => start,
             None => Timecode::from_frame(0, Counting::new(rate, false)?),
         };

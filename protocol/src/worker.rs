@@ -61,7 +61,7 @@ pub type AvailableChunks = Vec<Range<u32>>;
 pub enum Supply {
     /// Only these chunks of the input are on disk. The number of each chunk that arrives follows.
     Chunks(AvailableChunks),
-    /// The input is an image sequence. A [`FrameReply`] follows for each [`Event::WantedFrame`], in
+    /// The input is an image sequence. A [`FrameReply`] follows for each [`Event::NeedFrame`], in
     /// the same order.
     Frames {
         /// The LUT of the view, if it has one.
@@ -69,7 +69,7 @@ pub enum Supply {
     },
 }
 
-/// The node's answer to [`Event::WantedFrame`].
+/// The node's answer to [`Event::NeedFrame`].
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum FrameReply {
     /// The file follows as plain bytes.
@@ -104,7 +104,8 @@ pub enum Task {
     Signatures = 8,
     /// Decodes audio to 16-bit mono PCM at [`PCM_SAMPLE_RATE`] Hz, and writes it to [`PCM_FILE`].
     /// `input` contains segments of an audio rendition.
-    Sound = 9,
+    #[serde(rename = "Sound")]
+    DecodedAudio = 9,
     /// Generates sample sources in `output`, renders each on this GPU and in software, and compares
     /// the results. `input` is not used.
     GpuReport(Box<Gpu>) = 10,
@@ -149,7 +150,7 @@ impl Task {
     }
 }
 
-/// The output file of [`Task::Sound`], with 16-bit little-endian samples.
+/// The output file of [`Task::DecodedAudio`], with 16-bit little-endian samples.
 pub const PCM_FILE: &str = "sound.pcm";
 pub const PCM_SAMPLE_RATE: u32 = 16_000;
 
@@ -515,9 +516,11 @@ pub enum Event {
     Done(Output) = 2,
     Failed(Failure) = 3,
     /// The worker will read these chunks of its input, in this order.
-    Wanted(Vec<u32>) = 4,
+    #[serde(rename = "Wanted")]
+    NeedChunks(Vec<u32>) = 4,
     /// The worker needs the file of this frame of an image sequence.
-    WantedFrame(FrameNumber) = 5,
+    #[serde(rename = "WantedFrame")]
+    NeedFrame(FrameNumber) = 5,
 }
 
 /// The result of a task. Append only.
@@ -536,7 +539,8 @@ pub enum Output {
     } = 2,
     Signatures(Signatures) = 3,
     /// The decoded audio is in the output folder.
-    Sound = 4,
+    #[serde(rename = "Sound")]
+    DecodedAudio = 4,
     GpuReport(Vec<Comparison>) = 5,
 }
 

@@ -21,7 +21,7 @@ use tokio::sync::{mpsc, oneshot};
 use transport::{Pool, Threads, endpoint};
 
 use crate::stats::Measurement;
-use crate::{member, story};
+use crate::{member, workload};
 
 pub(crate) const NAME: &str = "client";
 /// Timeout for a response.
@@ -30,7 +30,7 @@ const WITHIN: Duration = Duration::from_secs(10);
 const QUEUE: usize = 256;
 
 /// The leader's response. Only the success variant is decoded.
-#[derive()]
+#[derive(Record)]
 enum Proposed {
     Done {
         index: u64,
@@ -52,11 +52,11 @@ impl Batcher {
         while let Some(first) = writes.recv().await {
             waiting.push_back(first);
             gather(&mut writes, &mut waiting, expected).await;
-            let (requests, told): (Vec<_>, Vec<_>) = waiting.drain(..).unzip();
+            let (requests, senders): (Vec<_>, Vec<_>) = waiting.drain(..).unzip();
             self.ask(&requests).await?;
             expected = requests.len() + writes.len();
-            for told in told {
-                told.send(()).ok().context("a client went away")?;
+            for sender in senders {
+                sender.send(()).ok().context("a client went away")?;
             }
         }
         Ok(())
@@ -156,11 +156,15 @@ async fn load(
                     by: None,
                     id: Some(id),
                     once: None,
-                    command: story::change(client, number),
+                    command: workload::change(client, number),
                 };
-                let (told, hears) = oneshot::channel();
-                writes.send((request, told)).await.ok().context("closed")?;
-                hears.await.context("not done")?;
+                let (sender, receiver) = oneshot::channel();
+                writes
+                    .send((request, sender))
+                    .await
+                    .ok()
+                    .context("closed")?;
+                receiver.await.context("not done")?;
                 took.push(start.elapsed());
             }
             anyhow::Ok(took)

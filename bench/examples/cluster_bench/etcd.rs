@@ -287,7 +287,7 @@ pub(crate) async fn measure(
     ] {
         load(leader, reads, clients, run / 4).await?;
         let took = load(leader, reads, clients, run).await?;
-        table.note(what, "etcd", &Measurement::of(took, run)?);
+        table.record(what, "etcd", &Measurement::of(took, run)?);
     }
     Ok(())
 }

@@ -12,7 +12,7 @@ mod client;
 mod etcd;
 mod member;
 mod stats;
-mod story;
+mod workload;
 
 use std::io::{BufRead, BufReader, Write};
 use std::net::UdpSocket;
@@ -56,7 +56,7 @@ impl Arguments {
         Ok(arguments)
     }
 
-    fn wants(&self, part: &str) -> bool {
+    fn includes(&self, part: &str) -> bool {
         self.only.is_empty() || self.only.iter().any(|only| only == part)
     }
 }
@@ -142,19 +142,19 @@ fn ours(dir: &Path, secs: u64, table: &mut Table) -> anyhow::Result<()> {
     let keys = dir.join("n4");
     let mut client = Member::start(&[client::NAME, &keys.to_string_lossy(), &leader])?;
     client.hear().context("the client does not begin")?;
-    let mut note = |what: &str, answer: String| {
-        table.note(what, "reelmesh", &answer.parse::<Measurement>()?);
+    let mut record = |what: &str, answer: String| {
+        table.record(what, "reelmesh", &answer.parse::<Measurement>()?);
         anyhow::Ok(())
     };
-    note(stats::WRITES_1, client.ask(&format!("write 1 {secs}"))?)?;
-    note(stats::WRITES_64, client.ask(&format!("write 64 {secs}"))?)?;
+    record(stats::WRITES_1, client.ask(&format!("write 1 {secs}"))?)?;
+    record(stats::WRITES_64, client.ask(&format!("write 64 {secs}"))?)?;
     drop(client);
-    note(stats::READS_1, members[1].ask(&format!("read 1 {secs}"))?)?;
-    note(stats::READS_64, members[1].ask(&format!("read 64 {secs}"))?)?;
-    for (place, member) in [("in the leader", 0), ("at another node", 1)] {
+    record(stats::READS_1, members[1].ask(&format!("read 1 {secs}"))?)?;
+    record(stats::READS_64, members[1].ask(&format!("read 64 {secs}"))?)?;
+    for (label, member) in [("in the leader", 0), ("at another node", 1)] {
         for (what, clients) in [(stats::WRITES_1, 1), (stats::WRITES_64, 64)] {
             let answer = members[member].ask(&format!("write {clients} {secs}"))?;
-            note(&format!("{what} {place}"), answer)?;
+            record(&format!("{what} {label}"), answer)?;
         }
     }
     Ok(())
@@ -222,7 +222,7 @@ fn main() -> anyhow::Result<()> {
     let work = tempfile::tempdir_in(".")?;
     let began = Instant::now();
     let mut table = Table::default();
-    if arguments.wants("writes") {
+    if arguments.includes("writes") {
         for round in 0..arguments.rounds {
             // Alternate which system runs first, because the machine has not warmed up yet for the
             // first one.
@@ -239,7 +239,7 @@ fn main() -> anyhow::Result<()> {
         }
         table.print();
     }
-    if arguments.wants("stops") {
+    if arguments.includes("stops") {
         let dir = work.path().join("stops");
         std::fs::create_dir(&dir)?;
         stops(&dir, arguments.rounds)?;

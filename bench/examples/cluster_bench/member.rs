@@ -20,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 use transport::{Pool, Router, Threads, endpoint};
 
 use crate::stats::Measurement;
-use crate::story;
+use crate::workload;
 
 pub(crate) const NAME: &str = "member";
 
@@ -60,7 +60,7 @@ pub(crate) async fn run(dir: &Path) -> anyhow::Result<()> {
         address,
         bootstrap: identity.is_founder(),
         threads: Some(threads.handle()),
-        ..raft::Options::new(dir, identity.node(), Arc::new(story::now))
+        ..raft::Options::new(dir, identity.node(), Arc::new(workload::now))
     };
     let (catalog, service) = raft::open(options, client).await?;
     let peers = node_cluster::Peers {
@@ -94,16 +94,16 @@ pub(crate) fn say(line: &str) {
 
 /// Returns a channel that receives the lines of standard input until the input is closed.
 pub(crate) fn orders() -> mpsc::Receiver<String> {
-    let (told, hears) = mpsc::channel(4);
+    let (sender, receiver) = mpsc::channel(4);
     std::thread::spawn(move || {
         for line in std::io::stdin().lines() {
             let Ok(line) = line else { return };
-            if told.blocking_send(line).is_err() {
+            if sender.blocking_send(line).is_err() {
                 return;
             }
         }
     });
-    hears
+    receiver
 }
 
 async fn run_command(catalog: &Handle, dir: &Path, words: &[&str]) -> anyhow::Result<String> {
@@ -117,7 +117,7 @@ async fn run_command(catalog: &Handle, dir: &Path, words: &[&str]) -> anyhow::Re
     match words {
         ["form"] => {
             form(catalog, dir).await?;
-            story::tell(catalog).await?;
+            workload::populate(catalog).await?;
             Ok("formed".to_owned())
         }
         ["wait"] => {
@@ -178,9 +178,9 @@ async fn load(
                 while Instant::now() < end {
                     let start = Instant::now();
                     if reads {
-                        story::read(&catalog, client).await?;
+                        workload::read(&catalog, client).await?;
                     } else {
-                        story::write(&catalog, client, turn).await?;
+                        workload::write(&catalog, client, turn).await?;
                     }
                     took.push(start.elapsed());
                     turn += 1;
@@ -204,7 +204,7 @@ async fn gap(catalog: &Handle, run: Duration) -> anyhow::Result<String> {
     let mut turn = 0;
     while start.elapsed() < run {
         turn += 1;
-        if story::write(catalog, 0, turn).await.is_ok() {
+        if workload::write(catalog, 0, turn).await.is_ok() {
             longest = longest.max(last.elapsed());
             last = Instant::now();
         }

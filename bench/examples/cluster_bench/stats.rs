@@ -61,7 +61,7 @@ pub(crate) struct Table {
 }
 
 impl Table {
-    pub(crate) fn note(&mut self, what: &str, whose: &'static str, figure: &Measurement) {
+    pub(crate) fn record(&mut self, what: &str, whose: &'static str, figure: &Measurement) {
         let row = self.rows.entry(what.to_owned()).or_default();
         row.entry(whose).or_default().push(*figure);
     }

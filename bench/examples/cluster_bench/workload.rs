@@ -37,7 +37,7 @@ fn marker(client: u64) -> MarkerId {
 }
 
 /// Adds an uploaded and probed video to the catalogue, with one comment for each client.
-pub(crate) async fn tell(catalog: &Handle) -> anyhow::Result<()> {
+pub(crate) async fn populate(catalog: &Handle) -> anyhow::Result<()> {
     let (at, node) = (Timestamp::from_millis(1), NodeId(1));
     catalog
         .propose(

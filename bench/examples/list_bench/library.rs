@@ -1,7 +1,5 @@
 //! Generates synthetic records for a large library.
 
-use std::collections::BTreeSet;
-
 use catalog::command::UnitTotals;
 use catalog::library::tags::Labels;
 use catalog::library::video::{Status, Video};
@@ -107,7 +105,7 @@ fn generation(video: &Video) -> Generation {
         gop_frames: 50,
         segment_frames: 150,
         audio_kbps: 128,
-        sound: ranges(&[0, 150, 750, 1500]),
+        audio: ranges(&[0, 150, 750, 1500]),
         pieces: ranges(&[0, 300, 600, 900, 1200, 1500]),
         units: units.chain([Unit::Stills]).map(published).collect(),
         stage: Stage::Published,

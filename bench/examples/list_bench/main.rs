@@ -60,11 +60,11 @@ async fn main() -> anyhow::Result<()> {
         for order in VideoOrder::ALL {
             for status in [None, Some(Status::Ready), Some(Status::Failed)] {
                 let name = status.map_or("none", Status::as_str);
-                let wanted = VideoQuery {
+                let query = VideoQuery {
                     status,
                     ..VideoQuery::default()
                 };
-                report(&catalog, order, &wanted, name, PAGES);
+                report(&catalog, order, &query, name, PAGES);
             }
             narrow(&catalog, order);
             search(&catalog, order, &OF_REELS);
@@ -116,12 +116,12 @@ fn narrow(catalog: &Catalog, order: VideoOrder) {
         ("b-roll", tags(&["b-roll"]), None),
     ];
     for (name, tags, rate) in filters {
-        let wanted = VideoQuery {
+        let query = VideoQuery {
             tags,
             rate,
             ..VideoQuery::default()
         };
-        report(catalog, order, &wanted, name, SEARCHES);
+        report(catalog, order, &query, name, SEARCHES);
     }
 }
 
@@ -130,17 +130,17 @@ fn search(catalog: &Catalog, order: VideoOrder, texts: &[&str]) {
         for status in [None, Some(Status::Ready), Some(Status::Failed)] {
             let name = status.map_or("", Status::as_str);
             let filter = format!("\"{text}\" {name}");
-            let wanted = VideoQuery {
+            let query = VideoQuery {
                 status,
                 text: Some((*text).to_owned()),
                 ..VideoQuery::default()
             };
-            report(catalog, order, &wanted, &filter, SEARCHES);
+            report(catalog, order, &query, &filter, SEARCHES);
         }
     }
 }
 
-fn report(catalog: &Catalog, order: VideoOrder, wanted: &VideoQuery, filter: &str, rounds: usize) {
+fn report(catalog: &Catalog, order: VideoOrder, query: &VideoQuery, filter: &str, rounds: usize) {
     let all: Vec<_> = catalog.videos().collect();
     let mut random = 7_u64;
     let mut times: Vec<u128> = (0..rounds)
@@ -148,8 +148,8 @@ fn report(catalog: &Catalog, order: VideoOrder, wanted: &VideoQuery, filter: &st
             random = random
                 .wrapping_mul(6_364_136_223_846_793_005)
                 .wrapping_add(1_442_695_040_888_963_407);
-            let place = usize::try_from(random >> 33).unwrap_or(0) % all.len();
-            let from = all[place];
+            let index = usize::try_from(random >> 33).unwrap_or(0) % all.len();
+            let from = all[index];
             let key = match order {
                 VideoOrder::CreatedAt | VideoOrder::CreatedAtDescending => {
                     from.created_at.as_millis().to_string()
@@ -172,7 +172,7 @@ fn report(catalog: &Catalog, order: VideoOrder, wanted: &VideoQuery, filter: &st
                 order,
                 after: Some(VideoCursor { key, id: from.id }),
                 limit: 50,
-                ..wanted.clone()
+                ..query.clone()
             };
             let start = Instant::now();
             let page = catalog.page_of_videos(&query);

@@ -194,7 +194,7 @@ impl Batcher {
                 shares.push((proposal.commands.len(), proposal.reply));
                 commands.append(&mut proposal.commands);
             }
-            let asked = shares.len();
+            let count = shares.len();
             let newest = self.replica.read(Catalog::at);
             let at = self.clocks.now(&membership::voters(&self.raft), newest);
             let batch = Batch {
@@ -202,7 +202,7 @@ impl Batcher {
                 commands: commands.into(),
             };
             let committed = self.commit(batch).await;
-            expected = asked + waiting.len() + queue.len();
+            expected = count + waiting.len() + queue.len();
             match committed {
                 Ok(committed) => self.send_replies(shares, committed),
                 Err(error) => fail(shares, &error),
@@ -276,14 +276,14 @@ impl Batcher {
     /// has to reach the leader to correct the address.
     async fn find_leader(&self) -> Option<Peer> {
         let others = others(&self.raft).into_iter().map(|peer| async move {
-            let asked = ask(
+            let request = ask(
                 &*self.network,
                 &peer,
                 Kind::ReadIndex,
                 &(),
                 FIND_LEADER_WITHIN,
             );
-            let answer: Result<Result<u64, Failed>, CallError> = asked.await;
+            let answer: Result<Result<u64, Failed>, CallError> = request.await;
             matches!(answer, Ok(Ok(_))).then_some(peer)
         });
         let mut answers: FuturesUnordered<_> = others.collect();
@@ -508,8 +508,8 @@ mod tests {
         let shares = entry.into_iter().map(|p| (p.commands.len(), p.reply));
         let replies = vec![Ok(Reply::Done); 512];
         distribute_replies(shares.collect(), Committed { index: 7, replies });
-        for (hears, count) in [(&mut first_hears, 500), (&mut second_hears, 12)] {
-            let committed = hears.try_recv().expect("told").expect("done");
+        for (receiver, count) in [(&mut first_hears, 500), (&mut second_hears, 12)] {
+            let committed = receiver.try_recv().expect("told").expect("done");
             assert_eq!((committed.index, committed.replies.len()), (7, count));
         }
         assert!(Proposal::new(vec![vec![0; 10]; 513]).is_err());

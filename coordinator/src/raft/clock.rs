@@ -120,7 +120,7 @@ impl Clocks {
 
     /// Whether the clock of another node agrees with a majority of the voters; `None` if that is
     /// unknown.
-    pub(super) fn is_right(&self, voters: &BTreeSet<NodeId>, node: NodeId) -> Option<bool> {
+    pub(super) fn is_correct(&self, voters: &BTreeSet<NodeId>, node: NodeId) -> Option<bool> {
         let state = self.state();
         let time = self.majority_time(&state, voters, self.own(self.uptime()))?;
         Some(apart(time, *state.heard.get(&node)?) <= TOLERANCE)
@@ -284,7 +284,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn after_a_month_without_power_time_is_right_once_another_clock_is_known() {
+    async fn after_a_month_without_power_time_is_correct_once_another_clock_is_known() {
         let world = World::of(3);
         let month = -30 * DAY_MS;
         assert_eq!(world.now(month), month);
@@ -334,8 +334,8 @@ mod tests {
             world.hear(node, off_ms);
         }
         assert_eq!(world.now(-1000), 0);
-        let is_right = |node| world.clocks.is_right(&world.voters, NodeId(node));
-        assert_eq!((is_right(2), is_right(4)), (Some(false), Some(true)));
+        let is_correct = |node| world.clocks.is_correct(&world.voters, NodeId(node));
+        assert_eq!((is_correct(2), is_correct(4)), (Some(false), Some(true)));
         world.set(DAY_MS + 5000);
         assert_eq!(world.now(-1000), 0, "two against two, without a majority");
         world.hear(5, 60);

@@ -79,8 +79,8 @@ async fn transfer_to_correct_clock(consensus: &Consensus) {
         raft, pace, clocks, ..
     } = consensus;
     let voters = membership::voters(raft);
-    let is_right = |&voter: &NodeId| clocks.is_right(&voters, voter) == Some(true);
-    if !voters.iter().any(is_right) {
+    let is_correct = |&voter: &NodeId| clocks.is_correct(&voters, voter) == Some(true);
+    if !voters.iter().any(is_correct) {
         return;
     }
     match membership::transfer_leadership(raft, *pace, clocks).await {

@@ -50,10 +50,10 @@ impl Contact {
         answered.is_some_and(|at| at.elapsed() >= LEADER_WITHIN)
     }
 
-    /// Records that a majority has confirmed `index` for a check started at `asked`.
-    fn record_ack(&self, asked: Instant, index: u64, applied: Option<u64>) {
+    /// Records that a majority has confirmed `index` for a check started at `sent_at`.
+    fn record_ack(&self, sent_at: Instant, index: u64, applied: Option<u64>) {
         let mut state = self.state();
-        state.answered = Some(asked);
+        state.answered = Some(sent_at);
         let begins_at = *state.begins_at.get_or_insert(index);
         state.has_caught_up |= applied >= Some(begins_at);
     }
@@ -213,11 +213,11 @@ impl Handle {
         consensus.contact.state().began_in_outage = began_in_outage;
         consensus.contact.state().began = Some(Instant::now());
         loop {
-            let asked = Instant::now();
+            let sent_at = Instant::now();
             let answer = timeout(ANSWER_WITHIN, reading.index()).await;
             if let Ok(Ok(index)) = answer {
                 let contact = &consensus.contact;
-                contact.record_ack(asked, index, applied(&consensus.raft));
+                contact.record_ack(sent_at, index, applied(&consensus.raft));
             }
             self.record_outage().await;
             let is_fine = matches!(answer, Ok(Ok(_))) && self.has_caught_up();

@@ -230,14 +230,14 @@ pub(super) async fn lead(
                 node: member.node,
                 address: member.address.clone(),
             };
-            let asked = ask(
+            let request = ask(
                 &*consensus.network,
                 &peer,
                 Kind::PromiseLevel,
                 &to,
                 PROMISE_WITHIN,
             );
-            let promised: Result<(), CallError> = asked.await;
+            let promised: Result<(), CallError> = request.await;
             promised.map_err(|error| {
                 refused(to, &format!("not promised by node {} ({error})", peer.node))
             })

@@ -527,12 +527,12 @@ impl Handle {
                 return Ok(());
             };
             batcher::check_running(&consensus.raft)?;
-            let (told, hears) = oneshot::channel();
-            let asked = consensus.reads.send(told).await;
-            asked.map_err(|_| Error::Closed)?;
+            let (sender, receiver) = oneshot::channel();
+            let sent = consensus.reads.send(sender).await;
+            sent.map_err(|_| Error::Closed)?;
             // Allow one commit timeout for the read rounds that are already running, and one for
             // this read.
-            match timeout(2 * COMMIT_WITHIN, hears).await {
+            match timeout(2 * COMMIT_WITHIN, receiver).await {
                 Ok(Ok(done)) => done,
                 Ok(Err(_)) => Err(Error::Closed),
                 Err(_) => Err(Error::Timeout),

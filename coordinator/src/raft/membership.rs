@@ -310,7 +310,7 @@ pub(super) async fn transfer_leadership(
         .iter()
         .filter(|member| member.voter && member.node != myself && member.answers == Some(true))
         .min_by_key(|member| {
-            let is_wrong = clocks.is_right(&voters, member.node) == Some(false);
+            let is_wrong = clocks.is_correct(&voters, member.node) == Some(false);
             (is_wrong, member.behind.unwrap_or(u64::MAX), member.node)
         });
     let Some(successor) = successor else {

@@ -272,9 +272,9 @@ mod tests {
     impl World {
         fn new() -> Self {
             let now = Arc::new(AtomicI64::new(1_795_377_600_000));
-            let told = Arc::clone(&now);
+            let millis = Arc::clone(&now);
             let clock: Clock =
-                Arc::new(move || Timestamp::from_millis(told.load(Ordering::Relaxed)));
+                Arc::new(move || Timestamp::from_millis(millis.load(Ordering::Relaxed)));
             let handle = Handle::in_memory_at(NODE, Arc::clone(&clock));
             let (statuses, reports) = watch::channel(Arc::default());
             let service = Service::new(Options {

@@ -73,7 +73,7 @@ impl Renderer {
     /// Reads each timeline separately, so that a long scan doesn't block `apply`.
     fn due(&mut self, catalog: &Handle) -> Vec<StringoutCommand> {
         let (began, now) = (Instant::now(), catalog.now());
-        let mut timelines = catalog.read(|all| all.wanted_timelines(now));
+        let mut timelines = catalog.read(|all| all.needed_timelines(now));
         let mut due: Vec<_> = (timelines.iter().copied())
             .filter(|id| catalog.read(|all| all.can_advance(*id)))
             .map(StringoutCommand::Advance)

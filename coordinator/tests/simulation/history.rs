@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, HashSet};
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Operation {
     Read { saw: u64 },
-    Write { value: u64, told: WriteOutcome },
+    Write { value: u64, outcome: WriteOutcome },
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -63,17 +63,17 @@ struct Step {
 /// Converts events to steps. A write with an unknown outcome must have taken effect before the end
 /// of the first read that returned it. If no read did, it can be ignored.
 fn steps_of(events: &[Event]) -> Result<Vec<Step>, String> {
-    let first_read = |wanted: u64| {
+    let first_read = |target: u64| {
         let reads = events
             .iter()
-            .filter(|event| matches!(event.operation, Operation::Read { saw } if saw == wanted));
+            .filter(|event| matches!(event.operation, Operation::Read { saw } if saw == target));
         reads.map(|event| event.ended).min()
     };
     let mut steps = Vec::new();
     for event in events {
         let (write, value, ended) = match event.operation {
             Operation::Read { saw } => (false, saw, event.ended),
-            Operation::Write { value, told } => match (told, first_read(value)) {
+            Operation::Write { value, outcome } => match (outcome, first_read(value)) {
                 (WriteOutcome::Done, _) => (true, value, event.ended),
                 (WriteOutcome::Refused, Some(_)) => {
                     return Err(format!("a refused write of {value} was read"));
@@ -170,12 +170,12 @@ fn next(steps: &[Step], done: &[bool], first: usize, value: u64) -> Vec<usize> {
 mod tests {
     use super::*;
 
-    fn write(began: u64, ended: u64, value: u64, told: WriteOutcome) -> Event {
+    fn write(began: u64, ended: u64, value: u64, outcome: WriteOutcome) -> Event {
         Event {
             key: 0,
             began,
             ended,
-            operation: Operation::Write { value, told },
+            operation: Operation::Write { value, outcome },
         }
     }
 

@@ -172,8 +172,8 @@ const RUN: &str = "SIMULATION_RUN";
 #[test]
 #[ignore = "started by the other tests, once for each run"]
 fn one_run_in_a_process_of_its_own() {
-    let wanted = std::env::var(RUN).expect("started by another test");
-    let (seed, scenario) = wanted.split_once(' ').expect("a seed and a plot");
+    let setting = std::env::var(RUN).expect("started by another test");
+    let (seed, scenario) = setting.split_once(' ').expect("a seed and a plot");
     let seed = seed.parse().expect("a number");
     let scenario = Scenario::ALL
         .into_iter()
@@ -212,7 +212,7 @@ fn simulate(seed: u64, scenario: Scenario) -> Outcome {
         if let Some(why) = history::violation(&history) {
             shared.violation(why);
         }
-        let done = |event: &&Event| !matches!(event.operation, Operation::Write { told, .. } if told != WriteOutcome::Done);
+        let done = |event: &&Event| !matches!(event.operation, Operation::Write { outcome, .. } if outcome != WriteOutcome::Done);
         let (fingerprint, events) = shared.fingerprint();
         Outcome {
             fingerprint,
@@ -453,10 +453,10 @@ async fn another_address(cluster: &Cluster) {
         cluster.kill(node);
         cluster.set_address(node, address);
         cluster.start(node).await;
-        let is_told =
+        let is_recorded =
             || leader.read(|catalog| catalog.node(node).is_some_and(|n| n.address == address));
         let began = Instant::now();
-        while !is_told() && began.elapsed() < Duration::from_secs(10) {
+        while !is_recorded() && began.elapsed() < Duration::from_secs(10) {
             sleep(Duration::from_millis(100)).await;
         }
         // Update the address in the membership, as a real leader does.
@@ -670,7 +670,7 @@ async fn write(
     let node = contact.handle.node();
     let began = cluster.log_event(&format!("write {key} {value} at {node}"));
     let proposed = contact.handle.propose(Caller::Node, rename(key, value));
-    let told = match contact.stop.run_until_cancelled(proposed).await {
+    let outcome = match contact.stop.run_until_cancelled(proposed).await {
         Some(Ok(_)) => WriteOutcome::Done,
         Some(Err(Error::NotLeader { .. })) => WriteOutcome::Refused,
         Some(Err(Error::Timeout | Error::Closed | Error::Storage(_))) | None => {
@@ -682,14 +682,14 @@ async fn write(
             WriteOutcome::Nothing
         }
     };
-    let ended = cluster.log_event(&format!("write {key} {value} at {node}: {told:?}"));
+    let ended = cluster.log_event(&format!("write {key} {value} at {node}: {outcome:?}"));
     history.lock().expect("no panic").push(Event {
         key,
         began,
         ended,
-        operation: Operation::Write { value, told },
+        operation: Operation::Write { value, outcome },
     });
-    told == WriteOutcome::Done
+    outcome == WriteOutcome::Done
 }
 
 struct Client {
@@ -784,11 +784,11 @@ fn run_all(seeds: Range<u64>, scenario: Scenario) -> Vec<(u64, Outcome)> {
 
 /// The seeds to run: the range in `SIMULATION_SEEDS`, or else the first `usual` seeds.
 fn seeds(usual: u64) -> Range<u64> {
-    let Ok(wanted) = std::env::var("SIMULATION_SEEDS") else {
+    let Ok(setting) = std::env::var("SIMULATION_SEEDS") else {
         return 0..usual;
     };
     let number = |text: &str| text.parse().expect("SIMULATION_SEEDS is first..last");
-    let (first, last) = wanted
+    let (first, last) = setting
         .split_once("..")
         .expect("SIMULATION_SEEDS is first..last");
     number(first)..number(last)

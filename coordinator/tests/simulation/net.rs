@@ -126,8 +126,8 @@ impl Net {
         let Some((target, alive, _)) = target else {
             // No node is listening. Half of the time, refuse the connection as a closed port would.
             // Otherwise don't respond at all, like a machine without power.
-            let told = self.shared.chance(|c| c.happens(500));
-            return told.then(|| Err(CallError::Unreachable("nobody there".to_owned())));
+            let is_refused = self.shared.chance(|c| c.happens(500));
+            return is_refused.then(|| Err(CallError::Unreachable("nobody there".to_owned())));
         };
         let kind = request.kind;
         let length = request.body.len();
@@ -163,14 +163,14 @@ impl Network for Wire {
     ) -> BoxFuture<'static, Result<Answer, CallError>> {
         let (net, from, alive) = (self.net.clone(), self.from, self.alive.clone());
         Box::pin(async move {
-            let (told, hears) = oneshot::channel();
+            let (sender, receiver) = oneshot::channel();
             if alive.is() {
                 // Deliver in a separate task, because a request continues even if its sender stops
                 // waiting.
                 tokio::spawn(async move {
                     let answer = net.deliver(from, peer, request).await;
                     if let Some(answer) = answer {
-                        drop(told.send(answer));
+                        drop(sender.send(answer));
                     } else {
                         // The caller gets no response, and times out.
                         std::future::pending::<()>().await;
@@ -178,7 +178,7 @@ impl Network for Wire {
                 });
             }
             let lost = || CallError::Lost("no answer".to_owned());
-            match timeout(deadline, hears).await {
+            match timeout(deadline, receiver).await {
                 Ok(Ok(answer)) if alive.is() => answer,
                 Ok(Err(_)) => {
                     sleep(deadline).await;

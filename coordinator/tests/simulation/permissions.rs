@@ -137,16 +137,16 @@ fn name_of(catalog: &Catalog) -> Option<String> {
 async fn rename_everywhere(cluster: &Cluster, user: UserId, name: &str) -> u64 {
     let contacts = cluster.running().into_iter();
     let contacts = contacts.filter_map(|id| cluster.contact(id));
-    let asked = contacts.map(|contact| rename(cluster, contact, user, name));
-    let refused = futures::future::join_all(asked).await;
+    let requests = contacts.map(|contact| rename(cluster, contact, user, name));
+    let refused = futures::future::join_all(requests).await;
     refused.into_iter().map(u64::from).sum()
 }
 
 async fn rename(cluster: &Cluster, contact: Contact, user: UserId, name: &str) -> bool {
     let account = account_of(user);
-    let permits = contact
-        .handle
-        .read(|catalog| catalog.permits(&catalog.rights(&account), Permission::Edit, project()));
+    let permits = contact.handle.read(|catalog| {
+        catalog.permits(&catalog.permissions(&account), Permission::Edit, project())
+    });
     let by = commands::actor(account, project());
     let command = commands::rename(video(), name);
     let proposed = contact.handle.propose(Caller::Client(by), command);

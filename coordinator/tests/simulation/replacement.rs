@@ -10,7 +10,7 @@ use std::time::Duration;
 use catalog::access::caller::Caller;
 use catalog::cluster::ca::{CaCommand, HoldsCaKey, Step};
 use catalog::cluster::membership::{
-    AddCopy, AdmitNode, ClusterCommand, CreateToken, DrainNode, PlaceNode,
+    AddCopy, AdmitNode, ClusterCommand, CreateToken, DrainNode, UpdateNode,
 };
 use catalog::cluster::node::{Node, Role};
 use catalog::cluster::pool::PoolCommand;
@@ -263,15 +263,15 @@ impl Admin {
         propose_with_retry(&self.machines.cluster, Command::Cluster(command)).await;
     }
 
-    async fn place(&self, node: NodeId, role: Role) {
+    async fn set_role(&self, node: NodeId, role: Role) {
         let Node { site, address, .. } = record(node);
-        let place = PlaceNode {
+        let update = UpdateNode {
             node,
             site,
             role,
             address,
         };
-        self.propose(ClusterCommand::PlaceNode(place)).await;
+        self.propose(ClusterCommand::UpdateNode(update)).await;
     }
 
     async fn renew_pool_token(&mut self) {
@@ -314,7 +314,7 @@ impl Admin {
         cluster.start(node).await;
         let address = new.address;
         cluster.change(Change::AddLearner { node, address }).await;
-        self.place(node, Role::Voter).await;
+        self.set_role(node, Role::Voter).await;
         cluster.change(Change::Promote { node }).await;
     }
 
@@ -346,9 +346,9 @@ impl Admin {
         loop {
             sleep(POLL_EVERY).await;
             let ids = cluster.ids();
-            let asked = cluster.shared.chance(|c| *c.one_of(&ids));
-            let online = self.machines.online(asked);
-            let removal = cluster.contact(asked).and_then(|contact| {
+            let contact = cluster.shared.chance(|c| *c.one_of(&ids));
+            let online = self.machines.online(contact);
+            let removal = cluster.contact(contact).and_then(|contact| {
                 contact.handle.read(|catalog| {
                     let knows_drain = catalog.node(node).is_some_and(|node| node.draining);
                     knows_drain.then(|| catalog.removal(node, &|id| online.contains(&id)))
@@ -368,7 +368,7 @@ impl Admin {
     /// Removes a node, and deletes its data folder.
     async fn remove(&self, node: NodeId) {
         let cluster = &self.machines.cluster;
-        self.place(node, Role::Learner).await;
+        self.set_role(node, Role::Learner).await;
         self.propose(ClusterCommand::RemoveNode { node }).await;
         // The faults change the membership too, so repeat all steps, as the reconciler does.
         loop {

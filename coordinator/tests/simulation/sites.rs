@@ -328,7 +328,7 @@ impl Sites {
                 let has_original = |id| catalog.original(id).is_some_and(|it| it.blob.is_some());
                 videos.iter().position(|id| has_original(*id))
             });
-            let Some(video) = imported.map(|place| videos.swap_remove(place)) else {
+            let Some(video) = imported.map(|index| videos.swap_remove(index)) else {
                 continue;
             };
             self.facts().deleted.insert(video, false);
@@ -396,7 +396,7 @@ impl Sites {
             let blob = file.blob.expect("it is complete");
             let found: Vec<VideoId> = catalog.originals_of_blob(&blob).map(|it| it.id).collect();
             let may_be_lost = file.copies.iter().all(|node| Some(*node) == facts.lost);
-            let is_right = match facts.deleted.get(id) {
+            let is_correct = match facts.deleted.get(id) {
                 Some(true) => found.is_empty(),
                 Some(false) => found.is_empty() || found == [*id],
                 None => {
@@ -404,7 +404,7 @@ impl Sites {
                     (found == [*id] && is_kept) || (found.is_empty() && may_be_lost)
                 }
             };
-            self.require(is_right, || format!("upload {id} became {found:?}"));
+            self.require(is_correct, || format!("upload {id} became {found:?}"));
             let mut holders = file.copies.iter().filter(|it| Some(**it) != facts.lost);
             let has_copies = (catalog.original(*id))
                 .is_none_or(|video| holders.all(|node| video.copies.contains(node)));

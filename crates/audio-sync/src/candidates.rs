@@ -41,7 +41,7 @@ pub struct Candidate {
 
 /// The most likely offsets of `video` in `recording`, best first. Returns at most three, and none
 /// if no peak stands out.
-pub fn places(recording: &Bands, video: &Bands) -> Vec<Candidate> {
+pub fn find_candidates(recording: &Bands, video: &Bands) -> Vec<Candidate> {
     if recording.is_steady() || video.is_steady() {
         return Vec::new();
     }
@@ -70,7 +70,7 @@ pub(crate) fn rivals(recording: &Bands, video: &Bands, candidate: &Candidate) ->
 
 /// The correlation at each offset.
 struct Scores {
-    places: Vec<f32>,
+    find_candidates: Vec<f32>,
     /// The offset of the first score, in frames of the recording.
     first: i64,
     deviation: f32,
@@ -96,7 +96,7 @@ impl Scores {
             count += 1;
         }
         Self {
-            places: scores,
+            find_candidates: scores,
             first,
             // Estimate the standard deviation from the mean absolute value, which is less sensitive
             // to peaks. Otherwise the many peaks of a repetitive song would inflate it until none
@@ -108,13 +108,13 @@ impl Scores {
 
     /// Removes and returns the highest remaining peak.
     fn next(&mut self) -> Option<Candidate> {
-        let scores = self.places.iter().enumerate();
+        let scores = self.find_candidates.iter().enumerate();
         let (index, score) = scores.max_by(|one, other| one.1.total_cmp(other.1))?;
         if *score <= 0.0 {
             return None;
         }
-        let frame =
-            (index as i64 + self.first) as f64 + f64::from(interpolate_peak(&self.places, index));
+        let frame = (index as i64 + self.first) as f64
+            + f64::from(interpolate_peak(&self.find_candidates, index));
         let candidate = Candidate {
             start: (frame * HOP as f64) as i64,
             prominence: (score * 10.0 / self.deviation) as u32,
@@ -127,9 +127,9 @@ impl Scores {
 
     fn suppress(&mut self, start: i64) {
         let index = (start / HOP as i64 - self.first).max(0) as usize;
-        let near =
-            index.saturating_sub(PEAK_RADIUS)..(index + PEAK_RADIUS + 1).min(self.places.len());
-        if let Some(near) = self.places.get_mut(near) {
+        let near = index.saturating_sub(PEAK_RADIUS)
+            ..(index + PEAK_RADIUS + 1).min(self.find_candidates.len());
+        if let Some(near) = self.find_candidates.get_mut(near) {
             near.fill(0.0);
         }
     }

@@ -74,13 +74,13 @@ pub fn excerpts(recording: &Bands, video: &Bands, candidate: &Candidate) -> Vec<
 
 /// The excerpt that starts at sample `at` of the video; `None` if it is too short or the recording
 /// does not cover its whole search range.
-fn excerpt(recording: &Bands, video: &Bands, place: &Candidate, at: u64) -> Option<Excerpt> {
+fn excerpt(recording: &Bands, video: &Bands, candidate: &Candidate, at: u64) -> Option<Excerpt> {
     let length = LENGTH.min(video.samples().checked_sub(at)?);
     if length < HALF {
         return None;
     }
-    let reach = SEARCH_RADIUS + (at.abs_diff(place.middle) as f64 * DRIFT_MAX) as u64;
-    let from = at.checked_add_signed(place.start)?.checked_sub(reach)?;
+    let reach = SEARCH_RADIUS + (at.abs_diff(candidate.middle) as f64 * DRIFT_MAX) as u64;
+    let from = at.checked_add_signed(candidate.start)?.checked_sub(reach)?;
     let to = from + length + 2 * reach;
     (to <= recording.samples()).then(|| Excerpt {
         recording: from..to,
@@ -90,7 +90,7 @@ fn excerpt(recording: &Bands, video: &Bands, place: &Candidate, at: u64) -> Opti
 
 /// Start samples of the video excerpts, most active first.
 fn parts(recording: &Bands, video: &Bands, start: i64) -> Vec<u64> {
-    let place = Candidate {
+    let candidate = Candidate {
         start,
         prominence: 0,
         middle: video.samples() / 2,
@@ -102,7 +102,7 @@ fn parts(recording: &Bands, video: &Bands, start: i64) -> Vec<u64> {
     };
     let mut parts: Vec<(u64, f32)> = (0..video.samples() / HALF)
         .map(|half| half * HALF)
-        .filter(|at| excerpt(recording, video, &place, *at).is_some())
+        .filter(|at| excerpt(recording, video, &candidate, *at).is_some())
         .map(|at| {
             let there = at.saturating_add_signed(start);
             let activity = heard(video.activity(), at / HALF)

@@ -22,7 +22,7 @@ impl Correlator {
     /// The squared correlation envelope for each lag of `video` within `recording`, normalised to a
     /// mean of one.
     pub(crate) fn correlation(&mut self, recording: &[f32], video: &[f32]) -> Vec<f32> {
-        let Some(places) = recording.len().checked_sub(video.len()) else {
+        let Some(max_lag) = recording.len().checked_sub(video.len()) else {
             return Vec::new();
         };
         let length = recording.len().next_power_of_two().max(2);
@@ -55,7 +55,7 @@ impl Correlator {
             .iter()
             .map(|bin| Complex::new(bin.im, -bin.re))
             .collect();
-        let mut squares = vec![0.0; places + 1];
+        let mut squares = vec![0.0; max_lag + 1];
         let mut wave = vec![0.0; length];
         for spectrum in [&mut product, &mut turned] {
             fourier.inverse(spectrum, &mut wave);

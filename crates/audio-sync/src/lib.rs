@@ -4,7 +4,7 @@
 //! different noise and at a different level. Its clock also runs slightly faster or slower. The
 //! signals are compared in two steps, and neither is ever held in memory in full:
 //!
-//! 1. [`BandAnalyser`] computes the energy envelope of each frequency band. [`places`] cross-correlates
+//! 1. [`BandAnalyser`] computes the energy envelope of each frequency band. [`find_candidates`] cross-correlates
 //!    the envelopes to find candidate offsets, and measures whether they match throughout, because
 //!    an edited video contains only parts of a recording.
 //! 2. [`excerpts`] selects short excerpts of both signals. [`check`] cross-correlates them
@@ -29,7 +29,7 @@ pub(crate) mod refine;
 
 pub use band_energy::BandAnalyser;
 pub use bands::Bands;
-pub use candidates::{Candidate, places};
+pub use candidates::{Candidate, find_candidates};
 pub use excerpts::{Excerpt, ExcerptSamples, excerpts};
 pub use refine::{Alignment, check};
 

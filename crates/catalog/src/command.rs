@@ -26,7 +26,7 @@ use crate::cluster::pool::PoolCommand;
 use crate::cluster::settings::Settings;
 use crate::editing::audio_sync::AudioSyncCommand;
 use crate::editing::bulk_add::Addition;
-use crate::editing::colour_transform::SetLook;
+use crate::editing::colour_transform::SetColourTransform;
 use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
 use crate::editing::stringout::StringoutCommand;
@@ -160,10 +160,10 @@ pub enum Command {
     InPlace(InPlaceCommand) = 37,
     /// Audio sync for separately recorded audio.
     #[since(2)]
-    SyncedSound(AudioSyncCommand) = 38,
+    SyncedAudio(AudioSyncCommand) = 38,
     /// Sets the colour transform for log footage.
     #[since(2)]
-    SetLook(SetLook) = 39,
+    SetColourTransform(SetColourTransform) = 39,
     /// Adds subclips and comments atomically.
     #[since(3)]
     Add(Vec<Addition>) = 40,

@@ -41,18 +41,18 @@ pub struct StoredReplies {
 
 impl Catalog {
     /// The stored replies of the request made with `key`, if it changed anything.
-    pub fn asked(&self, key: &BlobHash) -> Option<&StoredReplies> {
-        self.asked.get(key)
+    pub fn stored_replies(&self, key: &BlobHash) -> Option<&StoredReplies> {
+        self.stored_replies.get(key)
     }
 
     /// The stored outcome of a repeated command, or a refusal if the key belongs to another
     /// request.
     pub fn stored_outcome(&self, once: &IdempotencyKey) -> Option<Outcome> {
-        let asked = self.asked.get(&once.key)?;
-        if asked.request != once.request {
+        let stored = self.stored_replies.get(&once.key)?;
+        if stored.request != once.request {
             return Some(Outcome::refused(Rejection::KeyReused));
         }
-        asked.replies.get(&once.number).map(|reply| Outcome {
+        stored.replies.get(&once.number).map(|reply| Outcome {
             reply: reply.clone(),
             effects: Vec::new(),
         })
@@ -68,35 +68,38 @@ impl Catalog {
         if reply.is_err() {
             return;
         }
-        if !self.asked.contains_key(&once.key) {
+        if !self.stored_replies.contains_key(&once.key) {
             self.expire_keys();
         }
         let at = self.at;
-        let asked = self.asked.entry(once.key).or_insert_with(|| StoredReplies {
-            key: once.key,
-            request: once.request,
-            at,
-            replies: BTreeMap::new(),
-        });
-        if asked.replies.len() < COMMANDS_MAX {
-            asked.replies.insert(once.number, reply.clone());
+        let stored = self
+            .stored_replies
+            .entry(once.key)
+            .or_insert_with(|| StoredReplies {
+                key: once.key,
+                request: once.request,
+                at,
+                replies: BTreeMap::new(),
+            });
+        if stored.replies.len() < COMMANDS_MAX {
+            stored.replies.insert(once.number, reply.clone());
         }
-        self.index.asked.insert((asked.at, once.key));
+        self.index.stored_replies.insert((stored.at, once.key));
     }
 
     /// Drops expired keys, and the oldest ones above the limit.
     fn expire_keys(&mut self) {
-        while let Some(&(at, key)) = self.index.asked.first()
-            && (at + KEPT <= self.at || self.asked.len() >= KEYS_MAX)
+        while let Some(&(at, key)) = self.index.stored_replies.first()
+            && (at + KEPT <= self.at || self.stored_replies.len() >= KEYS_MAX)
         {
-            self.index.asked.pop_first();
-            self.asked.remove(&key);
+            self.index.stored_replies.pop_first();
+            self.stored_replies.remove(&key);
         }
     }
 
-    pub(super) fn load_stored_replies(&mut self, asked: StoredReplies) {
-        self.index.asked.insert((asked.at, asked.key));
-        self.asked.insert(asked.key, asked);
+    pub(super) fn load_stored_replies(&mut self, stored: StoredReplies) {
+        self.index.stored_replies.insert((stored.at, stored.key));
+        self.stored_replies.insert(stored.key, stored);
     }
 }
 
@@ -170,7 +173,7 @@ mod tests {
         assert!(ask(&mut catalog, 2, ("k", "b"), bin(1, "one")).is_ok());
         let day = 24 * 3600;
         assert!(ask(&mut catalog, 2 + day, ("new", "b"), bin(2, "two")).is_ok());
-        assert_eq!(catalog.asked.len(), 1, "the first is forgotten");
-        assert_eq!(catalog.index.asked.len(), 1);
+        assert_eq!(catalog.stored_replies.len(), 1, "the first is forgotten");
+        assert_eq!(catalog.index.stored_replies.len(), 1);
     }
 }

@@ -213,10 +213,13 @@ fn videos_are_consistent(catalog: &Catalog, found: &mut Violations) {
             "only an original can be on a node",
             id,
         );
-        if let Some(place) = video.in_place.as_deref() {
-            let there = catalog.index.places.find(&place.folder, &place.path);
+        if let Some(location) = video.in_place.as_deref() {
+            let there = catalog
+                .index
+                .in_place
+                .find(&location.folder, &location.path);
             found.require(
-                place.missing.is_some() || there == Some(place.follows.unwrap_or(id)),
+                location.missing.is_some() || there == Some(location.follows.unwrap_or(id)),
                 "a file is the original of one video",
                 id,
             );
@@ -323,7 +326,7 @@ fn on_demand_render_is_consistent(
     });
     let (unit, pieces) = match source.stream {
         Stream::Video(_) => (Unit::Piece(0), &render.pieces),
-        Stream::Audio => (Unit::Audio(0), &render.sound),
+        Stream::Audio => (Unit::Audio(0), &render.audio),
     };
     found.require(
         render.units.keys().eq([&unit]) && frames.is_some_and(|frames| *pieces == [frames]),
@@ -365,11 +368,11 @@ fn clip_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &m
         "a subclip refers to exactly those of its generations that are not retired",
         id,
     );
-    let wanted = clip.map(|clip| clip.frames);
+    let expected = clip.map(|clip| clip.frames);
     found.require(
         generation.units.len() == 1
             && generation.pieces.len() == 1
-            && wanted.is_none_or(|frames| generation.pieces[0] == frames),
+            && expected.is_none_or(|frames| generation.pieces[0] == frames),
         "the file of a subclip is one unit with the subclip's frames",
         id,
     );
@@ -548,8 +551,8 @@ fn has_valid_layout(generation: &Generation) -> bool {
     let gap_free = |ranges: &[FrameRange]| ranges.windows(2).all(|p| p[0].end == p[1].start);
     // Audio and video must cover the same frames.
     let ends = |ranges: &[FrameRange]| Some((ranges.first()?.start, ranges.last()?.end));
-    let audio_covers_video = generation.sound.is_empty()
-        || gap_free(&generation.sound) && ends(&generation.sound) == ends(&generation.pieces);
+    let audio_covers_video = generation.audio.is_empty()
+        || gap_free(&generation.audio) && ends(&generation.audio) == ends(&generation.pieces);
     let begins = |frame: u64| {
         if generation.keeps_top() {
             generation.cuts.binary_search(&frame).is_ok()
@@ -559,7 +562,7 @@ fn has_valid_layout(generation: &Generation) -> bool {
             segment > 0 && (frame.is_multiple_of(segment) || opening)
         }
     };
-    let on_segments = (generation.pieces.iter().chain(&generation.sound))
+    let on_segments = (generation.pieces.iter().chain(&generation.audio))
         .all(|piece| begins(piece.start) && !piece.is_empty());
     let even = (generation.renditions.iter()).all(|rendition| {
         let size = rendition.resolution;
@@ -575,7 +578,7 @@ fn has_valid_layout(generation: &Generation) -> bool {
         && even
         && !generation.renditions.is_empty()
         && pieces.count() == generation.pieces.len()
-        && audio.count() == generation.sound.len()
+        && audio.count() == generation.audio.len()
         && (generation.has_subtitles || !generation.units.contains_key(&Unit::Subtitles))
 }
 

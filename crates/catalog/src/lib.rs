@@ -129,8 +129,8 @@ pub struct Catalog {
     cards: OrdMap<CardId, Arc<Card>>,
     /// Folders on external storage.
     in_place: Shared<InPlaceTables>,
-    synced_sound: Shared<AudioSyncTables>,
-    looks: ColourTransformTable,
+    synced_audio: Shared<AudioSyncTables>,
+    colour_transforms: ColourTransformTable,
     sequence_defaults: DefaultsTable,
     markers: Protected<MarkerId, Arc<Marker>>,
     comments: Protected<CommentId, Arc<Comment>>,
@@ -141,7 +141,7 @@ pub struct Catalog {
     /// Requests already applied, by session.
     sessions: Shared<BTreeMap<SessionId, Session>>,
     /// Client requests with an idempotency key.
-    asked: Shared<BTreeMap<BlobHash, StoredReplies>>,
+    stored_replies: Shared<BTreeMap<BlobHash, StoredReplies>>,
     /// Chunks of transactions that are waiting for their commit.
     staged: Staged,
     strikes: BTreeMap<(NodeId, Work), Strikes>,
@@ -160,7 +160,7 @@ pub struct Catalog {
     /// neither have no entry, except image sequences.
     moved: OrdMap<VideoId, Moved>,
     /// The audit log, keyed by entry number.
-    history: Shared<BTreeMap<u64, Arc<Entry>>>,
+    audit_log: Shared<BTreeMap<u64, Arc<Entry>>>,
     /// Receipts for the items that disconnected nodes have synced.
     offline: OfflineTables,
     /// Secondary indexes, derived from the records. Only the `tables` module changes them.
@@ -191,7 +191,7 @@ impl Catalog {
         self.proxy_tables.luts.forget_unfinished(self.at);
         self.expire_chunks();
         let mut context = Context::new(self.at, stamp, by);
-        match self.carry_out_guarded(&mut context, command) {
+        match self.execute_guarded(&mut context, command) {
             Ok(reply) => Outcome::done(reply, context.into_effects()),
             Err(rejection) => Outcome::refused(rejection),
         }
@@ -199,18 +199,18 @@ impl Catalog {
 
     /// Carries out a command, and undoes it if it changed a review link that the caller can't
     /// change.
-    fn carry_out_guarded(
+    fn execute_guarded(
         &mut self,
         context: &mut Context,
         command: Command,
     ) -> Result<Reply, Rejection> {
         let by = context.by.filter(|_| self.level.guards_review_links());
         let Some(links) = self.guard_links(by) else {
-            return self.carry_out(context, command);
+            return self.execute(context, command);
         };
         // A refused command has changed nothing, so its rejection needs no undoing.
         self.atomically(|catalog| {
-            let reply = catalog.carry_out(context, command);
+            let reply = catalog.execute(context, command);
             catalog.check_links(&links).map(|()| reply)
         })?
     }
@@ -228,7 +228,7 @@ impl Catalog {
     }
 
     /// Authorises a command, applies it, and writes its entries in the audit log.
-    fn carry_out(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
+    fn execute(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
         let authorization = self.authorize(context.by, &command, self.level)?;
         let reply = self.dispatch(context, command)?;
         if let Some((by, authorization)) = context.by.zip(authorization)
@@ -237,7 +237,7 @@ impl Catalog {
             self.write_audit_log(context, by.who, authorization);
         }
         if reply != Reply::Already {
-            self.tend_sequences(context);
+            self.maintain_sequences(context);
         }
         Ok(reply)
     }
@@ -282,13 +282,13 @@ impl Catalog {
             Command::RaiseLevel(command) => self.raise_level(context, &command),
             Command::Users(command) => self.change_users(context, command),
             Command::Trash(command) => self.change_trash(context, command),
-            Command::AuditCommand(note) => self.apply_audit_command(note),
+            Command::AuditCommand(audit) => self.apply_audit_command(audit),
             Command::Share(command) => self.change_shares(context, command),
             Command::Notify(command) => self.change_notify(context, command),
             Command::Rule(command) => self.change_rules(context, command),
             Command::InPlace(command) => self.change_in_place(context, command),
-            Command::SyncedSound(command) => self.change_audio_sync(context, command),
-            Command::SetLook(command) => self.set_look(context, command),
+            Command::SyncedAudio(command) => self.change_audio_sync(context, command),
+            Command::SetColourTransform(command) => self.set_colour_transform(context, command),
             Command::Add(additions) => self.add_all(context, additions),
             Command::Pool(command) => self.change_pools(context, command),
             Command::DuplicateJob(command) => self.duplicate_job(context, command),

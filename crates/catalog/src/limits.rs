@@ -28,8 +28,8 @@ pub const LUTS_TOTAL_MAX_BYTES: u64 = 128 << 20;
 /// Maximum number of audio tracks stored from a probe.
 const AUDIO_TRACKS_MAX: usize = 32;
 /// Maximum number of warnings stored from a probe, and the size of each in bytes.
-const REMARKS_MAX: usize = 16;
-const REMARK_MAX_BYTES: usize = 300;
+const NOTICES_MAX: usize = 16;
+const NOTICE_MAX_BYTES: usize = 300;
 /// Maximum length of a slate note.
 const NOTE_MAX_BYTES: usize = 200;
 /// Maximum number of entry points (frames at which a segment can start) in a probe result. The
@@ -232,10 +232,10 @@ pub(super) fn bounded_probe(mut probe: Probe) -> Probe {
         // A part of an index is useless, so the source is read from its start instead.
         probe.remove_seeking();
     }
-    probe.remarks.truncate(REMARKS_MAX);
-    probe.warnings.truncate(REMARKS_MAX);
-    for remark in probe.remarks.iter_mut().chain(probe.warnings.iter_mut()) {
-        cut(remark, REMARK_MAX_BYTES);
+    probe.notices.truncate(NOTICES_MAX);
+    probe.warnings.truncate(NOTICES_MAX);
+    for notice in probe.notices.iter_mut().chain(probe.warnings.iter_mut()) {
+        cut(notice, NOTICE_MAX_BYTES);
     }
     probe
 }

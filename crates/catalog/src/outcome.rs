@@ -143,7 +143,7 @@ pub enum Effect {
     },
     GenerationChanged(GenerationId),
     /// The audit log has a new entry.
-    HistoryChanged,
+    AuditLogChanged,
     JobChanged(JobId),
     /// Rules for edit proxies changed.
     RulesChanged,
@@ -165,7 +165,7 @@ pub enum Effect {
         video: VideoId,
     },
     /// A notification for a user. If this effect is lost, the user still gets it later by email.
-    Told(Box<Notice>),
+    Notification(Box<Notice>),
     TrashChanged,
     UploadChanged(UploadId),
     VideoChanged(VideoId),

@@ -33,7 +33,7 @@ pub enum DeliveryCommand {
     /// Adds a signing key.
     AddKey(AddKey) = 0,
     /// A viewer is waiting for a piece that isn't rendered yet.
-    WantUnit(WantUnit) = 1,
+    RequestUnit(RequestUnit) = 1,
     /// The objects of a published generation are missing from the origin: render it again. An
     /// on-demand render is retired instead.
     LoseGeneration { generation: GenerationId } = 2,
@@ -59,7 +59,7 @@ pub struct AddKey {
 
 /// A viewer is waiting for a piece that isn't rendered yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub struct WantUnit {
+pub struct RequestUnit {
     pub generation: GenerationId,
     pub unit: Unit,
 }
@@ -109,7 +109,7 @@ impl Catalog {
     }
 
     /// Queued jobs that render pieces requested by viewers.
-    pub(crate) fn wanted_jobs(&self, now: Timestamp) -> impl Iterator<Item = &Arc<Job>> {
+    pub(crate) fn awaited_jobs(&self, now: Timestamp) -> impl Iterator<Item = &Arc<Job>> {
         let live = self
             .piece_requests
             .iter()
@@ -119,7 +119,7 @@ impl Catalog {
     }
 
     /// Whether a viewer is waiting for the result of `job`.
-    pub fn is_wanted(&self, job: &Job, now: Timestamp) -> bool {
+    pub fn is_awaited(&self, job: &Job, now: Timestamp) -> bool {
         let Kind::Unit { generation, unit } = job.kind else {
             return false;
         };
@@ -135,7 +135,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         match command {
             DeliveryCommand::AddKey(command) => Ok(self.add_key(context.at, command)),
-            DeliveryCommand::WantUnit(command) => self.want_unit(context, command),
+            DeliveryCommand::RequestUnit(command) => self.request_unit(context, command),
             DeliveryCommand::LoseGeneration { generation } => {
                 self.lose_generation(context, generation)
             }
@@ -164,8 +164,12 @@ impl Catalog {
         Reply::Done
     }
 
-    fn want_unit(&mut self, context: &mut Context, command: WantUnit) -> Result<Reply, Rejection> {
-        let WantUnit {
+    fn request_unit(
+        &mut self,
+        context: &mut Context,
+        command: RequestUnit,
+    ) -> Result<Reply, Rejection> {
+        let RequestUnit {
             generation: id,
             unit,
         } = command;

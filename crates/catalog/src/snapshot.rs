@@ -29,7 +29,7 @@ use crate::cluster::node::Node;
 use crate::cluster::pool::PoolRecord;
 use crate::cluster::settings::Settings;
 use crate::editing::audio_sync::AudioSyncRecord;
-use crate::editing::colour_transform::{Look, TransformScope};
+use crate::editing::colour_transform::{ColourTransform, TransformScope};
 use crate::editing::proxy::ProxyRecord;
 use crate::editing::proxy_rule::Rule;
 use crate::editing::stringout::Stringout;
@@ -86,7 +86,7 @@ pub enum Record {
     #[since(2)]
     Trash(TrashRecord) = 22,
     #[since(2)]
-    History(Entry) = 23,
+    AuditEntry(Entry) = 23,
     #[since(2)]
     Search(SavedSearch) = 24,
     #[since(2)]
@@ -99,9 +99,9 @@ pub enum Record {
     #[since(2)]
     InPlace(InPlaceRecord) = 28,
     #[since(2)]
-    SyncedSound(AudioSyncRecord) = 29,
+    SyncedAudio(AudioSyncRecord) = 29,
     #[since(2)]
-    Look(TransformScope, Look) = 30,
+    ColourTransform(TransformScope, ColourTransform) = 30,
     #[since(3)]
     Moved(Moved) = 31,
     #[since(3)]
@@ -151,21 +151,24 @@ impl Catalog {
         .chain(self.accounts().cloned().map(Record::Account))
         .chain(self.charges().map(|c| Record::Charge(*c)))
         .chain(
-            self.asked
+            self.stored_replies
                 .values()
                 .map(|a| Record::StoredReplies(a.clone())),
         )
         .chain(self.cards.values().map(|c| Record::Card((**c).clone())))
         .chain(self.user_records().map(Record::Users))
         .chain(self.trash_records().map(|t| Record::Trash(t)))
-        .chain((self.history.values()).map(|e| Record::History((**e).clone())))
+        .chain((self.audit_log.values()).map(|e| Record::AuditEntry((**e).clone())))
         .chain((self.searches.values()).map(|s| Record::Search(s.clone())))
         .chain(self.reviews.records().map(|r| Record::Review(r)))
         .chain(self.notify.records().map(|n| Record::Notify(n)))
         .chain(self.rules.values().map(|r| Record::Rule(r.clone())))
         .chain(self.in_place.records().map(|r| Record::InPlace(r)))
-        .chain((self.synced_sound.records()).map(|r| Record::SyncedSound(r)))
-        .chain((self.looks.iter()).map(|(of, look)| Record::Look(of.clone(), look.clone())))
+        .chain((self.synced_audio.records()).map(|r| Record::SyncedAudio(r)))
+        .chain(
+            (self.colour_transforms.iter())
+                .map(|(of, transform)| Record::ColourTransform(of.clone(), transform.clone())),
+        )
         .chain(self.moved.values().map(|m| Record::Moved(m.clone())))
         .chain(self.item_records().map(|t| Record::TrashedItem(t)))
         .chain(self.pools.records().map(|p| Record::Pool(p)))
@@ -248,11 +251,11 @@ impl Catalog {
                 self.accounts.insert(account.hash, account);
             }
             Record::Charge(charge) => self.load_charge(charge),
-            Record::StoredReplies(asked) => self.load_stored_replies(asked),
+            Record::StoredReplies(stored) => self.load_stored_replies(stored),
             Record::Users(record) => self.load_user_record(record),
             Record::Trash(record) => self.load_trash(record),
-            Record::History(entry) => {
-                self.history.insert(entry.number, Arc::new(entry));
+            Record::AuditEntry(entry) => {
+                self.audit_log.insert(entry.number, Arc::new(entry));
             }
             Record::Search(search) => {
                 self.searches.insert(search.id, search);
@@ -263,9 +266,9 @@ impl Catalog {
                 self.rules.insert(rule.id, rule);
             }
             Record::InPlace(record) => self.in_place.load(record),
-            Record::SyncedSound(record) => self.synced_sound.load(record),
-            Record::Look(of, look) => {
-                self.looks.insert(of, look);
+            Record::SyncedAudio(record) => self.synced_audio.load(record),
+            Record::ColourTransform(of, transform) => {
+                self.colour_transforms.insert(of, transform);
             }
             Record::Moved(moved) => {
                 self.moved.insert(moved.video, moved);

@@ -108,7 +108,7 @@ impl Catalog {
         self.index_span(new.id, None, Some(&new));
         self.index.sequences.updated(None, Some(&new));
         if new.in_place.is_some() {
-            self.index_place(None, &new);
+            self.index_in_place(None, &new);
         }
         self.videos.insert(new.id, new);
     }
@@ -134,7 +134,7 @@ impl Catalog {
         }
         let before = old.as_deref().and_then(|old| old.in_place.as_deref());
         if before != new.in_place.as_deref() {
-            self.index_place(old.as_deref(), &new);
+            self.index_in_place(old.as_deref(), &new);
         }
         if self.has_versions(new.id) {
             self.index_versions(new.id);
@@ -149,9 +149,12 @@ impl Catalog {
     }
 
     /// Indexes the path of an in-place original.
-    fn index_place(&mut self, old: Option<&Video>, new: &Video) {
-        self.index.places.updated(old, Some(new));
-        let path = new.in_place.as_deref().map_or("", |place| &place.path);
+    fn index_in_place(&mut self, old: Option<&Video>, new: &Video) {
+        self.index.in_place.updated(old, Some(new));
+        let path = new
+            .in_place
+            .as_deref()
+            .map_or("", |location| &location.path);
         self.index.texts.put(new.id, TextSource::Path, path);
         self.stop_ignoring(new);
     }
@@ -180,8 +183,8 @@ impl Catalog {
 
     pub(super) fn load_clip(&mut self, clip: Clip) {
         let new = Arc::new(clip);
-        let place = TextSource::Clip(new.id);
-        self.index.texts.put(new.video, place, &new.name);
+        let source = TextSource::Clip(new.id);
+        self.index.texts.put(new.video, source, &new.name);
         let old = self.clips.insert(new.id, Arc::clone(&new));
         self.index.clips.updated(old.as_deref(), Some(&new));
     }

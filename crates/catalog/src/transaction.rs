@@ -133,7 +133,7 @@ impl Catalog {
             }
             TransactionCommand::Commit(last) => {
                 let commands = self.staged_commands(&last)?;
-                let reply = self.carry_out_all(context, commands)?;
+                let reply = self.execute_all(context, commands)?;
                 self.staged.retain(|(id, _), _| *id != last.transaction);
                 Ok(reply)
             }
@@ -173,7 +173,7 @@ impl Catalog {
         Ok(commands)
     }
 
-    fn carry_out_all(
+    fn execute_all(
         &mut self,
         context: &mut Context,
         commands: Vec<Command>,
@@ -182,7 +182,7 @@ impl Catalog {
             let mut first = Reply::Already;
             for (command, number) in commands.into_iter().zip(1..) {
                 context.begin_part(number);
-                match catalog.carry_out(context, command) {
+                match catalog.execute(context, command) {
                     Ok(reply) if first == Reply::Already => first = reply,
                     Ok(_) => {}
                     // Undoing is slow, and there is nothing to undo yet.

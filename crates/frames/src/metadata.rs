@@ -83,7 +83,7 @@ mod tests {
 
     #[test]
     fn rounded_rates_become_exact() {
-        for (fps, wanted) in [
+        for (fps, expected) in [
             (24.0, FrameRate::new(24, 1)),
             (23.98, FrameRate::new(24_000, 1001)),
             (29.97, FrameRate::new(30_000, 1001)),
@@ -93,14 +93,14 @@ mod tests {
             (f64::NAN, None),
             (1e9, None),
         ] {
-            assert_eq!(frame_rate(fps), wanted, "{fps}");
+            assert_eq!(frame_rate(fps), expected, "{fps}");
         }
     }
 
     #[test]
     fn pixel_aspects_become_simple_fractions() {
         let ratios = [1.0, 2.0, 1.333_33, 0.909_09, 0.0, f64::INFINITY];
-        let wanted = [(1, 1), (2, 1), (4, 3), (10, 11), (1, 1), (1, 1)];
-        assert_eq!(ratios.map(pixel_aspect), wanted);
+        let expected = [(1, 1), (2, 1), (4, 3), (10, 11), (1, 1), (1, 1)];
+        assert_eq!(ratios.map(pixel_aspect), expected);
     }
 }

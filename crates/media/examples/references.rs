@@ -38,8 +38,8 @@ fn main() -> anyhow::Result<()> {
         ["write", folder] => write(Path::new(folder)),
         ["cuts", file, rate, start] => cuts(&fs::read(file)?, rate, start),
         ["look", file] => {
-            let look = cube::parse(fs::read(file)?, "look", 65)?;
-            println!("{}", json!({ "size": look.size, "table": look.table }));
+            let lut = cube::parse(fs::read(file)?, "look", 65)?;
+            println!("{}", json!({ "size": lut.size, "table": lut.table }));
             Ok(())
         }
         ["hashes", file] => {
@@ -80,7 +80,7 @@ fn source(rate: FrameRate, drop_frame: bool) -> anyhow::Result<Source> {
         clock,
         timecode: TimecodeOrigin::Track,
         frames: FRAMES,
-        picture: FrameFormat {
+        frame_format: FrameFormat {
             size,
             pixel_aspect: (1, 1),
             display: size,

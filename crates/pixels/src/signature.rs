@@ -82,7 +82,7 @@ impl Reader {
         let mut counts = [0_u32; CELLS];
         let mut bright = vec![0_usize; self.width];
         let is_open = |lines: &[bool]| !lines[0] || !lines[lines.len() - 1];
-        let look_at_columns = is_open(&self.columns);
+        let check_columns = is_open(&self.columns);
         for y in 0..self.height {
             let line = luma.get(y * stride..)?.get(..self.width)?;
             for column in 0..COLUMNS {
@@ -96,7 +96,7 @@ impl Reader {
                 let count = line.iter().filter(|pixel| **pixel > BLACK_MAX).count();
                 self.rows[y] = count * 100 > self.width * TEXT_PERCENT;
             }
-            if look_at_columns {
+            if check_columns {
                 for (bright, pixel) in bright.iter_mut().zip(line) {
                     *bright += usize::from(*pixel > BLACK_MAX);
                 }
@@ -205,10 +205,10 @@ fn between(at: usize, count: usize, first: u16, last: u16) -> (usize, f32) {
     let lowest = (first * all + 0.7).floor();
     let highest = (((1.0 - last) * all - 0.7).ceil() - 1.0).max(lowest);
     let centre = (first + (small(at) + 0.5) / all * (1.0 - first - last)) * all;
-    let place = (centre - 0.5).clamp(lowest, highest);
-    let cell = (0..count).rev().find(|cell| small(*cell) <= place);
+    let position = (centre - 0.5).clamp(lowest, highest);
+    let cell = (0..count).rev().find(|cell| small(*cell) <= position);
     let cell = cell.unwrap_or(0);
-    (cell, place - small(cell))
+    (cell, position - small(cell))
 }
 
 /// Converts a cell count or index to a float.
@@ -231,9 +231,9 @@ mod tests {
 
     #[test]
     fn size_does_not_matter() {
-        let picture = |x: usize, y: usize| u8::try_from(40 + x * 99 + y * 60).unwrap_or(255);
-        let small = read(64, 32, |x, y| picture(x / 16, y / 16));
-        let large = read(640, 320, |x, y| picture(x / 160, y / 160));
+        let image = |x: usize, y: usize| u8::try_from(40 + x * 99 + y * 60).unwrap_or(255);
+        let small = read(64, 32, |x, y| image(x / 16, y / 16));
+        let large = read(640, 320, |x, y| image(x / 160, y / 160));
         assert_eq!(small, large);
     }
 

@@ -17,7 +17,7 @@ const FRAME_BYTES: usize = WIDTH * HEIGHT * 3 / 2;
 const RATE: u32 = 24;
 const COMMENTS: usize = 60;
 /// Minimum percentage of comments that must land on the correct frame.
-const RIGHT_PERCENT: usize = 95;
+const CORRECT_PERCENT: usize = 95;
 /// Frames look identical below this mean absolute luma difference, in hundredths of a code value.
 const SAME_MAX: usize = 150;
 
@@ -92,7 +92,7 @@ impl Random {
 #[derive(Debug, Default)]
 struct Count {
     comments: usize,
-    right: usize,
+    correct: usize,
     unsure: usize,
     /// Wrong matches that were reported as confident.
     misleading: usize,
@@ -108,12 +108,12 @@ fn comments_land_on_the_right_frame_of_a_recut_video() {
         let count = one_video(&shots, &mut random, filter, rate);
         println!("{number:2} {name:7} {count:?}");
         all.comments += count.comments;
-        all.right += count.right;
+        all.correct += count.correct;
         all.unsure += count.unsure;
         all.misleading += count.misleading;
     }
     println!("all        {all:?}");
-    assert!(all.right * 100 >= all.comments * RIGHT_PERCENT);
+    assert!(all.correct * 100 >= all.comments * CORRECT_PERCENT);
 }
 
 fn one_video(shots: &[Shot], random: &mut Random, filter: &str, rate: u32) -> Count {
@@ -131,31 +131,31 @@ fn one_video(shots: &[Shot], random: &mut Random, filter: &str, rate: u32) -> Co
         signatures,
         rate: (rate, 1),
     };
-    let places = shot_match::places(video(&before, RATE), video(&after, rate), &ranges);
+    let matches = shot_match::match_ranges(video(&before, RATE), video(&after, rate), &ranges);
     let mut count = Count::default();
-    for (comment, place) in comments.into_iter().zip(places) {
-        let wanted = source(&old, comment).expect("inside the film");
-        let is_there = new
-            .iter()
-            .any(|piece| piece.shot == wanted.0 && (piece.start..piece.end).contains(&wanted.1));
-        let is_sure = place.as_ref().is_some_and(|place| place.is_sure);
-        let found = place.and_then(|place| {
-            let frame = place.frames.start * u64::from(RATE) / u64::from(rate);
+    for (comment, matched) in comments.into_iter().zip(matches) {
+        let expected = source(&old, comment).expect("inside the film");
+        let is_there = new.iter().any(|piece| {
+            piece.shot == expected.0 && (piece.start..piece.end).contains(&expected.1)
+        });
+        let is_sure = matched.as_ref().is_some_and(|matched| matched.is_sure);
+        let found = matched.and_then(|matched| {
+            let frame = matched.frames.start * u64::from(RATE) / u64::from(rate);
             source(&new, frame)
         });
-        let is_right = match found {
+        let is_correct = match found {
             None => !is_there,
             // The nearest frame of a trimmed shot is acceptable if the match is reported as
             // uncertain.
             Some(found) if !is_there && !is_sure => {
-                found.0 == wanted.0 && found.1.abs_diff(wanted.1) <= 13
+                found.0 == expected.0 && found.1.abs_diff(expected.1) <= 13
             }
-            Some(found) => is_same(shots, found, wanted),
+            Some(found) => is_same(shots, found, expected),
         };
         count.comments += 1;
-        count.right += usize::from(is_right);
+        count.correct += usize::from(is_correct);
         count.unsure += usize::from(found.is_some() && !is_sure);
-        count.misleading += usize::from(is_sure && !is_right);
+        count.misleading += usize::from(is_sure && !is_correct);
     }
     count
 }

@@ -20,7 +20,7 @@ pub(crate) struct Plane<'a> {
 #[derive(Debug)]
 pub(crate) struct Picture<'a> {
     pub(crate) planes: [Plane<'a>; 3],
-    pub(crate) places: Vec<SlicePosition>,
+    pub(crate) positions: Vec<SlicePosition>,
     pub(crate) profile: Profile,
     pub(crate) scan: &'static [u8; 64],
     /// Number of macroblocks in the whole frame.
@@ -69,7 +69,7 @@ impl<'a> Picture<'a> {
             [planes[0].width, planes[0].height].map(|samples| samples.div_ceil(MACROBLOCK));
         Self {
             planes,
-            places: places(rows, columns).collect(),
+            positions: positions(rows, columns).collect(),
             profile,
             scan: if count == 1 {
                 &PROGRESSIVE_SCAN
@@ -82,7 +82,7 @@ impl<'a> Picture<'a> {
 }
 
 /// The slices of a picture, row by row, each as wide as possible.
-fn places(rows: usize, columns: usize) -> impl Iterator<Item = SlicePosition> {
+fn positions(rows: usize, columns: usize) -> impl Iterator<Item = SlicePosition> {
     (0..rows).flat_map(move |row| slices_of_row(row, columns, MACROBLOCKS_MAX))
 }
 
@@ -122,13 +122,13 @@ impl Encoder {
             [scales.fine, scales.coarse].map(|scale| (scale, Quantiser::new(picture, scale)));
         let start = frame.len();
         frame.extend([HEADER_BYTES << 3, 0, 0, 0, 0]);
-        frame.extend(u16::try_from(picture.places.len()).ok()?.to_be_bytes());
+        frame.extend(u16::try_from(picture.positions.len()).ok()?.to_be_bytes());
         frame.push(WIDEST_SLICE);
         let mut size_at = frame.len();
-        frame.resize(size_at + picture.places.len() * 2, 0);
-        for (number, place) in (0..).zip(&picture.places) {
+        frame.resize(size_at + picture.positions.len() * 2, 0);
+        for (number, position) in (0..).zip(&picture.positions) {
             let (scale, quantiser) = &quantisers[usize::from(!scales.is_fine(number))];
-            self.slice.load(&picture.planes, *place);
+            self.slice.load(&picture.planes, *position);
             self.levels.quantise(&self.slice, quantiser);
             let slice = frame.len();
             frame.extend([SLICE_HEADER_BYTES << 3, *scale, 0, 0, 0, 0]);
@@ -159,12 +159,12 @@ mod tests {
     #[test]
     fn the_last_slices_of_a_row_become_narrower() {
         let widths = |columns| -> Vec<usize> {
-            let places = places(1, columns);
-            places.map(|place| place.macroblocks).collect()
+            let positions = positions(1, columns);
+            positions.map(|position| position.macroblocks).collect()
         };
         assert_eq!(widths(45), [8, 8, 8, 8, 8, 4, 1]);
         assert_eq!(widths(3), [2, 1]);
-        assert_eq!(places(2, 16).count(), 4);
+        assert_eq!(positions(2, 16).count(), 4);
     }
 
     #[test]

@@ -27,14 +27,14 @@ impl Scales {
         (number + 1) * self.share / 256 > number * self.share / 256
     }
 
-    /// Finds the finest scales, starting at `finest`, for which `size` does not exceed `wanted`.
+    /// Finds the finest scales, starting at `finest`, for which `size` does not exceed `target`.
     #[inline(always)]
-    fn choose(finest: u8, wanted: u64, mut size: impl FnMut(u8) -> u64) -> Self {
+    fn choose(finest: u8, target: u64, mut size: impl FnMut(u8) -> u64) -> Self {
         let mut fine = (finest, size(finest));
         let mut coarse = fine;
         // Exponential search, because most pictures need a scale near the finest.
         let mut step = 1;
-        while coarse.1 > wanted && coarse.0 < SCALE_MAX {
+        while coarse.1 > target && coarse.0 < SCALE_MAX {
             fine = coarse;
             let scale = fine.0.saturating_add(step).min(SCALE_MAX);
             (coarse, step) = ((scale, size(scale)), step.saturating_mul(2));
@@ -42,13 +42,13 @@ impl Scales {
         while coarse.0 > fine.0 + 1 {
             let scale = fine.0.midpoint(coarse.0);
             let middle = (scale, size(scale));
-            *(if middle.1 > wanted {
+            *(if middle.1 > target {
                 &mut fine
             } else {
                 &mut coarse
             }) = middle;
         }
-        let room = wanted.saturating_sub(coarse.1);
+        let room = target.saturating_sub(coarse.1);
         let more = fine.1.saturating_sub(coarse.1);
         Self {
             fine: fine.0,
@@ -81,20 +81,20 @@ impl Encoder {
     /// Chooses the scales with which `picture` meets its profile's target size.
     #[inline(always)]
     pub(crate) fn choose_scales(&mut self, picture: &Picture<'_>) -> Scales {
-        let step = (picture.places.len() / SAMPLE).max(1);
+        let step = (picture.positions.len() / SAMPLE).max(1);
         self.sample.clear();
         let mut macroblocks = 0;
-        for place in &picture.places {
+        for position in &picture.positions {
             // Stagger the rows, so that the sample does not cover just a few columns.
-            if (place.column / MACROBLOCKS_MAX + place.row * 3).is_multiple_of(step) {
-                self.slice.load(&picture.planes, *place);
+            if (position.column / MACROBLOCKS_MAX + position.row * 3).is_multiple_of(step) {
+                self.slice.load(&picture.planes, *position);
                 self.sample.push((*self.slice).clone());
-                macroblocks += place.macroblocks;
+                macroblocks += position.macroblocks;
             }
         }
-        let wanted = (picture.profile.bits(picture.macroblocks) * macroblocks) as u64;
+        let target = (picture.profile.bits(picture.macroblocks) * macroblocks) as u64;
         let (sample, levels) = (&self.sample, &mut self.levels);
-        Scales::choose(picture.profile.finest(), wanted, |scale| {
+        Scales::choose(picture.profile.finest(), target, |scale| {
             size(sample, &Quantiser::new(picture, scale), levels)
         })
     }
@@ -122,7 +122,7 @@ mod tests {
 
     #[test]
     fn two_scales_fill_the_room() {
-        let choose = |wanted| Scales::choose(4, wanted, |scale| 80_000 / u64::from(scale));
+        let choose = |target| Scales::choose(4, target, |scale| 80_000 / u64::from(scale));
         let scales = |fine, coarse, share| Scales {
             fine,
             coarse,

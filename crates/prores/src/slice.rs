@@ -38,19 +38,19 @@ impl Default for Slice {
 }
 
 impl Slice {
-    /// Loads the samples at `place` and applies the DCT.
+    /// Loads the samples at `position` and applies the DCT.
     #[inline(always)]
-    pub(crate) fn load(&mut self, planes: &[Plane<'_>; 3], place: SlicePosition) {
-        self.macroblocks = place.macroblocks;
+    pub(crate) fn load(&mut self, planes: &[Plane<'_>; 3], position: SlicePosition) {
+        self.macroblocks = position.macroblocks;
         let mut block = 0;
         for (plane, blocks_across) in planes.iter().zip([2, 1, 1]) {
             let mut lines = [[0.0; MACROBLOCKS_MAX * MACROBLOCK]; MACROBLOCK];
             for (line, samples) in lines.iter_mut().enumerate() {
-                let samples = &mut samples[..place.macroblocks * blocks_across * 8];
-                let left = place.column * blocks_across * 8;
-                plane.line(place.row * MACROBLOCK + line, left, samples);
+                let samples = &mut samples[..position.macroblocks * blocks_across * 8];
+                let left = position.column * blocks_across * 8;
+                plane.line(position.row * MACROBLOCK + line, left, samples);
             }
-            for macroblock in 0..place.macroblocks {
+            for macroblock in 0..position.macroblocks {
                 for (down, across) in (0..2).flat_map(|y| (0..blocks_across).map(move |x| (y, x))) {
                     let left = (macroblock * blocks_across + across) * 8;
                     let (group, lane) = (&mut self.groups[block / 8], block % 8);
@@ -64,7 +64,7 @@ impl Slice {
                 }
             }
         }
-        for group in &mut self.groups[..place.macroblocks] {
+        for group in &mut self.groups[..position.macroblocks] {
             transform(group);
         }
     }

@@ -106,13 +106,13 @@ mod tests {
         };
         for (position, lanes) in (0..).zip(&blocks) {
             let (across, down) = (position % 8, position / 8);
-            let wanted: f32 = (0..64)
+            let expected: f32 = (0..64)
                 .map(|at| sample(at) * cosine(across, at % 8) * cosine(down, at / 8))
                 .sum();
             let found = lanes[3] / (8.0 * SCALE[usize::from(across)] * SCALE[usize::from(down)]);
             assert!(
-                (found - wanted).abs() < 0.01,
-                "{position}: {found} {wanted}"
+                (found - expected).abs() < 0.01,
+                "{position}: {found} {expected}"
             );
         }
     }

@@ -41,7 +41,7 @@ impl ProbeBuilder {
             timecode: None,
             reel: None,
             found: Found::default(),
-            remarks: Vec::new(),
+            notices: Vec::new(),
             warnings: Vec::new(),
             subtitles: Vec::new(),
         })

@@ -8,7 +8,7 @@ use protocol::media::manifest::{Object, Segment, Still, Track, TrackKind};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution, VideoCodec};
 use protocol::subclip::Mode;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::worker::{ClipTask, Encoder, LadderTask, Request, Task, Urgency};
 
 pub const fn resolution(width: u32, height: u32) -> Resolution {
@@ -16,8 +16,8 @@ pub const fn resolution(width: u32, height: u32) -> Resolution {
 }
 
 /// The location of a file on a card named `A001`.
-pub fn place(card: CardId, path: impl Into<String>) -> Place {
-    Place {
+pub fn location(card: CardId, path: impl Into<String>) -> CardLocation {
+    CardLocation {
         card,
         name: "A001".to_owned(),
         path: path.into(),

@@ -126,8 +126,8 @@ pub fn preset(name: &str, lines: u32) -> Preset {
         lines,
         lut: None,
         burn_in: BurnIn::default(),
-        look: false,
-        synced_sound: false,
+        colour_transform: false,
+        synced_audio: false,
         overlays: None,
     }
 }
@@ -243,7 +243,7 @@ pub fn offline_file(number: u64) -> offline::File {
         by: None,
         token: None,
         key: None,
-        place: None,
+        location: None,
         at: at_ms(0),
         node: NodeId(1),
         copies: vec![NodeId(1)],
@@ -397,7 +397,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
         } else {
             CardCommand::File(AddFile {
                 video: (twist != 2).then(|| video_id(number)),
-                place: samples::place(
+                location: samples::location(
                     card_id(number / 3),
                     ["CLIP/1.MP4", "CLIP/1.XML", "SUB/1.MP4", "/"][usize::from(pick % 4)],
                 ),

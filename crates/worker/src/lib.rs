@@ -213,9 +213,9 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
             audio::stringout::encode(task, &request.input, &output, &mut progress)?
         }
         Task::Signatures => return video::signatures::run(&request.input).map(Output::Signatures),
-        Task::Sound => {
+        Task::DecodedAudio => {
             audio::decode::run(&request.input, &request.output)?;
-            return Ok(Output::Sound);
+            return Ok(Output::DecodedAudio);
         }
         Task::Hardware { gpus } => return Ok(gpu::trial::run(*gpus, &mut progress)),
         Task::GpuReport(gpu) => {

@@ -568,14 +568,12 @@ impl Linker {
                     .filter(|pad| is_audio(pad))
                     .count()
                     .checked_sub(1)?;
-                let index = positions
-                    .iter()
-                    .position(|wanted| usize::from(*wanted) == position);
+                let index = positions.iter().position(|it| usize::from(*it) == position);
                 self.entries.get(index?)
             }
             Selection::Ids(ids) => {
                 let id = track_id(pad)?;
-                let index = ids.iter().position(|wanted| *wanted == id);
+                let index = ids.iter().position(|it| *it == id);
                 self.entries.get(index?)
             }
         }

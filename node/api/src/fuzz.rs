@@ -89,7 +89,7 @@ proptest! {
         range in "(bytes|items|)=?[0-9]{0,21}-?[0-9]{0,21}(,[0-9]{0,3}-)?",
         size in prop_oneof![Just(0), Just(1), Just(u64::MAX), any::<u64>()],
     ) {
-        if let RangeRequest::Part(part) = range::asked(Some(&range), None, "\"e\"", size) {
+        if let RangeRequest::Part(part) = range::evaluate(Some(&range), None, "\"e\"", size) {
             prop_assert!(part.start < part.end && part.end <= size, "{part:?} of {size}");
         }
     }
@@ -116,7 +116,7 @@ proptest! {
     }
 
     #[test]
-    fn hash_lists(
+    fn checksum_files(
         pieces in prop::collection::vec(
             prop::sample::select(vec![
                 "<hashlist>", "</hashlist>", "<hash>", "</hash>", "<path size=\"5\">", "</path>",

@@ -254,8 +254,8 @@ impl AccessTable {
     /// The permission for a request that matched `path`; `None` if the path was never declared.
     pub(super) fn find(&self, method: &Method, path: &str) -> Option<RouteAccess> {
         let methods = self.0.get(path)?;
-        let of = |wanted: &Method| {
-            let found = methods.iter().find(|(method, _)| method == wanted);
+        let of = |target: &Method| {
+            let found = methods.iter().find(|(method, _)| method == target);
             found.map(|(_, permission)| *permission)
         };
         let declared = of(method).or_else(|| of(&Method::GET).filter(|_| method == Method::HEAD));

@@ -139,17 +139,17 @@ impl Passwords {
         // attempts would all pass the limit, and those of a client that disconnects wouldn't count.
         let attempt = move || {
             passwords.count_attempt(key, Instant::now())?;
-            let is_right = verify(&password, stored.as_deref());
+            let is_correct = verify(&password, stored.as_deref());
             let mut wrong = passwords
                 .wrong
                 .lock()
                 .unwrap_or_else(PoisonError::into_inner);
-            if is_right {
+            if is_correct {
                 wrong.remove(&key);
             } else if let Some((_, at)) = wrong.get_mut(&key) {
                 *at = Instant::now();
             }
-            Ok::<_, Error>(is_right)
+            Ok::<_, Error>(is_correct)
         };
         self.work(attempt).await?
     }
@@ -200,13 +200,13 @@ impl Passwords {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Error> {
-        let place = Arc::clone(&self.waiting);
-        let place = place.try_acquire_owned().map_err(|_| Error::Busy)?;
+        let slot = Arc::clone(&self.waiting);
+        let slot = slot.try_acquire_owned().map_err(|_| Error::Busy)?;
         let (tell, done) = oneshot::channel();
         let task = Box::new(move || {
             // The receiver may have been dropped.
             drop(tell.send(work()));
-            drop(place);
+            drop(slot);
         });
         THREADS.send(task).map_err(|_| Error::Failed)?;
         done.await.map_err(|_| Error::Failed)
@@ -254,9 +254,9 @@ fn hash(password: &str) -> Option<String> {
 }
 
 fn verify(password: &str, stored: Option<&str>) -> bool {
-    static NOBODY: OnceLock<Option<String>> = OnceLock::new();
-    let nobody = NOBODY.get_or_init(|| hash("of no person"));
-    let Some(text) = stored.or(nobody.as_deref()) else {
+    static DUMMY_HASH: OnceLock<Option<String>> = OnceLock::new();
+    let dummy_hash = DUMMY_HASH.get_or_init(|| hash("of no person"));
+    let Some(text) = stored.or(dummy_hash.as_deref()) else {
         return false;
     };
     let Ok(parsed) = PasswordHash::new(text) else {
@@ -265,11 +265,11 @@ fn verify(password: &str, stored: Option<&str>) -> bool {
     let params = Params::try_from(&parsed);
     let is_affordable = params
         .is_ok_and(|params| params.m_cost() <= MEMORY_MAX_KIB && params.t_cost() <= ROUNDS_MAX);
-    let is_right = is_affordable
+    let is_correct = is_affordable
         && argon2()
             .verify_password(password.as_bytes(), &parsed)
             .is_ok();
-    is_right && stored.is_some()
+    is_correct && stored.is_some()
 }
 
 #[cfg(test)]
@@ -329,7 +329,7 @@ mod tests {
             (node, vitals)
         };
         let reports = BTreeMap::from([report(NodeId(1), 50), report(NodeId(2), 9)]);
-        let (_told, reports) = watch::channel(Arc::new(reports));
+        let (_sender, reports) = watch::channel(Arc::new(reports));
         let passwords = Passwords::default().among(NodeId(1), reports);
         let attempt = async |address: &str| {
             let wrong = passwords.verify("Ana", address, "wrong".to_owned(), None);

@@ -117,13 +117,13 @@ impl Certificate {
         Validity::of(self.inner.current().cert.first()?)
     }
 
-    /// Reloads the files when they change, until `shutdown`, and keeps `told` up to date with the
+    /// Reloads the files when they change, until `shutdown`, and keeps `warnings` up to date with the
     /// problems that an operator has to fix for browsers to connect to `host`.
     pub async fn follow(
         self,
         host: Option<String>,
         now: fn() -> Timestamp,
-        told: watch::Sender<Vec<String>>,
+        warnings: watch::Sender<Vec<String>>,
         shutdown: CancellationToken,
     ) {
         let mut seen = self.inner.modified();
@@ -132,7 +132,7 @@ impl Certificate {
             loop {
                 let complaints = self.complaints(host.as_deref(), now());
                 let sentences = complaints.iter().map(ToString::to_string);
-                told.send_replace(sentences.chain(unfit.take()).collect());
+                warnings.send_replace(sentences.chain(unfit.take()).collect());
                 if let Some(validity) = self.validity() {
                     metrics::certificate(validity.until);
                 }
@@ -229,19 +229,19 @@ mod tests {
 
     /// Returns the warnings after the second check of the files in `dir`, before which `change`
     /// runs.
-    async fn told(dir: &Path, change: impl FnOnce()) -> Vec<String> {
+    async fn warnings(dir: &Path, change: impl FnOnce()) -> Vec<String> {
         let public = Certificate::open(&dir.join("a.pem"), &dir.join("a.key")).unwrap();
-        let (sender, mut told) = watch::channel(Vec::new());
+        let (sender, mut warnings) = watch::channel(Vec::new());
         let shutdown = CancellationToken::new();
         // Ten days before the certificate expires.
         let now = || "2027-12-22T00:00:00Z".parse().unwrap();
         let host = Some("a.example".to_owned());
         let following = tokio::spawn(public.follow(host, now, sender, shutdown.clone()));
-        told.changed().await.unwrap();
+        warnings.changed().await.unwrap();
         change();
         // The second check, a minute later in virtual time.
-        told.changed().await.unwrap();
-        let sentences = told.borrow().clone();
+        warnings.changed().await.unwrap();
+        let sentences = warnings.borrow().clone();
         shutdown.cancel();
         following.await.unwrap();
         sentences
@@ -260,10 +260,10 @@ mod tests {
             let path = dir.path().join(format!("{name}.key"));
             std::fs::write(path, key.serialize_pem()).unwrap();
         }
-        let ending = told(dir.path(), || ()).await;
+        let ending = warnings(dir.path(), || ()).await;
         assert_eq!(ending.len(), 1, "{ending:?}");
         assert!(ending[0].contains("expires at 2028-01-01"), "{ending:?}");
-        let both = told(dir.path(), || {
+        let both = warnings(dir.path(), || {
             std::fs::copy(dir.path().join("b.pem"), dir.path().join("a.pem")).unwrap();
             // Two writes within the file system's time resolution would look like one.
             let file = std::fs::File::options()

@@ -110,7 +110,7 @@ impl CardManifest {
     }
 }
 
-/// The number of files that a card must have (`Place::files`).
+/// The number of files that a card must have (`CardLocation::files`).
 ///
 /// `paths` lists the files in its folder and those that the card already has, in any order. Stored
 /// files count, because they would otherwise make up for new ones that are still missing.

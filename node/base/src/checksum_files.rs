@@ -72,9 +72,9 @@ impl ChecksumFiles {
     pub fn refresh(&mut self, root: &Path, all: &BTreeMap<PathBuf, FileStamp>) -> Vec<String> {
         let mut sentences = Vec::new();
         self.read.retain(|path, _| all.contains_key(path));
-        let changed = all.iter().filter(|(path, look)| {
+        let changed = all.iter().filter(|(path, stamp)| {
             let read = self.read.get(*path);
-            base(path).is_some() && read.is_none_or(|(before, _)| before != *look)
+            base(path).is_some() && read.is_none_or(|(before, _)| before != *stamp)
         });
         let changed: Vec<_> = changed.collect();
         if changed.is_empty() {
@@ -82,7 +82,7 @@ impl ChecksumFiles {
         }
         let there = all.keys().filter_map(|path| slash_path(path));
         let there: BTreeSet<_> = there.map(|path| composed(&path).into_owned()).collect();
-        for (path, look) in changed {
+        for (path, stamp) in changed {
             let files = match read(&root.join(path)) {
                 Ok(files) => files,
                 Err(problem) => {
@@ -109,14 +109,14 @@ impl ChecksumFiles {
                     first(&missing)
                 ));
             }
-            self.read.insert(path.clone(), (*look, files));
+            self.read.insert(path.clone(), (*stamp, files));
         }
         sentences
     }
 
     /// Returns the entry for a file from the newest checksum file that has a hash for it, or else
     /// from the newest one that lists it.
-    pub fn wanted(&self, path: &Path) -> Option<ChecksumEntry> {
+    pub fn checksum(&self, path: &Path) -> Option<ChecksumEntry> {
         // ASC MHL numbers its generations, so the last checksum file by name is the newest.
         let entries = self.read.iter().rev().filter_map(|(list, (_, files))| {
             let relative = slash_path(path.strip_prefix(base(list)?).ok()?)?;
@@ -231,11 +231,11 @@ impl Error {
 ///
 /// # Errors
 /// [`Error::Mismatch`] with both values, or the file cannot be read.
-pub fn compare(path: &Path, wanted: &ChecksumEntry) -> Result<(), Error> {
+pub fn compare(path: &Path, expected: &ChecksumEntry) -> Result<(), Error> {
     let mut file = File::open(path)?;
     let size_bytes = file.metadata()?.len();
-    let list = wanted.list.display().to_string();
-    if let Some(expected) = wanted.size_bytes
+    let list = expected.list.display().to_string();
+    if let Some(expected) = expected.size_bytes
         && expected != size_bytes
     {
         return Err(Error::Mismatch {
@@ -245,7 +245,7 @@ pub fn compare(path: &Path, wanted: &ChecksumEntry) -> Result<(), Error> {
             found: size_bytes.to_string(),
         });
     }
-    let Some((algorithm, expected)) = &wanted.hash else {
+    let Some((algorithm, expected)) = &expected.hash else {
         return Ok(());
     };
     let mut hasher = Hasher::new(*algorithm);
@@ -290,22 +290,22 @@ mod tests {
         let mut lists = ChecksumFiles::default();
         let sentences = lists.refresh(dir.path(), &all);
         assert!(lists.refresh(dir.path(), &all).is_empty(), "said once");
-        let wanted = files.iter().map(|file| lists.wanted(Path::new(file)));
-        (sentences, wanted.collect())
+        let expected = files.iter().map(|file| lists.checksum(Path::new(file)));
+        (sentences, expected.collect())
     }
 
     #[test]
     fn names_are_compared_in_one_form() {
         let entry = "<hash><file>Caf\u{e9}.mov</file><xxhash64>990977adf52cbc45</xxhash64></hash>";
-        let (sentences, wanted) = check(&["Cafe\u{301}.mov"], entry);
+        let (sentences, expected) = check(&["Cafe\u{301}.mov"], entry);
         assert!(sentences.is_empty(), "{sentences:?}");
-        let wanted = wanted[0].as_ref().expect("it is the same name");
-        assert_eq!(wanted.compared(), Some("xxh64"));
+        let expected = expected[0].as_ref().expect("it is the same name");
+        assert_eq!(expected.compared(), Some("xxh64"));
         let dir = tempfile::tempdir().unwrap();
         let damaged = dir.path().join("x");
         fs::write(&damaged, "abc").unwrap();
         assert!(matches!(
-            compare(&damaged, wanted),
+            compare(&damaged, expected),
             Err(Error::Mismatch { what: "xxh64", .. })
         ));
     }
@@ -315,14 +315,14 @@ mod tests {
         let entries = "<hash><file>a.mov</file><size>3</size><null/></hash>\
             <hash><file>b.mov</file><crc64>12</crc64></hash>\
             <hash><file>c.mov</file><size>3</size><md5>900150983cd24fb0d6963f7d28e17f72</md5></hash>";
-        let (sentences, wanted) = check(&["a.mov", "b.mov", "c.mov", "d.mov"], entries);
+        let (sentences, expected) = check(&["a.mov", "b.mov", "c.mov", "d.mov"], entries);
         assert_eq!(
             sentences,
             [
                 "The checksum file A001.mhl has no supported checksum for 2 of its files (it has only crc64, null), so at most their size is verified: a.mov, b.mov."
             ]
         );
-        let compared = wanted
+        let compared = expected
             .iter()
             .map(|one| one.as_ref().map(ChecksumEntry::compared));
         assert_eq!(

@@ -237,12 +237,12 @@ impl Listener {
     /// Whether `process` has this TCP socket: a node in another network namespace may have the same
     /// address. If the process cannot be inspected, only its user is checked.
     fn is_held_by(&self, process: i32) -> bool {
-        let wanted = format!("socket:[{}]", self.inode);
+        let expected = format!("socket:[{}]", self.inode);
         match fs::read_dir(format!("/proc/{process}/fd")) {
             Ok(files) => files
                 .flatten()
                 .filter_map(|file| fs::read_link(file.path()).ok())
-                .any(|target| target.as_os_str() == wanted.as_str()),
+                .any(|target| target.as_os_str() == expected.as_str()),
             Err(error) => error.kind() == io::ErrorKind::PermissionDenied,
         }
     }

@@ -146,15 +146,15 @@ impl Progress {
     pub(crate) fn resumed(&self, bytes: u64) {
         self.bar.set_position(bytes);
         self.bar.reset_eta();
-        self.note_state(|state| state.resumed_bytes = bytes);
+        self.update_state(|state| state.resumed_bytes = bytes);
     }
 
     /// Shows the node that receives the file.
     pub(crate) fn to(&self, node: &str) {
-        self.note_state(|state| node.clone_into(&mut state.node));
+        self.update_state(|state| node.clone_into(&mut state.node));
     }
 
-    fn note_state(&self, change: impl FnOnce(&mut State)) {
+    fn update_state(&self, change: impl FnOnce(&mut State)) {
         let mut state = self.state.lock().expect("no holder panics");
         change(&mut state);
         let mut message = String::new();
@@ -204,7 +204,7 @@ impl Progress {
     }
 
     /// Prints a line of text above the bar, or by itself without one, unless the output is JSON.
-    pub(crate) fn note(&self, text: &str) {
+    pub(crate) fn notice(&self, text: &str) {
         if !self.is_json {
             self.bars.suspend(|| print_notice(text));
         }

@@ -14,8 +14,8 @@ pub(super) fn is_interactive() -> bool {
 /// Asks a yes-or-no question. Every key but Y means no, including Ctrl-C.
 pub(super) fn confirm(question: &str) -> bool {
     let terminal = Term::stderr();
-    let asked = terminal.write_str(&format!("{question} [y/N] "));
-    let key = asked.and_then(|()| terminal.read_key());
+    let written = terminal.write_str(&format!("{question} [y/N] "));
+    let key = written.and_then(|()| terminal.read_key());
     let is_yes = matches!(key, Ok(Key::Char('y' | 'Y')));
     drop(terminal.write_line(if is_yes { "yes" } else { "no" }));
     is_yes

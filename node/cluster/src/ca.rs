@@ -174,8 +174,8 @@ impl Service {
     }
 
     /// Asks all nodes that may have the CA's key at once, and returns the first positive response.
-    async fn request(&self, ca_pem: String, wants_key: bool) -> anyhow::Result<String> {
-        let request = &Request { ca_pem, wants_key };
+    async fn request(&self, ca_pem: String, needs_key: bool) -> anyhow::Result<String> {
+        let request = &Request { ca_pem, needs_key };
         let mut sources = self.client.catalog.read(Catalog::ca_key_sources);
         sources.remove(&self.identity.node());
         let mut calls = FuturesUnordered::new();

@@ -41,18 +41,18 @@ impl Server {
     }
 
     async fn respond(&self, node: NodeId, key: &[u8], request: Request) -> Result<String, String> {
-        let Request { ca_pem, wants_key } = request;
+        let Request { ca_pem, needs_key } = request;
         let Ok(ca_key) = self.identity.key_pem_of(&ca_pem) else {
             return Err("it does not have the key".to_owned());
         };
         let (catalog, hash) = (&self.peers.catalog, BlobHash::of(key));
         // This replica may not know yet that the peer was demoted or removed.
         (catalog.linearize().await).map_err(|error| error.to_string())?;
-        if !catalog.read(|catalog| catalog.can_request_from_ca(node, &hash, wants_key)) {
-            warn!(%node, wants_key, "refused a request for the CA key or a certificate");
+        if !catalog.read(|catalog| catalog.can_request_from_ca(node, &hash, needs_key)) {
+            warn!(%node, wants_key = needs_key, "refused a request for the CA key or a certificate");
             return Err("it refuses, because this node is not a voter, or its key in tls/node.key is not the one that the cluster recorded".to_owned());
         }
-        if wants_key {
+        if needs_key {
             info!(%node, "sent the cluster's CA key to a voter");
             return Ok(ca_key);
         }

@@ -272,8 +272,8 @@ mod tests {
         let defaults = Config::default().shared();
         apply(&catalog, Caller::Node, &defaults).await.unwrap();
         let file = read(FILE).shared();
-        let told = apply(&catalog, Caller::Node, &file).await.unwrap();
-        assert_eq!(told.len(), 2, "{told:?}");
+        let changes = apply(&catalog, Caller::Node, &file).await.unwrap();
+        assert_eq!(changes.len(), 2, "{changes:?}");
         assert_eq!(apply(&catalog, Caller::Node, &file).await.unwrap(), [""; 0]);
         catalog.read(|catalog| {
             let rule = catalog.rule_called("dailies").unwrap();
@@ -285,10 +285,10 @@ mod tests {
             assert!(rule.since.is_some());
         });
         let other = FILE.replace("ARRI*", "Sony*");
-        let told = apply(&catalog, Caller::Node, &read(&other).shared())
+        let changes = apply(&catalog, Caller::Node, &read(&other).shared())
             .await
             .unwrap();
-        assert!(told[0].starts_with("rule.Dailies is now"), "{told:?}");
+        assert!(changes[0].starts_with("rule.Dailies is now"), "{changes:?}");
     }
 
     #[tokio::test]
@@ -326,11 +326,11 @@ mod tests {
         let file = read("[[site]]\nname = \"here\"\nbandwidth = \"8000kbit/s\"").shared();
         apply(&catalog, Caller::Node, &file).await.unwrap();
         assert_eq!((limit(), warning(&catalog, &file)), (Some(1_000_000), None));
-        let told = apply(&catalog, Caller::Node, &read("").shared()).await;
-        let told = told.unwrap();
+        let changes = apply(&catalog, Caller::Node, &read("").shared()).await;
+        let changes = changes.unwrap();
         assert!(
-            told[0].starts_with("site is now not set; it was"),
-            "{told:?}"
+            changes[0].starts_with("site is now not set; it was"),
+            "{changes:?}"
         );
         assert_eq!(limit(), None);
 

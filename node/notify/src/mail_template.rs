@@ -41,10 +41,10 @@ pub(super) fn about(
 ) -> Option<Email> {
     let user = catalog.user(user)?;
     let to: Address = user.name.parse().ok()?;
-    let rights = catalog.rights(&user.account());
+    let permissions = catalog.permissions(&user.account());
     let items = notices.iter().filter_map(|notice| {
         let video = catalog.video(notice.video)?;
-        let may_see = catalog.permits(&rights, Permission::Watch, video.project);
+        let may_see = catalog.permits(&permissions, Permission::Watch, video.project);
         may_see.then(|| item(catalog, notice, &video.filename, page))?
     });
     let items: Vec<Item> = items.collect();
@@ -94,11 +94,11 @@ fn html(body: &str) -> String {
 
 /// Returns `None` if the comment has since been deleted.
 fn item(catalog: &Catalog, notice: &Notice, filename: &str, page: &str) -> Option<Item> {
-    let (place, text) = match notice.remark {
-        NoticeSubject::Approval(_) | NoticeSubject::Asked => (String::new(), ""),
-        remark => {
-            let marker = catalog.marker_of(remark)?;
-            (format!("?comment={marker}"), catalog.text_of(remark)?)
+    let (query, text) = match notice.subject {
+        NoticeSubject::Approval(_) | NoticeSubject::ApprovalRequest => (String::new(), ""),
+        subject => {
+            let marker = catalog.marker_of(subject)?;
+            (format!("?comment={marker}"), catalog.text_of(subject)?)
         }
     };
     let mut short: String = text.chars().take(TEXT_MAX_CHARS).collect();
@@ -108,7 +108,7 @@ fn item(catalog: &Catalog, notice: &Notice, filename: &str, page: &str) -> Optio
     Some(Item {
         headline: headline(notice, filename),
         text: short,
-        url: format!("{page}/videos/{}{place}", notice.video),
+        url: format!("{page}/videos/{}{query}", notice.video),
     })
 }
 
@@ -117,10 +117,10 @@ fn headline(notice: &Notice, filename: &str) -> String {
         "" => "Someone",
         name => name,
     };
-    let done = match (notice.remark, notice.reason) {
+    let done = match (notice.subject, notice.reason) {
         (NoticeSubject::Approval(Decision::Approved), _) => "approved",
         (NoticeSubject::Approval(Decision::NeedsChanges), _) => "requested changes to",
-        (_, Concern::Asked) => "requested your approval of",
+        (_, Concern::ApprovalRequest) => "requested your approval of",
         (_, Concern::Mentioned) => "mentioned you in a comment on",
         (_, Concern::Replied) => "replied to you on",
         (_, Concern::Guest) => "commented on",

@@ -117,7 +117,7 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
         let mut versions = catalog.versions(video.id).into_iter();
         versions
             .position(|id| id == video.id)
-            .map(|place| place + 1)
+            .map(|index| index + 1)
     });
     let mut data = Data {
         video: event.video,

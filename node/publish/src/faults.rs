@@ -103,8 +103,8 @@ impl Faulty {
             let bytes = bytes.bytes().await.unwrap();
             for name in named(std::str::from_utf8(&bytes).unwrap()) {
                 let folder = key.rsplit_once('/').unwrap().0;
-                let wanted = format!("{folder}/{name}");
-                if !there.contains(&wanted) {
+                let target = format!("{folder}/{name}");
+                if !there.contains(&target) {
                     let mut state = self.state.lock().unwrap();
                     state
                         .broken

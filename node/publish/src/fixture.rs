@@ -156,27 +156,27 @@ pub async fn render_generation(catalog: &Handle, id: GenerationId, outbox: &Path
     render_where(catalog, video, outbox, |generation, _| generation == id).await;
 }
 
-/// Like [`render`], for the units selected by `wanted`.
+/// Like [`render`], for the units selected by `filter`.
 pub async fn render_some(
     catalog: &Handle,
     video: VideoId,
     outbox: &Path,
-    wanted: impl Fn(Unit) -> bool,
+    filter: impl Fn(Unit) -> bool,
 ) {
-    render_where(catalog, video, outbox, |_, unit| wanted(unit)).await;
+    render_where(catalog, video, outbox, |_, unit| filter(unit)).await;
 }
 
 async fn render_where(
     catalog: &Handle,
     video: VideoId,
     outbox: &Path,
-    wanted: impl Fn(GenerationId, Unit) -> bool,
+    filter: impl Fn(GenerationId, Unit) -> bool,
 ) {
     for (job, kind) in waiting(catalog, video) {
         let Kind::Unit { generation, unit } = kind else {
             continue;
         };
-        if !wanted(generation, unit) {
+        if !filter(generation, unit) {
             continue;
         }
         let (renditions, range) = catalog.read(|c| {

@@ -201,7 +201,7 @@ async fn put(
     catalog: &Handle,
     origin: &Origin,
 ) -> Result<bool, Error> {
-    let mut wanted = Vec::new();
+    let mut selected = Vec::new();
     for (name, text) in texts {
         let hash = BlobHash::of(text.as_bytes());
         if written.get(&name) == Some(&hash) {
@@ -213,7 +213,7 @@ async fn put(
         } else {
             None
         };
-        wanted.push((name, key, hash, text, standing));
+        selected.push((name, key, hash, text, standing));
     }
     // Confirm that the video is still being rendered. This must happen after reading the existing
     // playlists and before replacing any.
@@ -225,7 +225,7 @@ async fn put(
     if !builds {
         return Ok(false);
     }
-    for (name, key, hash, text, standing) in wanted {
+    for (name, key, hash, text, standing) in selected {
         let headers = Headers {
             cache_control: names::GROWING_CACHE,
             ..uploader::headers(&name)

@@ -141,7 +141,7 @@ impl Site {
             by: None,
             token: None,
             key: None,
-            place: None,
+            location: None,
             at: at_ms(0),
             node: fixture::ME,
             copies: vec![fixture::ME],

@@ -37,13 +37,13 @@ pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<
         let published = catalog.generations_in(Stage::Published);
         published.map(Arc::clone).collect()
     });
-    let looks: Vec<_> = (published.iter())
+    let checks: Vec<_> = (published.iter())
         .map(|generation| check_complete(origin, generation))
         .collect();
-    let mut looks = stream::iter(looks).buffer_unordered(CHECKS_AT_ONCE);
+    let mut checks = stream::iter(checks).buffer_unordered(CHECKS_AT_ONCE);
     let mut lost = 0;
-    while let Some(look) = looks.next().await {
-        let (generation, is_whole) = look?;
+    while let Some(checked) = checks.next().await {
+        let (generation, is_whole) = checked?;
         if is_whole {
             continue;
         }

@@ -24,7 +24,7 @@ struct Evidence {
     /// The newest marker that this node has seen at this address.
     remembered: Option<Uuid>,
     /// Number of published videos that were looked up; `found` is the number that exist.
-    asked: usize,
+    sampled: usize,
     found: usize,
     /// Whether this node is the leader, or the leader has left its marker here.
     is_leaders: bool,
@@ -51,7 +51,7 @@ fn classify(evidence: Evidence) -> OriginStatus {
     let Evidence {
         mark,
         remembered,
-        asked,
+        sampled,
         found,
         is_leaders,
         has_node_marker,
@@ -62,18 +62,18 @@ fn classify(evidence: Evidence) -> OriginStatus {
     }
     // Require at least half of the sample to exist, because a few videos may have been published by
     // mistake into the folder beneath the mount point.
-    let has_videos = asked > 0 && found * 2 >= asked;
+    let has_videos = sampled > 0 && found * 2 >= sampled;
     if let (None, Some(other)) = (mark, other) {
         // A restored cluster, or one from a version without marks, already has files here. A node
         // that remembers a mark has lost the origin to `origin accept`.
-        let is_in_use = has_videos || (asked == 0 && has_node_marker);
+        let is_in_use = has_videos || (sampled == 0 && has_node_marker);
         return if is_in_use && remembered.is_none() {
             OriginStatus::Unmarked
         } else {
             OriginStatus::Taken(other)
         };
     }
-    match (asked, remembered) {
+    match (sampled, remembered) {
         _ if has_videos => OriginStatus::Unmarked,
         (1.., _) | (0, Some(_)) => OriginStatus::Another,
         (0, None) if is_leaders => OriginStatus::Unmarked,
@@ -105,7 +105,7 @@ pub async fn is_mounted(catalog: &Handle, origin: &Origin) -> Result<bool, origi
     evidence.other = others.first().copied();
     let mut status = classify(evidence);
     if status != OriginStatus::Ours {
-        (evidence.asked, evidence.found) = sample_published(catalog, origin).await?;
+        (evidence.sampled, evidence.found) = sample_published(catalog, origin).await?;
         evidence.is_leaders = is_leaders(catalog, cluster, origin).await?;
         status = classify(evidence);
     }
@@ -215,11 +215,11 @@ mod tests {
     #[test]
     fn an_empty_folder_is_accepted_only_if_nothing_was_published() {
         let [old, new] = [1, 2].map(Uuid::from_u128);
-        let check = |mark, remembered, (found, asked), is_leaders, expect| {
+        let check = |mark, remembered, (found, sampled), is_leaders, expect| {
             let evidence = Evidence {
                 mark,
                 remembered,
-                asked,
+                sampled,
                 found,
                 is_leaders,
                 ..Evidence::default()
@@ -247,11 +247,11 @@ mod tests {
     #[test]
     fn another_clusters_origin_is_used_only_if_this_cluster_has_files_in_it() {
         let (seen, other) = (Some(Uuid::from_u128(1)), ClusterId::LEAST);
-        let status = |mark, remembered, (found, asked), has_node_marker| {
+        let status = |mark, remembered, (found, sampled), has_node_marker| {
             classify(Evidence {
                 mark,
                 remembered,
-                asked,
+                sampled,
                 found,
                 is_leaders: true,
                 has_node_marker,

@@ -201,8 +201,8 @@ async fn verify(origin: &Origin, video: VideoId, generation: GenerationId) -> us
         if Kind::of(key) == Some(Kind::Playlist) {
             let folder = key.rsplit_once('/').unwrap().0;
             for name in super::faults::named(std::str::from_utf8(&bytes).unwrap()) {
-                let wanted = format!("{folder}/{name}");
-                assert!(there.contains_key(&wanted), "{key} names {name}");
+                let target = format!("{folder}/{name}");
+                assert!(there.contains_key(&target), "{key} names {name}");
             }
         }
     }

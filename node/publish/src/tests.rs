@@ -81,14 +81,17 @@ async fn a_rendered_video_is_published_and_its_outbox_emptied() {
     let text = std::str::from_utf8(&text).unwrap();
     assert!(text.contains("#EXTINF:2.002000,\n000000-"), "{text}");
     let keys = setup.keys().await;
-    for wanted in [
+    for expected in [
         "master.m3u8",
         "720p/media.m3u8",
         "audio/media.m3u8",
         "units/piece-0000.json",
         "units/stills.json",
     ] {
-        assert!(keys.iter().any(|key| key == wanted), "{wanted} in {keys:?}");
+        assert!(
+            keys.iter().any(|key| key == expected),
+            "{expected} in {keys:?}"
+        );
     }
     let generation = setup.outbox.path().join(setup.generation.to_string());
     assert_eq!(std::fs::read_dir(&generation).unwrap().count(), 0);

@@ -136,10 +136,10 @@ async fn present(
 ) -> Result<BTreeMap<String, u64>, Error> {
     let is_init = |object: &&Object| Kind::of(&object.name) == Some(Kind::Init);
     let first = manifest.objects().find(|object| !is_init(object));
-    let mut asked: Vec<&Object> = manifest.objects().filter(is_init).chain(first).collect();
+    let mut sample: Vec<&Object> = manifest.objects().filter(is_init).chain(first).collect();
     let mut present = BTreeMap::new();
     loop {
-        let heads: Vec<_> = asked
+        let heads: Vec<_> = sample
             .drain(..)
             .map(|object| async move {
                 let size = origin.size(&format!("{base}/{}", object.name)).await?;
@@ -156,11 +156,11 @@ async fn present(
         if !begun || before > 0 {
             return Ok(present);
         }
-        asked = manifest
+        sample = manifest
             .objects()
             .filter(|object| !is_init(object) && !present.contains_key(&object.name))
             .collect();
-        if asked.is_empty() {
+        if sample.is_empty() {
             return Ok(present);
         }
     }

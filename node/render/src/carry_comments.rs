@@ -66,7 +66,7 @@ pub struct Service {
 #[derive(Debug)]
 struct Pair {
     carry: Carry,
-    notes: Vec<(MarkerId, FrameRange)>,
+    comments: Vec<(MarkerId, FrameRange)>,
     old: Version,
     new: Version,
 }
@@ -147,14 +147,14 @@ impl Service {
     async fn carry(&self, pair: Pair) -> anyhow::Result<()> {
         let Pair {
             carry,
-            notes,
+            comments,
             old,
             new,
         } = pair;
-        let mut places = Vec::new();
-        if !notes.is_empty() {
+        let mut matches = Vec::new();
+        if !comments.is_empty() {
             let (old_signatures, new_signatures) = (self.read(&old).await?, self.read(&new).await?);
-            let ranges: Vec<_> = notes.iter().map(|(_, at)| at.start..at.end).collect();
+            let ranges: Vec<_> = comments.iter().map(|(_, at)| at.start..at.end).collect();
             let rate = |rate: FrameRate| (rate.num(), rate.den());
             let (old_rate, new_rate) = (rate(old.rate), rate(new.rate));
             let find = move || {
@@ -165,26 +165,29 @@ impl Service {
                     &ranges,
                 )
             };
-            places = blocking(find).await;
+            matches = blocking(find).await;
         }
-        let notes = notes.into_iter().zip(places);
-        let notes = notes.map(|((from, _), place)| CarriedComment {
+        let comments = comments.into_iter().zip(matches);
+        let comments = comments.map(|((from, _), matched)| CarriedComment {
             from,
             marker: MarkerId::from_uuid(uuid::Uuid::now_v7()),
-            is_sure: place.as_ref().is_some_and(|place| place.is_sure),
-            frames: place.and_then(|place| {
-                let end = place.frames.end.min(new.frames);
-                let start = place.frames.start;
+            is_sure: matched.as_ref().is_some_and(|matched| matched.is_sure),
+            frames: matched.and_then(|matched| {
+                let end = matched.frames.end.min(new.frames);
+                let start = matched.frames.start;
                 (start < end).then_some(FrameRange { start, end })
             }),
         });
-        let notes: Vec<CarriedComment> = notes.collect();
+        let comments: Vec<CarriedComment> = comments.collect();
         let (count, gone) = (
-            notes.len(),
-            notes.iter().filter(|note| note.frames.is_none()).count(),
+            comments.len(),
+            comments
+                .iter()
+                .filter(|comment| comment.frames.is_none())
+                .count(),
         );
         let (from, to) = (carry.from, carry.to);
-        let command = ReviewCommand::CarryComments(CarryComments { from, to, notes });
+        let command = ReviewCommand::CarryComments(CarryComments { from, to, comments });
         self.catalog
             .propose(Caller::Node, Command::Review(command))
             .await?;
@@ -269,13 +272,13 @@ fn match_comments(
 ) -> Vec<Option<MatchedRange>> {
     let (before, after) = (&old.signatures.frames, &new.signatures.frames);
     if before.len() != 1 || after.len() != 1 {
-        return shot_match::places(old, new, comments);
+        return shot_match::match_ranges(old, new, comments);
     }
-    let place = MatchedRange {
+    let matched = MatchedRange {
         frames: 0..1,
         is_sure: before == after,
     };
-    vec![Some(place); comments.len()]
+    vec![Some(matched); comments.len()]
 }
 
 /// An init segment followed by media segments of the same rendition.
@@ -330,9 +333,11 @@ fn pairs(catalog: &Catalog) -> Vec<Pair> {
         })
     };
     let pair = |carry: &Carry| {
-        let notes = catalog.comments_to_carry(carry);
+        let comments = catalog.comments_to_carry(carry);
         Some(Pair {
-            notes: notes.map(|note| (note.id, note.frames)).collect(),
+            comments: comments
+                .map(|comment| (comment.id, comment.frames))
+                .collect(),
             old: version(carry.from)?,
             new: version(carry.to)?,
             carry: carry.clone(),
@@ -357,12 +362,12 @@ mod tests {
                 signatures,
                 rate: (1, 1),
             });
-            let place = Some(MatchedRange {
+            let matched = Some(MatchedRange {
                 frames: 0..1,
                 is_sure,
             });
-            let places = match_comments(old, new, &[0..1, 0..1]);
-            assert_eq!(places, vec![place; 2]);
+            let matches = match_comments(old, new, &[0..1, 0..1]);
+            assert_eq!(matches, vec![matched; 2]);
         }
     }
 }

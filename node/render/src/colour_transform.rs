@@ -3,7 +3,7 @@
 use std::sync::OnceLock;
 
 use catalog::Catalog;
-use catalog::editing::colour_transform::Look;
+use catalog::editing::colour_transform::ColourTransform;
 use catalog::library::video::Video;
 use media::colour_transforms::{self, curves};
 use protocol::preset::Lut;
@@ -20,9 +20,9 @@ pub fn of_curve(name: &str) -> Option<&'static Lut> {
 /// The LUT for a video: the one that a user selected, or else the one for the log curve in its
 /// metadata.
 pub fn of_video<'a>(catalog: &'a Catalog, video: &Video) -> Option<&'a Lut> {
-    match catalog.look(video)?.0 {
-        Look::Off => None,
-        Look::Curve(name) => of_curve(&name),
-        Look::Lut(lut) => catalog.lut(lut).map(AsRef::as_ref),
+    match catalog.colour_transform(video)?.0 {
+        ColourTransform::Off => None,
+        ColourTransform::Curve(name) => of_curve(&name),
+        ColourTransform::Lut(lut) => catalog.lut(lut).map(AsRef::as_ref),
     }
 }

@@ -218,7 +218,7 @@ impl Reader {
         };
         let address = self.catalog.read(address).filter(|a| !a.is_empty());
         let address = address.ok_or(Error::Unknown)?;
-        let asked = async {
+        let request = async {
             let name = peer_name(node, *cluster);
             let connection = pool.connection(&address, &name).await?;
             let (mut send, mut receive) = connection.open_bi().await?;
@@ -227,7 +227,7 @@ impl Reader {
             drop(send.finish());
             Ok(stream::read_frame(&mut receive, FRAME_MAX, FRAME_WITHIN).await?)
         };
-        let answer = tokio::time::timeout(FETCH_TIMEOUT, asked).await;
+        let answer = tokio::time::timeout(FETCH_TIMEOUT, request).await;
         answer.unwrap_or(Err(Error::Silent))
     }
 }

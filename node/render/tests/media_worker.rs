@@ -129,7 +129,7 @@ const LONG: TimeLimits = TimeLimits {
     stall: Duration::from_hours(24),
 };
 
-fn place(limits: Limits) -> Fixture {
+fn fixture(limits: Limits) -> Fixture {
     let dir = tempfile::tempdir().expect("a folder");
     for folder in ["output", "node"] {
         std::fs::create_dir(dir.path().join(folder)).expect("a folder");
@@ -223,16 +223,19 @@ async fn skip(time: Duration) {
 }
 
 async fn a_worker_reports() {
-    let place = place(Limits::default());
+    let fixture = fixture(Limits::default());
     let mut seen = Vec::new();
     let stop = CancellationToken::new();
-    let request = request(place.dir.path(), "reports");
+    let request = request(fixture.dir.path(), "reports");
     let on_progress = |progress: Progress| seen.push(progress.done);
-    let end = place.launcher.run(&request, LONG, on_progress, &stop).await;
+    let end = fixture
+        .launcher
+        .run(&request, LONG, on_progress, &stop)
+        .await;
     assert_eq!(end, End::Done(Output::Manifest));
     assert_eq!(seen, [1, 3], "what does not grow is not passed on");
 
-    let failure = place.failure("fails").await;
+    let failure = fixture.failure("fails").await;
     assert_eq!(failure.class, FailureClass::Input);
     assert_eq!(failure.code, "not_a_video");
 }
@@ -252,15 +255,15 @@ impl Parts for FakeParts {
 }
 
 async fn parts_are_brought() {
-    let place = place(Limits::default());
+    let fixture = fixture(Limits::default());
     let stop = CancellationToken::new();
     for (what, end) in [
         ("wants 1 2", End::Done(Output::Manifest)),
         ("wants 1 9", End::Stopped),
     ] {
-        let request = request(place.dir.path(), what);
+        let request = request(fixture.dir.path(), what);
         let parts = Some(Supplier::Parts(&FakeParts));
-        let run = (place.launcher).run_with(&request, parts, LONG, |_| {}, |_| {}, &stop);
+        let run = (fixture.launcher).run_with(&request, parts, LONG, |_| {}, |_| {}, &stop);
         assert_eq!(run.await, end, "{what}");
     }
 }
@@ -296,32 +299,32 @@ impl Frames for FakeFrames {
 }
 
 async fn frames_are_supplied() {
-    let place = place(Limits::default());
+    let fixture = fixture(Limits::default());
     let stop = CancellationToken::new();
     for (what, end) in [
         ("reads 1 2 3", End::Done(Output::Manifest)),
         ("reads 1 9", End::Stopped),
     ] {
-        let request = request(place.dir.path(), what);
+        let request = request(fixture.dir.path(), what);
         let frames = Some(Supplier::Frames(&FakeFrames));
-        let run = (place.launcher).run_with(&request, frames, LONG, |_| {}, |_| {}, &stop);
+        let run = (fixture.launcher).run_with(&request, frames, LONG, |_| {}, |_| {}, &stop);
         assert_eq!(run.await, end, "{what}");
     }
 }
 
 async fn confined() {
-    let place = place(Limits::default());
-    let end = place.run("tries everything").await;
+    let fixture = fixture(Limits::default());
+    let end = fixture.run("tries everything").await;
     assert_eq!(end, End::Done(Output::Manifest));
-    let secret = place.dir.path().join("node/secret");
+    let secret = fixture.dir.path().join("node/secret");
     assert_eq!(std::fs::read(secret).expect("still there"), b"secret");
 }
 
 /// Control test: the operations that the `confined` test expects to be denied succeed without the
 /// sandbox.
 async fn the_attempts_are_real() {
-    let place = place(Limits::default());
-    let failure = place.failure("tries everything, free").await;
+    let fixture = fixture(Limits::default());
+    let failure = fixture.failure("tries everything, free").await;
     for violation in [
         "can read /etc/passwd",
         "can read the node's data",
@@ -342,25 +345,25 @@ async fn the_attempts_are_real() {
 
 /// A pre-started spare worker has the same sandbox. Its error output identifies it as a spare.
 async fn spares_are_confined() {
-    let place = place(Limits::default());
-    place.launcher.stand_by().await.expect("started");
-    let end = place.run("tries everything").await;
+    let fixture = fixture(Limits::default());
+    fixture.launcher.stand_by().await.expect("started");
+    let end = fixture.run("tries everything").await;
     assert_eq!(end, End::Done(Output::Manifest));
     for _ in 0..4 {
-        let failure = place.failure("exit 3").await;
+        let failure = fixture.failure("exit 3").await;
         assert!(
             failure.detail.contains("a spare's last words"),
             "{failure:?}"
         );
     }
-    let failure = place.failure("exit 3").await;
+    let failure = fixture.failure("exit 3").await;
     assert!(!failure.detail.contains("spare"), "{failure:?}");
 }
 
 /// Only a worker with an NVIDIA GPU can do what CUDA needs, and no worker reaches the test's sockets.
 async fn gpu_workers_are_confined() {
-    let place = place(Limits::default());
-    let dir = place.dir.path();
+    let fixture = fixture(Limits::default());
+    let dir = fixture.dir.path();
     let listen = |address: SocketAddrUnix| {
         let socket = packet_socket().expect("a socket");
         rustix::net::bind(&socket, &address).expect("bound");
@@ -386,7 +389,7 @@ async fn gpu_workers_are_confined() {
         cuda.to_owned()
     };
     // The first two workers are spares.
-    place.launcher.refill_reserve().await.expect("started");
+    fixture.launcher.refill_reserve().await.expect("started");
     for (what, api, expected) in [
         ("lists its access", Some(Api::Nvidia), nvidia.as_str()),
         ("lists its access", Some(Api::Va), ""),
@@ -405,7 +408,7 @@ async fn gpu_workers_are_confined() {
             problems: Vec::new(),
         });
         let stop = CancellationToken::new();
-        let End::Failed(failure) = place.launcher.run(&request, LONG, |_| {}, &stop).await else {
+        let End::Failed(failure) = fixture.launcher.run(&request, LONG, |_| {}, &stop).await else {
             panic!("the worker returns its list as a failure");
         };
         assert_eq!(
@@ -426,12 +429,12 @@ fn abstract_address(path: &Path) -> SocketAddrUnix {
 }
 
 async fn level() {
-    let place = place(Limits::default());
-    let level = place.launcher.level().await.expect("a level");
+    let fixture = fixture(Limits::default());
+    let level = fixture.launcher.level().await.expect("a level");
     // The missing features depend on the kernel, but file rules are always required.
     assert!(!level.missing.contains(&"file rules".to_owned()), "{level}");
-    place.launcher.prepare().await.expect("it writes a list");
-    assert!(place.dir.path().join("registry.bin").exists());
+    fixture.launcher.prepare().await.expect("it writes a list");
+    assert!(fixture.dir.path().join("registry.bin").exists());
 }
 
 /// Simulates a container runtime that does not support Landlock.
@@ -452,8 +455,8 @@ fn landlock_refused() {
             .build()
             .expect("a runtime");
         runtime.block_on(async {
-            let place = place(Limits::default());
-            let error = place.launcher.level().await.expect_err("no file rules");
+            let fixture = fixture(Limits::default());
+            let error = fixture.launcher.level().await.expect_err("no file rules");
             error.to_string()
         })
     });
@@ -462,7 +465,7 @@ fn landlock_refused() {
 }
 
 async fn crashes() {
-    let place = place(Limits::default());
+    let fixture = fixture(Limits::default());
     for (what, part) in [
         ("signal SEGV", "(SIGSEGV)"),
         ("signal SYS", "the sandbox denied a system call (SIGSYS)"),
@@ -471,115 +474,115 @@ async fn crashes() {
         ("exit 3", "exit status 3"),
         ("exit 0", "stopped early"),
     ] {
-        let failure = place.failure(what).await;
+        let failure = fixture.failure(what).await;
         assert_eq!(failure.class, FailureClass::Crashed, "{what}");
         assert_eq!(failure.code, "worker_crashed", "{what}");
         assert!(failure.message.contains(part), "{}", failure.message);
     }
     // The node gives this worker some seconds to exit.
-    let failure = place.failure_in_fast_time("closes its pipe", LONG).await;
+    let failure = fixture.failure_in_fast_time("closes its pipe", LONG).await;
     assert_eq!(failure.class, FailureClass::Crashed);
     assert_eq!(failure.code, "worker_crashed");
     assert!(failure.message.contains("closed its pipe"), "{failure:?}");
 
-    let failure = place.failure("exit 3").await;
+    let failure = fixture.failure("exit 3").await;
     assert!(failure.detail.ends_with("last words"), "{}", failure.detail);
 
-    let failure = place.failure("exit 78").await;
+    let failure = fixture.failure("exit 78").await;
     assert_eq!(failure.class, FailureClass::Resource);
     assert_eq!(failure.code, "sandbox_unavailable");
 }
 
 async fn garbage() {
-    let place = place(Limits::default());
+    let fixture = fixture(Limits::default());
     for what in ["garbage", "endless frame", "half a frame", "flood"] {
-        let failure = place.failure(what).await;
+        let failure = fixture.failure(what).await;
         assert_eq!(failure.code, "worker_crashed", "{what}");
     }
 }
 
 async fn clocks() {
-    let place = place(Limits::default());
+    let fixture = fixture(Limits::default());
     let stall = TimeLimits {
         stall: Duration::from_mins(1),
         ..LONG
     };
-    let failure = place.failure_in_fast_time("stands still", stall).await;
+    let failure = fixture.failure_in_fast_time("stands still", stall).await;
     assert_eq!(failure.code, "worker_stalled");
-    assert_gone(&place.output("pid")).await;
+    assert_gone(&fixture.output("pid")).await;
 
     let wall = TimeLimits {
         wall: Duration::from_mins(1),
         ..LONG
     };
-    let failure = place.failure_in_fast_time("never ends", wall).await;
+    let failure = fixture.failure_in_fast_time("never ends", wall).await;
     assert_eq!(failure.code, "worker_timed_out");
-    assert_gone(&place.output("pid")).await;
+    assert_gone(&fixture.output("pid")).await;
 }
 
 async fn descendants_die_too() {
-    let place = place(Limits::default());
+    let fixture = fixture(Limits::default());
     let wall = TimeLimits {
         wall: Duration::from_mins(1),
         ..LONG
     };
-    let failure = place.failure_in_fast_time("has a child", wall).await;
+    let failure = fixture.failure_in_fast_time("has a child", wall).await;
     assert_eq!(failure.code, "worker_timed_out");
-    assert_gone(&place.output("grandchild")).await;
+    assert_gone(&fixture.output("grandchild")).await;
 
     // The child must also end if the worker exits normally.
-    let end = place.run("leaves a child").await;
+    let end = fixture.run("leaves a child").await;
     assert_eq!(end, End::Done(Output::Manifest));
-    assert_gone(&place.output("grandchild")).await;
+    assert_gone(&fixture.output("grandchild")).await;
 }
 
 async fn stopped_and_dropped() {
-    let place = place(Limits::default());
+    let fixture = fixture(Limits::default());
     let stop = CancellationToken::new();
-    let request = request(place.dir.path(), "never ends");
+    let request = request(fixture.dir.path(), "never ends");
     let run = |stop: CancellationToken| {
-        let launcher = Arc::clone(&place.launcher);
+        let launcher = Arc::clone(&fixture.launcher);
         let request = request.clone();
         tokio::spawn(async move { launcher.run(&request, LONG, |_| {}, &stop).await })
     };
 
     let running = run(stop.clone());
-    appears(&place.output("pid")).await;
+    appears(&fixture.output("pid")).await;
     stop.cancel();
     assert_eq!(running.await.expect("no panic"), End::Stopped);
-    assert_gone(&place.output("pid")).await;
+    assert_gone(&fixture.output("pid")).await;
 
     let running = run(CancellationToken::new());
-    appears(&place.output("pid")).await;
+    appears(&fixture.output("pid")).await;
     running.abort();
-    assert_gone(&place.output("pid")).await;
+    assert_gone(&fixture.output("pid")).await;
 }
 
 async fn dies_with_the_node() {
-    let place = place(Limits::default());
+    let fixture = fixture(Limits::default());
     let mut node = std::process::Command::new(std::env::current_exe().expect("this program"))
         .arg("__node")
-        .arg(place.dir.path())
+        .arg(fixture.dir.path())
         .spawn()
         .expect("started");
-    appears(&place.output("pid")).await;
+    appears(&fixture.output("pid")).await;
     node.kill().expect("running");
     node.wait().expect("reaped");
-    assert_gone(&place.output("pid")).await;
+    assert_gone(&fixture.output("pid")).await;
 }
 
 async fn limits() {
-    let place = place(Limits {
+    let fixture = fixture(Limits {
         address_space_bytes: 1 << 30,
         cpu_s: 1,
         file_bytes: 1 << 20,
         ..Limits::default()
     });
-    let failure = place.failure("spins").await;
+    let failure = fixture.failure("spins").await;
     assert_eq!(failure.code, "worker_timed_out", "{failure:?}");
-    let failure = place.failure("writes 2 MiB").await;
+    let failure = fixture.failure("writes 2 MiB").await;
     assert!(failure.message.contains("(SIGXFSZ)"), "{failure:?}");
-    let failure = place.failure("allocates 2 GiB").await;
+    let failure = fixture.failure("allocates 2 GiB").await;
     assert!(failure.message.contains("(SIGABRT)"), "{failure:?}");
 }
 
@@ -677,11 +680,11 @@ impl Site {
     }
 
     /// Assigns the only job of `kind` once it is due, like the leader's scheduler.
-    async fn assign(&self, wanted: impl Fn(&Kind) -> bool) -> JobId {
+    async fn assign(&self, filter: impl Fn(&Kind) -> bool) -> JobId {
         let find = || {
             self.catalogue.read(|catalog| {
                 let mut jobs = catalog.jobs();
-                let job = jobs.find(|job| wanted(&job.kind));
+                let job = jobs.find(|job| filter(&job.kind));
                 job.map(|job| (job.id, job.state == State::Waiting))
             })
         };
@@ -723,8 +726,8 @@ fn description() -> Node {
     }
 }
 
-fn is_unit(kind: &Kind, wanted: Unit) -> bool {
-    matches!(kind, Kind::Unit { unit, .. } if *unit == wanted)
+fn is_unit(kind: &Kind, target: Unit) -> bool {
+    matches!(kind, Kind::Unit { unit, .. } if *unit == target)
 }
 
 async fn until(what: &str, holds: impl Fn() -> bool) {
@@ -969,7 +972,7 @@ fn worker(flag: Option<&str>) -> ExitCode {
         std::fs::write(registry, b"list").expect("written");
         return ExitCode::from(u8::from(std::env::var_os(sandbox::POLICY_VAR).is_some()));
     }
-    let told: Option<String> = (flag == Some(SPARE_FLAG)).then(|| {
+    let sent_policy: Option<String> = (flag == Some(SPARE_FLAG)).then(|| {
         let policy = read_frame(&mut std::io::stdin()).expect("whole");
         // The node ended without using this spare worker.
         policy.unwrap_or_else(|| std::process::exit(0))
@@ -996,7 +999,7 @@ fn worker(flag: Option<&str>) -> ExitCode {
         publish(output, "grandchild", child.id());
     }
     if !what.ends_with(", free")
-        && let Err(error) = match &told {
+        && let Err(error) = match &sent_policy {
             Some(policy) => sandbox::enter_with_policy(policy),
             None => sandbox::enter(),
         }
@@ -1030,7 +1033,7 @@ fn worker(flag: Option<&str>) -> ExitCode {
             }
             say(&Event::Done(Output::Manifest));
         }
-        "wants 1 2" | "wants 1 9" => want_chunks(what),
+        "wants 1 2" | "wants 1 9" => request_chunks(what),
         "reads 1 2 3" | "reads 1 9" => read_frames(what),
         "fails" => {
             let class = FailureClass::Input;
@@ -1113,7 +1116,11 @@ fn worker(flag: Option<&str>) -> ExitCode {
                 .and_then(|code| code.parse().ok());
             eprint!(
                 "{}last words",
-                if told.is_some() { "a spare's " } else { "" }
+                if sent_policy.is_some() {
+                    "a spare's "
+                } else {
+                    ""
+                }
             );
             return ExitCode::from(code.expect("a known play"));
         }
@@ -1174,16 +1181,16 @@ fn webp(size: Resolution) -> Vec<u8> {
 }
 
 /// Requests the chunks that follow the first word of `what`, and waits for them.
-fn want_chunks(what: &str) {
+fn request_chunks(what: &str) {
     let mut stdin = std::io::stdin();
     let supply = read_frame(&mut stdin).expect("whole");
     assert_eq!(supply, Some(Supply::Chunks(FakeParts.here())));
     let chunks = what.split(' ').skip(1);
-    let mut wanted: Vec<u32> = chunks.map(|it| it.parse().expect("a number")).collect();
-    say(&Event::Wanted(wanted.clone()));
-    while !wanted.is_empty() {
+    let mut needed: Vec<u32> = chunks.map(|it| it.parse().expect("a number")).collect();
+    say(&Event::NeedChunks(needed.clone()));
+    while !needed.is_empty() {
         let arrived: Option<u32> = read_frame(&mut stdin).expect("whole");
-        wanted.retain(|chunk| Some(*chunk) != arrived);
+        needed.retain(|chunk| Some(*chunk) != arrived);
     }
     say(&Event::Done(Output::Manifest));
 }
@@ -1196,7 +1203,7 @@ fn read_frames(what: &str) {
     let numbers = what.split(' ').skip(1);
     let numbers = numbers.map(|it| it.parse::<FrameNumber>().expect("a number"));
     for number in numbers.clone() {
-        say(&Event::WantedFrame(number));
+        say(&Event::NeedFrame(number));
     }
     for number in numbers {
         let file = match read_frame(&mut stdin).expect("whole") {

@@ -7,7 +7,6 @@ use coordinator::raft::{Error, Eviction, Handle};
 use node_base::config;
 use node_render::Capabilities;
 use protocol::format_level::{FormatLevels, Version};
-use protocol::time::Timestamp;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;

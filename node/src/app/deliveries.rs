@@ -56,8 +56,8 @@ fn options(
     folder: &DeliveryFolder,
     parts: &Parts<'_>,
 ) -> Options {
-    let names = |is_wanted: &dyn Fn(&config::Node) -> bool| {
-        let nodes = config.nodes.iter().filter(|node| is_wanted(node));
+    let names = |is_match: &dyn Fn(&config::Node) -> bool| {
+        let nodes = config.nodes.iter().filter(|node| is_match(node));
         nodes.map(|node| node.name.clone()).collect::<Vec<_>>()
     };
     let has_own = |node: &config::Node| {

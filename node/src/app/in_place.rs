@@ -46,7 +46,7 @@ pub(super) fn open(
         catalog: parts.catalog.clone(),
     };
     let mut services = Vec::new();
-    for each in config.places.iter().filter(|each| each.is_on(node)) {
+    for each in config.in_place.iter().filter(|each| each.is_on(node)) {
         let source = if let Some(bucket) = &each.bucket {
             let origin = open_bucket(bucket, &node.data_dir, parts.environment)?;
             in_place.buckets.insert(each.name(), origin.clone());
@@ -66,7 +66,7 @@ pub(super) fn open(
             filter: each.filter().map_err(|error| origin::Error::Described {
                 text: error.to_string(),
             })?,
-            configured: config.places.iter().map(config::InPlace::name).collect(),
+            configured: config.in_place.iter().map(config::InPlace::name).collect(),
             project: each.project.clone(),
             is_expected: node.role != Role::Worker || each.node.is_some(),
         };
@@ -90,7 +90,7 @@ pub(super) fn open_bucket(
 
 /// Names of the folders of a machine.
 pub(super) fn names(config: &Config, node: &config::Node) -> BTreeSet<String> {
-    let own = config.places.iter().filter(|each| each.is_on(node));
+    let own = config.in_place.iter().filter(|each| each.is_on(node));
     own.map(config::InPlace::name).collect()
 }
 

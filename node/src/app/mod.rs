@@ -155,11 +155,11 @@ impl App {
         let mut ended = Ended::Stopped;
         let stop = async {
             let restart = async {
-                let asked = match &mut restarts {
-                    Some(asked) => asked.wait_for(|asked| *asked).await.is_ok(),
+                let requested = match &mut restarts {
+                    Some(requested) => requested.wait_for(|requested| *requested).await.is_ok(),
                     None => false,
                 };
-                if !asked {
+                if !requested {
                     std::future::pending::<()>().await;
                 }
             };
@@ -214,17 +214,17 @@ fn url_to_open(config: &Config, node: &config::Node, bound: SocketAddr) -> Strin
 /// each viewer one, and the usual limit of 1024 exists only for programs that call `select`.
 fn allow_open_files() {
     let standing = getrlimit(Resource::Nofile);
-    let wanted = Rlimit {
+    let raised = Rlimit {
         current: standing.maximum,
         ..standing
     };
-    if let Err(error) = setrlimit(Resource::Nofile, wanted) {
+    if let Err(error) = setrlimit(Resource::Nofile, raised) {
         warn!(%error, "cannot raise the open file limit");
     }
 }
 
 /// Reads an environment variable; an empty one counts as unset.
-fn environment(name: &str) -> Option<String> {
+pub(crate) fn environment(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 

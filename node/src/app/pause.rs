@@ -210,12 +210,12 @@ impl Switch {
                 drop(lock.unlock());
             }
         }
-        let wanted = is_paused.then_some(Hold::Paused);
+        let desired = is_paused.then_some(Hold::Paused);
         self.hold.send_if_modified(|hold| {
-            let changes = *hold != wanted && *hold != Some(Hold::ShuttingDown);
+            let changes = *hold != desired && *hold != Some(Hold::ShuttingDown);
             if changes {
                 info!(is_paused, "rendering on this machine was paused or resumed");
-                *hold = wanted;
+                *hold = desired;
             }
             changes
         });

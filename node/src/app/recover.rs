@@ -149,8 +149,8 @@ async fn answering(
 ) -> anyhow::Result<Option<String>> {
     let others =
         (members.iter()).filter(|(id, address)| **id != identity.node() && !address.is_empty());
-    let asked = others.map(|(id, address)| answers(**id, address, identity));
-    let answers = join_all(asked).await;
+    let requests = others.map(|(id, address)| answers(**id, address, identity));
+    let answers = join_all(requests).await;
     let answers: Vec<Option<String>> = answers.into_iter().collect::<anyhow::Result<_>>()?;
     Ok(answers.into_iter().flatten().next())
 }

@@ -28,10 +28,10 @@ pub(super) async fn apply_file(
     };
     let applied = async {
         let config = Config::load(Some(file))?;
-        let wanted = wanted(&config)?;
+        let desired = node_specs(&config)?;
         let mut sentences = settings::apply(catalog, Caller::Node, &config.shared()).await?;
         sentences
-            .extend(node_api::cluster::membership::apply(catalog, Caller::Node, &wanted).await?);
+            .extend(node_api::cluster::membership::apply(catalog, Caller::Node, &desired).await?);
         sentences.extend(config.restarts(&settings::started_with(catalog, statuses)));
         anyhow::Ok(sentences)
     };
@@ -47,7 +47,7 @@ pub(super) async fn apply_file(
 }
 
 /// The machines of the file, in the form used by the catalogue.
-fn wanted(config: &Config) -> anyhow::Result<Vec<NodeSpec>> {
+fn node_specs(config: &Config) -> anyhow::Result<Vec<NodeSpec>> {
     let machines = config.nodes.iter().map(|node| {
         let address = node.peer_address().with_context(|| {
             format!(

@@ -109,7 +109,7 @@ impl Services {
             let task = tokio::spawn(run);
             let watched = token.clone();
             // Reports a service that ends without being stopped.
-            let (told, heard) = tokio::sync::oneshot::channel();
+            let (sender, heard) = tokio::sync::oneshot::channel();
             ends.spawn(async move {
                 match heard.await {
                     Ok(result) if !watched.is_cancelled() => Some((name, result)),
@@ -125,7 +125,7 @@ impl Services {
                     warn!(part = name, "service failed: {error:#}");
                 }
                 // The receiver is gone once stopping has begun.
-                drop(told.send(result));
+                drop(sender.send(result));
             });
             running.push((name, token, task, timeout));
         }

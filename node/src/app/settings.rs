@@ -183,7 +183,7 @@ impl Service {
             cluster: self.cluster,
             agreed: self.config.clone(),
         });
-        self.note(&mut record, &self.config);
+        self.reconcile(&mut record, &self.config);
         self.keep(&record);
         Ok(record)
     }
@@ -196,17 +196,17 @@ impl Service {
         // The file is missing or incomplete: read it again at the next check.
         let Ok(Ok(config)) = read.await else { return };
         let file = config.shared();
-        if self.note(record, &file) {
+        if self.reconcile(record, &file) {
             self.keep(record);
         }
-        self.file.send_if_modified(|told| {
-            let is_new = told.as_ref() != Some(&file);
-            *told = Some(file);
+        self.file.send_if_modified(|current| {
+            let is_new = current.as_ref() != Some(&file);
+            *current = Some(file);
             is_new
         });
     }
 
-    fn note(&self, record: &mut Record, file: &Shared) -> bool {
+    fn reconcile(&self, record: &mut Record, file: &Shared) -> bool {
         record.agree(file, &self.catalog.read(shared::of_cluster))
     }
 

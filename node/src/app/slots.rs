@@ -9,11 +9,11 @@ const MEMORY_BYTES: u64 = 1 << 30;
 
 /// Limits the automatic number of render slots by the available memory. A `memory_bytes` of 0 means
 /// unknown. An explicit number in the configuration is returned unchanged.
-pub(super) fn bounded(wanted: Slots, cores: u16, memory_bytes: u64) -> Slots {
-    let by_cores = wanted.count(cores);
+pub(super) fn bounded(requested: Slots, cores: u16, memory_bytes: u64) -> Slots {
+    let by_cores = requested.count(cores);
     let by_memory = u16::try_from(memory_bytes / MEMORY_BYTES).unwrap_or(u16::MAX);
-    if wanted != Slots::Auto || memory_bytes == 0 || by_memory >= by_cores {
-        return wanted;
+    if requested != Slots::Auto || memory_bytes == 0 || by_memory >= by_cores {
+        return requested;
     }
     let slots = by_memory.max(1);
     info!(

@@ -163,7 +163,7 @@ async fn mark_origin(
 
 /// Completes a restore that was interrupted after the new node was complete; otherwise does
 /// nothing.
-pub(super) fn finish(data_dir: &Path) -> anyhow::Result<()> {
+pub(crate) fn finish(data_dir: &Path) -> anyhow::Result<()> {
     let beside = data_dir.join(STAGING);
     if !beside.join(WHOLE).exists() {
         return Ok(());
@@ -254,13 +254,13 @@ async fn requeue_missing_renders(
         let published = catalog.generations_in(Stage::Published);
         published.map(Arc::clone).collect()
     });
-    let asked: Vec<_> = (published.iter())
+    let requests: Vec<_> = (published.iter())
         .map(|generation| is_gone(&origin, generation))
         .collect();
-    let asked = stream::iter(asked).buffer_unordered(CONCURRENT_REQUESTS);
+    let requests = stream::iter(requests).buffer_unordered(CONCURRENT_REQUESTS);
     // Check all generations before changing anything, so that no result is used if the origin fails
     // partway.
-    let gone: Result<Vec<_>, _> = asked.try_collect().await;
+    let gone: Result<Vec<_>, _> = requests.try_collect().await;
     let gone = gone.map_err(|error| error.to_string())?;
     let gone: Vec<GenerationId> = gone.into_iter().flatten().collect();
     for &generation in &gone {

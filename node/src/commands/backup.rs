@@ -11,7 +11,6 @@ use node_cli::output::Part;
 use node_cli::{Error, Kind, Shared, table};
 
 use super::machine;
-use crate::app;
 use crate::backups::restore::{ItemCounts, Restored};
 
 #[derive(Debug, clap::Args)]

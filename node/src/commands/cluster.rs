@@ -155,13 +155,13 @@ const FIRST_REPORT_WITHIN: Duration = Duration::from_secs(4);
 pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error> {
     let usage = |error: node_base::config::Error| Error::new(Kind::Usage, error.to_string());
     let config = Config::load(Some(&args.file)).map_err(usage)?;
-    let wanted = machines(&config)?;
+    let desired = machines(&config)?;
     let client = Client::new(shared)?;
     let applied: Applied = client
         .post_json(
             "/cluster/apply",
             &Apply {
-                nodes: wanted.clone(),
+                nodes: desired.clone(),
                 settings: Some(config.shared()),
             },
         )
@@ -185,11 +185,11 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
     let mut silent = loop {
         let page: Page<Node> = client.fetch("/nodes", &[]).await?;
         let mut waiting = Vec::new();
-        for machine in &wanted {
+        for machine in &desired {
             let Some(node) = page.items.iter().find(|node| node.name == machine.name) else {
                 continue;
             };
-            let step = step(node, wanted_member(&config, machine));
+            let step = step(node, expected_member(&config, machine));
             if let Some(step) = &step {
                 let is_new = node.seen_at.is_none() && begun.elapsed() < FIRST_REPORT_WITHIN;
                 // An offline worker gets its change when it is back.
@@ -209,7 +209,7 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
             }
         }
         if waiting.is_empty() {
-            break silent(&page.items, &wanted);
+            break silent(&page.items, &desired);
         }
         if changed.elapsed() > STALL_TIMEOUT {
             return Err(Error::new(
@@ -220,7 +220,7 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
         }
         tokio::time::sleep(POLL_EVERY).await;
     };
-    let (workers, missing): (Vec<&Machine>, Vec<&Machine>) = (wanted.iter())
+    let (workers, missing): (Vec<&Machine>, Vec<&Machine>) = (desired.iter())
         .filter(|machine| !seen.contains_key(&machine.name))
         .partition(|machine| machine.role == "worker");
     for Machine { name, .. } in workers {
@@ -243,9 +243,9 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
 }
 
 /// Returns messages about configured nodes that have their role but do not respond.
-fn silent(nodes: &[Node], wanted: &[Machine]) -> Vec<String> {
-    let is_wanted = |node: &&Node| wanted.iter().any(|machine| machine.name == node.name);
-    let silent = nodes.iter().filter(is_wanted);
+fn silent(nodes: &[Node], desired: &[Machine]) -> Vec<String> {
+    let is_listed = |node: &&Node| desired.iter().any(|machine| machine.name == node.name);
+    let silent = nodes.iter().filter(is_listed);
     let silent = silent.filter(|node| node.state == "away");
     silent
         .map(|node| {
@@ -267,7 +267,7 @@ fn say(shared: &Shared, sentence: &str) {
 }
 
 /// Returns the Raft membership that a machine has once the cluster matches the file.
-fn wanted_member(config: &Config, machine: &Machine) -> &'static str {
+fn expected_member(config: &Config, machine: &Machine) -> &'static str {
     let mut nodes = config.nodes.iter();
     let node = nodes.find(|node| node.name == machine.name);
     match node.map(|node| (node.role, node.catalogue)) {

@@ -233,8 +233,8 @@ fn print_sweep(shared: &Shared, sweep: &Sweep) {
             orphan.reason, orphan.size_bytes, orphan.key
         );
     }
-    for remark in &sweep.remarks {
-        println!("{remark}");
+    for notice in &sweep.notices {
+        println!("{notice}");
     }
     let went = if sweep.dry_run {
         "would be removed"

@@ -95,10 +95,10 @@ fn write_video(path: &str, size: &str, seconds: u32) {
     assert!(status.expect("ffmpeg is installed").success());
 }
 
-fn eventually<T>(what: &str, mut look: impl FnMut() -> Option<T>) -> T {
+fn eventually<T>(what: &str, mut poll: impl FnMut() -> Option<T>) -> T {
     let start = Instant::now();
     loop {
-        if let Some(found) = look() {
+        if let Some(found) = poll() {
             return found;
         }
         assert!(start.elapsed() < PATIENCE, "{what}: never");
@@ -215,9 +215,9 @@ impl Cluster {
                 let value = answer.headers().get(name)?;
                 Some(value.to_str().ok()?.to_owned())
             };
-            let place = header("location").or_else(|| header("reelmesh-video-id"));
+            let location = header("location").or_else(|| header("reelmesh-video-id"));
             let offset = header("upload-offset").and_then(|offset| offset.parse().ok());
-            (answer.status().as_u16(), place, offset)
+            (answer.status().as_u16(), location, offset)
         };
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()

@@ -24,8 +24,8 @@ pub(super) fn goes_on_alone(cluster: &mut Cluster, left: usize, other: usize, vi
     check_playlists(cluster, left, &playlist);
     cluster.machines[left].kill();
 
-    let asked = refused(&recover);
-    assert!(asked.contains("nothing was changed"), "{asked}");
+    let response = refused(&recover);
+    assert!(response.contains("nothing was changed"), "{response}");
     let recovered = done(&[&recover[..], &["--others-are-gone"]].concat());
     assert!(
         recovered.contains("This node has the catalogue"),

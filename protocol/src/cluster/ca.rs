@@ -13,7 +13,7 @@ pub struct Request {
     pub ca_pem: String,
     /// Whether the sender wants the CA's private key. Otherwise it gets a certificate for the
     /// public key with which it connected.
-    pub wants_key: bool,
+    pub needs_key: bool,
 }
 
 /// The key or certificate in PEM format, or the reason for refusing it.

@@ -21,8 +21,8 @@ use crate::role::Concern;
 
 /// A notification for the user who subscribes to the event stream.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Told {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Told))]
+pub struct Notification {
     pub reason: Concern,
     /// Name of the user or guest who caused the notification; can be empty.
     pub author: String,
@@ -66,7 +66,8 @@ pub enum Event {
     /// A string-out or the progress of its file has changed. Fetch `/stringouts` again.
     Stringouts {},
     /// A notification for the subscribed user.
-    Told(Box<Told>),
+    #[serde(rename = "told")]
+    Notification(Box<Notification>),
     Job(Box<Job>),
     /// A node other than a pool worker.
     Node(Box<Node>),

@@ -8,7 +8,7 @@ const HOLD_ABOVE_NS: u64 = 500_000_000;
 /// Leaving out more audio than this causes a warning. Shorter parts are usually codec padding.
 const WARN_ABOVE_NS: u64 = 100_000_000;
 
-const HELD_REMARK: &str =
+const HELD_NOTICE: &str =
     "The audio is longer than the video, so the last frame is held until the audio ends.";
 
 impl AudioTrack {
@@ -27,7 +27,7 @@ impl Probe {
     /// Adds a remark that is also a warning.
     pub fn warn(&mut self, text: String) {
         self.warnings.push(text.clone());
-        self.remarks.push(text);
+        self.notices.push(text);
     }
 
     /// Holds the last frame if the audio ends much later, and warns about audio that is left out.
@@ -48,7 +48,7 @@ impl Probe {
             let nearest = rate.ns_to_frame(end_ns);
             let frames = nearest + u64::from(rate.frame_to_ns(nearest) < end_ns);
             self.set_held_frames(frames - own);
-            self.remarks.push(HELD_REMARK.to_owned());
+            self.notices.push(HELD_NOTICE.to_owned());
             if !self.web.entries.is_empty() {
                 self.web = Web {
                     refused: Some("its audio is longer than its video".to_owned()),
@@ -86,8 +86,8 @@ impl Probe {
         let held = self.video.held_frames;
         if held > 0 {
             self.set_held_frames(0);
-            self.remarks.retain(|remark| remark != HELD_REMARK);
-            self.remarks.push(format!(
+            self.notices.retain(|notice| notice != HELD_NOTICE);
+            self.notices.push(format!(
                 "The audio continues for {} after the last frame. That part is left out, because holding the last frame needs format level 3.",
                 seconds(self.video.frame_rate.frame_to_ns(held))
             ));
@@ -95,7 +95,7 @@ impl Probe {
         let mut skipped = 0;
         for (number, track) in (1..).zip(&mut self.audio) {
             if [AudioTrack::ISO_PCM, AudioTrack::BLURAY_PCM].contains(&track.codec.as_str()) {
-                self.remarks.push(format!(
+                self.notices.push(format!(
                     "Audio track {number} was skipped because its codec ({}) needs format level 3.",
                     track.codec
                 ));

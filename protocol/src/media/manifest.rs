@@ -157,7 +157,7 @@ impl Sheet {
     }
 
     /// Position of thumbnail `index`: its upper left corner in the image.
-    pub fn place(&self, index: u32) -> (u32, u32) {
+    pub fn position(&self, index: u32) -> (u32, u32) {
         let columns = self.columns.max(1);
         (
             (index % columns).saturating_mul(self.cell.width),

@@ -30,7 +30,8 @@ pub struct Probe {
     pub found: Found,
     /// Unusual properties of the file that are corrected for, such as a variable frame rate, in
     /// full sentences.
-    pub remarks: Vec<String>,
+    #[serde(rename = "remarks")]
+    pub notices: Vec<String>,
     /// The remarks which say that the video doesn't look or sound as the file specifies, or that
     /// a part of the file is left out.
     #[serde(default)]
@@ -49,11 +50,13 @@ pub struct Found {
     /// Where the reel name was found: `tmcd` for the timecode track, `mxf` for the source package
     /// of an MXF file, or else the metadata key; `null` if there is no reel name.
     pub reel_source: Option<String>,
-    pub key_pictures: Keyframes,
+    #[serde(rename = "key_pictures")]
+    pub keyframes: Keyframes,
     /// Number of frames in the file if its frame rate is variable, otherwise `null`. Such a video
     /// is converted to a constant frame rate: each output frame shows the source frame that is
     /// visible at its time.
-    pub pictures: Option<u64>,
+    #[serde(rename = "pictures")]
+    pub source_frames: Option<u64>,
     /// When the file was recorded, and with which equipment.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Recording))]
@@ -151,10 +154,10 @@ impl Probe {
         if !level.has_detailed_probes() {
             self.remove_seeking();
             if std::mem::take(&mut self.found.lead_in).skips_frames() {
-                self.remarks.push(LeadIn::BELOW_LEVEL_3.to_owned());
+                self.notices.push(LeadIn::BELOW_LEVEL_3.to_owned());
             }
             if std::mem::take(&mut self.found.programme) == Programme::Rewritten {
-                self.remarks.push(Programme::BELOW_LEVEL_3.to_owned());
+                self.notices.push(Programme::BELOW_LEVEL_3.to_owned());
             }
             self.remove_level_3_audio();
             self.remove_geometry_and_alpha();
@@ -182,7 +185,7 @@ impl Probe {
             (alpha == Alpha::Straight, "alpha channel"),
         ];
         for (_, name) in features.into_iter().filter(|(is_used, _)| *is_used) {
-            self.remarks.push(format!(
+            self.notices.push(format!(
                 "The video's {name} is ignored, because it was added before the cluster was upgraded to format level 3."
             ));
         }
@@ -208,13 +211,13 @@ impl Probe {
 
     /// Whether the file is a single image without audio.
     pub fn is_still(&self) -> bool {
-        self.is_image_file() && self.pictures() == 1
+        self.is_image_file() && self.source_frames() == 1
     }
 
     /// Number of source frames that are displayed, before any conversion of the frame rate.
-    pub fn pictures(&self) -> u64 {
+    pub fn source_frames(&self) -> u64 {
         let own = self.frames_before_hold();
-        self.found.pictures.unwrap_or(own)
+        self.found.source_frames.unwrap_or(own)
     }
 }
 
@@ -539,17 +542,17 @@ mod tests {
             timecode: None,
             reel: None,
             found: Found::default(),
-            remarks: Vec::new(),
+            notices: Vec::new(),
             warnings: Vec::new(),
             subtitles: Vec::new(),
         };
         probe.limit_to(FormatLevel::THIRD);
         assert_eq!(probe.video.display.to_string(), "80x160");
-        assert!(probe.remarks.is_empty());
+        assert!(probe.notices.is_empty());
         probe.limit_to(FormatLevel::SECOND);
         assert_eq!(probe.video.display.to_string(), "90x160");
         assert_eq!(probe.video.geometry, Geometry::default());
-        assert_eq!((probe.video.alpha, probe.remarks.len()), (Alpha::None, 3));
+        assert_eq!((probe.video.alpha, probe.notices.len()), (Alpha::None, 3));
     }
 
     #[test]

@@ -9,7 +9,7 @@ const SIDE_MAX: u32 = 16_384;
 const FPS_MAX: u64 = 1000;
 const DAY_NS: u64 = 24 * 3600 * 1_000_000_000;
 const TRACKS_MAX: usize = 64;
-const REMARKS_MAX: usize = 32;
+const NOTICES_MAX: usize = 32;
 const ENTRIES_MAX: usize = 16_384;
 
 /// Returns an error that names the implausible fact.
@@ -103,11 +103,11 @@ pub fn check(probe: &Probe) -> Result<(), String> {
             "timecode",
         ),
         (
-            probe.remarks.len() <= REMARKS_MAX
-                && probe.warnings.len() <= probe.remarks.len()
-                && probe.warnings.iter().all(|it| probe.remarks.contains(it))
+            probe.notices.len() <= NOTICES_MAX
+                && probe.warnings.len() <= probe.notices.len()
+                && probe.warnings.iter().all(|it| probe.notices.contains(it))
                 && probe
-                    .remarks
+                    .notices
                     .iter()
                     .all(|r| r.len() <= 512 && !r.contains(char::is_control)),
             "warning text",

@@ -285,9 +285,9 @@ mod tests {
 
     #[test]
     fn a_recorder_may_count_at_a_part_of_the_frame_rate() {
-        let check = |frame, per_second, drop, (num, den), wanted: Option<&str>| {
+        let check = |frame, per_second, drop, (num, den), expected: Option<&str>| {
             let found = Timecode::counted(frame, per_second, drop, rate(num, den));
-            assert_eq!(found.map(|found| found.to_string()).as_deref(), wanted);
+            assert_eq!(found.map(|found| found.to_string()).as_deref(), expected);
         };
         check(108_000, 30, false, (60_000, 1001), Some("01:00:00:00"));
         check(216_015, 30, false, (60_000, 1001), Some("02:00:00:30"));

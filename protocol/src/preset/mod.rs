@@ -60,12 +60,14 @@ pub struct Preset {
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = bool))]
     #[since(2)]
-    pub look: bool,
+    #[serde(rename = "look")]
+    pub colour_transform: bool,
     /// Whether the video's synced audio is added as extra tracks.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = bool))]
     #[since(2)]
-    pub synced_sound: bool,
+    #[serde(rename = "synced_sound")]
+    pub synced_audio: bool,
     /// Text burn-ins, mask, logo and slate; `null` for none.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Overlays>))]
@@ -103,10 +105,10 @@ pub enum Error {
     },
     #[error("a look has 2 to {LUT_SIZE_MAX} points an axis; this one has {0}")]
     LutSize(u64),
-    #[error("a look of {size} points an axis has {wanted} numbers; this one has {found}")]
+    #[error("a look of {size} points an axis has {expected} numbers; this one has {found}")]
     LutTable {
         size: u8,
-        wanted: usize,
+        expected: usize,
         found: usize,
     },
     #[error("its name is not a line of 1 to 100 characters")]
@@ -153,7 +155,7 @@ impl Preset {
         let frames = if self.encodes_repeats(&probe.video) {
             probe.video.frames
         } else {
-            probe.pictures()
+            probe.source_frames()
         };
         frames + self.slate_frames()
     }
@@ -171,8 +173,8 @@ impl Preset {
             lines: LINES_DEFAULT,
             lut: None,
             burn_in: BurnIn::default(),
-            look: false,
-            synced_sound: false,
+            colour_transform: false,
+            synced_audio: false,
             overlays: None,
         }
     }
@@ -192,8 +194,8 @@ impl Preset {
     pub fn built_in_review() -> [Self; 2] {
         let preset = |name, overlays| Self {
             lines: 1080,
-            look: true,
-            synced_sound: true,
+            colour_transform: true,
+            synced_audio: true,
             overlays,
             ..Self::plain(name, EditCodec::H264)
         };
@@ -331,11 +333,11 @@ impl Lut {
         if !(2..=LUT_SIZE_MAX).contains(&self.size) {
             return Err(Error::LutSize(self.size.into()));
         }
-        let wanted = numbers(self.size);
-        if self.table.len() != wanted {
+        let expected = numbers(self.size);
+        if self.table.len() != expected {
             return Err(Error::LutTable {
                 size: self.size,
-                wanted,
+                expected,
                 found: self.table.len(),
             });
         }
@@ -426,7 +428,7 @@ mod tests {
     #[test]
     fn a_review_file_has_the_displayed_shape() {
         let [preset, _] = Preset::built_in_review();
-        for ((width, height), wanted) in [
+        for ((width, height), expected) in [
             ((4096, 1716), "2578x1080"),
             ((2160, 3840), "1080x1920"),
             ((1024, 576), "1024x576"),
@@ -434,7 +436,7 @@ mod tests {
         ] {
             let mut video = video(720, 576, "tff");
             video.display = Resolution { width, height };
-            assert_eq!(preset.size(&video).unwrap().to_string(), wanted);
+            assert_eq!(preset.size(&video).unwrap().to_string(), expected);
         }
     }
 

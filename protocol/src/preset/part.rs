@@ -73,11 +73,11 @@ impl LutPart {
             return Err(Error::LutSize(self.size.into()));
         }
         let before = usize::from(self.number) * PART_BYTES;
-        let wanted = self.whole_bytes().saturating_sub(before).min(PART_BYTES);
-        if wanted == 0 || self.table.len() != wanted {
+        let expected = self.whole_bytes().saturating_sub(before).min(PART_BYTES);
+        if expected == 0 || self.table.len() != expected {
             return Err(Error::LutTable {
                 size: self.size,
-                wanted: wanted / 2,
+                expected: expected / 2,
                 found: self.table.len() / 2,
             });
         }

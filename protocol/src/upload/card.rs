@@ -49,7 +49,7 @@ const SIDECAR_FOLDERS: [&str; 7] = [
 
 /// The location of a file on a card.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Place {
+pub struct CardLocation {
     pub card: CardId,
     /// Name of the card, which is the name of its folder.
     pub name: String,
@@ -506,8 +506,8 @@ mod tests {
                 }
             })
             .collect();
-        let wanted: Vec<&str> = recordings.split_whitespace().collect();
-        assert_eq!(found, wanted);
+        let expected: Vec<&str> = recordings.split_whitespace().collect();
+        assert_eq!(found, expected);
         assert_eq!(names(&sorted.others), others);
     }
 

@@ -22,7 +22,7 @@ use crate::api_token::Secret;
 use crate::error_code::ErrorCode;
 use crate::id::{BlobHash, ProjectId, UploadId, VideoId};
 use crate::time::Timestamp;
-use crate::upload::card::Place;
+use crate::upload::card::CardLocation;
 
 pub use chunk::{CHUNK_SIZE, ChunkHash, ChunkHasher, ChunkMap, FILE_SIZE_MAX, Layout};
 pub use name::{NAME_BYTES_MAX, NAME_CHARS_MAX, NameError, display_name};
@@ -69,7 +69,7 @@ pub struct Open {
     /// Required by nodes that need authentication.
     pub secret: Option<Secret>,
     /// Location of the file on its card, if it belongs to one.
-    pub place: Option<Place>,
+    pub location: Option<CardLocation>,
     /// The video's project. If `None`, the node chooses one.
     #[since(2)]
     pub project: Option<ProjectId>,
@@ -80,7 +80,7 @@ pub struct Open {
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Empty {
-    pub place: Place,
+    pub location: CardLocation,
     /// The client's secret, required by nodes that need authentication.
     pub secret: Option<Secret>,
     /// The card's project. If `None`, the node chooses one.
@@ -103,7 +103,7 @@ pub struct Known {
     pub filename: String,
     pub proof: Proof,
     /// Location of the file on its card, if it belongs to one.
-    pub place: Option<Place>,
+    pub location: Option<CardLocation>,
 }
 
 /// Proof of possession: a keyed hash of samples of a file, which shows that the client has the file

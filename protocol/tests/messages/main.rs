@@ -62,8 +62,8 @@ fn finished_with_storage() -> upload::Answer {
     }
 }
 
-fn place() -> card::Place {
-    card::Place {
+fn location() -> card::CardLocation {
+    card::CardLocation {
         files: None,
         expected: Default::default(),
         card: CardId::derived(at(0), 5, 6),
@@ -98,7 +98,7 @@ fn upload_requests(golden: &mut Golden) {
         here: true,
         first: Some(chunk()),
         secret: Some(Secret::from_bytes([7; 32])),
-        place: Some(place()),
+        location: Some(location()),
         project: None,
         sequence: None,
     };
@@ -107,25 +107,25 @@ fn upload_requests(golden: &mut Golden) {
         size_bytes: 1 << 33,
         filename: "a.mov".to_owned(),
         proof: Proof::new(&[1; 32], &hash(), b"parts"),
-        place: None,
+        location: None,
     };
     let finish = upload::Finish {
         upload: upload_id(),
         hash: hash(),
     };
     let empty = upload::Empty {
-        place: place(),
+        location: location(),
         secret: None,
         project: None,
     };
-    let look = upload::QueryStatus {
+    let query = upload::QueryStatus {
         size_bytes: 1 << 33,
     };
     for (name, request) in [
         ("open", Request::Open(open)),
         ("put", Request::Put(put())),
         ("finish", Request::Finish(finish)),
-        ("look", Request::QueryStatus(look)),
+        ("look", Request::QueryStatus(query)),
         ("known", Request::Known(known)),
         ("empty", Request::Empty(empty)),
     ] {
@@ -231,7 +231,7 @@ fn chunks(golden: &mut Golden) {
 fn joining(golden: &mut Golden) {
     let for_key = ca::Request {
         ca_pem: "authority".to_owned(),
-        wants_key: true,
+        needs_key: true,
     };
     golden.check_since(4, "ca_request", &for_key);
     let responses = [Ok("key".to_owned()), Err("not a voter".to_owned())].map(ca::Response);

@@ -219,10 +219,10 @@ impl Link {
             "node {node} acknowledged entry {acked} but no longer has entry {missing}: its data folder is an older copy"
         );
         error!(%node, "{why}; the node is quarantined");
-        let told: Result<(), CallError> = self
+        let sent: Result<(), CallError> = self
             .ask(Kind::Quarantine, &why, Duration::from_secs(1))
             .await;
-        drop(told);
+        drop(sent);
         Unreachable::from_string(why).into()
     }
 

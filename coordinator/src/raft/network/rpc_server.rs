@@ -193,7 +193,7 @@ async fn refuse_wrong_clock(
 ) -> Result<Option<VoteResponse<TypeConfig>>, String> {
     let Consensus { raft, clocks, .. } = consensus;
     let (me, voters) = (NodeId(*raft.node_id()), membership::voters(raft));
-    if clocks.is_right(&voters, candidate) != Some(false)
+    if clocks.is_correct(&voters, candidate) != Some(false)
         || clocks.off(&voters).is_some()
         || !voters.contains(&me)
     {
@@ -205,13 +205,13 @@ async fn refuse_wrong_clock(
         .map_err(text)?;
     let last = consensus.log.last();
     // Refuse only for a limited time, since any leader is better than none.
-    let may_wait = heard.is_some_and(|at| at.elapsed() < RIGHT_CLOCK_WITHIN);
+    let may_wait = heard.is_some_and(|at| at.elapsed() < CORRECT_CLOCK_WITHIN);
     let could_lead = last >= request.last_log_id;
     Ok((may_wait && could_lead).then(|| VoteResponse::new(vote, last, false)))
 }
 
 /// How long candidates with a wrong clock are refused after the last contact with a leader.
-const RIGHT_CLOCK_WITHIN: Duration = Duration::from_secs(10);
+const CORRECT_CLOCK_WITHIN: Duration = Duration::from_secs(10);
 
 fn higher_vote(
     consensus: &Consensus,

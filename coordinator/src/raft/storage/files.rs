@@ -43,8 +43,8 @@ mod tests {
     #[test]
     fn a_full_disk_is_reported_with_folder_and_remedy() {
         let full = io::Error::from(io::ErrorKind::StorageFull);
-        let told = write_error(Path::new("/srv/reels/raft"), &full).to_string();
-        assert!(told.starts_with("/srv/reels/raft cannot"), "{told}");
-        assert!(told.contains("Free up space"), "{told}");
+        let message = write_error(Path::new("/srv/reels/raft"), &full).to_string();
+        assert!(message.starts_with("/srv/reels/raft cannot"), "{message}");
+        assert!(message.contains("Free up space"), "{message}");
     }
 }

@@ -116,9 +116,9 @@ impl Journal {
         })?;
         let mut bytes = Vec::with_capacity(SIZE);
         io::Read::read_to_end(&mut &file, &mut bytes)?;
-        let mut wanted = 0..u64::MAX;
+        let mut indices = 0..u64::MAX;
         let mut offset = 0;
-        while let Some((found, changes)) = frame_at(&bytes, offset, &wanted) {
+        while let Some((found, changes)) = frame_at(&bytes, offset, &indices) {
             if offset == 0 && found > first {
                 return Err(Error::Hole(first));
             }
@@ -128,10 +128,10 @@ impl Journal {
                     each(read(&mut rest).ok_or(Error::Unknown(found))?)?;
                 }
             }
-            wanted = found + 1..found + 2;
+            indices = found + 1..found + 2;
             offset += blocks(HEADER + changes.len());
         }
-        let next = wanted.start.max(first);
+        let next = indices.start.max(first);
         // Check for a gap. Each frame is written only after the previous one was synced, so finding
         // a later frame means that a committed frame was lost.
         let later = next..next + (SIZE / BLOCK) as u64;
@@ -201,15 +201,15 @@ const fn blocks(bytes: usize) -> usize {
 }
 
 /// Returns the number and the changes of the frame at `offset`, if it is intact and its number is
-/// in `wanted`.
-fn frame_at<'a>(bytes: &'a [u8], offset: usize, wanted: &Range<u64>) -> Option<(u64, &'a [u8])> {
+/// in `indices`.
+fn frame_at<'a>(bytes: &'a [u8], offset: usize, indices: &Range<u64>) -> Option<(u64, &'a [u8])> {
     let (header, rest) = bytes.get(offset..)?.split_first_chunk::<HEADER>()?;
     let number = |range: Range<usize>| {
         let bytes = header[range].iter().rev();
         bytes.fold(0_u64, |sum, byte| sum << 8 | u64::from(*byte))
     };
     let length = usize::try_from(number(4..8)).ok()?;
-    if length == 0 || !wanted.contains(&number(8..16)) {
+    if length == 0 || !indices.contains(&number(8..16)) {
         return None;
     }
     let changes = rest.get(..length)?;

@@ -174,13 +174,13 @@ impl LogStore {
 
     /// Sends an operation to the writer at once. The future completes when it is on disk.
     fn done(&self, op: impl FnOnce(Done) -> Op) -> impl Future<Output = io::Result<()>> {
-        let (told, hears) = oneshot::channel();
+        let (sender, receiver) = oneshot::channel();
         self.inner.writer.send(op(Box::new(move |result| {
             // The receiver is gone if the future was dropped.
-            drop(told.send(result));
+            drop(sender.send(result));
         })));
         async move {
-            hears
+            receiver
                 .await
                 .map_err(|_| io::Error::other("the log is closed"))?
         }

@@ -533,9 +533,9 @@ impl Reader {
         codec::decode(&bytes).map(Some).map_err(damaged)
     }
 
-    fn fill(&mut self, mut wanted: &mut [u8]) -> io::Result<()> {
-        self.totals.bytes += wanted.len() as u64;
-        while !wanted.is_empty() {
+    fn fill(&mut self, mut out: &mut [u8]) -> io::Result<()> {
+        self.totals.bytes += out.len() as u64;
+        while !out.is_empty() {
             if self.at == self.block.len() {
                 self.next_block()?;
                 if self.ended {
@@ -543,10 +543,10 @@ impl Reader {
                 }
             }
             let there = &self.block[self.at..];
-            let count = there.len().min(wanted.len());
-            wanted[..count].copy_from_slice(&there[..count]);
+            let count = there.len().min(out.len());
+            out[..count].copy_from_slice(&there[..count]);
             self.at += count;
-            wanted = &mut wanted[count..];
+            out = &mut out[count..];
         }
         Ok(())
     }

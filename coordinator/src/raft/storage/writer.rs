@@ -363,13 +363,13 @@ mod tests {
     use super::*;
 
     fn append(writer: &Writer, index: u64) -> Receiver<io::Result<()>> {
-        let (told, hears) = mpsc::channel();
+        let (sender, receiver) = mpsc::channel();
         writer.send(Op::Append {
             records: vec![(index, vec![7; 100])],
             committed: None,
-            done: Box::new(move |result| told.send(result).expect("the test listens")),
+            done: Box::new(move |result| sender.send(result).expect("the test listens")),
         });
-        hears
+        receiver
     }
 
     fn writer(dir: &Path) -> Writer {

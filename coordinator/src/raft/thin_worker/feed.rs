@@ -35,7 +35,7 @@ pub(crate) struct WorkPoll {
     /// Log index of the last response.
     pub(crate) index: u64,
     /// Log index that the worker is waiting for.
-    pub(crate) wants: u64,
+    pub(crate) awaited: u64,
 }
 
 /// The response to a worker's request for updates.
@@ -103,8 +103,8 @@ impl Handle {
                 }
             }
             let leader = self.leader();
-            let wants_index = question.wants > question.index;
-            let is_seen = wants_index && index >= question.wants;
+            let awaits_index = question.awaited > question.index;
+            let is_seen = awaits_index && index >= question.awaited;
             let is_news = leader != question.leader
                 || !records.iter().map(|(hash, _)| hash).eq(&question.has);
             if is_seen || is_news || Instant::now() >= end {
@@ -116,7 +116,7 @@ impl Handle {
                     new: lacking(records, &question.has),
                 });
             }
-            let changed = if wants_index {
+            let changed = if awaits_index {
                 timeout(CHECK_INTERVAL, changes.changed()).await
             } else {
                 timeout(CHECK_INTERVAL, woken.changed()).await

@@ -83,7 +83,7 @@ struct State {
     began: Instant,
     answered: Option<Instant>,
     /// The highest log index that a caller is waiting for.
-    wants: u64,
+    awaited: u64,
     /// The cluster's format level, if it is too new for this binary.
     unsupported_level: Option<FormatLevel>,
 }
@@ -111,7 +111,7 @@ impl Remote {
             state: Mutex::new(State {
                 began: Instant::now(),
                 answered: None,
-                wants: 0,
+                awaited: 0,
                 unsupported_level: None,
             }),
             hurry: Notify::new(),
@@ -157,13 +157,13 @@ impl Remote {
                 has: has.clone(),
                 leader: self.leader(),
                 index: *replica.changes().borrow(),
-                wants: self.state().wants,
+                awaited: self.state().awaited,
             };
             let within = LONG_POLL_TIMEOUT + LATE_MAX;
-            let asked = ask(&*self.network, peer, Kind::OwnWork, &question, within);
+            let request = ask(&*self.network, peer, Kind::OwnWork, &question, within);
             let news: Result<WorkUpdate, CallError> = tokio::select! {
                 biased;
-                news = asked => news,
+                news = request => news,
                 () = self.hurry.notified() => continue,
             };
             let why = match news {
@@ -204,8 +204,8 @@ impl Remote {
         for bytes in news.new {
             records.insert(BlobHash::of(&bytes), codec::decode(&bytes)?);
         }
-        let wanted: BTreeSet<BlobHash> = news.records.iter().copied().collect();
-        records.retain(|hash, _| wanted.contains(hash));
+        let needed: BTreeSet<BlobHash> = news.records.iter().copied().collect();
+        records.retain(|hash, _| needed.contains(hash));
         let all: Option<Vec<Record>> = (news.records.iter())
             .map(|hash| records.get(hash).cloned())
             .collect();
@@ -256,14 +256,14 @@ impl Remote {
         let forward = |leader: Peer| -> BoxFuture<'_, Result<Committed, Error>> {
             let commands = &commands;
             Box::pin(async move {
-                let asked = ask(
+                let request = ask(
                     &*self.network,
                     &leader,
                     Kind::Propose,
                     commands,
                     COMMIT_WITHIN,
                 );
-                let answer = self.unless_replaced(leader.node, asked).await;
+                let answer = self.unless_replaced(leader.node, request).await;
                 batcher::outcome(answer, commands.len())
             })
         };
@@ -276,9 +276,9 @@ impl Remote {
     pub(crate) async fn linearize(&self, replica: &Replica) -> Result<(), Error> {
         let read = |leader: Peer| -> BoxFuture<'_, Result<u64, Error>> {
             Box::pin(async move {
-                let asked = ask(&*self.network, &leader, Kind::ReadIndex, &(), COMMIT_WITHIN);
+                let request = ask(&*self.network, &leader, Kind::ReadIndex, &(), COMMIT_WITHIN);
                 let index: Result<Result<u64, Failed>, CallError> =
-                    self.unless_replaced(leader.node, asked).await;
+                    self.unless_replaced(leader.node, request).await;
                 match index {
                     Ok(index) => index.map_err(Error::from),
                     // A read has no side effects, so it is always safe to retry.
@@ -300,11 +300,11 @@ impl Remote {
         let (mut pause, most) = PAUSE;
         let mut is_unsure = false;
         loop {
-            let asked = match self.leader_peer(replica) {
+            let request = match self.leader_peer(replica) {
                 Some(leader) => ask(leader).await,
                 None => Err(Error::NotLeader { leader: None }),
             };
-            let error = match asked {
+            let error = match request {
                 Err(error @ (Error::NotLeader { .. } | Error::Timeout)) => error,
                 done => return done,
             };
@@ -345,7 +345,7 @@ impl Remote {
         }
         {
             let mut state = self.state();
-            state.wants = state.wants.max(index);
+            state.awaited = state.awaited.max(index);
         }
         self.hurry.notify_one();
         let seen = changes.wait_for(|seen| *seen >= index);

@@ -6,7 +6,9 @@ use std::fmt::Write as _;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
-use audio_sync::{Alignment, BandAnalyser, Bands, ExcerptSamples, check, excerpts, places};
+use audio_sync::{
+    Alignment, BandAnalyser, Bands, ExcerptSamples, check, excerpts, find_candidates,
+};
 
 use super::edits::{EDITED_VIDEOS, EditedVideo};
 use super::files;
@@ -38,7 +40,7 @@ impl Audio {
 
 #[derive(Default)]
 struct Times {
-    places: Duration,
+    find_candidates: Duration,
     check: Duration,
     candidates: usize,
 }
@@ -48,7 +50,7 @@ impl Times {
         let count = |number: usize| u32::try_from(number.max(1)).expect("few");
         println!(
             "{:.2?} for each pair, {:.2?} for each of {} candidates",
-            self.places / count(TAKES * TAKES),
+            self.find_candidates / count(TAKES * TAKES),
             self.check / count(self.candidates),
             self.candidates,
         );
@@ -94,20 +96,22 @@ fn measure(set: &str, seed: u64) {
         let mut own = None;
         let mut others = String::new();
         for (other, recording) in recordings.iter().enumerate() {
-            let right = if other == number {
+            let true_start = if other == number {
                 Some(truth.start)
             } else {
                 same_song(truth, &truths[other])
             };
             // Add the clock drift up to the middle of the video, because that is where the reported
             // offset applies.
-            let right = right.map(|start| start + truth.drift * video.seconds() * 8000.0);
-            for place in find(recording, video, &mut times) {
-                let off = right.map_or(f64::INFINITY, |right| float(place.start) - right);
-                let outcome = outcome(off.abs() <= HALF_FRAME, place.is_sure);
+            let true_start = true_start.map(|start| start + truth.drift * video.seconds() * 8000.0);
+            for alignment in find(recording, video, &mut times) {
+                let off = true_start.map_or(f64::INFINITY, |true_start| {
+                    float(alignment.start) - true_start
+                });
+                let outcome = outcome(off.abs() <= HALF_FRAME, alignment.is_sure);
                 wrong += usize::from(outcome == "WRONG");
                 if other == number && outcome.starts_with('+') {
-                    found += usize::from(place.is_sure);
+                    found += usize::from(alignment.is_sure);
                     own = Some(format!("{outcome:2} {:8.2} ms", off / 16.0));
                 } else {
                     let _ = write!(others, " {other}{outcome}");
@@ -149,12 +153,16 @@ fn measure_edited_videos(set: &str, seed: u64) {
         for take in edit.takes {
             let mut recording = files::read(&made.join(format!("{take}-recording.raw")));
             recording.truncate(edit.stopped.unwrap_or(usize::MAX));
-            for place in find(&Audio::new(recording), &video, &mut Times::default()) {
-                let off = edit.start.map(|start| float(place.start) - start);
-                let is_right = off.is_some_and(|off| off.abs() <= HALF_FRAME);
-                found += usize::from(is_right && place.is_sure);
-                wrong += usize::from(!is_right && place.is_sure);
-                let _ = write!(outcomes, " {take}{}", outcome(is_right, place.is_sure));
+            for alignment in find(&Audio::new(recording), &video, &mut Times::default()) {
+                let off = edit.start.map(|start| float(alignment.start) - start);
+                let is_correct = off.is_some_and(|off| off.abs() <= HALF_FRAME);
+                found += usize::from(is_correct && alignment.is_sure);
+                wrong += usize::from(!is_correct && alignment.is_sure);
+                let _ = write!(
+                    outcomes,
+                    " {take}{}",
+                    outcome(is_correct, alignment.is_sure)
+                );
             }
         }
         println!(
@@ -170,8 +178,8 @@ fn measure_edited_videos(set: &str, seed: u64) {
     assert_eq!(wrong, 0);
 }
 
-fn outcome(is_right: bool, is_sure: bool) -> &'static str {
-    match (is_right, is_sure) {
+fn outcome(is_correct: bool, is_sure: bool) -> &'static str {
+    match (is_correct, is_sure) {
         (true, true) => "+",
         (true, false) => "+?",
         (false, true) => "WRONG",
@@ -189,11 +197,11 @@ fn same_song(video: &Truth, recording: &Truth) -> Option<f64> {
 /// Finds all alignments in the same way as production code.
 fn find(recording: &Audio, video: &Audio, times: &mut Times) -> Vec<Alignment> {
     let began = Instant::now();
-    let candidates = places(&recording.bands, &video.bands);
-    times.places += began.elapsed();
+    let candidates = find_candidates(&recording.bands, &video.bands);
+    times.find_candidates += began.elapsed();
     times.candidates += candidates.len();
     let began = Instant::now();
-    let places = candidates.into_iter().filter_map(|candidate| {
+    let alignments = candidates.into_iter().filter_map(|candidate| {
         let excerpts = excerpts(&recording.bands, &video.bands, &candidate).into_iter();
         let heard = excerpts.map(|excerpt| ExcerptSamples {
             recording: part(&recording.samples, &excerpt.recording),
@@ -202,9 +210,9 @@ fn find(recording: &Audio, video: &Audio, times: &mut Times) -> Vec<Alignment> {
         });
         check(&candidate, &heard.collect::<Vec<_>>())
     });
-    let places = places.collect();
+    let alignments = alignments.collect();
     times.check += began.elapsed();
-    places
+    alignments
 }
 
 /// Times the search for a one-minute video in a ten-minute recording. Takes the fastest of several
@@ -219,7 +227,7 @@ fn minute_in_ten(videos: &[Audio], recordings: &[Audio]) -> Duration {
     let (video, recording) = (first(videos, 60), first(recordings, 600));
     let times = (0..30).map(|_| {
         let began = Instant::now();
-        places(&recording, &video);
+        find_candidates(&recording, &video);
         began.elapsed()
     });
     times.min().expect("some runs")

@@ -2,7 +2,8 @@
 
 use super::random::Random;
 use audio_sync::{
-    Alignment, BandAnalyser, Bands, Candidate, ExcerptSamples, RATE, check, excerpts, places,
+    Alignment, BandAnalyser, Bands, Candidate, ExcerptSamples, RATE, check, excerpts,
+    find_candidates,
 };
 
 /// Synthetic syllables: bursts of resonant noise that vary in length, loudness and timbre.
@@ -47,16 +48,18 @@ fn find(recording: &[f32], video: &[f32]) -> Option<Alignment> {
         let index = |at| usize::try_from(at).expect("short");
         samples[index(range.start)..index(range.end)].to_vec()
     };
-    let places = places(&one, &other).into_iter().filter_map(|candidate| {
-        let excerpts = excerpts(&one, &other, &candidate).into_iter();
-        let heard = excerpts.map(|excerpt| ExcerptSamples {
-            recording: part(recording, &excerpt.recording),
-            video: part(video, &excerpt.video),
-            excerpt,
+    let alignments = find_candidates(&one, &other)
+        .into_iter()
+        .filter_map(|candidate| {
+            let excerpts = excerpts(&one, &other, &candidate).into_iter();
+            let heard = excerpts.map(|excerpt| ExcerptSamples {
+                recording: part(recording, &excerpt.recording),
+                video: part(video, &excerpt.video),
+                excerpt,
+            });
+            check(&candidate, &heard.collect::<Vec<_>>())
         });
-        check(&candidate, &heard.collect::<Vec<_>>())
-    });
-    places.max_by(|one, other| one.support.total_cmp(&other.support))
+    alignments.max_by(|one, other| one.support.total_cmp(&other.support))
 }
 
 #[test]
@@ -67,9 +70,12 @@ fn a_video_is_found_to_the_millisecond() {
         let start = i64::try_from(video.start).expect("short");
         let start = start - i64::try_from(recording.start).expect("short");
         let video = distant_microphone(&scene[video], &mut Random::new(9));
-        let place = find(&scene[recording], &video).expect("found");
-        assert!(place.is_sure, "{place:?}");
-        assert!((place.start - start).abs() <= 16, "{start}: {place:?}");
+        let alignment = find(&scene[recording], &video).expect("found");
+        assert!(alignment.is_sure, "{alignment:?}");
+        assert!(
+            (alignment.start - start).abs() <= 16,
+            "{start}: {alignment:?}"
+        );
     };
     check(0..640_000, 200_000..360_000);
     // The video began first, or ends after the recording.
@@ -95,7 +101,7 @@ fn a_test_tone_matches_nothing() {
     let cycles: Vec<f32> = (0..400).map(|at| 0.1 * phase(at).sin()).collect();
     // 440 Hz. Its abrupt start correlates with any other signal that starts after silence.
     let tone = [vec![0.0; 2_000], cycles.repeat(400)].concat();
-    assert_eq!(places(&bands(&tone), &bands(&tone)), []);
+    assert_eq!(find_candidates(&bands(&tone), &bands(&tone)), []);
     // A take can still start with a line-up tone.
     let scene = babble(10, &mut Random::new(7));
     let video = distant_microphone(&scene, &mut Random::new(9));
@@ -107,8 +113,8 @@ fn repeated_bars_are_doubtful() {
     let mut random = Random::new(3);
     let bars = babble(3, &mut random).repeat(12);
     let video = distant_microphone(&bars[150_000..350_000], &mut random);
-    let place = find(&bars, &video).expect("alike at many places");
-    assert!(!place.is_sure, "{place:?}");
+    let alignment = find(&bars, &video).expect("alike at many places");
+    assert!(!alignment.is_sure, "{alignment:?}");
     // Speech over the repeated bars resolves the ambiguity.
     let speech = babble(40, &mut random);
     let song: Vec<f32> = bars
@@ -117,10 +123,10 @@ fn repeated_bars_are_doubtful() {
         .map(|(one, other)| one + other)
         .collect();
     let video = distant_microphone(&song[150_000..350_000], &mut random);
-    let place = find(&song, &video).expect("found");
+    let alignment = find(&song, &video).expect("found");
     assert!(
-        place.is_sure && (place.start - 150_000).abs() <= 16,
-        "{place:?}"
+        alignment.is_sure && (alignment.start - 150_000).abs() <= 16,
+        "{alignment:?}"
     );
 }
 
@@ -130,7 +136,7 @@ fn an_edited_video_is_not_a_confident_match() {
     let (scene, other) = (babble(40, &mut random), babble(10, &mut random));
     let sure = |recording: &[f32], parts: &[&[f32]]| {
         let edit = distant_microphone(&parts.concat(), &mut Random::new(11));
-        find(recording, &edit).is_some_and(|place| place.is_sure)
+        find(recording, &edit).is_some_and(|alignment| alignment.is_sure)
     };
     let (before, after) = (&scene[100_000..340_000], &scene[440_000..600_000]);
     assert!(!sure(&scene, &[before, &other]));
@@ -149,8 +155,11 @@ fn a_clap_is_doubtful() {
         samples[at..at + 800].copy_from_slice(&same[..800]);
         distant_microphone(&samples, &mut random)
     };
-    let place = find(&clap(30, 200_000), &clap(8, 50_000));
-    assert!(place.is_none_or(|place| !place.is_sure), "{place:?}");
+    let alignment = find(&clap(30, 200_000), &clap(8, 50_000));
+    assert!(
+        alignment.is_none_or(|alignment| !alignment.is_sure),
+        "{alignment:?}"
+    );
 }
 
 #[test]

@@ -170,9 +170,9 @@ fn camera(scene: &[f32], length: usize, drift: f64, kind: &str, random: &mut Ran
     );
     let heard: Vec<f32> = (0..length)
         .map(|at| {
-            let place = seconds(at) * 16_000.0 * (1.0 + drift);
+            let position = seconds(at) * 16_000.0 * (1.0 + drift);
             let moved = way * f64::from(1.0 + wave(seconds(at) / time)) * 0.5;
-            between(&heard, (place - moved).max(0.0)).unwrap_or(0.0)
+            between(&heard, (position - moved).max(0.0)).unwrap_or(0.0)
         })
         .collect();
     let noise = loudness(&heard) / 10_f32.powf(random.between(0.0, 20.0) / 20.0);

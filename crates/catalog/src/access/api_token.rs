@@ -243,18 +243,18 @@ impl Catalog {
 
     /// The author to record for the current command; `None` in a cluster without users.
     pub(crate) fn calling_author(&self, context: &Context) -> Option<AuthorId> {
-        self.writer_of(context.by)
+        self.author_of(context.by)
     }
 
-    pub(crate) fn writer_of(&self, by: Option<Actor>) -> Option<AuthorId> {
+    pub(crate) fn author_of(&self, by: Option<Actor>) -> Option<AuthorId> {
         match by?.who {
-            Principal::Account(account) => self.writer_with(&account),
+            Principal::Account(account) => self.author_with(&account),
             Principal::Guest { guest, .. } => Some(AuthorId::Guest(guest)),
             Principal::Machine(_) => None,
         }
     }
 
-    pub(crate) fn writer_with(&self, account: &BlobHash) -> Option<AuthorId> {
+    pub(crate) fn author_with(&self, account: &BlobHash) -> Option<AuthorId> {
         let token = self.accounts.get(account)?;
         if let AccountKind::User(user) = token.kind {
             return Some(AuthorId::User(user));
@@ -262,8 +262,8 @@ impl Catalog {
         // Derive the author id from the creation time as well as the name, because a revoked
         // token's name can be reused.
         let id = format!("{} {}", token.created_at.as_millis(), token.name);
-        let writer = AuthorId::Token(BlobHash::of(id.as_bytes()));
-        (self.level.has_token_authors()).then_some(writer)
+        let author = AuthorId::Token(BlobHash::of(id.as_bytes()));
+        (self.level.has_token_authors()).then_some(author)
     }
 
     pub fn api_tokens(&self) -> impl Iterator<Item = &Account> {

@@ -211,7 +211,7 @@ impl Action {
 
 impl Catalog {
     /// Whether an account can see an entry. Only administrators can see unknown actions.
-    pub fn can_see_entry(&self, rights: &Permissions, entry: &Entry) -> bool {
+    pub fn can_see_entry(&self, permissions: &Permissions, entry: &Entry) -> bool {
         let audience = Action::named(&entry.action).map_or(Audience::Admins, Action::audience);
         let is_of_project = match audience {
             Audience::Managers => true,
@@ -221,12 +221,12 @@ impl Catalog {
             Audience::Owners => entry.project != ProjectId::LIBRARY || entry.is_of_project,
         };
         if !is_of_project {
-            return rights.is_admin;
+            return permissions.is_admin;
         }
         if self.was_sealed(entry.project) {
-            return rights.account.is_none() && rights.is_admin;
+            return permissions.account.is_none() && permissions.is_admin;
         }
-        self.manages(rights, entry.project)
+        self.manages(permissions, entry.project)
     }
 
     /// The subject of an entry for display. Hides the name of a user who has since been removed.

@@ -93,19 +93,19 @@ impl Entry {
 impl Catalog {
     /// The entries after `number`, oldest first.
     pub fn audit_entries_after(&self, number: u64) -> impl DoubleEndedIterator<Item = &Arc<Entry>> {
-        self.history
+        self.audit_log
             .range(number.saturating_add(1)..)
             .map(|(_, entry)| entry)
     }
 
     /// Number of entries in the catalogue. Older ones are archived in the origin.
     pub fn audit_log_len(&self) -> usize {
-        self.history.len()
+        self.audit_log.len()
     }
 
     /// The entries before `number`, or all entries if it is `None`, newest first.
     pub fn audit_entries_before(&self, number: Option<u64>) -> impl Iterator<Item = &Arc<Entry>> {
-        let entries = self.history.range(..number.unwrap_or(u64::MAX)).rev();
+        let entries = self.audit_log.range(..number.unwrap_or(u64::MAX)).rev();
         entries.map(|(_, entry)| entry)
     }
 
@@ -113,7 +113,7 @@ impl Catalog {
     pub fn broken_seals(&self) -> Vec<u64> {
         let mut broken = Vec::new();
         let mut previous: Option<&Arc<Entry>> = None;
-        for entry in self.history.values() {
+        for entry in self.audit_log.values() {
             if let Some(previous) = previous
                 && (entry.number != previous.number + 1
                     || entry.seal != entry.sealed(&previous.seal))
@@ -154,7 +154,7 @@ impl Catalog {
         project: ProjectId,
         action: Action,
     ) {
-        let last = self.history.last_key_value();
+        let last = self.audit_log.last_key_value();
         let (number, previous) = last
             .map_or((1, BlobHash::from_bytes([0; 32])), |(last, entry)| {
                 (last + 1, entry.seal)
@@ -172,28 +172,28 @@ impl Catalog {
             is_of_project: authorization.is_of_project && self.level.has_detailed_audit_log(),
         };
         entry.seal = entry.sealed(&previous);
-        self.history.insert(number, Arc::new(entry));
-        while self.history.len() > ENTRIES_MAX {
-            self.history.pop_first();
+        self.audit_log.insert(number, Arc::new(entry));
+        while self.audit_log.len() > ENTRIES_MAX {
+            self.audit_log.pop_first();
         }
-        context.wake(Effect::HistoryChanged);
+        context.wake(Effect::AuditLogChanged);
     }
 
     /// Applies an audit log command. Most variants have nothing to do here: they exist only for
     /// their audit log entry, which is written as for any other command.
-    pub(crate) fn apply_audit_command(&mut self, note: AuditCommand) -> Result<Reply, Rejection> {
-        match note {
+    pub(crate) fn apply_audit_command(&mut self, audit: AuditCommand) -> Result<Reply, Rejection> {
+        match audit {
             AuditCommand::Original { video } => drop(self.video_or_refuse(video)?),
             AuditCommand::Archived { last } => {
                 // Keep the newest entry, because the next seal is computed from its seal.
                 let newest = self
-                    .history
+                    .audit_log
                     .last_key_value()
                     .map_or(0, |(newest, _)| *newest);
                 let kept = self
-                    .history
+                    .audit_log
                     .split_off(&(last.saturating_add(1)).min(newest));
-                if std::mem::replace(&mut *self.history, kept).is_empty() {
+                if std::mem::replace(&mut *self.audit_log, kept).is_empty() {
                     return Ok(Reply::Already);
                 }
             }

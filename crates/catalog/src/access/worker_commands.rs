@@ -68,7 +68,7 @@ impl Catalog {
             }
             Command::LoseUnit(lose) => self.is_unit_of(worker, lose.generation, lose.unit),
             Command::Delivery(
-                DeliveryCommand::WantUnit(_) | DeliveryCommand::RequestSegment(_),
+                DeliveryCommand::RequestUnit(_) | DeliveryCommand::RequestSegment(_),
             ) => true,
             // A worker with a replica serves viewers, and can find a cached segment missing.
             Command::Delivery(DeliveryCommand::LoseGeneration { generation }) => {

@@ -32,7 +32,7 @@ pub enum ClusterCommand {
     /// Admits a machine that has a token.
     AdmitNode(AdmitNode) = 1,
     /// Sets the site, role and address of a node.
-    PlaceNode(PlaceNode) = 2,
+    UpdateNode(UpdateNode) = 2,
     /// Stops or resumes assigning work to a node.
     DrainNode(DrainNode) = 3,
     /// Permanently removes a node from the cluster.
@@ -73,11 +73,11 @@ impl ClusterCommand {
                 format!("created a join token for a {}", token.role.as_str())
             }
             Self::RevokeToken(_) => "revoked a join token".to_owned(),
-            Self::PlaceNode(place) => match catalog.node(place.node) {
-                Some(node) if node.role != place.role => {
-                    format!("made {} a {}", node.name, place.role.as_str())
+            Self::UpdateNode(update) => match catalog.node(update.node) {
+                Some(node) if node.role != update.role => {
+                    format!("made {} a {}", node.name, update.role.as_str())
                 }
-                _ => format!("changed the site or address of {}", name(place.node)),
+                _ => format!("changed the site or address of {}", name(update.node)),
             },
             Self::DrainNode(drain) if drain.draining => format!("drained {}", name(drain.node)),
             Self::DrainNode(drain) => format!("put {} back into service", name(drain.node)),
@@ -112,7 +112,7 @@ pub struct AdmitNode {
 
 /// Sets a node's site, role and address to the values in `cluster.toml`.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct PlaceNode {
+pub struct UpdateNode {
     pub node: NodeId,
     pub site: String,
     pub role: Role,
@@ -172,10 +172,10 @@ pub struct NodeSpec {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Difference {
     /// The node's site, role or address differs from `cluster.toml`.
-    Place {
+    Changed {
         name: String,
         node: NodeId,
-        wanted: NodeSpec,
+        desired: NodeSpec,
         before: Role,
     },
     /// `cluster.toml` lists a machine that has not joined.
@@ -184,10 +184,10 @@ pub enum Difference {
     NotInFile { name: String },
 }
 
-/// Compares the nodes in `cluster.toml` (`wanted`) with the nodes of the cluster.
-pub fn differences(catalog: &Catalog, wanted: &[NodeSpec]) -> Vec<Difference> {
+/// Compares the nodes in `cluster.toml` (`desired`) with the nodes of the cluster.
+pub fn differences(catalog: &Catalog, desired: &[NodeSpec]) -> Vec<Difference> {
     let mut found = Vec::new();
-    for machine in wanted {
+    for machine in desired {
         let name = machine.name.clone();
         match catalog
             .permanent_members()
@@ -199,18 +199,18 @@ pub fn differences(catalog: &Catalog, wanted: &[NodeSpec]) -> Vec<Difference> {
                     || node.site != bounded_site(node, &machine.site)
                     || node.address != machine.address =>
             {
-                found.push(Difference::Place {
+                found.push(Difference::Changed {
                     name,
                     node: node.id,
-                    wanted: machine.clone(),
+                    desired: machine.clone(),
                     before: node.role,
                 });
             }
             Some(_) => {}
         }
     }
-    let is_wanted = |node: &Node| wanted.iter().any(|machine| machine.name == node.name);
-    for node in catalog.permanent_members().filter(|node| !is_wanted(node)) {
+    let is_listed = |node: &Node| desired.iter().any(|machine| machine.name == node.name);
+    for node in catalog.permanent_members().filter(|node| !is_listed(node)) {
         let name = node.name.clone();
         found.push(Difference::NotInFile { name });
     }
@@ -259,7 +259,7 @@ impl Catalog {
         match command {
             ClusterCommand::CreateToken(command) => self.create_token(context, command),
             ClusterCommand::AdmitNode(command) => self.admit_node(context, command),
-            ClusterCommand::PlaceNode(command) => self.place_node(context, command),
+            ClusterCommand::UpdateNode(command) => self.update_node(context, command),
             ClusterCommand::DrainNode(command) => self.drain_node(context, command),
             ClusterCommand::RemoveNode { node } => self.remove_node(context, node, false),
             ClusterCommand::RemoveLostNode(node) => self.remove_node(context, node, true),
@@ -384,10 +384,10 @@ impl Catalog {
         Ok(Reply::NodeAdmitted { node, role })
     }
 
-    fn place_node(
+    fn update_node(
         &mut self,
         context: &mut Context,
-        command: PlaceNode,
+        command: UpdateNode,
     ) -> Result<Reply, Rejection> {
         let before = self.permanent_member_or_refuse(command.node)?;
         check_address(&command.address)?;
@@ -663,13 +663,13 @@ mod tests {
     fn the_last_voter_cannot_be_removed() {
         let mut world = world();
         let node = NodeId(1);
-        let place = ClusterCommand::PlaceNode(PlaceNode {
+        let update = ClusterCommand::UpdateNode(UpdateNode {
             node,
             site: String::new(),
             role: Role::Learner,
             address: String::new(),
         });
-        assert!(text(world.at(1, place)).contains("last voter"));
+        assert!(text(world.at(1, update)).contains("last voter"));
         assert!(text(world.at(1, ClusterCommand::RemoveNode { node })).contains("last voter"));
     }
 
@@ -678,18 +678,18 @@ mod tests {
         let mut world = world();
         world.at(1, create(1, Role::Learner)).expect("made");
         world.at(2, admit(1, 1, "b")).expect("admitted");
-        let wanted = |name: &str, role| NodeSpec {
+        let desired = |name: &str, role| NodeSpec {
             name: name.to_owned(),
             site: "here".to_owned(),
             role,
             address: "127.0.0.1:1".to_owned(),
         };
-        let file = [wanted("b", Role::Voter), wanted("c", Role::Voter)];
+        let file = [desired("b", Role::Voter), desired("c", Role::Voter)];
         let found = differences(&world.catalog, &file);
         assert!(matches!(
             &found[..],
             [
-                Difference::Place { node: NodeId(2), before: Role::Learner, .. },
+                Difference::Changed { node: NodeId(2), before: Role::Learner, .. },
                 Difference::NotJoined { name: c },
                 Difference::NotInFile { name: a },
             ] if c == "c" && a == "a"

@@ -19,8 +19,8 @@ use super::node::{Node, Role};
 use super::pool::{Pool, PoolRecord};
 use super::settings::Settings;
 use crate::Catalog;
-use crate::editing::audio_sync::{AudioSyncRecord, SyncedSound};
-use crate::editing::colour_transform::{Look, TransformScope};
+use crate::editing::audio_sync::{AudioSyncRecord, SyncedAudio};
+use crate::editing::colour_transform::{ColourTransform, TransformScope};
 use crate::editing::lut;
 use crate::editing::proxy::{Proxy, ProxyRecord};
 use crate::editing::subclip::Clip;
@@ -47,8 +47,8 @@ pub struct OwnWork {
     proxies: BTreeMap<ProxyId, Arc<Proxy>>,
     luts: BTreeMap<BlobHash, Arc<Lut>>,
     logos: BTreeMap<BlobHash, Arc<[u8]>>,
-    looks: BTreeMap<TransformScope, Look>,
-    sounds: BTreeMap<(VideoId, VideoId), SyncedSound>,
+    colour_transforms: BTreeMap<TransformScope, ColourTransform>,
+    synced_audio: BTreeMap<(VideoId, VideoId), SyncedAudio>,
     folders: BTreeMap<String, Folder>,
     pool: Vec<PoolRecord>,
     ca: CaState,
@@ -93,9 +93,13 @@ impl OwnWork {
         let videos = self.videos.values().map(|v| Record::Video((**v).clone()));
         let generations = self.generations.values();
         let luts = self.luts.values();
-        let audio_tracks = self.sounds.values().copied().map(AudioSyncRecord::Pair);
+        let audio_tracks = self
+            .synced_audio
+            .values()
+            .copied()
+            .map(AudioSyncRecord::Pair);
         let folders = self.folders.values().cloned().map(InPlaceRecord::Folder);
-        let looks = self.looks.clone().into_iter();
+        let transforms = self.colour_transforms.clone().into_iter();
         (std::iter::once(head).chain(level).chain(videos))
             .chain(generations.map(OwnPart::record))
             .chain(self.jobs.values().map(|j| Record::Job((**j).clone())))
@@ -110,8 +114,8 @@ impl OwnWork {
             )
             .chain((self.logos.values()).map(|png| Record::Proxy(ProxyRecord::Logo(png.to_vec()))))
             .chain(folders.map(|folder| Record::InPlace(folder)))
-            .chain(audio_tracks.map(|pair| Record::SyncedSound(pair)))
-            .chain(looks.map(|(scope, look)| Record::Look(scope, look)))
+            .chain(audio_tracks.map(|pair| Record::SyncedAudio(pair)))
+            .chain(transforms.map(|(scope, transform)| Record::ColourTransform(scope, transform)))
             .chain(self.pool.iter().map(|p| Record::Pool(p.clone())))
             .chain(self.ca.record())
             .collect()
@@ -128,7 +132,10 @@ impl OwnWork {
         for holder in catalog.holders(video) {
             self.take_node(catalog, holder);
         }
-        let folder = video.in_place.as_deref().map(|place| place.folder.as_str());
+        let folder = video
+            .in_place
+            .as_deref()
+            .map(|location| location.folder.as_str());
         if let Some(folder) = folder.and_then(|name| catalog.folder(name)) {
             self.folders.insert(folder.name.clone(), folder.clone());
         }
@@ -145,7 +152,8 @@ impl OwnWork {
         }
         self.take_frames(catalog, job);
         if let Some(pair) = catalog.recording_of_job(job) {
-            self.sounds.insert((pair.video, pair.recording), *pair);
+            self.synced_audio
+                .insert((pair.video, pair.recording), *pair);
             self.take_video(catalog, pair.recording);
         }
         let Kind::Unit { generation, unit } = job.kind else {
@@ -155,11 +163,12 @@ impl OwnWork {
         // A LUT can take over a megabyte, so only the jobs that apply one get it.
         let applies_lut = unit == Unit::Proxy || catalog.recipe_of_job(job).is_some();
         let video = catalog.video(job.video).filter(|_| applies_lut);
-        if let Some((look, Some(of))) = video.and_then(|video| catalog.look(video)) {
-            if let Look::Lut(lut) = &look {
+        if let Some((transform, Some(of))) = video.and_then(|video| catalog.colour_transform(video))
+        {
+            if let ColourTransform::Lut(lut) = &transform {
                 self.take_lut(catalog, *lut);
             }
-            self.looks.insert(of, look);
+            self.colour_transforms.insert(of, transform);
         }
     }
 

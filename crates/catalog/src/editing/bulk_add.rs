@@ -107,7 +107,7 @@ impl Catalog {
                 continue;
             }
             let (create, drawings) = addition.split();
-            self.carry_out(context, create)?;
+            self.execute(context, create)?;
             for drawing in drawings {
                 self.dispatch(context, draw(drawing))?;
             }

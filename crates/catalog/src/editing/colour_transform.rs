@@ -12,13 +12,13 @@ use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 
 /// Maximum number of colour transform settings.
-const LOOKS_MAX: usize = 20_000;
+const TRANSFORMS_MAX: usize = 20_000;
 const NAME_MAX_CHARS: usize = 100;
 
 /// The colour transform used to display footage. Append only.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
-pub enum Look {
+pub enum ColourTransform {
     /// No transform: the footage is shown as recorded.
     Off = 0,
     /// The built-in transform for a log curve, such as `s-log3`.
@@ -45,15 +45,15 @@ pub struct Camera {
     pub log: String,
 }
 
-/// Sets a colour transform, or clears the setting if `look` is `None`.
+/// Sets a colour transform, or clears the setting if `colour_transform` is `None`.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct SetLook {
+pub struct SetColourTransform {
     pub of: TransformScope,
-    pub look: Option<Look>,
+    pub colour_transform: Option<ColourTransform>,
 }
 
 /// The colour transforms that users have set.
-pub(crate) type ColourTransformTable = BTreeMap<TransformScope, Look>;
+pub(crate) type ColourTransformTable = BTreeMap<TransformScope, ColourTransform>;
 
 impl TransformScope {
     /// The camera scope of a video, if its metadata names a camera.
@@ -71,7 +71,10 @@ impl Catalog {
     /// The colour transform of a video and the scope that set it. The video's own setting wins,
     /// then its camera's, then its project's. Without any, the log curve from the file's metadata
     /// is used and the scope is `None`.
-    pub fn look(&self, video: &Video) -> Option<(Look, Option<TransformScope>)> {
+    pub fn colour_transform(
+        &self,
+        video: &Video,
+    ) -> Option<(ColourTransform, Option<TransformScope>)> {
         let probe = video
             .probe
             .as_deref()
@@ -82,34 +85,41 @@ impl Catalog {
             Some(TransformScope::Project(video.project)),
         ];
         let mut chosen = of.into_iter().flatten().filter_map(|of| {
-            let look = self.looks.get(&of)?.clone();
-            Some((look, Some(of)))
+            let transform = self.colour_transforms.get(&of)?.clone();
+            Some((transform, Some(of)))
         });
         let log = probe.found.recording.log.clone();
-        chosen.next().or_else(|| Some((Look::Curve(log?), None)))
+        chosen
+            .next()
+            .or_else(|| Some((ColourTransform::Curve(log?), None)))
     }
 
     /// Whether any video, camera or project uses this LUT as its colour transform.
     pub(crate) fn is_colour_transform(&self, lut: BlobHash) -> bool {
-        self.looks.values().any(|look| *look == Look::Lut(lut))
+        self.colour_transforms
+            .values()
+            .any(|transform| *transform == ColourTransform::Lut(lut))
     }
 
-    pub(crate) fn set_look(
+    pub(crate) fn set_colour_transform(
         &mut self,
         context: &mut Context,
-        command: SetLook,
+        command: SetColourTransform,
     ) -> Result<Reply, Rejection> {
-        let SetLook { of, look } = command;
+        let SetColourTransform {
+            of,
+            colour_transform: transform,
+        } = command;
         match &of {
             TransformScope::Video(video) => {
                 let video = self.video_or_refuse(*video)?;
-                if look.is_some() && video.sequence.is_some() {
+                if transform.is_some() && video.sequence.is_some() {
                     return Err(Rejection::WrongState {
                         what: format!("the video {:?}", video.filename),
                         state: "an image sequence. Set its view instead".to_owned(),
                     });
                 }
-                if look.is_some() && !supports_colour_transform(&video) {
+                if transform.is_some() && !supports_colour_transform(&video) {
                     return Err(Rejection::WrongState {
                         what: format!("{:?}", video.filename),
                         state: "without looks: only footage that is not HDR has them".to_owned(),
@@ -121,35 +131,40 @@ impl Catalog {
             }
             TransformScope::Project(_) => {}
         }
-        match &look {
-            Some(Look::Lut(lut)) if self.lut(*lut).is_none() => {
+        match &transform {
+            Some(ColourTransform::Lut(lut)) if self.lut(*lut).is_none() => {
                 return Err(Rejection::NotFound {
                     what: format!("LUT {lut}"),
                 });
             }
-            Some(Look::Curve(name)) => {
+            Some(ColourTransform::Curve(name)) => {
                 limits::check_line("the name of a curve", name, NAME_MAX_CHARS)?;
             }
-            Some(Look::Lut(_) | Look::Off) | None => {}
+            Some(ColourTransform::Lut(_) | ColourTransform::Off) | None => {}
         }
-        if self.looks.get(&of) == look.as_ref() {
+        if self.colour_transforms.get(&of) == transform.as_ref() {
             return Ok(Reply::Already);
         }
-        let Some(look) = look else {
-            self.looks.remove(&of);
-            look_changed(context, &of);
+        let Some(transform) = transform else {
+            self.colour_transforms.remove(&of);
+            transform_changed(context, &of);
             return Ok(Reply::Done);
         };
-        let others = self.looks.len() - usize::from(self.looks.contains_key(&of));
-        limits::at_most("the number of looks", count(others + 1), count(LOOKS_MAX))?;
-        self.looks.insert(of.clone(), look);
-        look_changed(context, &of);
+        let others =
+            self.colour_transforms.len() - usize::from(self.colour_transforms.contains_key(&of));
+        limits::at_most(
+            "the number of looks",
+            count(others + 1),
+            count(TRANSFORMS_MAX),
+        )?;
+        self.colour_transforms.insert(of.clone(), transform);
+        transform_changed(context, &of);
         Ok(Reply::Done)
     }
 
     /// Removes the setting of a video that is permanently deleted.
     pub(crate) fn forget_colour_transform(&mut self, video: VideoId) {
-        self.looks.remove(&TransformScope::Video(video));
+        self.colour_transforms.remove(&TransformScope::Video(video));
     }
 }
 
@@ -163,7 +178,7 @@ fn supports_colour_transform(video: &Video) -> bool {
 /// Reports the video as changed if the setting is for a single video. A camera or project setting
 /// can affect many videos, so nothing is reported for it, and the web UI reloads the videos that it
 /// is showing.
-fn look_changed(context: &mut Context, of: &TransformScope) {
+fn transform_changed(context: &mut Context, of: &TransformScope) {
     if let TransformScope::Video(video) = of {
         context.wake(Effect::VideoChanged(*video));
     }

@@ -51,11 +51,11 @@ impl Luts {
     /// Stores a part, and assembles the LUT if this was the last one. Returns whether all parts
     /// have arrived.
     pub(crate) fn load_part(&mut self, at: Timestamp, part: LutPart) -> bool {
-        let (hash, wanted) = (part.lut, part.count());
+        let (hash, expected) = (part.lut, part.count());
         let unfinished = self.unfinished.entry(hash).or_default();
         unfinished.at = at;
         unfinished.parts.insert(part.number, part);
-        if unfinished.parts.len() < wanted {
+        if unfinished.parts.len() < expected {
             return false;
         }
         if let Some(lut) = Lut::joined(&unfinished.parts) {

@@ -21,7 +21,7 @@ pub(crate) struct ClipIndex {
 /// Sort key of a subclip within its video.
 pub(crate) type ClipSortKey = (u32, FrameRange, Timestamp, ClipId);
 
-fn place(clip: &Clip) -> ClipSortKey {
+fn sort_key(clip: &Clip) -> ClipSortKey {
     let rank = clip.rank.unwrap_or(u32::MAX);
     (rank, clip.frames, clip.created_at, clip.id)
 }
@@ -31,13 +31,13 @@ impl ClipIndex {
     pub(crate) fn updated(&mut self, old: Option<&Clip>, new: Option<&Clip>) {
         let generations = |clip: &Clip| [clip.rendering, clip.rendered].into_iter().flatten();
         if let Some(old) = old {
-            unlink(&mut self.by_video, &old.video, &place(old));
+            unlink(&mut self.by_video, &old.video, &sort_key(old));
             for generation in generations(old) {
                 self.by_generation.remove(&generation);
             }
         }
         if let Some(new) = new {
-            link(&mut self.by_video, new.video, place(new));
+            link(&mut self.by_video, new.video, sort_key(new));
             for generation in generations(new) {
                 self.by_generation.insert(generation, new.id);
             }

@@ -62,23 +62,24 @@ impl InPlaceIndex {
     /// Updates the index when `old` is replaced by `new`.
     pub(crate) fn updated(&mut self, old: Option<&Video>, new: Option<&Video>) {
         if let Some(old) = old
-            && let Some(place) = old.in_place.as_deref()
+            && let Some(location) = old.in_place.as_deref()
         {
-            if let Some(essence) = place.essence {
+            if let Some(essence) = location.essence {
                 self.by_essence.remove(&(essence, Some(old.id)));
             }
-            if let Some(owner) = place.follows {
+            if let Some(owner) = location.follows {
                 self.followers.remove(&(owner, Some(old.id)));
             }
         }
         if let Some(new) = new
-            && let Some(place) = new.in_place.as_deref()
+            && let Some(location) = new.in_place.as_deref()
         {
             let id = Some(new.id);
-            self.by_essence.extend(place.essence.map(|key| (key, id)));
-            self.followers.extend(place.follows.map(|key| (key, id)));
+            self.by_essence
+                .extend(location.essence.map(|key| (key, id)));
+            self.followers.extend(location.follows.map(|key| (key, id)));
         }
-        let (before, after) = (old.and_then(place), new.and_then(place));
+        let (before, after) = (old.and_then(location), new.and_then(location));
         if before == after {
             return;
         }
@@ -110,8 +111,8 @@ fn videos_with<K: Ord + Copy>(
     pairs.map_while(move |(other, id)| id.filter(|_| *other == key))
 }
 
-fn place(video: &Video) -> Option<(&str, &str)> {
-    let place = video.in_place.as_deref()?;
-    let is_replaced = place.missing.is_some_and(|it| it.why == Loss::Replaced);
-    (!is_replaced && place.follows.is_none()).then_some((&place.folder, &place.path))
+fn location(video: &Video) -> Option<(&str, &str)> {
+    let location = video.in_place.as_deref()?;
+    let is_replaced = location.missing.is_some_and(|it| it.why == Loss::Replaced);
+    (!is_replaced && location.follows.is_none()).then_some((&location.folder, &location.path))
 }

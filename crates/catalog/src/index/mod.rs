@@ -47,13 +47,13 @@ pub(super) struct Index {
     pub(super) uploads_by_key: BTreeMap<FileKey, UploadId>,
     pub(super) markers: MarkerIndex,
     /// In-place originals by folder and path.
-    pub(super) places: InPlaceIndex,
+    pub(super) in_place: InPlaceIndex,
     pub(super) texts: TextIndex,
     pub(super) sequences: SequenceIndex,
     /// The clip metadata files that the leader has to read.
     pub(super) unread_clip_metadata: BTreeSet<VideoId>,
     /// Requests with an idempotency key, oldest first.
-    pub(super) asked: BTreeSet<(Timestamp, BlobHash)>,
+    pub(super) stored_replies: BTreeSet<(Timestamp, BlobHash)>,
     /// Videos in the trash by their original.
     pub(super) trash_by_hash: BTreeMap<BlobHash, BTreeSet<VideoId>>,
 }

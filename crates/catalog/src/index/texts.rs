@@ -24,16 +24,16 @@ pub(crate) enum TextSource {
 pub(crate) struct TextIndex(BTreeMap<(VideoId, TextSource), Box<str>>);
 
 impl TextIndex {
-    pub(crate) fn put(&mut self, video: VideoId, place: TextSource, text: &str) {
+    pub(crate) fn put(&mut self, video: VideoId, source: TextSource, text: &str) {
         if text.is_empty() {
-            self.remove(video, place);
+            self.remove(video, source);
         } else {
-            self.0.insert((video, place), fold_for_search(text).into());
+            self.0.insert((video, source), fold_for_search(text).into());
         }
     }
 
-    pub(crate) fn remove(&mut self, video: VideoId, place: TextSource) {
-        self.0.remove(&(video, place));
+    pub(crate) fn remove(&mut self, video: VideoId, source: TextSource) {
+        self.0.remove(&(video, source));
     }
 
     /// One text; empty if there is none.

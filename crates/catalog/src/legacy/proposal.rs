@@ -87,7 +87,7 @@ impl Catalog {
         let stamp = Stamp::new(0, self.at);
         let mut copy = self.clone();
         // If the command fails, `apply` reports why.
-        drop(copy.carry_out(&mut Context::new(self.at, stamp, by), command.clone()));
+        drop(copy.execute(&mut Context::new(self.at, stamp, by), command.clone()));
         copy.check_links(&links)
     }
 }

@@ -223,29 +223,29 @@ impl InPlaceTables {
 impl Video {
     /// The state of the in-place file, if it was present at the last scan.
     pub fn state_in_place(&self) -> Option<FileState> {
-        let place = self.in_place.as_deref()?;
-        place.missing.is_none().then_some(FileState {
+        let location = self.in_place.as_deref()?;
+        location.missing.is_none().then_some(FileState {
             size_bytes: self.size_bytes,
-            modified_ns: place.modified_ns,
+            modified_ns: location.modified_ns,
         })
     }
 
     /// Whether the original is an in-place file that has not been hashed yet.
     pub fn is_unread(&self) -> bool {
-        let place = self.in_place.as_deref();
-        place.is_some_and(|place| !place.is_hashed)
+        let location = self.in_place.as_deref();
+        location.is_some_and(|location| !location.is_hashed)
     }
 
     /// Whether the original is an archived object in a bucket.
     pub fn is_archived(&self) -> bool {
-        let place = self.in_place.as_deref();
-        place.is_some_and(|place| place.is_archived && place.missing.is_none())
+        let location = self.in_place.as_deref();
+        location.is_some_and(|location| location.is_archived && location.missing.is_none())
     }
 
     /// Whether the original is an in-place file without an essence hash.
     pub fn lacks_essence(&self) -> bool {
-        let place = self.in_place.as_deref();
-        place.is_some_and(|place| place.essence.is_none())
+        let location = self.in_place.as_deref();
+        location.is_some_and(|location| location.essence.is_none())
     }
 }
 
@@ -265,13 +265,13 @@ impl Catalog {
         folder: &str,
         path: Option<&str>,
     ) -> impl Iterator<Item = &'a Video> {
-        let found = self.index.places.after(folder, path);
+        let found = self.index.in_place.after(folder, path);
         found.filter_map(|id| self.video(id).map(AsRef::as_ref))
     }
 
     /// The video whose original is at `path` in a folder.
     pub fn video_in_folder(&self, folder: &str, path: &str) -> Option<&Video> {
-        let id = self.index.places.find(folder, path)?;
+        let id = self.index.in_place.find(folder, path)?;
         self.video(id).map(AsRef::as_ref)
     }
 
@@ -283,8 +283,8 @@ impl Catalog {
     /// The nodes that store a copy of the original or can read it from external storage.
     pub fn holders(&self, video: &Video) -> Vec<NodeId> {
         let mut holders = video.copies.clone();
-        if let Some(place) = video.in_place.as_deref().filter(|it| it.missing.is_none())
-            && let Some(folder) = self.folder(&place.folder)
+        if let Some(location) = video.in_place.as_deref().filter(|it| it.missing.is_none())
+            && let Some(folder) = self.folder(&location.folder)
         {
             let others = folder
                 .nodes
@@ -297,7 +297,7 @@ impl Catalog {
 
     /// Number of copies of the original that the cluster should store. In-place media is copied
     /// only if its project sets a number of copies or requires a site.
-    pub fn copies_wanted(&self, video: &Video) -> u32 {
+    pub fn copies_required(&self, video: &Video) -> u32 {
         self.copies_for(video.project, video.source())
     }
 
@@ -315,7 +315,7 @@ impl Catalog {
                 check_number(files.len())?;
                 self.folder_or_refuse(&folder)?;
                 for file in files {
-                    let (id, there) = (file.video, self.index.places.find(&folder, &file.path));
+                    let (id, there) = (file.video, self.index.in_place.find(&folder, &file.path));
                     is_changed |= self.file_found(context, &folder, file);
                     affected.extend(there.into_iter().chain([id]));
                 }
@@ -361,11 +361,13 @@ impl Catalog {
 
     fn file_archived(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
         let mut video = self.video_or_refuse(id)?;
-        let place = video.in_place.as_deref_mut();
-        let Some(place) = place.filter(|place| !place.is_hashed && !place.is_archived) else {
+        let location = video.in_place.as_deref_mut();
+        let Some(location) =
+            location.filter(|location| !location.is_hashed && !location.is_archived)
+        else {
             return Ok(Reply::Already);
         };
-        place.is_archived = true;
+        location.is_archived = true;
         self.put_video(context, video);
         Ok(Reply::Done)
     }
@@ -423,7 +425,7 @@ impl Catalog {
         if check_path(&path).is_err() {
             return false;
         }
-        let there = self.index.places.find(folder, &path);
+        let there = self.index.in_place.find(folder, &path);
         if let Some(there) = there.filter(|there| *there != id) {
             let known = self.video(there).and_then(|video| video.state_in_place());
             if known == Some(state) {
@@ -432,7 +434,7 @@ impl Catalog {
             }
             self.file_lost(context, folder, there, Loss::Replaced);
         }
-        let mut place = InPlace {
+        let mut location = InPlace {
             folder: folder.to_owned(),
             path,
             modified_ns: state.modified_ns,
@@ -442,30 +444,35 @@ impl Catalog {
             let Some(known) = video.in_place.as_deref() else {
                 return false;
             };
-            place.is_hashed = known.is_hashed;
-            place.essence = known.essence;
-            place.is_archived = known.is_archived;
-            if *known == place || video.size_bytes != state.size_bytes {
+            location.is_hashed = known.is_hashed;
+            location.essence = known.essence;
+            location.is_archived = known.is_archived;
+            if *known == location || video.size_bytes != state.size_bytes {
                 return false;
             }
-            video.in_place = Some(Box::new(place));
+            video.in_place = Some(Box::new(location));
             self.put_with_followers(context, video);
             return true;
         }
-        if self.original(id).is_some() || self.left_out(folder, &place.path) == Some(state) {
+        if self.original(id).is_some() || self.left_out(folder, &location.path) == Some(state) {
             return false;
         }
-        self.add_in_place(context, id, place, state.size_bytes)
+        self.add_in_place(context, id, location, state.size_bytes)
     }
 
     fn add_in_place(
         &mut self,
         context: &mut Context,
         id: VideoId,
-        place: InPlace,
+        location: InPlace,
         size_bytes: u64,
     ) -> bool {
-        let filename = place.path.rsplit('/').next().unwrap_or_default().to_owned();
+        let filename = location
+            .path
+            .rsplit('/')
+            .next()
+            .unwrap_or_default()
+            .to_owned();
         let project = context.project();
         let is_there = project == ProjectId::LIBRARY || self.project(project).is_some();
         if !is_there || limits::check_filename(&filename, &self.settings).is_err() {
@@ -475,7 +482,7 @@ impl Catalog {
             size_bytes,
             blob: Some(placeholder_hash(id)),
             status: Status::Probing,
-            in_place: Some(Box::new(place)),
+            in_place: Some(Box::new(location)),
             ..Video::new(id, filename, project, context.at)
         };
         self.put_video(context, video);
@@ -492,19 +499,19 @@ impl Catalog {
         let Ok(mut video) = self.video_or_refuse(id) else {
             return false;
         };
-        let Some(place) = video.in_place.as_deref_mut() else {
+        let Some(location) = video.in_place.as_deref_mut() else {
             return false;
         };
         // Never change `Replaced` back to `Gone`: the path now belongs to another file.
         let is_recorded = |missing: Missing| missing.why == why || missing.why == Loss::Replaced;
-        if place.folder != folder
-            || place.follows.is_some()
-            || place.missing.is_some_and(is_recorded)
+        if location.folder != folder
+            || location.follows.is_some()
+            || location.missing.is_some_and(is_recorded)
         {
             return false;
         }
-        let since = place.missing.map_or(context.at, |missing| missing.since);
-        place.missing = Some(Missing { since, why });
+        let since = location.missing.map_or(context.at, |missing| missing.since);
+        location.missing = Some(Missing { since, why });
         self.put_with_followers(context, video);
         true
     }
@@ -539,17 +546,17 @@ impl Catalog {
         if video.state_in_place() != Some(state) || !(video.is_unread() || adds_essence) {
             return false;
         }
-        if let Some(place) = video.in_place.as_deref()
-            && place.is_hashed
+        if let Some(location) = video.in_place.as_deref()
+            && location.is_hashed
             && video.blob != Some(hash)
         {
             // The file was overwritten without a change to its size or time.
-            return self.file_lost(context, &place.folder, video.id, Loss::Replaced);
+            return self.file_lost(context, &location.folder, video.id, Loss::Replaced);
         }
-        if let Some(place) = video.in_place.as_deref_mut() {
-            place.is_hashed = true;
-            place.essence = essence;
-            place.is_archived = false;
+        if let Some(location) = video.in_place.as_deref_mut() {
+            location.is_hashed = true;
+            location.essence = essence;
+            location.is_archived = false;
         }
         video.blob = Some(hash);
         self.put_with_followers(context, video);
@@ -559,27 +566,27 @@ impl Catalog {
     /// Makes scans ignore the file of a deleted video. The file stays on external storage, and the
     /// next scan must not import it again.
     pub(crate) fn ignore_file(&mut self, video: &Video) {
-        if let Some((storage, path)) = video.sequence().and_then(Sequence::place)
+        if let Some((storage, path)) = video.sequence().and_then(Sequence::location)
             && let Some(contents) = video.sequence().and_then(|it| it.contents.as_ref())
         {
             let files = self.in_place.left_out.entry(storage.to_owned());
             files.or_default().insert(path, contents.state());
         }
-        let place = video.in_place.as_deref();
-        let place = place.filter(|place| place.follows.is_none());
-        if let (Some(state), Some(place)) = (video.state_in_place(), place) {
-            let files = self.in_place.left_out.entry(place.folder.clone());
-            files.or_default().insert(place.path.clone(), state);
+        let location = video.in_place.as_deref();
+        let location = location.filter(|location| location.follows.is_none());
+        if let (Some(state), Some(location)) = (video.state_in_place(), location) {
+            let files = self.in_place.left_out.entry(location.folder.clone());
+            files.or_default().insert(location.path.clone(), state);
         }
         self.promote_follower(video.id);
     }
 
     /// Stops ignoring a file once it has a video again.
     pub(crate) fn stop_ignoring(&mut self, video: &Video) {
-        let place = video.in_place.as_deref();
-        let place = place.filter(|place| place.missing.is_none());
-        let place = place.map(|place| (place.folder.as_str(), place.path.clone()));
-        let Some((folder, path)) = place.or_else(|| video.sequence()?.place()) else {
+        let location = video.in_place.as_deref();
+        let location = location.filter(|location| location.missing.is_none());
+        let location = location.map(|location| (location.folder.as_str(), location.path.clone()));
+        let Some((folder, path)) = location.or_else(|| video.sequence()?.location()) else {
             return;
         };
         let Some(files) = self.in_place.left_out.get_mut(folder) else {
@@ -593,15 +600,15 @@ impl Catalog {
 
     /// Marks a restored video as replaced if another file took its path while it was in the trash.
     pub(crate) fn settle_in_place(&self, video: &mut Video) {
-        let Some(place) = video.in_place.as_deref_mut() else {
+        let Some(location) = video.in_place.as_deref_mut() else {
             return;
         };
-        place.follows = None;
-        let taken = self.index.places.find(&place.folder, &place.path);
+        location.follows = None;
+        let taken = self.index.in_place.find(&location.folder, &location.path);
         if taken.is_some() {
-            let since = place.missing.map_or(self.at, |missing| missing.since);
+            let since = location.missing.map_or(self.at, |missing| missing.since);
             let why = Loss::Replaced;
-            place.missing = Some(Missing { since, why });
+            location.missing = Some(Missing { since, why });
         }
     }
 

@@ -69,7 +69,7 @@ impl Catalog {
             Some((owner, fingerprint))
         });
         let id = if let Some((mut owner, fingerprint)) = owner {
-            let place = InPlace {
+            let location = InPlace {
                 folder: folder.to_owned(),
                 path: file.path,
                 modified_ns: state.modified_ns,
@@ -77,7 +77,12 @@ impl Catalog {
                 essence: Some(fingerprint.essence),
                 ..Default::default()
             };
-            set_original(&mut owner, Some(fingerprint.hash), state.size_bytes, place);
+            set_original(
+                &mut owner,
+                Some(fingerprint.hash),
+                state.size_bytes,
+                location,
+            );
             let id = owner.id;
             self.take_path(context, owner);
             id
@@ -162,8 +167,8 @@ impl Catalog {
 
     /// Whether the file of `source` can be the original of the missing `video`.
     fn is_source(&self, context: &Context, video: &Video, source: &Video) -> bool {
-        let place = source.in_place.as_deref();
-        let Some(place) = place.filter(|place| place.missing.is_none()) else {
+        let location = source.in_place.as_deref();
+        let Some(location) = location.filter(|location| location.missing.is_none()) else {
             return false;
         };
         // Silent or black recordings can have the same essence, and differ only in their timecode.
@@ -171,7 +176,7 @@ impl Catalog {
         let is_other_take =
             video.blob != source.blob && timecodes.is_some_and(|(one, other)| one != other);
         !is_other_take
-            && self.can_read(video, &place.folder, source.project)
+            && self.can_read(video, &location.folder, source.project)
             && self.can_switch(context, video, source.blob)
     }
 
@@ -183,13 +188,13 @@ impl Catalog {
         source: &Video,
         duplicate: Duplicate,
     ) {
-        let Some(mut place) = source.in_place.as_deref().cloned() else {
+        let Some(mut location) = source.in_place.as_deref().cloned() else {
             return;
         };
         let is_older = (video.created_at, video.id) < (source.created_at, source.id);
-        let is_wanted =
+        let is_needed =
             duplicate == Duplicate::Keep || self.is_in_use(&video) || has_labels(&video);
-        if !is_older && !is_wanted {
+        if !is_older && !is_needed {
             // An unused copy was deleted.
             return;
         }
@@ -207,11 +212,11 @@ impl Catalog {
             self.discard(context, source.id);
         }
         if is_merged || is_trashed {
-            place.follows = None;
-            set_original(&mut video, source.blob, source.size_bytes, place);
+            location.follows = None;
+            set_original(&mut video, source.blob, source.size_bytes, location);
             self.take_path(context, video);
         } else {
-            let followers: Vec<VideoId> = self.index.places.followers(id).collect();
+            let followers: Vec<VideoId> = self.index.in_place.followers(id).collect();
             for follower in followers.into_iter().chain([id]) {
                 self.follow(context, follower, source);
             }
@@ -222,18 +227,18 @@ impl Catalog {
 
     /// Stores `video` as the owner of its path. A previous owner becomes replaced.
     fn take_path(&mut self, context: &mut Context, video: Video) {
-        if let Some(place) = video.in_place.as_deref()
-            && let Some(there) = self.index.places.find(&place.folder, &place.path)
+        if let Some(location) = video.in_place.as_deref()
+            && let Some(there) = self.index.in_place.find(&location.folder, &location.path)
             && there != video.id
         {
-            self.file_lost(context, &place.folder, there, Loss::Replaced);
+            self.file_lost(context, &location.folder, there, Loss::Replaced);
         }
         self.put_with_followers(context, video);
     }
 
     /// Stores a video whose file has changed, and updates the videos that share the file.
     pub(super) fn put_with_followers(&mut self, context: &mut Context, video: Video) {
-        let followers: Vec<VideoId> = self.index.places.followers(video.id).collect();
+        let followers: Vec<VideoId> = self.index.in_place.followers(video.id).collect();
         for follower in followers {
             self.follow(context, follower, &video);
         }
@@ -241,19 +246,19 @@ impl Catalog {
     }
 
     fn follow(&mut self, context: &mut Context, id: VideoId, owner: &Video) {
-        let (Ok(mut video), Some(place)) = (self.video_or_refuse(id), owner.in_place.as_deref())
+        let (Ok(mut video), Some(location)) = (self.video_or_refuse(id), owner.in_place.as_deref())
         else {
             return;
         };
         if self.can_switch(context, &video, owner.blob) {
-            let place = InPlace {
+            let location = InPlace {
                 follows: Some(owner.id),
-                ..place.clone()
+                ..location.clone()
             };
-            set_original(&mut video, owner.blob, owner.size_bytes, place);
-        } else if let Some(place) = video.in_place.as_deref_mut() {
-            place.follows = None;
-            place.missing = Some(Missing {
+            set_original(&mut video, owner.blob, owner.size_bytes, location);
+        } else if let Some(location) = video.in_place.as_deref_mut() {
+            location.follows = None;
+            location.missing = Some(Missing {
                 since: context.at,
                 why: Loss::Replaced,
             });
@@ -263,13 +268,13 @@ impl Catalog {
 
     /// Passes the file of a removed video on to the videos that shared it.
     pub(super) fn promote_follower(&mut self, removed: VideoId) {
-        let followers: Vec<VideoId> = self.index.places.followers(removed).collect();
+        let followers: Vec<VideoId> = self.index.in_place.followers(removed).collect();
         let heir = followers.first().copied();
         for id in followers {
             if let Ok(mut video) = self.video_or_refuse(id)
-                && let Some(place) = video.in_place.as_deref_mut()
+                && let Some(location) = video.in_place.as_deref_mut()
             {
-                place.follows = heir.filter(|heir| *heir != id);
+                location.follows = heir.filter(|heir| *heir != id);
                 self.load_video(video);
             }
         }
@@ -284,7 +289,7 @@ impl Catalog {
     fn with_footage(&self, hash: BlobHash, essence: Option<BlobHash>) -> Vec<&Video> {
         let same = self.videos_of_blob(&hash).take(CANDIDATES_MAX);
         let edited = essence.into_iter();
-        let edited = edited.flat_map(|essence| self.index.places.with_essence(essence));
+        let edited = edited.flat_map(|essence| self.index.in_place.with_essence(essence));
         let edited = edited.take(CANDIDATES_MAX).filter_map(|id| self.video(id));
         let mut videos: Vec<&Video> = same.chain(edited).map(AsRef::as_ref).collect();
         videos.retain(|video| is_linkable(video));
@@ -295,17 +300,17 @@ impl Catalog {
 
     /// Whether `video` is in the trash and scans skip its file.
     fn is_ignored(&self, video: &Video) -> bool {
-        let place = video.in_place.as_deref();
-        let ignored = place.and_then(|place| self.left_out(&place.folder, &place.path));
+        let location = video.in_place.as_deref();
+        let ignored = location.and_then(|location| self.left_out(&location.folder, &location.path));
         ignored.is_some() && ignored == video.state_in_place()
     }
 
     /// Whether `video` can use a file in `folder` that belongs to `project`. The paths on the storage
     /// of a restricted project aren't shown to other projects.
     fn can_read(&self, video: &Video, folder: &str, project: ProjectId) -> bool {
-        let place = video.in_place.as_deref();
+        let location = video.in_place.as_deref();
         video.project == project
-            || place.is_some_and(|place| place.folder == folder)
+            || location.is_some_and(|location| location.folder == folder)
             || !self.project(project).is_some_and(|one| one.is_sealed)
     }
 
@@ -345,9 +350,11 @@ impl Catalog {
             || self.has_versions(id)
             || self.has_links(id)
             || self.is_in_stringout(id)
-            || self.looks.contains_key(&TransformScope::Video(id))
+            || self
+                .colour_transforms
+                .contains_key(&TransformScope::Video(id))
             || !video.slots.is_empty()
-            || self.index.places.followers(id).next().is_some()
+            || self.index.in_place.followers(id).next().is_some()
     }
 
     fn discard(&mut self, context: &mut Context, video: VideoId) {
@@ -358,8 +365,8 @@ impl Catalog {
 
 /// Whether `video` is hashed in-place media that doesn't follow another video.
 fn is_linkable(video: &Video) -> bool {
-    let place = video.in_place.as_deref();
-    place.is_some_and(|place| place.is_hashed && place.follows.is_none())
+    let location = video.in_place.as_deref();
+    location.is_some_and(|location| location.is_hashed && location.follows.is_none())
 }
 
 fn essence_of(video: &Video) -> Option<BlobHash> {
@@ -377,12 +384,12 @@ fn has_labels(video: &Video) -> bool {
         || !video.annotation.is_empty()
 }
 
-fn set_original(video: &mut Video, blob: Option<BlobHash>, size_bytes: u64, place: InPlace) {
+fn set_original(video: &mut Video, blob: Option<BlobHash>, size_bytes: u64, location: InPlace) {
     if video.blob != blob {
         video.copies.clear();
         video.damaged_copies.clear();
     }
     video.blob = blob;
     video.size_bytes = size_bytes;
-    video.in_place = Some(Box::new(place));
+    video.in_place = Some(Box::new(location));
 }

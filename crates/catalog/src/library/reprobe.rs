@@ -89,7 +89,13 @@ fn has_other_colours(old: &Probe, new: &Probe) -> bool {
 /// `old` with the metadata of `new`. `None` if they number the frames differently, which can happen
 /// if `old` is from an earlier version.
 fn refreshed(old: &Probe, new: Probe) -> Option<Probe> {
-    let timing = |probe: &Probe| (probe.video.frames, probe.video.frame_rate, probe.pictures());
+    let timing = |probe: &Probe| {
+        (
+            probe.video.frames,
+            probe.video.frame_rate,
+            probe.source_frames(),
+        )
+    };
     if timing(old) != timing(&new) {
         return None;
     }

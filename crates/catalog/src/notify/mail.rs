@@ -34,18 +34,18 @@ pub struct Notice {
     pub video: VideoId,
     /// Name of the user or guest who caused it; may be empty.
     pub author: String,
-    pub remark: NoticeSubject,
+    pub subject: NoticeSubject,
 }
 
 /// The subject of a notification. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum NoticeSubject {
-    Note(MarkerId) = 0,
+    Comment(MarkerId) = 0,
     Reply(CommentId) = 1,
     Approval(Decision) = 2,
     /// A request to review the video. It has no text.
-    Asked = 3,
+    ApprovalRequest = 3,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -140,10 +140,10 @@ impl Catalog {
         let Some(notices) = self.notify.mail.notices.get_mut(&user) else {
             return Reply::Already;
         };
-        let Some(place) = notices.iter().position(|notice| notice.id == last) else {
+        let Some(index) = notices.iter().position(|notice| notice.id == last) else {
             return Reply::Already;
         };
-        notices.drain(..=place);
+        notices.drain(..=index);
         if notices.is_empty() {
             self.notify.mail.notices.remove(&user);
         }
@@ -169,13 +169,13 @@ impl Catalog {
         context: &mut Context,
         video: VideoId,
         author: &str,
-        remark: NoticeSubject,
+        subject: NoticeSubject,
     ) {
         if !self.has_users() {
             return;
         }
-        for (user, reason) in self.recipients(context, video, remark) {
-            self.notify_user(context, video, author, remark, (user, reason));
+        for (user, reason) in self.recipients(context, video, subject) {
+            self.notify_user(context, video, author, subject, (user, reason));
         }
     }
 
@@ -188,8 +188,14 @@ impl Catalog {
     ) {
         let author = self.caller_name(context);
         for user in users {
-            let asked = (user, Concern::Asked);
-            self.notify_user(context, video, &author, NoticeSubject::Asked, asked);
+            let recipient = (user, Concern::ApprovalRequest);
+            self.notify_user(
+                context,
+                video,
+                &author,
+                NoticeSubject::ApprovalRequest,
+                recipient,
+            );
         }
     }
 
@@ -198,7 +204,7 @@ impl Catalog {
         context: &mut Context,
         video: VideoId,
         author: &str,
-        remark: NoticeSubject,
+        subject: NoticeSubject,
         (user, reason): (UserId, Concern),
     ) {
         if Some(user) == self.calling_user(context) {
@@ -211,9 +217,9 @@ impl Catalog {
             reason,
             video,
             author: author.to_owned(),
-            remark,
+            subject,
         };
-        context.wake(Effect::Told(Box::new(notice.clone())));
+        context.wake(Effect::Notification(Box::new(notice.clone())));
         if self.has_mail() && self.mail_choice(user) != MailChoice::Never {
             let notices = self.notify.mail.notices.entry(user).or_default();
             notices.push(Arc::new(notice));
@@ -228,55 +234,57 @@ impl Catalog {
         &self,
         context: &Context,
         video: VideoId,
-        remark: NoticeSubject,
+        subject: NoticeSubject,
     ) -> BTreeMap<UserId, Concern> {
         let Some(project) = self.video(video).map(|video| video.project) else {
             return BTreeMap::new();
         };
-        let mut told = BTreeMap::new();
+        let mut recipients = BTreeMap::new();
         if let Some(Principal::Guest { share, .. }) = context.by.map(|by| by.who) {
             let maker = self.share(share).and_then(|share| share.created_by);
-            told.extend(maker.map(|user| (user, Concern::Guest)));
+            recipients.extend(maker.map(|user| (user, Concern::Guest)));
         }
-        if let NoticeSubject::Reply(comment) = remark
+        if let NoticeSubject::Reply(comment) = subject
             && let Some(comment) = self.comment(comment)
         {
-            let note = self.marker(comment.marker).and_then(|marker| marker.by);
+            let first_author = self.marker(comment.marker).and_then(|marker| marker.by);
             let replies = self.comments_of_marker(comment.marker);
-            let writers = replies.filter_map(|reply| reply.by).chain(note);
-            let users = writers.filter_map(|writer| match writer {
+            let authors = replies.filter_map(|reply| reply.by).chain(first_author);
+            let users = authors.filter_map(|author| match author {
                 AuthorId::User(user) => Some((user, Concern::Replied)),
                 AuthorId::Guest(_) | AuthorId::Token(_) => None,
             });
-            told.extend(users);
+            recipients.extend(users);
         }
-        let mentioned = self.mentioned(self.text_of(remark).unwrap_or_default(), project);
+        let mentioned = self.mentioned(self.text_of(subject).unwrap_or_default(), project);
         let mentioned = mentioned.into_iter();
-        told.extend(mentioned.map(|user| (user, Concern::Mentioned)));
-        told.retain(|user, _| {
+        recipients.extend(mentioned.map(|user| (user, Concern::Mentioned)));
+        recipients.retain(|user, _| {
             let user = self.user(*user);
             user.is_some_and(|user| self.can_watch(user, project))
         });
-        told
+        recipients
     }
 
     /// The comment thread that a notification refers to; `None` if it was deleted or there is none.
-    pub fn marker_of(&self, remark: NoticeSubject) -> Option<MarkerId> {
-        match remark {
-            NoticeSubject::Note(marker) => self.marker(marker).map(|marker| marker.id),
+    pub fn marker_of(&self, subject: NoticeSubject) -> Option<MarkerId> {
+        match subject {
+            NoticeSubject::Comment(marker) => self.marker(marker).map(|marker| marker.id),
             NoticeSubject::Reply(comment) => self.comment(comment).map(|comment| comment.marker),
-            NoticeSubject::Approval(_) | NoticeSubject::Asked => None,
+            NoticeSubject::Approval(_) | NoticeSubject::ApprovalRequest => None,
         }
     }
 
     /// The current text of the comment or reply; `None` if it was deleted or there is none.
-    pub fn text_of(&self, remark: NoticeSubject) -> Option<&str> {
-        match remark {
-            NoticeSubject::Note(marker) => self.marker(marker).map(|marker| marker.text.as_str()),
+    pub fn text_of(&self, subject: NoticeSubject) -> Option<&str> {
+        match subject {
+            NoticeSubject::Comment(marker) => {
+                self.marker(marker).map(|marker| marker.text.as_str())
+            }
             NoticeSubject::Reply(comment) => {
                 self.comment(comment).map(|comment| comment.text.as_str())
             }
-            NoticeSubject::Approval(_) | NoticeSubject::Asked => None,
+            NoticeSubject::Approval(_) | NoticeSubject::ApprovalRequest => None,
         }
     }
 }

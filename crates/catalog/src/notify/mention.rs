@@ -27,7 +27,11 @@ impl Catalog {
     }
 
     pub(super) fn can_watch(&self, user: &User, project: ProjectId) -> bool {
-        self.permits(&self.rights(&user.account()), Permission::Watch, project)
+        self.permits(
+            &self.permissions(&user.account()),
+            Permission::Watch,
+            project,
+        )
     }
 
     /// Whether `text`, which was written in `project`, mentions the owner of an inbox.
@@ -37,7 +41,7 @@ impl Catalog {
         }
         let has = |names: [String; 3]| {
             let (text, one) = (folded(text), [(UserId::LEAST, names)]);
-            places(&text).any(|text| !longest(text, &one).is_empty())
+            after_at_signs(&text).any(|text| !longest(text, &one).is_empty())
         };
         match reader {
             Reader::Named(name) => has([name.as_str(), "", ""].map(folded)),
@@ -57,7 +61,7 @@ impl Catalog {
         let text = folded(text);
         let users = self.users_in_project(project).into_iter();
         let users: Vec<_> = users.map(|one| (one.id, names(one))).collect();
-        let found = places(&text).take(MENTIONS_MAX);
+        let found = after_at_signs(&text).take(MENTIONS_MAX);
         found.flat_map(|text| longest(text, &users)).collect()
     }
 }
@@ -70,7 +74,7 @@ fn names(user: &User) -> [String; 3] {
 }
 
 /// The text after each `@` that is not part of an email address.
-fn places(text: &str) -> impl Iterator<Item = &str> {
+fn after_at_signs(text: &str) -> impl Iterator<Item = &str> {
     text.match_indices('@').filter_map(|(at, _)| {
         let before = text[..at].chars().next_back();
         let begins = !before.is_some_and(char::is_alphanumeric);
@@ -118,14 +122,14 @@ mod tests {
             .zip(users.map(|one| one.map(folded)))
             .collect();
         let text = folded(text);
-        let found: BTreeSet<_> = places(&text)
+        let found: BTreeSet<_> = after_at_signs(&text)
             .flat_map(|text| longest(text, &users))
             .collect();
         let found = users
             .iter()
             .enumerate()
             .filter(|(_, (id, _))| found.contains(id));
-        let found: Vec<usize> = found.map(|(place, _)| place).collect();
+        let found: Vec<usize> = found.map(|(index, _)| index).collect();
         assert_eq!(found, expected, "{text}");
     }
 

@@ -215,8 +215,14 @@ impl Catalog {
 
     /// Whether an account can view and change the webhooks of a project, or the cluster-wide ones
     /// if `project` is `None`.
-    pub fn can_manage_webhooks(&self, rights: &Permissions, project: Option<ProjectId>) -> bool {
-        project.map_or(rights.is_admin, |project| self.manages(rights, project))
+    pub fn can_manage_webhooks(
+        &self,
+        permissions: &Permissions,
+        project: Option<ProjectId>,
+    ) -> bool {
+        project.map_or(permissions.is_admin, |project| {
+            self.manages(permissions, project)
+        })
     }
 
     pub(super) fn create_webhook(
@@ -344,8 +350,8 @@ impl Catalog {
         let mut webhook = self.webhook_or_refuse(id)?;
         check_on(&webhook)?;
         let found = self.notify.deliveries.get_mut(&id).and_then(|queue| {
-            let place = queue.iter().position(|one| one.message == message)?;
-            Some((queue.remove(place)?, queue))
+            let index = queue.iter().position(|one| one.message == message)?;
+            Some((queue.remove(index)?, queue))
         });
         let Some((delivery, queue)) = found else {
             return Err(Rejection::NotFound {
@@ -416,15 +422,15 @@ impl Catalog {
     pub(super) fn queue_webhook_messages(&mut self, context: &mut Context, event: &Event) {
         let project = self.project(event.project);
         let is_sealed = project.is_some_and(|project| project.is_sealed);
-        let wants = |webhook: &&Webhook| {
+        let is_subscribed = |webhook: &&Webhook| {
             let of_project = match webhook.project {
                 Some(project) => project == event.project,
                 None => !is_sealed,
             };
             of_project && webhook.off.is_none() && webhook.kinds.contains(&event.what.kind())
         };
-        let told: Vec<Webhook> = self.webhooks().filter(wants).cloned().collect();
-        for mut webhook in told {
+        let subscribed: Vec<Webhook> = self.webhooks().filter(is_subscribed).cloned().collect();
+        for mut webhook in subscribed {
             self.enqueue(context, &mut webhook, event.clone());
             self.put_webhook(context, webhook);
         }

@@ -87,7 +87,7 @@ impl Video {
     pub(crate) fn source(&self) -> Source {
         match self.in_place.as_deref() {
             None => Source::Uploaded,
-            Some(place) if place.missing.is_none() => Source::InPlace,
+            Some(location) if location.missing.is_none() => Source::InPlace,
             Some(_) => Source::InPlaceMissing,
         }
     }

@@ -465,14 +465,14 @@ impl Catalog {
             Unit::Clip | Unit::Proxy => 0,
             Unit::Audio(_) | Unit::Stills | Unit::Subtitles => return Ok(()),
         };
-        let wanted = usize::try_from(number)
+        let expected = usize::try_from(number)
             .ok()
             .and_then(|number| generation.pieces.get(number))
             .map_or(0, |piece| piece.len());
-        if totals.frames != wanted {
+        if totals.frames != expected {
             return Err(Rejection::WrongState {
                 what: format!("the result of {unit}"),
-                state: format!("{} frames long instead of {wanted}", totals.frames),
+                state: format!("{} frames long instead of {expected}", totals.frames),
             });
         }
         Ok(())

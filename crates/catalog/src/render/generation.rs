@@ -43,7 +43,7 @@ pub struct Generation {
     pub audio_kbps: u32,
     /// Frame range of each audio piece, in order and without gaps; empty without audio. A piece
     /// contains all tracks.
-    pub sound: Vec<FrameRange>,
+    pub audio: Vec<FrameRange>,
     /// Source frames of each video piece, in order and without gaps.
     pub pieces: Vec<FrameRange>,
     pub units: Units,
@@ -387,8 +387,8 @@ impl Catalog {
 }
 
 impl Generation {
-    pub(crate) fn check_stage(&self, wanted: Stage) -> Result<(), Rejection> {
-        if self.stage == wanted {
+    pub(crate) fn check_stage(&self, expected: Stage) -> Result<(), Rejection> {
+        if self.stage == expected {
             return Ok(());
         }
         Err(Rejection::WrongState {

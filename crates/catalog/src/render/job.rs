@@ -137,7 +137,7 @@ pub enum Class {
     /// Short work that a user is waiting for: a probe, stills or a subclip.
     Interactive,
     /// Audio and subtitles, which take longer but use few cores.
-    Sound,
+    Audio,
     /// A render, which uses all available resources.
     Bulk,
 }
@@ -167,7 +167,7 @@ impl Class {
             // A viewer's video and audio start together, and leave room for another viewer.
             Self::Requested => Some(slots.max(3)),
             Self::Prefetch => Some((slots / 2).max(2)),
-            Self::Interactive | Self::Sound | Self::Bulk => None,
+            Self::Interactive | Self::Audio | Self::Bulk => None,
         }
     }
 }
@@ -218,7 +218,7 @@ impl Kind {
             Self::Unit {
                 unit: Unit::Audio(_) | Unit::Subtitles,
                 ..
-            } => Class::Sound,
+            } => Class::Audio,
             Self::Unit {
                 unit: Unit::Piece(_) | Unit::Proxy,
                 ..

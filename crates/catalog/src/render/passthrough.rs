@@ -53,10 +53,10 @@ pub(crate) fn cuts(
 /// Chooses segments of about the target length, starting only at the source's entry points.
 fn segments(ladder: &Ladder, probe: &Probe) -> Result<Vec<u64>, String> {
     let rate = probe.video.frame_rate;
-    let wanted = rate.frames_in_ms(ladder.segment_ms.into());
+    let target = rate.frames_in_ms(ladder.segment_ms.into());
     // Never shorter than a GOP: the encoder needs a full GOP between two keyframes.
     let gop = rate.frames_in_ms(ladder.gop_ms.into());
-    let (least, most) = (gop.max(wanted / 3), wanted + wanted / 3);
+    let (least, most) = (gop.max(target / 3), target + target / 3);
     let shortest = rate.frames_in_ms(SHORTEST_SEGMENT_MS);
     let frames = probe.video.frames;
     let entries = &probe.web.entries;
@@ -72,7 +72,7 @@ fn segments(ladder: &Ladder, probe: &Probe) -> Result<Vec<u64>, String> {
             .clone()
             .take_while(|entry| *entry <= from + most)
             .filter(|entry| *entry >= from + least && entry + shortest <= frames)
-            .min_by_key(|entry| entry.abs_diff(from + wanted));
+            .min_by_key(|entry| entry.abs_diff(from + target));
         let Some(next) = next else {
             let next = later.clone().find(|entry| *entry >= from + least);
             let ms = rate.frame_to_ns(next.unwrap_or(frames) - from) / 1_000_000;

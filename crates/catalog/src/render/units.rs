@@ -18,18 +18,18 @@ type Pair<'a> = (&'a Unit, &'a UnitState);
 
 impl Units {
     pub fn get(&self, unit: &Unit) -> Option<&UnitState> {
-        let place = self.place(*unit).ok()?;
-        self.0.get(place).map(|(_, state)| state)
+        let index = self.search(*unit).ok()?;
+        self.0.get(index).map(|(_, state)| state)
     }
 
     pub fn contains_key(&self, unit: &Unit) -> bool {
-        self.place(*unit).is_ok()
+        self.search(*unit).is_ok()
     }
 
     pub fn insert(&mut self, unit: Unit, state: UnitState) {
-        match self.place(unit) {
-            Ok(place) => self.0[place].1 = state,
-            Err(place) => self.0.insert(place, (unit, state)),
+        match self.search(unit) {
+            Ok(index) => self.0[index].1 = state,
+            Err(index) => self.0.insert(index, (unit, state)),
         }
     }
 
@@ -61,7 +61,7 @@ impl Units {
         self.0.iter_mut().map(|(_, state)| state)
     }
 
-    fn place(&self, unit: Unit) -> Result<usize, usize> {
+    fn search(&self, unit: Unit) -> Result<usize, usize> {
         let key_of = |(other, _): &(Unit, UnitState)| *other;
         self.0.binary_search_by_key(&unit, key_of)
     }

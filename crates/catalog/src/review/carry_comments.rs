@@ -37,7 +37,7 @@ pub struct Carry {
 pub struct CarryComments {
     pub from: VideoId,
     pub to: VideoId,
-    pub notes: Vec<CarriedComment>,
+    pub comments: Vec<CarriedComment>,
 }
 
 /// The position of a comment in the new version.
@@ -73,7 +73,7 @@ impl Catalog {
     pub fn comments_to_carry(&self, carry: &Carry) -> impl Iterator<Item = &Marker> {
         let open = self.markers_of_video(carry.from);
         let to = carry.to;
-        open.filter(move |note| note.resolved.is_none() && !self.is_repeated(note.id, to))
+        open.filter(move |comment| comment.resolved.is_none() && !self.is_repeated(comment.id, to))
     }
 
     /// A comment, followed by its copies on later versions.
@@ -99,9 +99,9 @@ impl Catalog {
 
     /// Whether `video` already has a direct or indirect copy of the comment `marker`.
     fn is_repeated(&self, marker: MarkerId, video: VideoId) -> bool {
-        self.markers_of_video(video).any(|note| {
+        self.markers_of_video(video).any(|comment| {
             let origin = |id: &MarkerId| Some(self.marker(*id)?.carried.as_ref()?.from);
-            let first = note.carried.map(|carried| carried.from);
+            let first = comment.carried.map(|carried| carried.from);
             // Limit the length of the chain. Versions can be reordered after comments were carried
             // over, so the chain of copies could contain a cycle.
             let mut origins = std::iter::successors(first, origin).take(MARKERS_PER_VIDEO_MAX);
@@ -123,12 +123,12 @@ impl Catalog {
         self.reviews.carries.insert(to, carry);
     }
 
-    pub(super) fn carry_notes(
+    pub(super) fn carry_comments(
         &mut self,
         context: &mut Context,
         command: CarryComments,
     ) -> Result<Reply, Rejection> {
-        let CarryComments { from, to, notes } = command;
+        let CarryComments { from, to, comments } = command;
         self.video_or_refuse(from)?;
         self.video_or_refuse(to)?;
         let is_waiting = |carry: &&Carry| carry.from == from && carry.carried_at.is_none();
@@ -136,16 +136,19 @@ impl Catalog {
             return Ok(Reply::Already);
         };
         let mut replies = 0;
-        for note in notes {
-            let old = self.marker(note.from).cloned();
+        for comment in comments {
+            let old = self.marker(comment.from).cloned();
             let is_open = |old: &Marker| old.video == from && old.resolved.is_none();
             let Some(old) = old.filter(is_open) else {
                 continue;
             };
-            if self.is_repeated(old.id, to) || self.marker(note.marker).is_some() {
+            if self.is_repeated(old.id, to) || self.marker(comment.marker).is_some() {
                 continue;
             }
-            if self.repeat(context, &old, to, note, &mut replies).is_none() {
+            if self
+                .repeat(context, &old, to, comment, &mut replies)
+                .is_none()
+            {
                 carry.gone.push(old.id);
             }
         }
@@ -155,7 +158,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// Like [`Self::carry_notes`], but also if some comments have been carried before.
+    /// Like [`Self::carry_comments`], but also if some comments have been carried before.
     pub(crate) fn carry_again(&mut self, context: &mut Context, command: CarryComments) {
         let to = command.to;
         let Some(carry) = self.reviews.carries.get_mut(&to) else {
@@ -164,7 +167,7 @@ impl Catalog {
         let first_at = carry.carried_at.take();
         carry.gone.clear();
         // This can only fail if a version doesn't exist, and the caller has found both.
-        drop(self.carry_notes(context, command));
+        drop(self.carry_comments(context, command));
         if let Some(carry) = self.reviews.carries.get_mut(&to) {
             carry.carried_at = first_at.or(carry.carried_at);
         }
@@ -177,20 +180,20 @@ impl Catalog {
         context: &mut Context,
         old: &Marker,
         to: VideoId,
-        note: CarriedComment,
+        carried_comment: CarriedComment,
         replies: &mut usize,
     ) -> Option<()> {
-        let frames = note.frames?;
+        let frames = carried_comment.frames?;
         self.check_frames("the marker", to, frames).ok()?;
         let markers = count(self.markers_of_video(to).count() + 1);
         limits::at_most("", markers, count(MARKERS_PER_VIDEO_MAX)).ok()?;
         self.check_room(context, to, &old.text).ok()?;
         let carried = Carried {
             from: old.id,
-            is_sure: note.is_sure,
+            is_sure: carried_comment.is_sure,
         };
         let marker = Marker {
-            id: note.marker,
+            id: carried_comment.marker,
             video: to,
             frames,
             carried: Some(carried),
@@ -199,7 +202,7 @@ impl Catalog {
         self.put_marker(context, marker);
         let strokes: Vec<_> = self.strokes(old.id).cloned().collect();
         for mut stroke in strokes {
-            stroke.marker = note.marker;
+            stroke.marker = carried_comment.marker;
             self.put_stroke(stroke);
         }
         let comments: Vec<Comment> = self.comments_of_marker(old.id).cloned().collect();
@@ -211,7 +214,7 @@ impl Catalog {
             let comment = Comment {
                 id: context.comment_id(),
                 video: to,
-                marker: note.marker,
+                marker: carried_comment.marker,
                 ..comment
             };
             self.put_comment(context, comment);
@@ -235,8 +238,8 @@ impl Catalog {
         // comments from a version before `video`.
         for to in next {
             self.undo_carry(context, to);
-            let place = together.iter().position(|id| *id == video);
-            let before = place.and_then(|place| together.get(place.checked_sub(1)?));
+            let index = together.iter().position(|id| *id == video);
+            let before = index.and_then(|index| together.get(index.checked_sub(1)?));
             if let Some(before) = before.filter(|_| together.contains(&to)) {
                 self.begin_carry(*before, to);
             }
@@ -251,34 +254,34 @@ impl Catalog {
         let Some(carried_at) = carry.carried_at else {
             return;
         };
-        let notes: Vec<Marker> = self.markers_of_video(to).cloned().collect();
-        for mut note in notes {
-            let Some(carried) = note.carried else {
+        let comments: Vec<Marker> = self.markers_of_video(to).cloned().collect();
+        for mut comment in comments {
+            let Some(carried) = comment.carried else {
                 continue;
             };
             let origin = self.marker(carried.from);
             if origin.is_some_and(|origin| origin.video != carry.from) {
                 continue;
             }
-            if !self.is_touched(&note, carried_at) {
-                self.delete_carried_marker(context, note);
+            if !self.is_touched(&comment, carried_at) {
+                self.delete_carried_marker(context, comment);
             } else if let Some(older) = origin.and_then(|origin| origin.carried) {
-                note.carried = Some(older);
-                self.put_marker(context, note);
+                comment.carried = Some(older);
+                self.put_marker(context, comment);
             }
         }
     }
 
     /// Whether a carried comment has been edited, resolved, replied to or drawn on since it was
     /// copied.
-    fn is_touched(&self, note: &Marker, carried_at: Timestamp) -> bool {
+    fn is_touched(&self, comment: &Marker, carried_at: Timestamp) -> bool {
         let is_new = |at: Timestamp| at >= carried_at;
-        let origin = note.carried.map_or(note.id, |carried| carried.from);
-        note.resolved.is_some()
-            || note.edited_at.is_some_and(is_new)
-            || (self.comments_of_marker(note.id))
+        let origin = comment.carried.map_or(comment.id, |carried| carried.from);
+        comment.resolved.is_some()
+            || comment.edited_at.is_some_and(is_new)
+            || (self.comments_of_marker(comment.id))
                 .any(|reply| is_new(reply.created_at) || reply.edited_at.is_some_and(is_new))
-            || (self.strokes(note.id)).any(|stroke| self.stroke(origin, stroke.id).is_none())
+            || (self.strokes(comment.id)).any(|stroke| self.stroke(origin, stroke.id).is_none())
     }
 
     /// Removes the carry-overs of a permanently deleted video.

@@ -228,7 +228,7 @@ impl Catalog {
                 context,
                 &written,
                 &written.author,
-                NoticeSubject::Note(written.id),
+                NoticeSubject::Comment(written.id),
             );
         }
         Ok(Reply::Done)
@@ -251,7 +251,7 @@ impl Catalog {
         } = command;
         let old = self.marker_or_refuse(id)?;
         let mut marker = old.clone();
-        let is_looked_at = frames.is_some() || text.is_some();
+        let is_edited = frames.is_some() || text.is_some();
         if let Some(frames) = frames {
             self.check_frames("the marker", marker.video, frames)?;
             marker.frames = frames;
@@ -271,7 +271,7 @@ impl Catalog {
         }
         // Mark a carried-over comment's position as confirmed, because a user who moves or edits it
         // has seen its frame.
-        if is_looked_at && let Some(carried) = &mut marker.carried {
+        if is_edited && let Some(carried) = &mut marker.carried {
             carried.is_sure = true;
         }
         check_author(&by)?;
@@ -289,7 +289,12 @@ impl Catalog {
         self.put_marker(context, marker);
         // The web UI creates an empty comment first, so notify when it gets its text.
         if old.text.is_empty() {
-            self.notify_of_comment(context, &changed, &changed.author, NoticeSubject::Note(id));
+            self.notify_of_comment(
+                context,
+                &changed,
+                &changed.author,
+                NoticeSubject::Comment(id),
+            );
         }
         if let Some(resolved) = changed.resolved.filter(|_| old.resolved.is_none()) {
             let (marker, text) = (id, changed.text);
@@ -302,8 +307,9 @@ impl Catalog {
     /// Whether a thread has replies or drawings that `by` has no permission to delete.
     pub(crate) fn must_keep_thread(&self, by: Option<Actor>, id: MarkerId) -> bool {
         let video = self.marker(id).and_then(|marker| self.video(marker.video));
-        let moderates = |project| self.permits(&self.rights_of(by), Permission::Moderate, project);
-        let own = self.writer_of(by);
+        let moderates =
+            |project| self.permits(&self.permissions_of(by), Permission::Moderate, project);
+        let own = self.author_of(by);
         let replies = self.comments_of_marker(id).map(|reply| reply.by);
         let mut authors = replies.chain(self.strokes(id).map(|stroke| stroke.by));
         video.is_some_and(|video| !moderates(video.project)) && authors.any(|author| author != own)
@@ -382,9 +388,9 @@ impl Catalog {
         context: &mut Context,
         at: &Marker,
         author: &str,
-        remark: NoticeSubject,
+        subject: NoticeSubject,
     ) {
-        let text = self.text_of(remark).unwrap_or_default().to_owned();
+        let text = self.text_of(subject).unwrap_or_default().to_owned();
         if text.is_empty() {
             return;
         }
@@ -393,7 +399,7 @@ impl Catalog {
             text,
         };
         self.emit_event(context, at.video, author, what);
-        self.notify_users(context, at.video, author, remark);
+        self.notify_users(context, at.video, author, subject);
     }
 
     pub(crate) fn change_comment(
@@ -473,16 +479,16 @@ impl Catalog {
 
     pub(crate) fn load_marker(&mut self, marker: Marker) {
         let new = std::sync::Arc::new(marker);
-        let place = TextSource::Marker(new.id);
-        self.index.texts.put(new.video, place, &new.text);
+        let source = TextSource::Marker(new.id);
+        self.index.texts.put(new.video, source, &new.text);
         let old = self.markers.insert(new.id, std::sync::Arc::clone(&new));
         self.index.markers.updated(old.as_deref(), Some(&new));
     }
 
     pub(crate) fn load_comment(&mut self, comment: Comment) {
         let new = std::sync::Arc::new(comment);
-        let place = TextSource::Comment(new.id);
-        self.index.texts.put(new.video, place, &new.text);
+        let source = TextSource::Comment(new.id);
+        self.index.texts.put(new.video, source, &new.text);
         let old = self.comments.insert(new.id, std::sync::Arc::clone(&new));
         self.index.markers.commented(old.as_deref(), Some(&new));
     }

@@ -86,10 +86,10 @@ pub struct Item<'a> {
 }
 
 impl Catalog {
-    /// The recent comments and replies by others that `rights` can see, newest first.
+    /// The recent comments and replies by others that `permissions` can see, newest first.
     pub fn inbox<'a>(
         &'a self,
-        rights: &'a Permissions,
+        permissions: &'a Permissions,
         reader: &'a Reader,
     ) -> impl Iterator<Item = Item<'a>> {
         let (state, start) = (self.read_state(reader), self.inbox_start());
@@ -116,7 +116,7 @@ impl Catalog {
                 Reader::Named(name) => by.is_none() && author == name,
             };
             let video = self.video(marker.video)?;
-            (!is_own && rights.sees(video.project)).then(|| Item {
+            (!is_own && permissions.sees(video.project)).then(|| Item {
                 post,
                 at,
                 video,

@@ -19,7 +19,7 @@ use crate::access::authorize;
 use crate::access::caller::Actor;
 use crate::access::users::{Permission, Permissions};
 use crate::context::Context;
-use crate::editing::colour_transform::Look;
+use crate::editing::colour_transform::ColourTransform;
 use crate::editing::proxy_rule::Rule;
 use crate::editing::stringout::timeline::{Timeline, footage_probe};
 use crate::library::video::Video;
@@ -62,7 +62,7 @@ struct Media {
     /// Its files, including the packs of a sequence from the start of their upload.
     files: Vec<VideoId>,
     sequence: Option<(Settings, Option<AppliedSettings>, Option<NumberRange>)>,
-    colour_transform: Option<Look>,
+    colour_transform: Option<ColourTransform>,
     audio: Option<(VideoId, i64)>,
 }
 
@@ -70,15 +70,15 @@ impl Catalog {
     /// Records the contents of the active links that `by` could affect but not create. `None` if
     /// there are none, which is the usual case.
     pub(crate) fn guard_links(&self, by: Option<Actor>) -> Option<Guarded> {
-        let rights = self.rights(&authorize::account(&by?)?);
-        let may = |act, project| self.permits(&rights, act, project);
+        let permissions = self.permissions(&authorize::account(&by?)?);
+        let may = |act, project| self.permits(&permissions, act, project);
         let mut projects: BTreeSet<ProjectId> = self.projects().map(|it| it.id).collect();
         projects.retain(|id| {
             may(Permission::Edit, *id)
                 && !(may(Permission::Share, *id) && may(Permission::DownloadOriginal, *id))
         });
         projects.first()?;
-        let links = self.links_beyond(&rights);
+        let links = self.links_beyond(&permissions);
         let links = links.filter(|link| projects.contains(&link.project));
         let links: Vec<_> = links.map(|link| (link.id, self.contents(link))).collect();
         (!links.is_empty()).then_some(Guarded(links))
@@ -103,8 +103,8 @@ impl Catalog {
         if is_link_account(&account) && self.added_by(video) != Some(account) {
             return true;
         }
-        let rights = self.rights(&account);
-        (self.links_beyond(&rights)).any(|link| self.shows_frames_of(link, video))
+        let permissions = self.permissions(&account);
+        (self.links_beyond(&permissions)).any(|link| self.shows_frames_of(link, video))
     }
 
     /// Whether a user has to approve that `new` replaces `newest` as the latest version.
@@ -120,8 +120,8 @@ impl Catalog {
                         .any(|it| it.follows_newest && it.video == newest)
                 })
         };
-        let rights = self.added_by(new).map(|account| self.rights(&account));
-        rights.is_some_and(|rights| self.links_beyond(&rights).any(follows))
+        let permissions = self.added_by(new).map(|account| self.permissions(&account));
+        permissions.is_some_and(|permissions| self.links_beyond(&permissions).any(follows))
     }
 
     /// The video that an image sequence would be the next version of, if that needs approval.
@@ -141,7 +141,7 @@ impl Catalog {
         let links = self.active_links();
         let mut guarded = BTreeSet::new();
         for link in links.filter(|link| link.downloads.contains(&Download::Proxy)) {
-            let is_beyond = |account: BlobHash| !self.can_create(&self.rights(&account), link);
+            let is_beyond = |account: BlobHash| !self.can_create(&self.permissions(&account), link);
             let is_edited = |id: &VideoId| {
                 let edit = self.video(*id).and_then(|video| video.edited.as_deref());
                 edit.is_some_and(|(by, at)| {
@@ -188,17 +188,17 @@ impl Catalog {
         file.added_by.or_else(|| self.owner(file.id))
     }
 
-    /// The active links that an account with these `rights` couldn't create.
-    fn links_beyond(&self, rights: &Permissions) -> impl Iterator<Item = &Share> {
-        (self.active_links()).filter(move |link| !self.can_create(rights, link))
+    /// The active links that an account with these `permissions` couldn't create.
+    fn links_beyond(&self, permissions: &Permissions) -> impl Iterator<Item = &Share> {
+        (self.active_links()).filter(move |link| !self.can_create(permissions, link))
     }
 
     fn active_links(&self) -> impl Iterator<Item = &Share> {
         (self.shares()).filter_map(|link| self.open_share(link.id, self.at))
     }
 
-    fn can_create(&self, rights: &Permissions, link: &Share) -> bool {
-        let may = |act| self.permits(rights, act, link.project);
+    fn can_create(&self, permissions: &Permissions, link: &Share) -> bool {
+        let may = |act| self.permits(permissions, act, link.project);
         let has_originals = link.downloads.contains(&Download::Original);
         may(Permission::Share) && (!has_originals || may(Permission::DownloadOriginal))
     }
@@ -267,7 +267,7 @@ impl Catalog {
         Media {
             files: files.chain(parts).chain(packs).collect(),
             sequence: (video.sequence()).map(|it| (it.settings.clone(), it.applied(), it.expected)),
-            colour_transform: self.look(video).map(|(look, _)| look),
+            colour_transform: self.colour_transform(video).map(|(transform, _)| transform),
             audio: (self.active_recording(video.id)).map(|it| (it.recording, it.start_ns)),
         }
     }

@@ -133,7 +133,7 @@ impl Catalog {
             ReviewCommand::AddVersion(command) => self.add_version(context, command),
             ReviewCommand::RemoveVersion { video } => self.remove_version(context, video),
             ReviewCommand::SetApproval(command) => self.set_approval(context, command),
-            ReviewCommand::CarryComments(command) => self.carry_notes(context, command),
+            ReviewCommand::CarryComments(command) => self.carry_comments(context, command),
             ReviewCommand::RequestApproval(command) => self.request_approval(context, command),
         }
     }
@@ -159,8 +159,8 @@ impl Catalog {
         }
         let mut reply = Reply::Already;
         for id in self.clip_ids_of_video(video) {
-            let place = clips.iter().position(|wanted| *wanted == id);
-            let rank = place.and_then(|place| u32::try_from(place).ok());
+            let index = clips.iter().position(|other| *other == id);
+            let rank = index.and_then(|index| u32::try_from(index).ok());
             let Some(clip) = self.clip(id).filter(|clip| clip.rank != rank) else {
                 continue;
             };

@@ -30,7 +30,7 @@ pub struct RequestApproval {
     pub reviewer: Reviewer,
     /// The display name, used if the cluster has no user accounts.
     pub name: String,
-    pub is_asked: bool,
+    pub is_requested: bool,
 }
 
 pub(super) type ApprovalRequestTable = BTreeMap<(VideoId, Reviewer), RequestApproval>;
@@ -71,7 +71,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let project = self.video_or_refuse(command.video)?.project;
         match &command.reviewer {
-            Reviewer::User(user) if command.is_asked => {
+            Reviewer::User(user) if command.is_requested => {
                 if !self.can_approve(*user, project) {
                     return Err(Rejection::NotFound {
                         what: format!("person {user} among the reviewers of the project"),
@@ -82,22 +82,24 @@ impl Catalog {
             Reviewer::Named(_) => limits::check_line("the name", &command.name, AUTHOR_MAX_CHARS)?,
         }
         let key = (command.video, command.reviewer.clone());
-        if self.reviews.asked.get(&key) == Some(&command) {
+        if self.reviews.requests.get(&key) == Some(&command) {
             return Ok(Reply::Already);
         }
-        let others = of_video(&self.reviews.asked, command.video).count();
+        let others = of_video(&self.reviews.requests, command.video).count();
         limits::at_most(
             "the number of people who are asked for a verdict",
             count(others + 1),
             count(REQUESTED_REVIEWERS_MAX),
         )?;
         let RequestApproval {
-            video, is_asked, ..
+            video,
+            is_requested,
+            ..
         } = command;
         context.wake(Effect::VideoChanged(video));
-        self.reviews.asked.insert(key.clone(), command);
+        self.reviews.requests.insert(key.clone(), command);
         if let Reviewer::User(user) = key.1
-            && is_asked
+            && is_requested
         {
             self.notify_reviewers(context, video, [user]);
         }
@@ -115,11 +117,11 @@ impl Catalog {
         }
         let mut expected: BTreeMap<&Reviewer, &str> = BTreeMap::new();
         for version in &versions {
-            for asked in of_video(&self.reviews.asked, *version) {
-                if asked.is_asked {
-                    expected.insert(&asked.reviewer, &asked.name);
+            for request in of_video(&self.reviews.requests, *version) {
+                if request.is_requested {
+                    expected.insert(&request.reviewer, &request.name);
                 } else {
-                    expected.remove(&asked.reviewer);
+                    expected.remove(&request.reviewer);
                 }
             }
             for approval in of_video(&self.reviews.approvals, *version) {
@@ -197,7 +199,7 @@ impl Catalog {
         waits_for: Option<&ReviewerFilter>,
     ) -> BTreeSet<VideoId> {
         let reviews = &self.reviews;
-        let judged = reviews.approvals.keys().chain(reviews.asked.keys());
+        let judged = reviews.approvals.keys().chain(reviews.requests.keys());
         let linked = reviews.shares.by_video.keys();
         let named = judged.map(|(video, _)| video).chain(linked);
         let mut found: BTreeSet<VideoId> = named
@@ -206,14 +208,14 @@ impl Catalog {
         found.retain(|video| {
             state.is_none_or(|state| self.review_state(*video) == Some(state))
                 && waits_for
-                    .is_none_or(|wanted| self.awaited(*video).iter().any(|one| wanted.is(one)))
+                    .is_none_or(|reviewer| self.awaited(*video).iter().any(|one| reviewer.is(one)))
         });
         found
     }
 
     /// Removes the approval requests of a permanently deleted video.
     pub(crate) fn forget_awaited(&mut self, video: VideoId) {
-        self.reviews.asked.retain(|(of, _), _| *of != video);
+        self.reviews.requests.retain(|(of, _), _| *of != video);
     }
 
     /// The users who can approve videos in a project.
@@ -224,7 +226,11 @@ impl Catalog {
 
     fn can_approve(&self, user: UserId, project: ProjectId) -> bool {
         self.user(user).is_some_and(|user| {
-            self.permits(&self.rights(&user.account()), Permission::Comment, project)
+            self.permits(
+                &self.permissions(&user.account()),
+                Permission::Comment,
+                project,
+            )
         })
     }
 

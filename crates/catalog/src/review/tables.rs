@@ -17,7 +17,7 @@ pub(crate) struct ReviewTables {
     pub(super) approvals: ApprovalTable,
     pub(super) strokes: StrokeTable,
     pub(super) carries: CarryTable,
-    pub(super) asked: ApprovalRequestTable,
+    pub(super) requests: ApprovalRequestTable,
     pub(super) inboxes: InboxTable,
 }
 
@@ -32,7 +32,7 @@ pub enum ReviewRecord {
     Approval(Approval) = 4,
     Stroke(Stroke) = 5,
     Carry(Carry) = 6,
-    Asked(RequestApproval) = 7,
+    ApprovalRequest(RequestApproval) = 7,
     #[since(3)]
     Inbox(Reader, ReadState) = 8,
 }
@@ -47,7 +47,11 @@ impl ReviewTables {
         let approvals = self.approvals.values().cloned().map(ReviewRecord::Approval);
         let strokes = self.strokes.values().cloned().map(ReviewRecord::Stroke);
         let carries = self.carries.values().cloned().map(ReviewRecord::Carry);
-        let asked = self.asked.values().cloned().map(ReviewRecord::Asked);
+        let requests = self
+            .requests
+            .values()
+            .cloned()
+            .map(ReviewRecord::ApprovalRequest);
         let inboxes = self.inboxes.clone().into_iter();
         links
             .chain(visits)
@@ -56,7 +60,7 @@ impl ReviewTables {
             .chain(approvals)
             .chain(strokes)
             .chain(carries)
-            .chain(asked)
+            .chain(requests)
             .chain(inboxes.map(|(reader, state)| ReviewRecord::Inbox(reader, state)))
     }
 
@@ -83,9 +87,9 @@ impl ReviewTables {
             ReviewRecord::Inbox(reader, state) => {
                 self.inboxes.insert(reader, state);
             }
-            ReviewRecord::Asked(asked) => {
-                let key = (asked.video, asked.reviewer.clone());
-                self.asked.insert(key, asked);
+            ReviewRecord::ApprovalRequest(request) => {
+                let key = (request.video, request.reviewer.clone());
+                self.requests.insert(key, request);
             }
         }
     }

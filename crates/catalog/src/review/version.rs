@@ -178,9 +178,9 @@ impl Catalog {
         }
         let before = target.videos.clone();
         target.videos.retain(|id| !coming.contains(id));
-        let place = target.videos.iter().position(|id| *id == onto);
-        let place = place.map_or(target.videos.len(), |place| place + 1);
-        target.videos.splice(place..place, coming.iter().copied());
+        let index = target.videos.iter().position(|id| *id == onto);
+        let index = index.map_or(target.videos.len(), |index| index + 1);
+        target.videos.splice(index..index, coming.iter().copied());
         if target.videos == before {
             return Ok(Reply::Already);
         }
@@ -220,8 +220,8 @@ impl Catalog {
         if videos.len() >= VERSIONS_MAX {
             return;
         }
-        let place = videos.iter().position(|other| *other == next);
-        videos.insert(place.unwrap_or(0), video);
+        let index = videos.iter().position(|other| *other == next);
+        videos.insert(index.unwrap_or(0), video);
         let id = self.reviews.stacks.of(next).map_or(id, |stack| stack.id);
         self.reviews.stacks.put(Stack {
             id,
@@ -233,8 +233,8 @@ impl Catalog {
     /// Moves `video` above the next `count` versions, which must be in the trash.
     pub(crate) fn raise_version(&mut self, video: VideoId, count: usize) {
         if let Some(mut stack) = self.reviews.stacks.of(video).cloned() {
-            let place = stack.videos.iter().take_while(|id| **id != video).count();
-            stack.videos[place..=place + count].rotate_left(1);
+            let index = stack.videos.iter().take_while(|id| **id != video).count();
+            stack.videos[index..=index + count].rotate_left(1);
             self.reviews.stacks.put(stack);
         }
     }

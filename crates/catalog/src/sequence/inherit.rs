@@ -62,7 +62,7 @@ impl Generation {
 
 /// Whether two probes of a sequence give a frame the same image and duration.
 pub(super) fn looks_alike(one: &Probe, other: &Probe) -> bool {
-    let look = |probe: &Probe| {
+    let appearance = |probe: &Probe| {
         let track = VideoTrack {
             frames: 0,
             duration_ns: 0,
@@ -71,7 +71,7 @@ pub(super) fn looks_alike(one: &Probe, other: &Probe) -> bool {
         let details = probe.sequence().map(|it| (it.transform, it.layer.clone()));
         (track, details)
     };
-    look(one) == look(other)
+    appearance(one) == appearance(other)
 }
 
 /// Whether an unchanged piece of `base` has the same objects in `planned`.

@@ -149,7 +149,7 @@ impl Sequence {
     }
 
     /// The storage of an in-place sequence, and the path that stands for its frames.
-    pub(crate) fn place(&self) -> Option<(&str, String)> {
+    pub(crate) fn location(&self) -> Option<(&str, String)> {
         Some((self.storage()?, names::path(&self.folder, &self.pattern)))
     }
 

@@ -25,11 +25,11 @@ impl Catalog {
         pattern: &Pattern,
     ) -> ProjectId {
         let own = caller.project();
-        let rights = self.rights_of(caller.by());
+        let permissions = self.permissions_of(caller.by());
         let open = self.projects().filter(|it| !it.is_closed).map(|it| it.id);
         let editable: Vec<ProjectId> = open
             .chain([ProjectId::LIBRARY])
-            .filter(|id| self.permits(&rights, Permission::Edit, *id))
+            .filter(|id| self.permits(&permissions, Permission::Edit, *id))
             .collect();
         let choose = |shots: Vec<&Video>| {
             if shots.iter().any(|shot| shot.project == own) {

@@ -143,7 +143,7 @@ impl Catalog {
         let is_first = carry.carried_at.is_none();
         let comments = self.markers_of_video(carry.from);
         let comments = comments.filter(|it| is_first || carry.gone.contains(&it.id));
-        let notes = comments.map(|comment| {
+        let comments = comments.map(|comment| {
             let on = ranges::numbers(old.first, comment.frames);
             let frames = (new.first <= on.first && on.last <= new.last).then(|| FrameRange {
                 start: on.first.abs_diff(new.first),
@@ -157,10 +157,10 @@ impl Catalog {
                 is_sure: true,
             }
         });
-        let notes: Vec<_> = notes.collect();
-        if is_first || notes.iter().any(|note| note.frames.is_some()) {
+        let comments: Vec<_> = comments.collect();
+        if is_first || comments.iter().any(|comment| comment.frames.is_some()) {
             let from = carry.from;
-            self.carry_again(context, CarryComments { from, to, notes });
+            self.carry_again(context, CarryComments { from, to, comments });
         }
     }
 }

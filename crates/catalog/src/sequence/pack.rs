@@ -117,7 +117,7 @@ impl Catalog {
         let most = sources().map(|it| count(it.intact_copies().count())).max();
         let is_safe = |holding| self.safety_state(&holding, &|_| true) == SafetyState::Safe;
         most.is_some_and(|most| {
-            count(pack.intact_copies().count()) >= most.min(self.copies_wanted(pack).into())
+            count(pack.intact_copies().count()) >= most.min(self.copies_required(pack).into())
         }) && Holding::of(pack).is_some_and(is_safe)
     }
 

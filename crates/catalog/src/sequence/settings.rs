@@ -69,7 +69,7 @@ impl Sequence {
         let track = &mut probe.video;
         (track.frame_rate, track.frames) = (rate, frames);
         (track.duration_ns, track.random_access) = (rate.frame_to_ns(frames), true);
-        probe.found.key_pictures = Keyframes {
+        probe.found.keyframes = Keyframes {
             count: frames,
             longest_gap: 1,
             frames: Vec::new(),
@@ -79,7 +79,7 @@ impl Sequence {
             && !header.layers.contains(layer)
         {
             let warning = format!("The frames have no layer {layer:?}, so another one is shown.");
-            probe.remarks.push(warning.clone());
+            probe.notices.push(warning.clone());
             probe.warnings.push(warning);
         }
         let details = probe.found.sequence.as_deref_mut()?;
@@ -197,8 +197,8 @@ impl Catalog {
             if let Some((before, after)) = before.zip(sequence.applied()) {
                 // Users have already reviewed this shot at its rate.
                 sequence.defaults.frame_rate = rate;
-                let look = |it: AppliedSettings| (it.colour_space, it.view, it.layer);
-                sequence.is_outdated |= look(before) != look(after);
+                let appearance = |it: AppliedSettings| (it.colour_space, it.view, it.layer);
+                sequence.is_outdated |= appearance(before) != appearance(after);
             }
             self.put_sequence(context, video, sequence);
         }

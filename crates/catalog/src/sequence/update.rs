@@ -73,7 +73,7 @@ impl Catalog {
 
     /// Starts the work that outdated sequences need. This ends every command that changes
     /// something, so an update never waits for a timer.
-    pub(crate) fn tend_sequences(&mut self, context: &mut Context) {
+    pub(crate) fn maintain_sequences(&mut self, context: &mut Context) {
         for _ in 0..STARTS_PER_COMMAND {
             match self.index.sequences.due.first() {
                 Some(&id) if context.can_derive(IDS_PER_GENERATION) => self.start(context, id),

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use protocol::Record;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::card::{self, Place, Rules};
+use protocol::upload::card::{self, CardLocation, Rules};
 
 use crate::Catalog;
 use crate::context::Context;
@@ -73,10 +73,10 @@ pub struct Slot {
 }
 
 impl Slot {
-    pub(crate) fn of(place: &Place) -> Self {
+    pub(crate) fn of(location: &CardLocation) -> Self {
         Self {
-            card: place.card,
-            path: place.path.clone(),
+            card: location.card,
+            path: location.path.clone(),
         }
     }
 }
@@ -100,7 +100,7 @@ pub enum CardCommand {
 pub struct AddFile {
     /// `None` for an empty file.
     pub video: Option<VideoId>,
-    pub place: Place,
+    pub location: CardLocation,
 }
 
 impl Catalog {
@@ -149,7 +149,7 @@ impl Catalog {
     pub(crate) fn displaced_by(&self, command: &CardCommand) -> (BTreeSet<VideoId>, bool) {
         match command {
             CardCommand::File(file) => {
-                let before = self.file_at(&Slot::of(&file.place));
+                let before = self.file_at(&Slot::of(&file.location));
                 let before = before
                     .filter(|id| Some(*id) != file.video)
                     .and_then(|id| self.video(id));
@@ -181,14 +181,17 @@ impl Catalog {
     }
 
     fn add_file(&mut self, context: &mut Context, command: AddFile) -> Result<Reply, Rejection> {
-        let AddFile { video: id, place } = command;
-        let Place {
+        let AddFile {
+            video: id,
+            location,
+        } = command;
+        let CardLocation {
             card,
             name,
             path,
             files: declared,
             expected,
-        } = place;
+        } = location;
         limits::check_line("the card's name", &name, CARD_NAME_MAX_CHARS)?;
         card::check_path(&path).map_err(|_| Rejection::WrongState {
             what: "the path".to_owned(),
@@ -473,7 +476,7 @@ mod tests {
         let mut catalog = Catalog::at_level(FormatLevel::THIRD);
         let card = CardId::of_key("A001");
         let add = |(index, (path, files)): (u64, &(&str, Option<u32>))| {
-            let place = Place {
+            let location = CardLocation {
                 card,
                 name: "A001".to_owned(),
                 path: (*path).to_owned(),
@@ -481,7 +484,10 @@ mod tests {
                 expected: Default::default(),
             };
             let stamp = Stamp::new(index, Timestamp::default());
-            let add = CardCommand::File(AddFile { video: None, place });
+            let add = CardCommand::File(AddFile {
+                video: None,
+                location,
+            });
             catalog.apply(stamp, Command::Card(add)).reply.unwrap();
             catalog.card(card).unwrap().files
         };

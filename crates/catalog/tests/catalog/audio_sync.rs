@@ -93,18 +93,18 @@ impl Library {
     }
 
     fn change(&mut self, command: AudioSyncCommand) -> Result<Reply, Rejection> {
-        self.apply(Command::SyncedSound(command))
+        self.apply(Command::SyncedAudio(command))
     }
 
     fn find(&mut self, recording: u64, video: u64, is_sure: bool) {
-        self.find_by(recording, video, FoundBy::Listening, is_sure);
+        self.find_by(recording, video, FoundBy::Waveform, is_sure);
     }
 
     fn find_by(&mut self, recording: u64, video: u64, found_by: FoundBy, is_sure: bool) {
         let found = AudioSyncCommand::Found(AudioMatches {
             recording: video_id(recording),
             until: video_id(video),
-            places: vec![AudioMatch {
+            matches: vec![AudioMatch {
                 video: video_id(video),
                 start_ns: -SECOND,
                 found_by,
@@ -242,8 +242,8 @@ fn a_video_plays_with_the_first_recording_that_is_sure() {
     assert_eq!(done, Ok(Reply::Done));
     assert_eq!(library.used(1), Some(video_id(2)));
     assert_eq!(library.settle(1, 2, None, Choice::Use), Ok(Reply::Already));
-    let pair = library.world.catalog.synced_sound(video_id(1), video_id(2));
-    assert_eq!(pair.map(|pair| pair.state), Some(SyncState::Right));
+    let pair = library.world.catalog.synced_audio(video_id(1), video_id(2));
+    assert_eq!(pair.map(|pair| pair.state), Some(SyncState::Accepted));
     library.settle(1, 2, None, Choice::Keep).expect("known");
     assert_eq!(library.used(1), None);
 }
@@ -280,7 +280,7 @@ fn edit_proxies_with_the_recording_are_made_again_when_it_changes() {
     library.record(2);
     for (number, name) in [(1, "camera"), (2, "synced")] {
         let preset = protocol::preset::Preset {
-            synced_sound: name == "synced",
+            synced_audio: name == "synced",
             ..preset(name, 540)
         };
         let create = ProxyCommand::Create(CreateProxy {
@@ -348,7 +348,7 @@ fn audio_sync_survives_the_trash_but_not_a_deletion() {
     library
         .apply(Command::DeleteVideo { video: recording })
         .expect("there");
-    let pair = library.world.catalog.synced_sound(video_id(1), recording);
+    let pair = library.world.catalog.synced_audio(video_id(1), recording);
     assert_eq!(pair, None);
 }
 
@@ -367,14 +367,14 @@ fn with_two_recordings() -> Library {
 
 #[test]
 fn a_waveform_match_takes_precedence_in_either_order() {
-    let (timecode, waveform) = ((2, FoundBy::Timecode), (3, FoundBy::Listening));
+    let (timecode, waveform) = ((2, FoundBy::Timecode), (3, FoundBy::Waveform));
     for order in [[timecode, waveform], [waveform, timecode]] {
         let mut library = with_two_recordings();
         for (recording, found_by) in order {
             library.find_by(recording, 1, found_by, true);
         }
         assert_eq!(library.used(1), Some(video_id(3)));
-        let pair = library.world.catalog.synced_sound(video_id(1), video_id(2));
+        let pair = library.world.catalog.synced_audio(video_id(1), video_id(2));
         assert_eq!(
             pair.map(|pair| (pair.state, pair.conflict)),
             Some((SyncState::Doubtful, Some(Conflict::OtherRecording)))

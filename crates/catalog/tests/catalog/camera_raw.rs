@@ -26,9 +26,9 @@ impl Card {
     fn begin(&mut self, number: u64, path: &str) {
         let name = path.rsplit('/').next().expect("a name");
         add(&mut self.0, number, name, 1000);
-        let place = samples::place(card_id(1), path);
+        let location = samples::location(card_id(1), path);
         let video = Some(video_id(number));
-        let file = CardCommand::File(AddFile { video, place });
+        let file = CardCommand::File(AddFile { video, location });
         self.apply(Command::Card(file));
     }
 

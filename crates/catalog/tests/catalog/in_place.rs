@@ -78,14 +78,14 @@ impl Studio {
     }
 
     fn loss(&self, number: u64) -> Option<Loss> {
-        let place = self.video(number).in_place.as_deref().expect("in place");
-        place.missing.map(|missing| missing.why)
+        let location = self.video(number).in_place.as_deref().expect("in place");
+        location.missing.map(|missing| missing.why)
     }
 
     fn paths(&self) -> Vec<&str> {
         let videos = self.world.catalog.videos_in_folder(SAN, None);
-        let places = videos.filter_map(|video| video.in_place.as_deref());
-        places.map(|place| place.path.as_str()).collect()
+        let locations = videos.filter_map(|video| video.in_place.as_deref());
+        locations.map(|location| location.path.as_str()).collect()
     }
 }
 

@@ -18,7 +18,7 @@ fn any_probe_result_fits_into_a_command() {
     track.label = Some(long.clone());
     track.codec.clone_from(&long);
     facts.audio = vec![track; 500];
-    facts.remarks = vec![long.clone(); 500];
+    facts.notices = vec![long.clone(); 500];
     let subtitles = SubtitleTrack {
         codec: "text".to_owned(),
         language: Some(long.clone()),
@@ -27,7 +27,7 @@ fn any_probe_result_fits_into_a_command() {
     facts.subtitles = vec![subtitles; 500];
     // A keyframe every second for more than four hours.
     facts.web.entries = (0..16_384).map(|second| (1 << 23) + second * 25).collect();
-    facts.found.key_pictures = Keyframes::of(facts.web.entries.clone(), 1 << 24);
+    facts.found.keyframes = Keyframes::of(facts.web.entries.clone(), 1 << 24);
     // Add a field that format level 1 lacks. It must be dropped, or the whole command would be
     // refused.
     facts.found.recording = Recording {

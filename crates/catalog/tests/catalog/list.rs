@@ -197,7 +197,7 @@ fn fits(video: &Video, query: &VideoQuery) -> bool {
         |tag: &String| (video.labels.tags.iter()).any(|t| t.to_lowercase() == tag.to_lowercase());
     query.tags.iter().all(has)
         && query.bin.is_none_or(|bin| video.labels.bins.contains(&bin))
-        && query.rate.is_none_or(|wanted| rate == Some(wanted))
+        && query.rate.is_none_or(|filter| rate == Some(filter))
         && query.from.is_none_or(|from| video.created_at >= from)
         && query.to.is_none_or(|to| video.created_at < to)
         && (query.site.as_ref()).is_none_or(|site| site == "here" && !video.copies.is_empty())
@@ -274,16 +274,16 @@ proptest! {
         let mut world = library(&names);
         change(&mut world, &changes);
         world.assert_invariants();
-        let wanted = expected(&world, &query);
+        let matching = expected(&world, &query);
         let total = world.catalog.page_of_videos(&query).total;
-        prop_assert_eq!(total, wanted.len() as u64);
-        prop_assert_eq!(walk(&mut world, &query, |_| ()), &wanted[..]);
+        prop_assert_eq!(total, matching.len() as u64);
+        prop_assert_eq!(walk(&mut world, &query, |_| ()), &matching[..]);
         let page = world.catalog.page_of_videos(&VideoQuery { offset, ..query.clone() });
         let there: Vec<_> = page.items.iter().map(|video| video.id).collect();
-        let from = offset.min(wanted.len());
-        let end = (from + query.limit).min(wanted.len());
-        prop_assert_eq!(there, &wanted[from..end]);
-        prop_assert_eq!(page.next.is_some(), end < wanted.len());
+        let from = offset.min(matching.len());
+        let end = (from + query.limit).min(matching.len());
+        prop_assert_eq!(there, &matching[from..end]);
+        prop_assert_eq!(page.next.is_some(), end < matching.len());
     }
 
     #[test]

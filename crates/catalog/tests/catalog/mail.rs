@@ -97,15 +97,18 @@ fn users_are_notified_when_a_video_needs_their_approval() {
         video: video_id(1),
         reviewer: Reviewer::User(user(REVIEWER)),
         name: String::new(),
-        is_asked: true,
+        is_requested: true,
     });
     world.by(EDITOR, Command::Review(ask)).expect("asked");
-    world.check(&[(REVIEWER, &[Concern::Asked])]);
+    world.check(&[(REVIEWER, &[Concern::ApprovalRequest])]);
     let yes = approval(1, Some(Decision::Approved));
     world.by(REVIEWER, yes).expect("decided");
     // The reviewer is notified again for the next version.
     world.by(EDITOR, stacked(3, 1)).expect("stacked");
-    world.check(&[(REVIEWER, &[Concern::Asked, Concern::Asked])]);
+    world.check(&[(
+        REVIEWER,
+        &[Concern::ApprovalRequest, Concern::ApprovalRequest],
+    )]);
 }
 
 #[test]
@@ -118,9 +121,9 @@ fn the_creator_of_a_review_link_is_notified_of_guest_activity() {
     world.by(REVIEWER, no).expect("decided");
     world.check(&[(EDITOR, &[Concern::Guest, Concern::Guest])]);
     let (_, _, notices) = world.catalog.mails(6).next().expect("a mail");
-    assert_eq!(notices[0].remark, NoticeSubject::Note(marker_id(1)));
+    assert_eq!(notices[0].subject, NoticeSubject::Comment(marker_id(1)));
     assert_eq!(
-        notices[1].remark,
+        notices[1].subject,
         NoticeSubject::Approval(Decision::NeedsChanges)
     );
 }

@@ -16,7 +16,7 @@ use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId, ProjectId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::world::{
     at_ms, blob, card_id, node, offline_file, probe, totals, upload_id, video_id,
 };
@@ -57,13 +57,13 @@ fn file(number: u64) -> File {
     }
 }
 
-fn place(path: &str) -> Place {
-    samples::place(card_id(1), path)
+fn location(path: &str) -> CardLocation {
+    samples::location(card_id(1), path)
 }
 
 fn card_file(number: u64, path: &str) -> File {
     File {
-        place: Some(place(path)),
+        location: Some(location(path)),
         ..file(number)
     }
 }
@@ -264,7 +264,7 @@ fn only_a_manager_restores_a_held_upload_with_its_card() {
     world.users(member(1, EDITOR, None));
     sync(&mut world, card_file(1, "CLIP/1.XML"));
     let empty = EmptyFile {
-        place: place("EMPTY"),
+        location: location("EMPTY"),
         by: file(1).by,
         at: at_ms(0),
         node: NodeId(1),
@@ -314,12 +314,16 @@ fn a_recording_is_never_replaced_but_an_older_sidecar_file_is() {
 
 /// Reports that the client's `INDEX.XML` has the content `number`.
 fn report(world: &mut World, number: u64, at: Timestamp) {
-    let place = Place {
+    let location = CardLocation {
         expected: Some(blob(number)),
-        ..place("INDEX.XML")
+        ..location("INDEX.XML")
     };
     let node = NodeId(1);
-    sync_item(world, 1, &Item::CardReport(CardReport { place, at, node }));
+    sync_item(
+        world,
+        1,
+        &Item::CardReport(CardReport { location, at, node }),
+    );
 }
 
 /// Whether the first file of the card is outdated.
@@ -341,9 +345,9 @@ fn the_same_content_at_the_same_path_is_merged() {
         }
         let same = Item::File(File {
             blob: Some(blob(1)),
-            place: Some(Place {
+            location: Some(CardLocation {
                 files: Some(3),
-                ..place(path)
+                ..location(path)
             }),
             ..file(2)
         });

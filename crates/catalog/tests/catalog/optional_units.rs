@@ -48,9 +48,9 @@ impl Cluster {
         jobs.map(|job| (**job).clone()).collect()
     }
 
-    fn job(&self, wanted: Unit) -> Job {
+    fn job(&self, target: Unit) -> Job {
         let mut jobs = self.waiting().into_iter();
-        let job = jobs.find(|job| matches!(job.kind, Kind::Unit { unit, .. } if unit == wanted));
+        let job = jobs.find(|job| matches!(job.kind, Kind::Unit { unit, .. } if unit == target));
         job.expect("the job is waiting")
     }
 

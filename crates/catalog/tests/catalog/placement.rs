@@ -324,9 +324,9 @@ fn uploading_a_lost_original_repairs_its_video() {
     assert_eq!(studio.0.catalog.count_of_jobs(Phase::Failed), 1);
 
     add(&mut studio.0, 2, "a.mov", 0);
-    let place = samples::place(card_id(1), "a.mov");
+    let location = samples::location(card_id(1), "a.mov");
     let video = Some(video_id(2));
-    let file = Command::Card(CardCommand::File(AddFile { video, place }));
+    let file = Command::Card(CardCommand::File(AddFile { video, location }));
     studio.apply(file).unwrap();
     let video = video_id(1);
     assert_eq!(

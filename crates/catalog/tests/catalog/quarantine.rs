@@ -94,7 +94,7 @@ impl Cluster {
         for job in running {
             // The failure of another job may have cancelled it.
             let job = self.world.catalog.job(job.id).cloned();
-            self.carry_out(&job.expect("kept"));
+            self.execute(&job.expect("kept"));
         }
         // The check rebuilds every index, so uneventful seconds get it less often.
         if self.failures != failures || now.as_millis() % 10_000 == 0 {
@@ -102,7 +102,7 @@ impl Cluster {
         }
     }
 
-    fn carry_out(&mut self, job: &Job) {
+    fn execute(&mut self, job: &Job) {
         let State::Running { node, .. } = job.state else {
             return;
         };

@@ -24,7 +24,7 @@ use protocol::id::{GuestId, ProjectId, StackId, StrokeId, VideoId};
 use protocol::preset::Lut;
 use protocol::review_link::{Point, Shape};
 use protocol::role::AccessLevel;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::world::{at_ms, bin_id, blob, card_id, comment_id, marker_id};
 use testkit::{commands, samples};
 
@@ -57,11 +57,11 @@ impl Studio {
 
     /// The audit log entries that a user can see, oldest first.
     fn log(&self, number: u64) -> Vec<String> {
-        let rights = self.catalog.rights(&account_of(user(number)));
+        let permissions = self.catalog.permissions(&account_of(user(number)));
         let entries = self
             .catalog
             .audit_entries_after(0)
-            .filter(|entry| self.catalog.can_see_entry(&rights, entry));
+            .filter(|entry| self.catalog.can_see_entry(&permissions, entry));
         entries
             .map(|entry| format!("{} {}", entry.action, self.catalog.subject_of(entry)))
             .collect()
@@ -230,11 +230,14 @@ fn an_empty_card_file_needs_the_permission_to_edit_and_replaces_no_recording() {
     for mut studio in at_both_levels() {
         let raw = studio.upload(OPEN, Some("A001.braw"));
         let empty = |path: &str| {
-            let place = Place {
+            let location = CardLocation {
                 name: "card".to_owned(),
-                ..samples::place(card_id(OPEN), path)
+                ..samples::location(card_id(OPEN), path)
             };
-            Command::Card(CardCommand::File(AddFile { video: None, place }))
+            Command::Card(CardCommand::File(AddFile {
+                video: None,
+                location,
+            }))
         };
         assert!(is_denied(&studio.by(VIEWER, empty("e.txt"))));
         assert!(is_denied(&studio.by(OUTSIDER, empty("A001.braw"))));

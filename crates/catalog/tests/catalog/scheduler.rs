@@ -28,7 +28,7 @@ use protocol::job::{Priority, Unit};
 use protocol::time::{Span, Timestamp};
 use testkit::world::{World, at_ms, failure, fresh_reports, node, result_of};
 
-const CLASSES: [Class; 3] = [Class::Interactive, Class::Sound, Class::Bulk];
+const CLASSES: [Class; 3] = [Class::Interactive, Class::Audio, Class::Bulk];
 
 pub(crate) fn waiting_because(view: &View, job: JobId, now: Timestamp) -> Vec<String> {
     catalog::render::scheduler::waiting_because(view, &Forecast::of(view, now), job, now)
@@ -73,7 +73,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         class,
         work: match class {
             Class::Interactive => Work::Stills,
-            Class::Sound => Work::Audio,
+            Class::Audio => Work::Audio,
             Class::Bulk | Class::Requested | Class::Prefetch => Work::Piece,
         },
         result_bytes: 0,
@@ -91,7 +91,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         reads_origin: false,
         pools: Vec::new(),
         excluded_sites: BTreeSet::new(),
-        wanted: false,
+        is_awaited: false,
         project: Project::Common,
         priority: Priority::Normal,
     }
@@ -187,7 +187,7 @@ fn count(load: &mut Load, class: Class, by: i32) {
         Class::Requested => &mut load.requested,
         Class::Prefetch => &mut load.prefetch,
         Class::Interactive => &mut load.interactive,
-        Class::Sound => &mut load.sound,
+        Class::Audio => &mut load.audio,
         Class::Bulk => &mut load.bulk,
     };
     *count = count.saturating_add_signed(by);
@@ -257,8 +257,8 @@ fn fits(load: Load, slots: u16) -> bool {
     load.total() == 0
         || slots > 0
             && load.bulk <= slots
-            && load.sound <= slots.div_ceil(2)
-            && load.bulk + load.sound <= slots + 1
+            && load.audio <= slots.div_ceil(2)
+            && load.bulk + load.audio <= slots + 1
             && load.total() <= slots + 2
 }
 
@@ -339,11 +339,11 @@ proptest! {
 fn light_work_runs_beside_a_render_and_renders_do_not_pile_up() {
     let jobs = vec![
         waiting(1, 1, Class::Bulk),
-        waiting(2, 1, Class::Sound),
+        waiting(2, 1, Class::Audio),
         waiting(3, 1, Class::Interactive),
         waiting(4, 2, Class::Bulk),
         waiting(5, 2, Class::Interactive),
-        waiting(6, 2, Class::Sound),
+        waiting(6, 2, Class::Audio),
     ];
     let view = view(vec![node_view(1, 1)], jobs);
     let got = assigned(&view, at_ms(0));
@@ -400,8 +400,8 @@ fn a_video_that_has_failed_does_not_hold_up_others() {
     assert_eq!(assigned(&idle, at_ms(0)), [(1, 1)]);
     broken.priority = Priority::High;
     let jobs = vec![broken, waiting(2, 2, Class::Bulk)];
-    let asked_for = view(vec![node_view(1, 1)], jobs);
-    assert_eq!(assigned(&asked_for, at_ms(0)), [(1, 1)]);
+    let requested = view(vec![node_view(1, 1)], jobs);
+    assert_eq!(assigned(&requested, at_ms(0)), [(1, 1)]);
 }
 
 #[test]
@@ -438,7 +438,7 @@ fn pieces_requested_by_viewers_go_first() {
         .map(|number| waiting(number, 1, Class::Bulk))
         .collect();
     jobs.push(waiting(6, 2, Class::Bulk));
-    jobs[3].wanted = true;
+    jobs[3].is_awaited = true;
     let one = view(vec![node_view(1, 1)], jobs.clone());
     assert_eq!(assigned(&one, at_ms(1)), [(4, 1)]);
     // The remaining jobs are assigned fairly.
@@ -704,7 +704,7 @@ fn a_flood_of_renders_does_not_hide_a_probe() {
 fn hardware_comes_first_for_what_gains_from_it() {
     let mut fast = node_view(2, 1);
     fast.megapixels_per_s = 400;
-    let jobs = vec![waiting(1, 1, Class::Bulk), waiting(2, 1, Class::Sound)];
+    let jobs = vec![waiting(1, 1, Class::Bulk), waiting(2, 1, Class::Audio)];
     let view = view(vec![node_view(1, 1), fast], jobs);
     // The piece goes to the hardware encoder. Audio doesn't benefit from it and goes to the less
     // busy node.
@@ -768,12 +768,12 @@ fn an_av1_piece_waits_for_a_node_that_has_the_encoder() {
 #[test]
 fn audio_waits_for_a_node_that_has_a_huge_original() {
     let nodes_of = |source_bytes: u64, holder_renders: bool, holder_audio_jobs: u32| {
-        let mut job = waiting(1, 1, Class::Sound);
+        let mut job = waiting(1, 1, Class::Audio);
         job.copies = vec![NodeId(1)];
         job.source_bytes = source_bytes;
         let mut holder = node_view(1, 2);
         holder.can_encode = holder_renders;
-        holder.load.sound = holder_audio_jobs;
+        holder.load.audio = holder_audio_jobs;
         let nodes = vec![holder, node_view(2, 2)];
         let assigned = assigned(&view(nodes, vec![job]), at_ms(0));
         assigned
@@ -815,7 +815,7 @@ fn a_piece_needs_its_share_of_the_original() {
     world.apply(at_ms(0), raise).reply.unwrap();
     let largest_piece = largest(&world.catalog, Class::Bulk).unwrap();
     assert!(largest_piece < 10, "{largest_piece}");
-    assert_eq!(largest(&world.catalog, Class::Sound), Some(100));
+    assert_eq!(largest(&world.catalog, Class::Audio), Some(100));
 }
 
 #[test]
@@ -905,7 +905,7 @@ fn resting_and_barred_nodes_are_explained() {
     busy.load.bulk = 1;
     let mut view = view(
         vec![off, used, barred, busy],
-        vec![job.clone(), waiting(2, 2, Class::Sound)],
+        vec![job.clone(), waiting(2, 2, Class::Audio)],
     );
     assert_eq!(assigned(&view, at_ms(0)), [(2, 3)], "other work it gets");
     let reasons = waiting_because(&view, job.id, at_ms(0));

@@ -14,7 +14,7 @@ use catalog::command::{
 use catalog::command::{Command, JobResult, UnitTotals};
 use catalog::editing::proxy::{ProxyCommand, Status};
 use catalog::library::query::VideoQuery;
-use catalog::playback::{DeliveryCommand, WantUnit};
+use catalog::playback::{DeliveryCommand, RequestUnit};
 use catalog::render::generation::Stage;
 use catalog::render::job::{Job, Kind};
 use catalog::render::priority::{PriorityCommand, SetPriority};
@@ -263,7 +263,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             let node = node(node_id(words[1]).0);
             commands::announce(node)
         }
-        "want" => Command::Delivery(DeliveryCommand::WantUnit(WantUnit {
+        "want" => Command::Delivery(DeliveryCommand::RequestUnit(RequestUnit {
             generation: generation(world, words[1]),
             unit: unit_of(words[1]),
         })),
@@ -321,7 +321,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         })),
         "file" => Command::Card(CardCommand::File(AddFile {
             video: (words[1] != "empty").then(|| video(words[1])),
-            place: samples::place(card_id(number(words[2])), words[3]),
+            location: samples::location(card_id(number(words[2])), words[3]),
         })),
         "tag" => commands::add_tag(video(words[1]), words[2]),
         "uncard" => Command::Card(CardCommand::Delete {
@@ -594,23 +594,23 @@ fn markers_have_threads_and_go_with_their_video() {
 #[test]
 fn markers_and_comments_have_their_limits() {
     let mut world = check_after_rendering("4s pin m0 v1 1-2 x");
-    let mut note = |words: &str| {
+    let mut run = |words: &str| {
         let words: Vec<&str> = words.split(' ').collect();
         let command = Command::Review(review_command_of(words[0], &words[1..]));
         answer_of(&world.apply(at_ms(5000), command))
     };
     for number in 1..MARKERS_PER_VIDEO_MAX {
-        assert_eq!(note(&format!("pin m{number} v1 1-2 x")), "done");
+        assert_eq!(run(&format!("pin m{number} v1 1-2 x")), "done");
     }
-    assert_eq!(note("pin m9999 v1 1-2 x"), "limit 2000");
+    assert_eq!(run("pin m9999 v1 1-2 x"), "limit 2000");
     for number in 0..COMMENTS_PER_MARKER_MAX {
-        assert_eq!(note(&format!("answer t{number} m0 x")), "done");
+        assert_eq!(run(&format!("answer t{number} m0 x")), "done");
     }
-    assert_eq!(note("answer t9999 m0 x"), "limit 200");
-    assert_eq!(note(&format!("say m0 {}", "é".repeat(4001))), "limit 4000");
-    assert_eq!(note("say m0 a\u{7}b"), "not printable");
+    assert_eq!(run("answer t9999 m0 x"), "limit 200");
+    assert_eq!(run(&format!("say m0 {}", "é".repeat(4001))), "limit 4000");
+    assert_eq!(run("say m0 a\u{7}b"), "not printable");
     let long = "x".repeat(4000);
-    let all = (1..MARKERS_PER_VIDEO_MAX).map(|number| note(&format!("say m{number} {long}")));
+    let all = (1..MARKERS_PER_VIDEO_MAX).map(|number| run(&format!("say m{number} {long}")));
     assert_eq!(all.filter(|answer| answer == "limit 4194304").count(), 951);
     world.assert_invariants();
 }
@@ -1353,11 +1353,11 @@ fn a_proxy_keeps_the_preset_that_it_was_asked_for_with() {
         4s proxy p3 v1 own => not found
         ",
     );
-    let told = |name: &str| {
+    let preset_of = |name: &str| {
         let proxy = world.catalog.proxy(proxy(name)).expect("it was made");
         (proxy.preset.version, proxy.preset.lines)
     };
-    assert_eq!((told("p1"), told("p2")), ((1, 540), (2, 270)));
+    assert_eq!((preset_of("p1"), preset_of("p2")), ((1, 540), (2, 270)));
 }
 
 #[test]
@@ -1404,19 +1404,19 @@ fn viewers_can_only_request_pending_pieces() {
         assert_eq!(answer_of(&world.apply(at, command)), expected, "{line}");
         world.assert_invariants();
     }
-    let wanted = |world: &World, secs: i64| -> Vec<Unit> {
+    let requested = |world: &World, secs: i64| -> Vec<Unit> {
         let piece_requests = world.catalog.piece_requests().iter();
         let live = piece_requests.filter(|wish| at_ms(secs * 1000) <= wish.until);
         live.map(|wish| wish.unit).collect()
     };
     // The catalogue keeps the two newest requests per video, each for a minute after it was last
     // made.
-    assert_eq!(wanted(&world, 10), [Unit::Piece(2), Unit::Piece(3)]);
-    assert_eq!(wanted(&world, 67), [Unit::Piece(3)]);
-    assert_eq!(wanted(&world, 68), []);
+    assert_eq!(requested(&world, 10), [Unit::Piece(2), Unit::Piece(3)]);
+    assert_eq!(requested(&world, 67), [Unit::Piece(3)]);
+    assert_eq!(requested(&world, 68), []);
     let job = find_job(&world, "v1/piece-0003").expect("it waits");
-    assert!(world.catalog.is_wanted(job, at_ms(60_000)));
-    assert!(!world.catalog.is_wanted(job, at_ms(68_000)));
+    assert!(world.catalog.is_awaited(job, at_ms(60_000)));
+    assert!(!world.catalog.is_awaited(job, at_ms(68_000)));
     let assign = command_of(&world, at_ms(8000), &["assign", "v1/piece-0003", "a"]);
     world.apply(at_ms(8000), assign);
     world.assert_invariants();
@@ -1479,11 +1479,11 @@ fn the_priority_of_one_piece_applies_to_the_whole_render() {
     let priorities: Vec<_> = waiting.map(|job| (job.kind, job.priority)).collect();
     assert!(priorities.len() > 2);
     for (kind, priority) in priorities {
-        let wanted = if kind == Kind::Probe {
+        let expected = if kind == Kind::Probe {
             Priority::High
         } else {
             Priority::Low
         };
-        assert_eq!(priority, wanted, "{kind:?}");
+        assert_eq!(priority, expected, "{kind:?}");
     }
 }

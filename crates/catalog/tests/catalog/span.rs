@@ -15,7 +15,7 @@ use protocol::id::{NodeId, VideoId};
 use protocol::media::FrameRange;
 use protocol::media::probe::Ends;
 use protocol::subclip::Mode;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::span::ClipMetadata;
 use testkit::world::{World, add, at_ms, card_id, clip_id, complete, node, probe, video_id};
 use testkit::{commands, samples};
@@ -79,12 +79,15 @@ impl Card {
     fn begin(&mut self, number: u64, path: &str) {
         let name = path.rsplit('/').next().expect("a name");
         add(&mut self.world, number, name, 1000);
-        let place = Place {
+        let location = CardLocation {
             files: self.files,
-            ..samples::place(card_id(1), path)
+            ..samples::location(card_id(1), path)
         };
         let video = Some(video_id(number));
-        self.apply(Command::Card(CardCommand::File(AddFile { video, place })));
+        self.apply(Command::Card(CardCommand::File(AddFile {
+            video,
+            location,
+        })));
     }
 
     fn upload(&mut self, number: u64, path: &str) {

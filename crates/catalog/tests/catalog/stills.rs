@@ -33,9 +33,9 @@ fn at_level_2() -> World {
 
 /// Adds file `number` to a card, and returns whether it is only stored.
 fn put_on_card(world: &mut World, number: u64, card: u64, path: &str) -> bool {
-    let place = samples::place(card_id(card), path);
+    let location = samples::location(card_id(card), path);
     let video = Some(video_id(number));
-    let command = CardCommand::File(AddFile { video, place });
+    let command = CardCommand::File(AddFile { video, location });
     apply(world, Command::Card(command));
     let video = world.catalog.video(video_id(number));
     !video.expect("it was uploaded").is_media()

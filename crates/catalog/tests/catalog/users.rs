@@ -115,9 +115,9 @@ impl World {
     }
 
     fn sees(&self, account: &BlobHash) -> Vec<VideoId> {
-        let rights = self.catalog.rights(account);
+        let permissions = self.catalog.permissions(account);
         let query = VideoQuery {
-            projects: self.catalog.visible(&rights),
+            projects: self.catalog.visible(&permissions),
             limit: 10,
             ..VideoQuery::default()
         };
@@ -148,13 +148,13 @@ fn each_role_includes_the_permissions_of_the_one_below() {
     ];
     for (act, least) in acts {
         for number in 1..=4 {
-            let rights = world.catalog.rights(&account_of(user(number)));
-            let may = world.catalog.permits(&rights, act, project(1));
+            let permissions = world.catalog.permissions(&account_of(user(number)));
+            let may = world.catalog.permits(&permissions, act, project(1));
             assert_eq!(may, number > least, "{act:?} by {number}");
-            assert!(!world.catalog.permits(&rights, act, project(2)));
-            assert!(!world.catalog.permits(&rights, act, ProjectId::LIBRARY));
+            assert!(!world.catalog.permits(&permissions, act, project(2)));
+            assert!(!world.catalog.permits(&permissions, act, ProjectId::LIBRARY));
         }
-        let admin = world.catalog.rights(&account_of(user(ADMIN)));
+        let admin = world.catalog.permissions(&account_of(user(ADMIN)));
         assert!(world.catalog.permits(&admin, act, project(2)));
     }
 }
@@ -230,7 +230,7 @@ fn unscoped_tokens_see_everything_and_scoped_ones_their_projects() {
     world.apply(None, Command::Access(scope)).expect("limited");
     assert_eq!(world.sees(&blob(100)).len(), 2);
     assert_eq!(world.sees(&blob(101)), [video_id(2)]);
-    assert!(!world.catalog.rights(&blob(100)).is_admin);
+    assert!(!world.catalog.permissions(&blob(100)).is_admin);
     assert!(
         world
             .catalog
@@ -352,7 +352,7 @@ fn the_audit_log_records_changes_and_reveals_gaps() {
         .expect("one")
         .number;
     let records = world.catalog.records().filter(|record| {
-        !matches!(record, catalog::snapshot::Record::History(entry) if entry.number == last - 1)
+        !matches!(record, catalog::snapshot::Record::AuditEntry(entry) if entry.number == last - 1)
     });
     assert_eq!(Catalog::from_records(records).broken_seals(), [last]);
 }

@@ -194,7 +194,7 @@ proptest! {
 #[test]
 fn the_first_stored_pixels_move_with_the_orientation() {
     let upright = decode(&File::SMALL.with(&[]), &PLAIN).unwrap().pixels;
-    let places = [
+    let positions = [
         [(0, 0), (1, 0)],
         [(2, 0), (1, 0)],
         [(0, 1), (1, 1)],
@@ -204,9 +204,9 @@ fn the_first_stored_pixels_move_with_the_orientation() {
         [(0, 2), (0, 1)],
         [(1, 2), (1, 1)],
     ];
-    for (code, places) in (0..).zip(places) {
+    for (code, positions) in (0..).zip(positions) {
         let frame = decode(&File::SMALL.with(&[(768, 2, code)]), &PLAIN).unwrap();
-        let found = places.map(|place| frame.pixels[place]);
+        let found = positions.map(|index| frame.pixels[index]);
         assert_eq!(found, [upright[(0, 0)], upright[(1, 0)]], "{code}");
     }
 }

@@ -88,12 +88,12 @@ fn every_compression_and_block_layout_fills_the_right_pixels() {
             let pixels = decode(&bytes, None, &LINEAR).unwrap().pixels;
             assert_eq!(pixels.dimensions(), (41, 33));
             for (x, y, pixel) in pixels.enumerate_pixels() {
-                let wanted = if x < 36 && y >= 6 {
+                let expected = if x < 36 && y >= 6 {
                     [255, 118, 0]
                 } else {
                     [0; 3]
                 };
-                let is_close = (0..3).all(|at| pixel[at].abs_diff(wanted[at]) <= 2);
+                let is_close = (0..3).all(|at| pixel[at].abs_diff(expected[at]) <= 2);
                 assert!(is_close, "{compression} {blocks:?} {x} {y}: {pixel:?}");
             }
         }

@@ -114,11 +114,11 @@ mod tests {
 
     fn check(files: &[(Option<(u8, &str)>, &str)], expected: &[&str]) {
         let card = |number: u8| CardId::of_key(&number.to_string());
-        let wanted = files.iter().map(|(on, path)| RequestedPath {
+        let requested = files.iter().map(|(on, path)| RequestedPath {
             card: on.map(|(number, name)| (card(number), name)),
             path,
         });
-        assert_eq!(paths(wanted), expected);
+        assert_eq!(paths(requested), expected);
     }
 
     #[test]

@@ -174,13 +174,16 @@ mod tests {
             ("n-log", [7461, 4119, 2657]),
             ("d-log", [7605, 4141, 2431]),
         ];
-        for (curve, (name, wanted)) in ALL.iter().zip(shown_by_the_player) {
+        for (curve, (name, expected)) in ALL.iter().zip(shown_by_the_player) {
             assert_eq!(curve.name, name);
             let light = [0.55, 0.42, 0.3].map(|level| curve.light(level));
             let found = to_display(applied(&curve.to_bt709(), light));
-            for (found, wanted) in found.into_iter().zip(wanted) {
-                let wanted = f64::from(wanted) / 10_000.0;
-                assert!((found - wanted).abs() < 1e-4, "{name}: {found} {wanted}");
+            for (found, expected) in found.into_iter().zip(expected) {
+                let expected = f64::from(expected) / 10_000.0;
+                assert!(
+                    (found - expected).abs() < 1e-4,
+                    "{name}: {found} {expected}"
+                );
             }
         }
     }

@@ -409,13 +409,13 @@ mod tests {
     #[test]
     fn frames_come_from_the_segments_that_have_them() {
         let track = track();
-        let check = |first, count, before, wanted: &[(usize, Range<usize>)]| {
+        let check = |first, count, before, expected: &[(usize, Range<usize>)]| {
             let found = Frames { first, count }.of(&[&track]);
             let name = |number: usize| track.segments[number].object.name.as_str();
-            let wanted = wanted
+            let expected = expected
                 .iter()
                 .map(|(number, frames)| (name(*number), frames.clone()));
-            assert_eq!(found.parts, wanted.collect::<Vec<_>>());
+            assert_eq!(found.parts, expected.collect::<Vec<_>>());
             assert_eq!(found.before, before);
         };
         check(0, 100, 0, &[(0, 0..100)]);
@@ -443,14 +443,14 @@ mod tests {
         let video = VideoId::derived(Timestamp::from_millis(0), 3, 0);
         let url = placed.master_url(video, placed.recording);
         let name = url.splitn(5, '/').nth(4).unwrap();
-        let asked = |file| Some(FileRequest { placed, file });
-        assert_eq!(FileRequest::parse(name), asked(File::Multivariant));
+        let request = |file| Some(FileRequest { placed, file });
+        assert_eq!(FileRequest::parse(name), request(File::Multivariant));
         let folder = name.strip_suffix("master.m3u8").unwrap();
         let frames = Frames {
             first: -3,
             count: 94,
         };
-        for (file, wanted) in [
+        for (file, expected) in [
             ("audio/media.m3u8", Some(File::Media("audio"))),
             ("audio2/at.-3.94.m4s", Some(File::Segment("audio2", frames))),
             (
@@ -467,7 +467,11 @@ mod tests {
         ] {
             let name = format!("{folder}{file}");
             assert!(names::is_valid(&name), "{name}");
-            assert_eq!(FileRequest::parse(&name), wanted.and_then(asked), "{name}");
+            assert_eq!(
+                FileRequest::parse(&name),
+                expected.and_then(request),
+                "{name}"
+            );
         }
         assert_eq!(FileRequest::parse("sound/x.1/master.m3u8"), None);
         assert_eq!(FileRequest::parse("clips/1-2/master.m3u8"), None);

@@ -181,7 +181,7 @@ pub fn files(tracks: &[Concat], version: &str) -> Result<BTreeMap<String, File>,
         (renditions.into_iter()).partition(|it| it.frame_rate().is_some());
     let mut multivariant = playlist::multivariant(&Variants {
         videos: &videos,
-        sound: &audio,
+        audio: &audio,
         texts: &[],
         captions: Captions::Known(&BTreeMap::new()),
         target_s: lists.target_s,

@@ -211,9 +211,9 @@ fn insertion(sample: &[u8], sets: &[&[u8]]) -> Option<(usize, Vec<u8>)> {
 /// The position in the box `moof` of the content of a `child` of its `traf` box.
 fn content_range(moof: &[u8], child: [u8; 4]) -> Option<Range<usize>> {
     let mut range = 0..moof.len();
-    for wanted in [b"moof", b"traf", &child] {
+    for box_type in [b"moof", b"traf", &child] {
         let mut boxes = Boxes::new(moof.get(range.clone())?);
-        let (_, content) = boxes.by_ref().find(|(kind, _)| kind == wanted)?;
+        let (_, content) = boxes.by_ref().find(|(kind, _)| kind == box_type)?;
         let end = range.end - boxes.rest().len();
         range = end - content.len()..end;
     }

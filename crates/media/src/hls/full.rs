@@ -190,7 +190,7 @@ impl Plan {
         let captions = self.captions(manifests, progress);
         let mut text = playlist::multivariant(&Variants {
             videos: &join(&videos)?,
-            sound: &join(&audio)?,
+            audio: &join(&audio)?,
             texts: texts(manifests),
             captions: captions.as_ref().map_or(Captions::Unknown, Captions::Known),
             target_s: self.target_s,
@@ -252,7 +252,7 @@ impl Plan {
         })
     }
 
-    fn video_tracks(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<Track> {
+    fn video_tracks(&self, is_match: impl Fn(&str) -> bool) -> Vec<Track> {
         let track = |video: &PendingRendition| {
             let (resolution, frame_rate) = (video.resolution, video.frame_rate);
             let kind = TrackKind::Video {
@@ -262,13 +262,13 @@ impl Plan {
             let codec = codec::expected(video.codec, resolution, frame_rate);
             self.video_timeline.track(&video.name, kind, codec)
         };
-        let videos = self.videos.iter().filter(|video| is_wanted(&video.name));
+        let videos = self.videos.iter().filter(|video| is_match(&video.name));
         videos.map(track).collect()
     }
 
-    fn audio_tracks(&self, is_wanted: impl Fn(&str) -> bool) -> Vec<Track> {
+    fn audio_tracks(&self, is_match: impl Fn(&str) -> bool) -> Vec<Track> {
         let timeline = &self.audio_timeline;
-        let audio = self.audio.iter().filter(|(name, _)| is_wanted(name));
+        let audio = self.audio.iter().filter(|(name, _)| is_match(name));
         audio
             .map(|(name, kind)| timeline.track(name, kind.clone(), AUDIO_CODEC.to_owned()))
             .collect()
@@ -349,7 +349,7 @@ mod tests {
             audio: vec![("audio".to_owned(), stereo)],
             bit_rates: Planned {
                 videos: [("720p".to_owned(), 2_800_000), ("360p".to_owned(), 800_000)].into(),
-                sound: 128_000,
+                audio: 128_000,
                 awaited: Vec::new(),
             },
             video_timeline: Timeline::new(30_000, &ranges(frames, 60), |frame| frame * 1001),

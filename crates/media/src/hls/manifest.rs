@@ -167,7 +167,7 @@ fn check(unit: Unit, manifest: &Manifest) -> Result<(), Error> {
 /// The kinds of file that [`Manifest::clip`] can be: a subclip, or PCM beside a string-out's tracks.
 fn clip_kinds(manifest: &Manifest) -> &'static [Kind] {
     if manifest.tracks.is_empty() {
-        &[Kind::Init, Kind::Movie, Kind::Sound]
+        &[Kind::Init, Kind::Movie, Kind::Wav]
     } else {
         &[Kind::Pcm]
     }

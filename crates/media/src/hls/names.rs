@@ -53,7 +53,7 @@ pub enum Kind {
     Playlist,
     Segment,
     /// A WAV file.
-    Sound,
+    Wav,
     /// Subtitle cues.
     Text,
     /// The WebP version of an image.
@@ -73,7 +73,7 @@ impl Kind {
             "mp4" => Self::Init,
             "pcm" => Self::Pcm,
             "vtt" => Self::Text,
-            "wav" => Self::Sound,
+            "wav" => Self::Wav,
             "webp" => Self::WebP,
             _ => return None,
         })
@@ -87,7 +87,7 @@ impl Kind {
             Self::Movie => "video/quicktime",
             Self::Pcm | Self::Peaks => "application/octet-stream",
             Self::Playlist => "application/vnd.apple.mpegurl",
-            Self::Sound => "audio/wav",
+            Self::Wav => "audio/wav",
             Self::Text => "text/vtt",
             Self::WebP => "image/webp",
         }
@@ -129,7 +129,7 @@ pub const fn cache_control(kind: Kind) -> &'static str {
         | Kind::Pcm
         | Kind::Peaks
         | Kind::Segment
-        | Kind::Sound
+        | Kind::Wav
         | Kind::Text
         | Kind::WebP => IMMUTABLE_CACHE,
     }

@@ -53,7 +53,7 @@ fn sprites(sheets: &[&Sheet], end_ns: u64) -> Option<Sprites> {
             if let Some(before) = cells.last_mut() {
                 before.end_ms = start_ms;
             }
-            let (x, y) = sheet.place(index);
+            let (x, y) = sheet.position(index);
             cells.push(Sprite {
                 frame: cell.frame,
                 start_ms,

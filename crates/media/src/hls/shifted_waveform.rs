@@ -120,10 +120,10 @@ mod tests {
         let mut data = vec![9; HEADER];
         data.extend([1, 1, 2, 2, 3, 3, 4, 4, 5, 5]);
         let id = GenerationId::derived(Timestamp::from_millis(0), 7, 0);
-        let check = |start_ms: i64, wanted: [u8; 8]| {
+        let check = |start_ms: i64, expected: [u8; 8]| {
             let placed = RecordingOffset::new(id, start_ms * 1_000_000);
             let moved = moved(&data, &peaks, placed, 4 * 480 - 1).unwrap();
-            assert_eq!(moved[HEADER..], wanted, "{start_ms} ms");
+            assert_eq!(moved[HEADER..], expected, "{start_ms} ms");
             assert_eq!(moved[BUCKETS_AT..BUCKETS_AT + 4], [4, 0, 0, 0]);
             let entry = entry(&peaks, placed, 4 * 480 - 1);
             assert_eq!(

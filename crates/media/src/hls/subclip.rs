@@ -80,14 +80,14 @@ impl<'a> FileRequest<'a> {
 /// The manifests are inconsistent.
 pub fn playlist(
     manifests: &BTreeMap<Unit, Manifest>,
-    asked: &FileRequest<'_>,
+    request: &FileRequest<'_>,
 ) -> Result<Option<String>, playlist::Error> {
     let captions = playlist::captions(manifests);
     let captions = Captions::Known(&captions);
     write(
         manifests,
-        asked,
-        asked.frames,
+        request,
+        request.frames,
         captions,
         &Planned::default(),
     )
@@ -96,7 +96,7 @@ pub fn playlist(
 /// Like [`playlist()`], with the segments of `covered`, which includes the requested frames.
 pub(super) fn write(
     manifests: &BTreeMap<Unit, Manifest>,
-    asked: &FileRequest<'_>,
+    request: &FileRequest<'_>,
     covered: FrameRange,
     captions: Captions<'_>,
     planned: &Planned,
@@ -104,18 +104,18 @@ pub(super) fn write(
     let Some(cut) = Cut::of(manifests, covered) else {
         return Ok(None);
     };
-    let start = start(asked.frames.start - cut.first_frame, &cut.pace);
-    let (videos, sound) = (join(&cut.videos)?, join(&cut.sound)?);
-    let longest = videos.iter().chain(&sound).map(Rendition::longest_s);
+    let start = start(request.frames.start - cut.first_frame, &cut.pace);
+    let (videos, audio) = (join(&cut.videos)?, join(&cut.audio)?);
+    let longest = videos.iter().chain(&audio).map(Rendition::longest_s);
     let lists = Lists {
         target_s: longest.max().unwrap_or(1),
         ending: Ending::Whole,
     };
-    let (name, iframes) = match asked.list {
+    let (name, iframes) = match request.list {
         List::Multivariant => {
             let text = playlist::multivariant(&Variants {
                 videos: &videos,
-                sound: &sound,
+                audio: &audio,
                 texts: &[],
                 captions,
                 target_s: lists.target_s,
@@ -126,7 +126,7 @@ pub(super) fn write(
         List::Media(name) | List::Full(name) => (name, false),
         List::Iframes(name) => (name, true),
     };
-    let mut renditions = videos.iter().chain(&sound);
+    let mut renditions = videos.iter().chain(&audio);
     let Some(rendition) = renditions.find(|rendition| rendition.name() == name) else {
         return Ok(None);
     };
@@ -150,7 +150,7 @@ struct Cut {
     pace: FrameDuration,
     videos: Vec<Vec<Track>>,
     /// The audio renditions. Tracks without segments in this range are left out.
-    sound: Vec<Vec<Track>>,
+    audio: Vec<Vec<Track>>,
 }
 
 impl Cut {
@@ -197,8 +197,8 @@ impl Cut {
                 let here_ticks = ticks;
                 at += length(segment);
                 ticks += segment.duration;
-                let wanted = here < frames.end && at > frames.start;
-                if wanted && begin.is_none() {
+                let overlaps = here < frames.end && at > frames.start;
+                if overlaps && begin.is_none() {
                     begin = Some(here);
                     pace.get_or_insert_with(|| FrameDuration {
                         frames: length(segment),
@@ -207,10 +207,10 @@ impl Cut {
                     });
                     span.start = micros(here_ticks, track.timescale);
                 }
-                if wanted {
+                if overlaps {
                     span.end = micros(ticks, track.timescale);
                 }
-                wanted
+                overlaps
             });
             // All renditions must be cut at the same frames, or no single offset fits them.
             if first_frame.is_some() && first_frame != begin {
@@ -219,16 +219,16 @@ impl Cut {
             first_frame = begin;
             videos.push(cut);
         }
-        let sound = playlist::sound(manifests)
+        let audio = playlist::audio(manifests)
             .into_iter()
-            .map(|parts| sound(&parts, &span))
+            .map(|parts| audio(&parts, &span))
             .filter(|parts| !parts.is_empty())
             .collect();
         Some(Self {
             pace: pace?,
             first_frame: first_frame?,
             videos,
-            sound,
+            audio,
         })
     }
 }
@@ -236,7 +236,7 @@ impl Cut {
 /// Audio is cut at the AAC frame nearest to a video cut, so an audio segment belongs to the video
 /// segment that contains its middle: both playlists then begin within half an AAC frame of each
 /// other.
-fn sound(parts: &[&Track], span: &std::ops::Range<u64>) -> Vec<Track> {
+fn audio(parts: &[&Track], span: &std::ops::Range<u64>) -> Vec<Track> {
     let timescale = parts.first().map_or(1, |part| part.timescale);
     let mut ticks = 0;
     keep(parts, |segment| {
@@ -246,14 +246,14 @@ fn sound(parts: &[&Track], span: &std::ops::Range<u64>) -> Vec<Track> {
     })
 }
 
-/// Keeps only the segments accepted by `wanted`, and drops tracks that have none left.
-fn keep(parts: &[&Track], mut wanted: impl FnMut(&Segment) -> bool) -> Vec<Track> {
+/// Keeps only the segments accepted by `filter`, and drops tracks that have none left.
+fn keep(parts: &[&Track], mut filter: impl FnMut(&Segment) -> bool) -> Vec<Track> {
     let mut kept = Vec::new();
     for part in parts {
         let segments: Vec<Segment> = part
             .segments
             .iter()
-            .filter(|segment| wanted(segment))
+            .filter(|segment| filter(segment))
             .cloned()
             .collect();
         if !segments.is_empty() {
@@ -390,8 +390,8 @@ mod tests {
     }
 
     fn text(name: &str) -> Option<String> {
-        let asked = FileRequest::parse(name)?;
-        playlist(&manifests(), &asked).unwrap()
+        let request = FileRequest::parse(name)?;
+        playlist(&manifests(), &request).unwrap()
     }
 
     fn segments(name: &str) -> Vec<String> {
@@ -435,8 +435,8 @@ mod tests {
             }
         }
         let name = "clips/200-361/360p/media.m3u8";
-        let asked = FileRequest::parse(name).unwrap();
-        assert_eq!(playlist(&reduced, &asked).unwrap(), text(name));
+        let request = FileRequest::parse(name).unwrap();
+        assert_eq!(playlist(&reduced, &request).unwrap(), text(name));
     }
 
     #[test]
@@ -484,13 +484,13 @@ mod tests {
     #[test]
     fn clips_without_audio_have_none_and_short_audio_ends_early() {
         let mut manifests = manifests();
-        let asked = FileRequest::parse("clips/540-580/master.m3u8").unwrap();
+        let request = FileRequest::parse("clips/540-580/master.m3u8").unwrap();
         let audio = manifests.get_mut(&Unit::Audio(0)).unwrap();
         audio.tracks[0].segments.pop();
-        let text = playlist(&manifests, &asked).unwrap().unwrap();
+        let text = playlist(&manifests, &request).unwrap().unwrap();
         assert!(!text.contains("AUDIO"));
         manifests.remove(&Unit::Audio(0));
-        let text = playlist(&manifests, &asked).unwrap().unwrap();
+        let text = playlist(&manifests, &request).unwrap().unwrap();
         assert!(!text.contains("AUDIO"));
     }
 

@@ -4,10 +4,10 @@
 
 use std::fmt::Write as _;
 
-use super::recording::remark_left_out;
+use super::recording::warn_left_out;
 use super::timeline_markers::text_with_author;
 use super::track::{Event, Track, fps};
-use super::{Location, one_line, remark_loose_markers};
+use super::{Location, one_line, warn_loose_markers};
 
 /// The columns with a clip's own timecodes and frame rate, if that differs from the file's.
 pub(super) const NATIVE: [&str; 3] = ["Native Start", "Native End", "Native FPS"];
@@ -17,8 +17,8 @@ const COMMENT_CHARS: usize = 250;
 
 const AUDIO_TRACKS_MAX: u64 = 64;
 
-pub(super) fn write(track: &Track<'_>, remarks: &mut Vec<String>) -> String {
-    let size = track.picture.size;
+pub(super) fn write(track: &Track<'_>, warnings: &mut Vec<String>) -> String {
+    let size = track.frame_format.size;
     let format = match (size.width, size.height) {
         (..=1920, 1080) => "1080",
         (..=1280, 720) => "720",
@@ -39,12 +39,12 @@ pub(super) fn write(track: &Track<'_>, remarks: &mut Vec<String>) -> String {
         let cells: Vec<String> = columns.iter().map(|column| cell(&row[*column].1)).collect();
         let _ = write!(text, "{}\r\n", cells.join("\t"));
     }
-    track.remark_converted("ALE", remarks);
-    remark_loose_markers(track.sources, "with the video's last subclip", remarks);
+    track.warn_converted("ALE", warnings);
+    warn_loose_markers(track.sources, "with the video's last subclip", warnings);
     let why = "An ALE cannot include separately recorded audio";
-    remark_left_out(track.sources, why, remarks);
+    warn_left_out(track.sources, why, warnings);
     if (track.events.iter()).any(|event| comments(event).chars().count() > COMMENT_CHARS) {
-        remarks.push(format!(
+        warnings.push(format!(
             "Comments were shortened to {COMMENT_CHARS} characters per clip. Export markers to get their full text."
         ));
     }

@@ -9,8 +9,8 @@ use protocol::media::FrameRange;
 use protocol::media::timecode::Timecode;
 use protocol::subclip::Clock;
 
-use super::recording::remark_left_out;
-use super::{Error, Event, Item, Track, fps, remark_loose_markers};
+use super::recording::warn_left_out;
+use super::{Error, Event, Item, Track, fps, warn_loose_markers};
 
 /// Maximum number of events. Event numbers have three digits, or four in long EDLs.
 const EVENTS_MAX: usize = 9999;
@@ -24,7 +24,7 @@ const CHANNELS_MAX: u64 = 4;
 pub(super) fn write(
     title: &str,
     track: &Track<'_>,
-    remarks: &mut Vec<String>,
+    warnings: &mut Vec<String>,
 ) -> Result<String, Error> {
     let sources = track.sources;
     if track.is_stringout {
@@ -78,19 +78,19 @@ pub(super) fn write(
             }
         }
     }
-    track.remark_converted("EDL", remarks);
-    remark_loose_markers(
+    track.warn_converted("EDL", warnings);
+    warn_loose_markers(
         sources,
         "as EDL comment lines with source timecode",
-        remarks,
+        warnings,
     );
-    remark_left_out(
+    warn_left_out(
         sources,
         "An EDL cannot include separately recorded audio",
-        remarks,
+        warnings,
     );
     if let Some(named) = (sources.iter()).find(|named| named.channels() > CHANNELS_MAX) {
-        remarks.push(format!(
+        warnings.push(format!(
             "An EDL supports at most {CHANNELS_MAX} audio channels per clip, but {:?} has {}.",
             named.filename,
             named.channels()

@@ -15,7 +15,7 @@ use super::track::clock_from;
 use super::xml::Xml;
 use super::{
     Error, Event, FrameFormat, Marker, Named, Subclip, Track, counting, fps, one_line,
-    remark_loose_markers, remark_mixed, timeline_markers,
+    timeline_markers, warn_loose_markers, warn_mixed,
 };
 
 /// Maximum length of a marker name, taken from its text.
@@ -25,7 +25,7 @@ const AUDIO_TRACKS_MAX: u64 = 64;
 /// Premiere's time base, which is divisible by all common frame rates and sample rates.
 const TICKS_PER_SECOND: u128 = 254_016_000_000;
 
-pub(super) fn write(title: &str, track: &Track<'_>, remarks: &mut Vec<String>) -> String {
+pub(super) fn write(title: &str, track: &Track<'_>, warnings: &mut Vec<String>) -> String {
     let mut xml = Xml::new("xmeml");
     let (sources, events) = (track.sources, &track.events);
     // The first reference to a file describes it; later ones refer to it by id.
@@ -48,9 +48,9 @@ pub(super) fn write(title: &str, track: &Track<'_>, remarks: &mut Vec<String>) -
             });
         });
     });
-    remark_mixed(track, remarks);
+    warn_mixed(track, warnings);
     if let Some(named) = track.at_other_rate().filter(|_| track.is_stringout) {
-        remarks.push(format!(
+        warnings.push(format!(
             "FCP 7 XML counts in points at the timeline's {} fps, so those of videos such as {:?} ({} fps) were rounded to the nearest frame.",
             fps(track.clock.rate()),
             named.filename,
@@ -61,14 +61,14 @@ pub(super) fn write(title: &str, track: &Track<'_>, remarks: &mut Vec<String>) -
     let recorded = events.iter().filter_map(Event::recording);
     let recorded = recorded.map(|(recording, _)| recording.channels()).max();
     if camera + recorded.unwrap_or(0) > AUDIO_TRACKS_MAX {
-        remarks.push(format!(
+        warnings.push(format!(
             "The timeline is limited to {AUDIO_TRACKS_MAX} audio tracks, so the remaining channels were left out."
         ));
     }
-    remark_loose_markers(
+    warn_loose_markers(
         sources,
         "on full-length source clips next to the subclips",
-        remarks,
+        warnings,
     );
     xml.finish()
 }
@@ -101,7 +101,7 @@ pub(super) fn write_markers(title: &str, sources: &[Named<'_>]) -> Result<String
         sources,
         clock: clock_from(event.rate, timeline_markers::start(named)),
         events: vec![event],
-        picture: named.source.picture.clone(),
+        frame_format: named.source.frame_format.clone(),
         frames: named.source.frames,
         is_stringout: false,
     };
@@ -228,7 +228,7 @@ fn sequence(
                 xml.element("format", &[], |xml| {
                     xml.element("samplecharacteristics", &[], |xml| {
                         rate(xml, layout.clock.rate());
-                        picture(xml, &layout.picture);
+                        frame_format(xml, &layout.frame_format);
                     });
                 });
                 xml.element("track", &[], |xml| {
@@ -420,7 +420,7 @@ fn recorded_item(
                 rate(xml, event.rate);
                 xml.text("duration", frame_of(recording.samples));
                 xml.element("media", &[], |xml| {
-                    sounds(xml, &audio.audio, recording.sample_rate);
+                    audio_formats(xml, &audio.audio, recording.sample_rate);
                 });
             });
         }
@@ -443,7 +443,7 @@ struct Linked {
     /// One-based index among the tracks of its kind.
     track: u64,
     /// One-based index on its track.
-    place: u32,
+    index: u32,
 }
 
 /// Lists the items of each event: the video, each audio channel, and each channel of its recording.
@@ -451,13 +451,13 @@ struct Linked {
 fn linked(events: &[Event<'_>], channels: u64, recorded: u64) -> Vec<Vec<Linked>> {
     let mut taken = vec![0; usize::try_from(1 + channels + recorded).unwrap_or_default()];
     let mut item = |id: String, track: u64| {
-        let place = &mut taken[usize::try_from(track).unwrap_or_default()];
-        *place += 1;
+        let index = &mut taken[usize::try_from(track).unwrap_or_default()];
+        *index += 1;
         Linked {
             id,
             kind: if track == 0 { "video" } else { "audio" },
             track: track.max(1),
-            place: *place,
+            index: *index,
         }
     };
     let events = events.iter().zip(1..).map(|(event, number)| {
@@ -466,8 +466,8 @@ fn linked(events: &[Event<'_>], channels: u64, recorded: u64) -> Vec<Vec<Linked>
             items.push(item(format!("item-{number}-a{channel}"), channel));
         }
         let recording = event.recording();
-        let sounds = recording.map_or(0, |(recording, _)| recording.channels());
-        for channel in 1..=sounds.min(recorded) {
+        let audio_channels = recording.map_or(0, |(recording, _)| recording.channels());
+        for channel in 1..=audio_channels.min(recorded) {
             items.push(item(
                 format!("item-{number}-r{channel}"),
                 channels + channel,
@@ -489,7 +489,7 @@ fn links(xml: &mut Xml, items: &[Linked]) {
             xml.text("linkclipref", &item.id);
             xml.text("mediatype", item.kind);
             xml.text("trackindex", item.track);
-            xml.text("clipindex", item.place);
+            xml.text("clipindex", item.index);
         });
     }
 }
@@ -513,16 +513,16 @@ fn file(xml: &mut Xml, named: &Named<'_>, index: usize, described: &mut [bool]) 
             xml.element("video", &[], |xml| {
                 xml.element("samplecharacteristics", &[], |xml| {
                     rate(xml, named.clock().rate());
-                    picture(xml, &source.picture);
+                    frame_format(xml, &source.frame_format);
                 });
             });
-            sounds(xml, &source.audio, source.sample_rate);
+            audio_formats(xml, &source.audio, source.sample_rate);
         });
     });
 }
 
 /// Describes audio tracks with the given channel counts.
-fn sounds(xml: &mut Xml, tracks: &[u16], sample_rate: u32) {
+fn audio_formats(xml: &mut Xml, tracks: &[u16], sample_rate: u32) {
     for channels in tracks {
         xml.element("audio", &[], |xml| {
             xml.element("samplecharacteristics", &[], |xml| {
@@ -557,12 +557,12 @@ fn timecode(xml: &mut Xml, clock: &Clock, reel: Option<&str>) {
     });
 }
 
-fn picture(xml: &mut Xml, picture: &FrameFormat) {
-    let (size, pixels) = picture.pixels();
+fn frame_format(xml: &mut Xml, format: &FrameFormat) {
+    let (size, pixels) = format.pixels();
     xml.text("width", size.width);
     xml.text("height", size.height);
-    let is_anamorphic = picture.is_anamorphic();
+    let is_anamorphic = format.is_anamorphic();
     xml.text("anamorphic", if is_anamorphic { "TRUE" } else { "FALSE" });
     xml.text("pixelaspectratio", pixels);
-    xml.text("fielddominance", picture.field_dominance());
+    xml.text("fielddominance", format.field_dominance());
 }

@@ -10,7 +10,7 @@ use super::recording::Recording;
 use super::xml::Xml;
 use super::{
     Event, FrameFormat, Item, Location, Marker, Named, TimecodeOrigin, Track, counting, one_line,
-    remark_loose_markers, remark_mixed,
+    warn_loose_markers, warn_mixed,
 };
 
 /// The ID of a string-out's own format.
@@ -53,7 +53,7 @@ pub(super) fn write(
     title: &str,
     track: &Track<'_>,
     reader: Reader,
-    remarks: &mut Vec<String>,
+    warnings: &mut Vec<String>,
 ) -> String {
     let mut xml = Xml::new("fcpxml");
     let sources = track.sources;
@@ -64,7 +64,7 @@ pub(super) fn write(
                     xml,
                     TIMELINE_FORMAT.to_owned(),
                     track.clock.rate(),
-                    &track.picture,
+                    &track.frame_format,
                 );
             }
             for (index, named) in sources.iter().enumerate() {
@@ -90,11 +90,11 @@ pub(super) fn write(
             }
         });
     });
-    remark_mixed(track, remarks);
-    remark_loose_markers(
+    warn_mixed(track, warnings);
+    warn_loose_markers(
         sources,
         "on full-length source clips next to the subclips",
-        remarks,
+        warnings,
     );
     xml.finish()
 }
@@ -119,7 +119,7 @@ fn video_format(xml: &mut Xml, id: String, rate: FrameRate, frame: &FrameFormat)
 fn resource(xml: &mut Xml, index: usize, named: &Named<'_>, reader: Reader) {
     let source = named.source;
     let rate = source.clock.rate();
-    video_format(xml, format_id(index), rate, &source.picture);
+    video_format(xml, format_id(index), rate, &source.frame_format);
     let mut asset = vec![
         ("id", asset_id(index)),
         ("name", named.filename.clone()),

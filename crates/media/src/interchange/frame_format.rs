@@ -129,7 +129,11 @@ impl FrameFormat {
 mod tests {
     use super::*;
 
-    fn picture(size: (u32, u32), pixel_aspect: (u32, u32), display: (u32, u32)) -> FrameFormat {
+    fn frame_format(
+        size: (u32, u32),
+        pixel_aspect: (u32, u32),
+        display: (u32, u32),
+    ) -> FrameFormat {
         let resolution = |(width, height)| Resolution { width, height };
         FrameFormat {
             size: resolution(size),
@@ -142,33 +146,33 @@ mod tests {
 
     #[test]
     fn pixels_have_the_names_of_final_cut_7() {
-        let check = |picture: FrameFormat, (width, height), name, is_anamorphic| {
-            assert_eq!(picture.pixels(), (Resolution { width, height }, name));
-            assert_eq!(picture.is_anamorphic(), is_anamorphic);
+        let check = |format: FrameFormat, (width, height), name, is_anamorphic| {
+            assert_eq!(format.pixels(), (Resolution { width, height }, name));
+            assert_eq!(format.is_anamorphic(), is_anamorphic);
         };
-        let square = picture((1920, 1080), (1, 1), (1920, 1080));
+        let square = frame_format((1920, 1080), (1, 1), (1920, 1080));
         check(square, (1920, 1080), "square", false);
-        let hdv = picture((1440, 1080), (4, 3), (1920, 1080));
+        let hdv = frame_format((1440, 1080), (4, 3), (1920, 1080));
         check(hdv, (1440, 1080), "HD-(1440x1080)", false);
-        let pal = picture((720, 576), (16, 15), (768, 576));
+        let pal = frame_format((720, 576), (16, 15), (768, 576));
         check(pal, (720, 576), "PAL-601", false);
-        let wide = picture((720, 576), (64, 45), (1024, 576));
+        let wide = frame_format((720, 576), (64, 45), (1024, 576));
         check(wide, (720, 576), "PAL-601", true);
-        let scope = picture((2048, 1716), (2, 1), (4096, 1716));
+        let scope = frame_format((2048, 1716), (2, 1), (4096, 1716));
         check(scope, (4096, 1716), "square", false);
     }
 
     #[test]
     fn colour_spaces_have_the_names_of_final_cut() {
         let check = |primaries, transfer, matrix, expected: Option<&str>| {
-            let mut picture = picture((1, 1), (1, 1), (1, 1));
-            picture.colour = Colour {
+            let mut format = frame_format((1, 1), (1, 1), (1, 1));
+            format.colour = Colour {
                 primaries,
                 transfer,
                 matrix,
                 full_range: false,
             };
-            assert_eq!(picture.colour_space().as_deref(), expected);
+            assert_eq!(format.colour_space().as_deref(), expected);
         };
         check(1, 1, 1, Some("1-1-1 (Rec. 709)"));
         check(5, 6, 6, Some("5-1-6 (Rec. 601 (PAL))"));

@@ -24,7 +24,7 @@ pub mod reel;
 pub mod relink;
 pub mod resolve_markers;
 
-mod picture;
+mod frame_format;
 mod recording;
 mod sequence;
 mod stringout;
@@ -42,8 +42,8 @@ use protocol::sequence::FrameNumber;
 use protocol::sequence::name::Pattern;
 use protocol::subclip::Clock;
 
+pub use frame_format::FrameFormat;
 pub use location::Location;
-pub use picture::FrameFormat;
 pub use recording::{AudioFile, Recording};
 pub use reel::Reel;
 pub use sequence::Sequence;
@@ -64,7 +64,7 @@ pub struct Source {
     pub frames: u64,
     /// Set if the video is an image sequence.
     pub sequence: Option<Sequence>,
-    pub picture: FrameFormat,
+    pub frame_format: FrameFormat,
     /// Number of channels of each audio track, in file order.
     pub audio: Vec<u16>,
     pub sample_rate: u32,
@@ -157,7 +157,7 @@ pub enum Format {
 pub struct Document {
     pub text: String,
     /// Warnings about content that the format could not represent, as full sentences.
-    pub remarks: Vec<String>,
+    pub warnings: Vec<String>,
 }
 
 /// Why the subclips cannot be written in a format.
@@ -255,28 +255,30 @@ pub fn write(format: Format, title: &str, sources: &[Source]) -> Result<Document
 
 fn write_track(format: Format, title: &str, track: &Track<'_>) -> Result<Document, Error> {
     let sources = track.sources;
-    let mut remarks = Vec::new();
+    let mut warnings = Vec::new();
     let text = match format {
-        Format::Ale => ale::write(track, &mut remarks),
+        Format::Ale => ale::write(track, &mut warnings),
         Format::AvidMarkers => avid_markers::write(sources)?,
         Format::Csv => {
             let why = "CSV doesn't support separately recorded audio";
-            recording::remark_left_out(sources, why, &mut remarks);
+            recording::warn_left_out(sources, why, &mut warnings);
             csv::write(track)
         }
-        Format::Edl => edl::write(title, track, &mut remarks)?,
-        Format::Fcp7xml => fcp7xml::write(title, track, &mut remarks),
-        Format::Fcpxml => fcpxml::write(title, track, fcpxml::Reader::FinalCut, &mut remarks),
-        Format::FcpxmlResolve => fcpxml::write(title, track, fcpxml::Reader::Resolve, &mut remarks),
-        Format::Otio => otio::write(title, track, &mut remarks),
+        Format::Edl => edl::write(title, track, &mut warnings)?,
+        Format::Fcp7xml => fcp7xml::write(title, track, &mut warnings),
+        Format::Fcpxml => fcpxml::write(title, track, fcpxml::Reader::FinalCut, &mut warnings),
+        Format::FcpxmlResolve => {
+            fcpxml::write(title, track, fcpxml::Reader::Resolve, &mut warnings)
+        }
+        Format::Otio => otio::write(title, track, &mut warnings),
         Format::PremiereMarkers => fcp7xml::write_markers(title, sources)?,
         Format::ResolveMarkers => resolve_markers::write(title, sources)?,
     };
     if format == Format::Fcpxml && sources.iter().any(|it| it.frame_files().is_some()) {
         let text = "Final Cut Pro can't link to image sequences. Export with edit proxies instead.";
-        remarks.push(text.to_owned());
+        warnings.push(text.to_owned());
     }
-    Ok(Document { text, remarks })
+    Ok(Document { text, warnings })
 }
 
 /// A source prepared for export: names are single lines, and each marker belongs to at most one
@@ -384,30 +386,30 @@ fn mixed<'a>(sources: &'a [Named<'a>]) -> Option<(&'a Named<'a>, &'a Named<'a>)>
 }
 
 /// Adds a warning if mixed frame rates prevent a timeline.
-fn remark_mixed(track: &Track<'_>, remarks: &mut Vec<String>) {
+fn warn_mixed(track: &Track<'_>, warnings: &mut Vec<String>) {
     if let Some((first, other)) = track.conflict() {
-        remarks.push(format!(
+        warnings.push(format!(
             "The clips were exported without a timeline, because {:?} and {:?} have different frame rates or drop-frame settings.",
             first.filename, other.filename
         ));
         let why = "Separately recorded audio can only be exported on a timeline";
-        recording::remark_left_out(track.sources, why, remarks);
+        recording::warn_left_out(track.sources, why, warnings);
     }
 }
 
 /// Adds a warning that says where any markers outside all subclips were written.
-fn remark_loose_markers(sources: &[Named<'_>], place: &str, remarks: &mut Vec<String>) {
+fn warn_loose_markers(sources: &[Named<'_>], location: &str, warnings: &mut Vec<String>) {
     let count: usize = sources
         .iter()
         .map(|named| named.loose_markers().count())
         .sum();
     match count {
         0 => {}
-        1 => remarks.push(format!(
-            "1 comment is outside the subclips and was exported {place}."
+        1 => warnings.push(format!(
+            "1 comment is outside the subclips and was exported {location}."
         )),
-        _ => remarks.push(format!(
-            "{count} comments are outside the subclips and were exported {place}."
+        _ => warnings.push(format!(
+            "{count} comments are outside the subclips and were exported {location}."
         )),
     }
 }

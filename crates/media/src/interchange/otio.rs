@@ -7,12 +7,12 @@ use protocol::media::{FrameRange, FrameRate};
 use serde_json::{Value, json};
 
 use super::recording::{AudioFile, Overlap, Recording};
-use super::{Event, Item, Marker, Named, Track, remark_loose_markers};
+use super::{Event, Item, Marker, Named, Track, warn_loose_markers};
 
 /// Maximum length of a marker name, taken from its text.
 const NAME_CHARS: usize = 60;
 
-pub(super) fn write(title: &str, layout: &Track<'_>, remarks: &mut Vec<String>) -> String {
+pub(super) fn write(title: &str, layout: &Track<'_>, warnings: &mut Vec<String>) -> String {
     let sources = layout.sources;
     let mut tracks = vec![track("V1", "Video", layout, |event| {
         let markers = event.markers().map(|it| marker(it, event.named));
@@ -47,13 +47,13 @@ pub(super) fn write(title: &str, layout: &Track<'_>, remarks: &mut Vec<String>) 
     });
     let loose: Vec<Value> = loose.collect();
     let metadata = if layout.is_stringout {
-        json!({ "reelmesh": { "size": layout.picture.size } })
+        json!({ "reelmesh": { "size": layout.frame_format.size } })
     } else if loose.is_empty() {
         json!({})
     } else {
         json!({ "reelmesh": { "markers_outside_subclips": loose } })
     };
-    remark_loose_markers(sources, "in the timeline's metadata", remarks);
+    warn_loose_markers(sources, "in the timeline's metadata", warnings);
     let clock = layout.clock;
     let timeline = json!({
         "OTIO_SCHEMA": "Timeline.1",

@@ -121,12 +121,12 @@ impl Event<'_> {
 }
 
 /// Adds a warning that lists any recordings left out of the document.
-pub(super) fn remark_left_out(sources: &[Named<'_>], why: &str, remarks: &mut Vec<String>) {
+pub(super) fn warn_left_out(sources: &[Named<'_>], why: &str, warnings: &mut Vec<String>) {
     let recordings = sources.iter().flat_map(|named| &named.source.recording);
     let files = recordings.flat_map(|recording| &recording.files);
     let names: Vec<String> = files.map(|file| one_line(&file.filename)).collect();
     if !names.is_empty() {
-        remarks.push(format!("{why}, so it was left out: {}.", names.join(", ")));
+        warnings.push(format!("{why}, so it was left out: {}.", names.join(", ")));
     }
 }
 

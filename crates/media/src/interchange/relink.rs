@@ -67,7 +67,7 @@ pub fn rules(pair: &Pair<'_>) -> Vec<Rule> {
         size(original, proxy),
         pixel_aspect(original, proxy),
         colour(original, proxy),
-        pictures(pair.proxy),
+        frames_match(pair.proxy),
     ]
 }
 
@@ -93,9 +93,9 @@ pub fn rules_with_slate(pair: &Pair<'_>) -> Vec<Rule> {
 pub fn editors(rules: &[Rule]) -> Vec<Editor> {
     let broken = |insisted: bool, program: &Nle| -> Vec<String> {
         let broken = rules.iter().filter(|rule| !rule.holds);
-        let wanted =
+        let expected =
             broken.filter(|rule| program.requires.contains(&rule.rule.as_str()) == insisted);
-        wanted.map(|rule| rule.rule.clone()).collect()
+        expected.map(|rule| rule.rule.clone()).collect()
     };
     let editor = |program: &Nle| {
         let blocked_by = broken(true, program);
@@ -296,7 +296,7 @@ fn colour(original: &Probe, proxy: &Probe) -> Rule {
     )
 }
 
-fn pictures(proxy: &Proxy) -> Rule {
+fn frames_match(proxy: &Proxy) -> Rule {
     rule(
         "pictures",
         proxy.alike == proxy.decoded && proxy.decoded > 0,

@@ -78,7 +78,7 @@ mod tests {
         }
         let document = write(Format::Fcpxml, "t", &[shot(1)]).unwrap();
         let is_warned = |it: &String| it.contains("can't link to image sequences");
-        assert!(document.remarks.iter().any(is_warned));
+        assert!(document.warnings.iter().any(is_warned));
     }
 
     #[test]

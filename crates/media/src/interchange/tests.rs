@@ -86,7 +86,7 @@ pub(super) fn source(num: u32, den: u32, drop_frame: bool) -> Source {
         clock,
         timecode: TimecodeOrigin::Track,
         frames: 1000 * second,
-        picture: FrameFormat {
+        frame_format: FrameFormat {
             size: samples::resolution(1920, 1080),
             pixel_aspect: (1, 1),
             display: samples::resolution(1920, 1080),
@@ -281,7 +281,7 @@ fn sources_that_a_format_cannot_combine_are_refused_or_separated() {
         let document = write(format, "t", &sources).unwrap();
         assert!(!document.text.contains("<sequence"), "clips alone");
         assert!(
-            document.remarks[0].contains("without a timeline"),
+            document.warnings[0].contains("without a timeline"),
             "{format:?}"
         );
         assert!(text(format, &sources[..1]).contains("<sequence"));
@@ -338,8 +338,8 @@ fn every_file_of_a_take_is_exported_or_named_in_a_warning() {
     }
     assert_eq!(fcp7.matches("<pproTicksIn>").count(), 3 * 2);
     for format in [Format::Edl, Format::Csv] {
-        let remarks = write(format, "t", sources).unwrap().remarks.join(" ");
-        assert!(remarks.contains(&names.join(", ")), "{remarks}");
+        let warnings = write(format, "t", sources).unwrap().warnings.join(" ");
+        assert!(warnings.contains(&names.join(", ")), "{warnings}");
     }
 }
 
@@ -389,9 +389,9 @@ fn recordings_have_tracks_of_their_own_and_the_camera_is_muted() {
     );
     let list = write(Format::Edl, "t", sources).unwrap();
     assert!(
-        list.remarks
+        list.warnings
             .iter()
-            .any(|remark| remark.ends_with("12A-3.wav."))
+            .any(|warning| warning.ends_with("12A-3.wav."))
     );
 }
 
@@ -408,7 +408,8 @@ fn every_marker_is_in_every_document_once() {
         marker("second", 255),
     ];
     for format in Format::ALL {
-        let Document { text, remarks } = write(format, "t", std::slice::from_ref(&source)).unwrap();
+        let Document { text, warnings } =
+            write(format, "t", std::slice::from_ref(&source)).unwrap();
         // The XML formats have both individual clips and a timeline. The first marker is outside
         // all subclips, so it is not on the timeline.
         let (shared, early, what) = match format {
@@ -428,14 +429,14 @@ fn every_marker_is_in_every_document_once() {
             (early, shared, shared),
             "{format:?}: {text}"
         );
-        let is_named = remarks
+        let is_named = warnings
             .iter()
-            .any(|remark| remark.contains("outside the subclips"));
-        let has_place = matches!(
+            .any(|warning| warning.contains("outside the subclips"));
+        let has_position = matches!(
             format,
             Format::AvidMarkers | Format::Csv | Format::PremiereMarkers | Format::ResolveMarkers
         );
-        assert_ne!(is_named, has_place, "{format:?}: {remarks:?}");
+        assert_ne!(is_named, has_position, "{format:?}: {warnings:?}");
     }
 }
 
@@ -460,7 +461,7 @@ fn links_name_the_place_on_the_track() {
         .find(|node| node.has_tag_name("sequence"));
     let mut inner = sequence.unwrap().children();
     let media = inner.find(|node| node.has_tag_name("media"));
-    let mut places = std::collections::BTreeMap::new();
+    let mut positions = std::collections::BTreeMap::new();
     for kind in ["video", "audio"] {
         let mut kinds = media.unwrap().children();
         let all = kinds.find(|node| node.has_tag_name(kind));
@@ -472,13 +473,13 @@ fn links_name_the_place_on_the_track() {
             let items = track
                 .children()
                 .filter(|node| node.has_tag_name("clipitem"));
-            for (item, place) in items.zip(1..) {
+            for (item, index) in items.zip(1..) {
                 let id = item.attribute("id").unwrap().to_owned();
-                places.insert(id, (kind.to_owned(), track_number, place));
+                positions.insert(id, (kind.to_owned(), track_number, index));
             }
         }
     }
-    assert_eq!(places.len(), 5 + 1 + 2 + 8 + 2);
+    assert_eq!(positions.len(), 5 + 1 + 2 + 8 + 2);
     let links: Vec<_> = document
         .descendants()
         .filter(|node| node.has_tag_name("link"))
@@ -494,7 +495,7 @@ fn links_name_the_place_on_the_track() {
             child(link, "trackindex").parse().unwrap(),
             child(link, "clipindex").parse().unwrap(),
         );
-        assert_eq!(places[&child(link, "linkclipref")], found);
+        assert_eq!(positions[&child(link, "linkclipref")], found);
     }
 }
 
@@ -554,9 +555,9 @@ fn media_begin_where_the_program_sees_them_begin() {
 #[test]
 fn frames_are_described_as_they_are_stored() {
     let mut source = source(25, 1, false);
-    source.picture.size.width = 1440;
-    source.picture.pixel_aspect = (4, 3);
-    source.picture.field_order = "tff".to_owned();
+    source.frame_format.size.width = 1440;
+    source.frame_format.pixel_aspect = (4, 3);
+    source.frame_format.field_order = "tff".to_owned();
     source.location = Location::within("/Volumes/SAN", None, "a b.mov");
     let sources = std::slice::from_ref(&source);
     let fcpxml = text(Format::Fcpxml, sources);

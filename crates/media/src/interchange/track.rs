@@ -14,7 +14,7 @@ pub(super) struct Track<'a> {
     pub(super) events: Vec<Event<'a>>,
     /// The frame rate and the record timecode.
     pub(super) clock: Clock,
-    pub(super) picture: FrameFormat,
+    pub(super) frame_format: FrameFormat,
     /// The duration, including gaps.
     pub(super) frames: u64,
     /// A string-out has its own format, to which its events are conformed.
@@ -68,7 +68,7 @@ impl<'a> Track<'a> {
             sources,
             events,
             clock: clock_from(first.clock().rate(), one_hour(first.clock())),
-            picture: first.source.picture.clone(),
+            frame_format: first.source.frame_format.clone(),
             frames: end,
             is_stringout: false,
         })
@@ -117,9 +117,9 @@ impl<'a> Track<'a> {
     }
 
     /// Adds a warning if [`Self::source_timecode`] converts any timecode.
-    pub(super) fn remark_converted(&self, format: &str, remarks: &mut Vec<String>) {
+    pub(super) fn warn_converted(&self, format: &str, warnings: &mut Vec<String>) {
         if let Some(named) = self.at_other_rate() {
-            remarks.push(format!(
+            warnings.push(format!(
                 "An {format} has one frame rate, so the source timecodes of videos such as {:?} ({} fps) were converted to {} fps and are approximate. FCPXML and OTIO keep each video's rate.",
                 named.filename,
                 fps(named.clock().rate()),

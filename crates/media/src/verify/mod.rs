@@ -295,16 +295,16 @@ fn stills(folder: &Path, manifest: &Manifest, task: &StillsTask) -> Result<(), E
         classes.sort_unstable();
         format!("{classes:?}")
     };
-    let wanted = classes(&mut task.widths.iter().copied());
+    let expected = classes(&mut task.widths.iter().copied());
     for ending in [".jpg", ".webp"] {
         let stills = manifest.stills.iter();
         let stills = stills.filter(|still| still.object.name.ends_with(ending));
         let found = classes(&mut stills.map(|still| still.width_class));
         let what = format!("the list of {ending} poster widths");
-        Error::unless_equal(what, &wanted, &found)?;
+        Error::unless_equal(what, &expected, &found)?;
     }
-    let (wanted, found) = (task.widths.len() * 2, manifest.stills.len());
-    Error::unless_equal("the number of posters", &wanted, &found)?;
+    let (expected, found) = (task.widths.len() * 2, manifest.stills.len());
+    Error::unless_equal("the number of posters", &expected, &found)?;
     raw_probe(folder, manifest)?;
     manifest
         .stills
@@ -360,7 +360,7 @@ fn proxy(folder: &Path, manifest: &Manifest, task: &ProxyTask) -> Result<(), Err
     Error::unless_equal("the number of posters", &0, &manifest.stills.len())?;
     let frames = manifest.frames.map_or(0, FrameRange::len);
     Error::unless_equal("the number of frames", &task.probe.video.frames, &frames)?;
-    let wanted = task.probe.pictures();
+    let expected = task.probe.source_frames();
     let found = manifest.proxy.as_ref();
     let found = found.ok_or_else(|| Error::mismatch("the number of files", 1, 0))?;
     facts(&found.facts)?;
@@ -369,18 +369,18 @@ fn proxy(folder: &Path, manifest: &Manifest, task: &ProxyTask) -> Result<(), Err
     Error::unless_equal("the number of matching frames", &encoded, &found.alike)?;
     let shown = match &found.frame_map {
         Some(map) => {
-            let within = |source_frame: &&u32| u64::from(**source_frame) >= wanted;
+            let within = |source_frame: &&u32| u64::from(**source_frame) >= expected;
             if let Some(source_frame) = map.iter().find(within) {
                 let what = "a frame of the frame map";
                 return Err(Error::mismatch(
                     what,
-                    format!("below {wanted}"),
+                    format!("below {expected}"),
                     source_frame,
                 ));
             }
             map.len() as u64
         }
-        None => wanted,
+        None => expected,
     };
     Error::unless_equal(
         "the number of displayed frames",
@@ -388,11 +388,11 @@ fn proxy(folder: &Path, manifest: &Manifest, task: &ProxyTask) -> Result<(), Err
         &found.facts.video.frames,
     )?;
     if task.preset.slate_frames() > 0 {
-        let wanted = task.preset.start_timecode(&task.probe);
+        let expected = task.preset.start_timecode(&task.probe);
         let start = protocol::subclip::Clock::of(&found.facts).map(|clock| clock.start());
-        let [wanted, start] =
-            [wanted, start].map(|it| it.map(|it| it.to_string()).unwrap_or_default());
-        Error::unless_equal("the timecode of the slate", &wanted, &start)?;
+        let [expected, start] =
+            [expected, start].map(|it| it.map(|it| it.to_string()).unwrap_or_default());
+        Error::unless_equal("the timecode of the slate", &expected, &start)?;
     }
     Error::unless_equal("the frame size", &task.size, &found.facts.video.coded)?;
     outline(folder, &found.object)

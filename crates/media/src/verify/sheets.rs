@@ -18,12 +18,13 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, task: &LadderTask) -> Re
     };
     let every = u64::from(cells.every_frames.max(1));
     let first = task.frames.start.next_multiple_of(every);
-    let mut wanted = (first..task.frames.end).step_by(usize::try_from(every).unwrap_or(usize::MAX));
+    let mut expected =
+        (first..task.frames.end).step_by(usize::try_from(every).unwrap_or(usize::MAX));
     for sheet in &manifest.sheets {
         check_sheet(folder, sheet, cells)?;
         for cell in &sheet.cells {
             let name = &sheet.object.name;
-            let expected = wanted
+            let expected = expected
                 .next()
                 .map_or_else(|| "none".to_owned(), |f| f.to_string());
             let what = format!("the frame of a thumbnail in {name}");
@@ -33,7 +34,7 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, task: &LadderTask) -> Re
             Error::unless_equal(what, &at, &cell.at_ns)?;
         }
     }
-    match wanted.next() {
+    match expected.next() {
         None => Ok(()),
         Some(frame) => {
             let what = format!("the number of thumbnails of frame {frame}");
@@ -54,14 +55,14 @@ fn check_sheet(folder: &Path, sheet: &Sheet, cells: Cells) -> Result<(), Error> 
 /// Checks that every audio track has a waveform of the samples that the task asks for.
 pub(super) fn outlines(folder: &Path, manifest: &Manifest, task: &AudioTask) -> Result<(), Error> {
     let samples = task.waveform_samples();
-    let wanted = samples.as_ref().map_or(0, |_| manifest.tracks.len());
+    let expected = samples.as_ref().map_or(0, |_| manifest.tracks.len());
     let own = if task.is_last() {
         &manifest.peaks
     } else {
         &manifest.partial_peaks
     };
     for found in [own.len(), manifest.all_peaks().count()] {
-        Error::unless_equal("the number of waveforms", &wanted, &found)?;
+        Error::unless_equal("the number of waveforms", &expected, &found)?;
     }
     let samples = samples.map_or(0, |range| range.end - range.start);
     for (track, outline) in manifest.tracks.iter().zip(own) {
@@ -77,9 +78,9 @@ pub(super) fn outlines(folder: &Path, manifest: &Manifest, task: &AudioTask) -> 
         Error::unless_equal(what, &task.samples_per_bucket(), &finest)?;
         for level in levels {
             let bucket = u64::from(level.samples_per_bucket.max(1));
-            let wanted = samples.div_ceil(bucket);
+            let expected = samples.div_ceil(bucket);
             let what = format!("the number of buckets of {bucket} samples in {name}");
-            Error::unless_equal(what, &wanted, &u64::from(level.buckets))?;
+            Error::unless_equal(what, &expected, &u64::from(level.buckets))?;
         }
     }
     Ok(())

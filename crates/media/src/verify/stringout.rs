@@ -40,8 +40,8 @@ pub(super) fn piece(
         return Ok(());
     };
     let samples = task.piece.samples();
-    let wanted = (samples.end - samples.start) * StringoutAudioTask::SAMPLE_BYTES;
-    Error::unless_equal("the size of the PCM in bytes", &wanted, &pcm.size_bytes)
+    let expected = (samples.end - samples.start) * StringoutAudioTask::SAMPLE_BYTES;
+    Error::unless_equal("the size of the PCM in bytes", &expected, &pcm.size_bytes)
 }
 
 pub(super) fn audio(
@@ -56,8 +56,8 @@ pub(super) fn audio(
             manifest.tracks.len(),
         ));
     };
-    let (wanted, found) = (track.segments.len() + 1, manifest.objects().count());
-    Error::unless_equal("the number of files", &wanted, &found)?;
+    let (expected, found) = (track.segments.len() + 1, manifest.objects().count());
+    Error::unless_equal("the number of files", &expected, &found)?;
     tracks::aac(
         folder,
         track,

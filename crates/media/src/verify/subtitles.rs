@@ -12,8 +12,8 @@ const FILE_MAX: u64 = 40 << 20;
 
 /// Checks every subtitle track of the source over the full duration.
 pub(super) fn check(folder: &Path, manifest: &Manifest, task: &SubtitlesTask) -> Result<(), Error> {
-    let (wanted, found) = (task.probe.subtitles.len(), manifest.subtitles.len());
-    Error::unless_equal("the number of subtitle tracks", &wanted, &found)?;
+    let (expected, found) = (task.probe.subtitles.len(), manifest.subtitles.len());
+    Error::unless_equal("the number of subtitle tracks", &expected, &found)?;
     let others = manifest.tracks.len() + manifest.stills.len();
     Error::unless_equal("the number of tracks and posters", &0, &others)?;
     let duration_ms = task.probe.video.duration_ns.div_ceil(1_000_000);

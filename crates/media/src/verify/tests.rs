@@ -20,7 +20,7 @@ pub(super) fn probe() -> Probe {
         .frame_rate(30_000, 1001)
         .audio(stereo_track("aac", 266_933_333))
         .build();
-    probe.remarks = vec!["The frame rate is odd.".to_owned()];
+    probe.notices = vec!["The frame rate is odd.".to_owned()];
     probe
 }
 
@@ -564,7 +564,7 @@ fn true_facts_pass_and_impossible_ones_are_named() {
         (|p| p.video.frames = 1 << 60, "frame count"),
         (|p| p.video.duration_ns = u64::MAX, "duration"),
         (|p| p.container = "../mp4 \u{1b}".to_owned(), "format"),
-        (|p| p.remarks = vec!["x".repeat(600)], "warning"),
+        (|p| p.notices = vec!["x".repeat(600)], "warning"),
     ];
     for (spoil, what) in spoils {
         let mut probe = probe();

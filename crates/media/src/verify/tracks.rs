@@ -53,8 +53,8 @@ pub(super) fn ladder(
         Some(frames) => format!("frames {} to {}", frames.start, frames.end),
         None => "no frames".to_owned(),
     };
-    let wanted = range(&Some(task.frames));
-    Error::unless_equal("the covered range", &wanted, &range(&manifest.frames))?;
+    let expected = range(&Some(task.frames));
+    Error::unless_equal("the covered range", &expected, &range(&manifest.frames))?;
     frame_map(manifest.frame_map.as_deref(), task)?;
     let grid = Grid {
         rate: task.probe.video.frame_rate,
@@ -75,8 +75,8 @@ pub(super) fn renditions(
     all: &[Rendition],
     grid: &Grid<'_>,
 ) -> Result<(), Error> {
-    let (wanted, found) = (all.len(), manifest.tracks.len());
-    Error::unless_equal("the number of tracks", &wanted, &found)?;
+    let (expected, found) = (all.len(), manifest.tracks.len());
+    Error::unless_equal("the number of tracks", &expected, &found)?;
 
     let mut first: Option<(u32, Times, Vec<u64>)> = None;
     for (rendition, track) in all.iter().zip(&mut manifest.tracks) {
@@ -110,15 +110,15 @@ pub(super) fn renditions(
 
 /// Checks that the frame map of a variable-rate video lists existing source frames in order.
 fn frame_map(map: Option<&[u32]>, task: &LadderTask) -> Result<(), Error> {
-    let wanted = if task.probe.video.variable_frame_rate {
+    let expected = if task.probe.video.variable_frame_rate {
         task.frames.len()
     } else {
         0
     };
     let found = map.map_or(0, <[u32]>::len) as u64;
-    Error::unless_equal("the length of the frame map", &wanted, &found)?;
+    Error::unless_equal("the length of the frame map", &expected, &found)?;
     let map = map.unwrap_or_default();
-    let there = |source_frame: &u32| u64::from(*source_frame) < task.probe.pictures();
+    let there = |source_frame: &u32| u64::from(*source_frame) < task.probe.source_frames();
     if map.is_sorted() && map.last().is_none_or(there) {
         return Ok(());
     }
@@ -150,7 +150,7 @@ fn video(
     let name = &track.name;
     Error::unless_equal("the name of the track", &rendition.name, name)?;
     let frame_rate = rendition.frame_rate(grid.rate);
-    let wanted = format!("{} at {frame_rate} fps", rendition.resolution);
+    let expected = format!("{} at {frame_rate} fps", rendition.resolution);
     let found = match &track.kind {
         TrackKind::Video {
             resolution,
@@ -158,7 +158,7 @@ fn video(
         } => format!("{resolution} at {frame_rate} fps"),
         TrackKind::Audio { .. } => "sound".to_owned(),
     };
-    Error::unless_equal(format!("the video format of {name}"), &wanted, &found)?;
+    Error::unless_equal(format!("the video format of {name}"), &expected, &found)?;
     let init = init(folder, track, *b"vide")?;
     let sides = (rendition.resolution.width, rendition.resolution.height);
     if (init.width, init.height) != sides {
@@ -174,8 +174,8 @@ fn video(
     if rendition.step() == 1 {
         Error::unless_equal(what, &grid.frames.len(), &track.frames())?;
     } else {
-        let wanted = thinned(track, &times, rendition, grid);
-        Error::unless_equal(what, &wanted, &track.frames())?;
+        let expected = thinned(track, &times, rendition, grid);
+        Error::unless_equal(what, &expected, &track.frames())?;
     }
     on_the_grid(track, &times, rendition, grid)?;
     if !grid.cuts.is_empty() {
@@ -272,23 +272,23 @@ fn at_frame(
 /// Checks that every audio rendition has the requested frames with the right timestamps.
 pub(super) fn audio(folder: &Path, manifest: &Manifest, task: &AudioTask) -> Result<(), Error> {
     Error::unless_equal("the number of posters", &0, &manifest.stills.len())?;
-    let (wanted, found) = (task.outputs.len(), manifest.tracks.len());
-    Error::unless_equal("the number of audio renditions", &wanted, &found)?;
+    let (expected, found) = (task.outputs.len(), manifest.tracks.len());
+    Error::unless_equal("the number of audio renditions", &expected, &found)?;
     for (output, track) in task.outputs.iter().zip(&manifest.tracks) {
         aac(folder, track, &output.name, &task.frames)?;
     }
     Ok(())
 }
 
-/// Checks that `track` is the audio rendition `wanted`, with the AAC frames `frames`.
+/// Checks that `track` is the audio rendition `expected`, with the AAC frames `frames`.
 pub(super) fn aac(
     folder: &Path,
     track: &Track,
-    wanted: &str,
+    expected: &str,
     frames: &Range<u64>,
 ) -> Result<(), Error> {
     let name = &track.name;
-    Error::unless_equal("the name of the audio rendition", &wanted, &name.as_str())?;
+    Error::unless_equal("the name of the audio rendition", &expected, &name.as_str())?;
     let TrackKind::Audio { sample_rate, .. } = track.kind else {
         return Err(Error::mismatch("the track", "sound", "pictures"));
     };
@@ -301,8 +301,8 @@ pub(super) fn aac(
     Error::unless_equal(format!("the start of {name}"), &start, &times.start())?;
     Error::unless_equal(format!("the end of {name}"), &end, &times.end)?;
     let what = format!("the number of frames of {name}");
-    let wanted = frames.end - frames.start;
-    Error::unless_equal(what, &wanted, &track.frames())
+    let expected = frames.end - frames.start;
+    Error::unless_equal(what, &expected, &track.frames())
 }
 
 fn init(folder: &Path, track: &Track, handler: [u8; 4]) -> Result<Init, Error> {

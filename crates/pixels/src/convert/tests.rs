@@ -49,9 +49,9 @@ fn samples_keep_their_position_in_the_frame() {
                 let across = converted(from, to, |x, _| 3 * position(old, x));
                 let down = converted(from, to, |_, y| 3 * position(old, y));
                 for at in 3..13 {
-                    let wanted = 3 * zoom * position(new, at);
+                    let expected = 3 * zoom * position(new, at);
                     let found = (across[8][at], down[at][8]);
-                    assert_eq!(found, (wanted, wanted), "{old:?} to {new:?}, {zoom}:1");
+                    assert_eq!(found, (expected, expected), "{old:?} to {new:?}, {zoom}:1");
                 }
             }
         }

@@ -54,7 +54,7 @@ pub struct MatchedRange {
 }
 
 /// Finds each comment's frame range in `new`. An entry is `None` if those frames were removed.
-pub fn places(
+pub fn match_ranges(
     old: VideoVersion<'_>,
     new: VideoVersion<'_>,
     comments: &[Range<u64>],
@@ -65,14 +65,14 @@ pub fn places(
         u64::from(new.rate.1) * u64::from(old.rate.0),
     );
     if ratio.0 == ratio.1 {
-        return one_by_one.places(comments);
+        return one_by_one.match_ranges(comments);
     }
     // A rate conversion either keeps every frame and changes the speed, or drops or repeats frames.
     // Use the model that fits better.
     let in_time = Comparison::new(old, new, ratio);
     let is_faster = one_by_one.misfit() < in_time.misfit();
     let comparison = if is_faster { one_by_one } else { in_time };
-    comparison.places(comments)
+    comparison.match_ranges(comments)
 }
 
 /// Two versions, normalised to the same frame rate and image area.
@@ -155,11 +155,14 @@ impl Comparison {
         .sum()
     }
 
-    fn places(&self, comments: &[Range<u64>]) -> Vec<Option<MatchedRange>> {
-        comments.iter().map(|comment| self.place(comment)).collect()
+    fn match_ranges(&self, comments: &[Range<u64>]) -> Vec<Option<MatchedRange>> {
+        comments
+            .iter()
+            .map(|comment| self.match_range(comment))
+            .collect()
     }
 
-    fn place(&self, comment: &Range<u64>) -> Option<MatchedRange> {
+    fn match_range(&self, comment: &Range<u64>) -> Option<MatchedRange> {
         let first = usize::try_from(comment.start).ok()?;
         let last = usize::try_from(comment.end.checked_sub(1)?)
             .ok()?
@@ -199,19 +202,19 @@ impl Comparison {
         }
     }
 
-    /// Finds frame `wanted` of the old version.
-    fn find(&self, wanted: usize) -> Option<MatchedFrame> {
-        let matches = self.matches(wanted);
+    /// Finds frame `target` of the old version.
+    fn find(&self, target: usize) -> Option<MatchedFrame> {
+        let matches = self.matches(target);
         let best = matches.first().filter(|best| best.cost <= COST_MAX)?;
         let is_alone = (matches.get(1)).is_none_or(|rival| rival.cost > best.cost + RIVAL_MIN);
-        let place = wanted as isize + best.offset;
+        let position = target as isize + best.offset;
         let (start, end) = (best.shot.start as isize, best.shot.end as isize);
-        let frame = place.clamp(start, end - 1);
+        let frame = position.clamp(start, end - 1);
         // The shot was found, but this frame may have been trimmed from it.
-        let is_trimmed = frame != place;
-        let (old, new) = (&self.old[wanted], &self.new[frame as usize]);
+        let is_trimmed = frame != position;
+        let (old, new) = (&self.old[target], &self.new[frame as usize]);
         let is_there = !is_trimmed
-            || frame.abs_diff(place) <= TRIMMED_MAX.unsigned_abs()
+            || frame.abs_diff(position) <= TRIMMED_MAX.unsigned_abs()
                 && robust_correlation(&self.cells, old, new) >= SAME_MIN;
         is_there.then_some(MatchedFrame {
             frame: frame as usize,
@@ -219,26 +222,26 @@ impl Comparison {
         })
     }
 
-    /// The new shots that could contain frame `wanted` of the old version, best first.
-    fn matches(&self, wanted: usize) -> Vec<Match> {
-        let is_around = |shot: &&Range<usize>| shot.contains(&wanted);
+    /// The new shots that could contain frame `target` of the old version, best first.
+    fn matches(&self, target: usize) -> Vec<Match> {
+        let is_around = |shot: &&Range<usize>| shot.contains(&target);
         let Some(old) = self.old_shots.iter().find(is_around) else {
             return Vec::new();
         };
         let mut matches: Vec<Match> = (self.new_shots.iter())
-            .filter_map(|new| self.best_in(wanted, old, new))
+            .filter_map(|new| self.best_in(target, old, new))
             .collect();
         matches.sort_by(|a, b| a.cost.total_cmp(&b.cost));
         matches
     }
 
-    /// Finds the offset at which the frames around `wanted` best match the shot `new`.
-    fn best_in(&self, wanted: usize, old: &Range<usize>, new: &Range<usize>) -> Option<Match> {
-        let near = old.start.max(wanted.saturating_sub(WINDOW))..old.end.min(wanted + WINDOW + 1);
+    /// Finds the offset at which the frames around `target` best match the shot `new`.
+    fn best_in(&self, target: usize, old: &Range<usize>, new: &Range<usize>) -> Option<Match> {
+        let near = old.start.max(target.saturating_sub(WINDOW))..old.end.min(target + WINDOW + 1);
         let offsets =
             new.start as isize - near.end as isize..new.end as isize - near.start as isize;
         let costs: Vec<(f32, isize)> = offsets
-            .filter_map(|offset| Some((self.cost(wanted, &near, offset, new)?, offset)))
+            .filter_map(|offset| Some((self.cost(target, &near, offset, new)?, offset)))
             .collect();
         let least = costs.iter().min_by(|a, b| a.0.total_cmp(&b.0))?;
         // In a static shot many offsets tie. Prefer aligning the in points, then the out points.
@@ -260,7 +263,7 @@ impl Comparison {
     /// `None` if they cannot match.
     fn cost(
         &self,
-        wanted: usize,
+        target: usize,
         near: &Range<usize>,
         offset: isize,
         shot: &Range<usize>,
@@ -274,7 +277,7 @@ impl Comparison {
             let new = &self.new[(frame + offset) as usize];
             (&self.old[frame as usize], new)
         };
-        let (old, new) = pair((wanted as isize).clamp(first, end - 1));
+        let (old, new) = pair((target as isize).clamp(first, end - 1));
         if correlation(&self.cells, old, new) < PREFILTER_MIN {
             return None;
         }
@@ -434,8 +437,8 @@ fn shots(video: &[Signature]) -> Vec<Range<usize>> {
 
 /// Resamples `frames` to the frame rate of the other version.
 fn at_rate(frames: &[Signature], ratio: (u64, u64)) -> Vec<Signature> {
-    let place = |frame: u64| usize::try_from(rescaled(frame, ratio)).unwrap_or(usize::MAX);
-    let frames = (0..).map_while(|frame| frames.get(place(frame)));
+    let position = |frame: u64| usize::try_from(rescaled(frame, ratio)).unwrap_or(usize::MAX);
+    let frames = (0..).map_while(|frame| frames.get(position(frame)));
     frames.copied().collect()
 }
 

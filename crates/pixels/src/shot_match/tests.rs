@@ -34,15 +34,19 @@ fn found(old: &Signatures, new: &Signatures, comments: &[Range<u64>]) -> Vec<Opt
         signatures,
         rate: PAL,
     };
-    places(video(old), video(new), comments)
+    match_ranges(video(old), video(new), comments)
 }
 
 /// Finds one frame: `Ok` for a confident match, `Err` for an uncertain one.
 fn find(old: &Signatures, new: &Signatures, frame: u64) -> Option<Result<u64, u64>> {
-    let place = found(old, new, std::slice::from_ref(&(frame..frame + 1))).remove(0)?;
-    assert_eq!(place.frames.end, place.frames.start + 1);
-    let start = place.frames.start;
-    Some(if place.is_sure { Ok(start) } else { Err(start) })
+    let matched = found(old, new, std::slice::from_ref(&(frame..frame + 1))).remove(0)?;
+    assert_eq!(matched.frames.end, matched.frames.start + 1);
+    let start = matched.frames.start;
+    Some(if matched.is_sure {
+        Ok(start)
+    } else {
+        Err(start)
+    })
 }
 
 #[test]
@@ -90,16 +94,16 @@ fn a_range_stays_a_range() {
     let [a, b, c] = [1, 2, 3].map(|seed| shot(seed, 2, 60));
     let old = video(&[&a, &b, &c]);
     let new = video(&[&b, &c[20..], &a]);
-    let place = |frames, is_sure| Some(MatchedRange { frames, is_sure });
+    let matched = |frames, is_sure| Some(MatchedRange { frames, is_sure });
     let comments = [65..100, 125..160, 0..180];
     let got = found(&old, &new, &comments);
-    assert_eq!(got[0], place(5..40, true));
+    assert_eq!(got[0], matched(5..40, true));
     assert_eq!(
         got[1],
-        place(45..80, false),
+        matched(45..80, false),
         "its first frames were trimmed"
     );
-    assert!(got[2].as_ref().is_some_and(|place| !place.is_sure));
+    assert!(got[2].as_ref().is_some_and(|matched| !matched.is_sure));
 }
 
 #[test]
@@ -118,9 +122,9 @@ fn frames_are_found_at_another_rate() {
             signatures: new,
             rate,
         };
-        places(old, new, std::slice::from_ref(&(130..131))).remove(0)
+        match_ranges(old, new, std::slice::from_ref(&(130..131))).remove(0)
     };
-    let start = |place: Option<MatchedRange>| place.map(|place| place.frames.start);
+    let start = |matched: Option<MatchedRange>| matched.map(|matched| matched.frames.start);
     assert_eq!(start(at(&video(&[&doubled]), (50, 1))), Some(60));
     // The same frames, played a little slower.
     assert_eq!(start(at(&video(&[&b, &a]), (24, 1))), Some(30));
@@ -147,9 +151,9 @@ proptest! {
         let old = VideoVersion { signatures: &old, rate: PAL };
         let new_video = VideoVersion { signatures: &new, rate: (rate, 1) };
         let comment = start..start + length;
-        for place in places(old, new_video, std::slice::from_ref(&comment)).into_iter().flatten() {
-            prop_assert!(place.frames.start < place.frames.end);
-            prop_assert!(place.frames.end <= new.frames.len() as u64);
+        for matched in match_ranges(old, new_video, std::slice::from_ref(&comment)).into_iter().flatten() {
+            prop_assert!(matched.frames.start < matched.frames.end);
+            prop_assert!(matched.frames.end <= new.frames.len() as u64);
         }
     }
 }

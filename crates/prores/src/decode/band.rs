@@ -38,7 +38,7 @@ enum Arrangement {
 /// One plane of a slice, and where its samples go.
 struct Part<'a, 'b> {
     data: &'a [u8],
-    place: SlicePosition,
+    position: SlicePosition,
     matrix: &'a [u8; 64],
     scale: f32,
     target: &'a mut Target<'b>,
@@ -95,15 +95,15 @@ impl Band<'_> {
         };
         let sizes = frame.plane_sizes(chroma);
         let columns = usize::from(frame.width).div_ceil(MACROBLOCK);
-        let places = (0..).flat_map(|row| slices_of_row(row, columns, frame.widest_slice));
-        for (size, place) in self.slice_sizes.iter().zip(places) {
+        let positions = (0..).flat_map(|row| slices_of_row(row, columns, frame.widest_slice));
+        for (size, position) in self.slice_sizes.iter().zip(positions) {
             let (slice, rest) = self.slices.split_at(u16::from_be_bytes(*size).into());
             self.slices = rest;
             let (scale, planes) = parse_slice(slice)?;
             for (plane, target) in self.targets.iter_mut().enumerate() {
                 let part = &mut Part {
                     data: planes[plane],
-                    place,
+                    position,
                     matrix: [&frame.matrices.luma, &frame.matrices.chroma][plane.min(1)],
                     scale,
                     target,
@@ -135,7 +135,7 @@ impl Scratch {
         } else {
             2
         };
-        let blocks = part.place.macroblocks * across * 2;
+        let blocks = part.position.macroblocks * across * 2;
         let levels = &mut self.levels[..(ORDER[H - 1][W - 1] + 1) * blocks];
         if part.data.is_empty() && arrangement != Arrangement::Rows {
             // Monochrome frames can omit their chroma.
@@ -147,11 +147,11 @@ impl Scratch {
 
         let block_bytes = W * BYTES;
         let macroblock_bytes = across * block_bytes;
-        let left = part.place.column * macroblock_bytes;
-        let visible = (part.place.macroblocks * macroblock_bytes).min(part.width * BYTES - left);
+        let left = part.position.column * macroblock_bytes;
+        let visible = (part.position.macroblocks * macroblock_bytes).min(part.width * BYTES - left);
         let Target { bytes, stride } = part.target;
         for y in 0..2 * H {
-            let start = (part.place.row * 2 * H + y) * *stride + left;
+            let start = (part.position.row * 2 * H + y) * *stride + left;
             // The target ends with the last visible line.
             let Some(line) = bytes.get_mut(start..start + visible) else {
                 break;

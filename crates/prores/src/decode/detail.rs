@@ -22,18 +22,18 @@ impl Frame<'_> {
         let [a, b, c, d] = ORDER;
         let highest = [a[3], b[3], c[3], d[0], d[1], d[2], d[3]];
         let columns = usize::from(self.width).div_ceil(MACROBLOCK);
-        let places = (0..).flat_map(|row| slices_of_row(row, columns, self.widest_slice));
+        let positions = (0..).flat_map(|row| slices_of_row(row, columns, self.widest_slice));
         let mut remaining = self.slices;
         let mut levels = [0; 16 * 4 * MACROBLOCKS_MAX];
         let (mut sum, mut count) = (0.0, 0);
-        for (number, (size, place)) in self.slice_sizes.iter().zip(places).enumerate() {
+        for (number, (size, position)) in self.slice_sizes.iter().zip(positions).enumerate() {
             let (slice, rest) = remaining.split_at(u16::from_be_bytes(*size).into());
             remaining = rest;
             if number % STEP != 0 {
                 continue;
             }
             let (scale, [luma, ..]) = parse_slice(slice)?;
-            let blocks = place.macroblocks * 4;
+            let blocks = position.macroblocks * 4;
             TABLE.decode(luma, blocks, &mut levels[..16 * blocks])?;
             for index in highest {
                 let levels = levels[index * blocks..][..blocks].iter();

@@ -49,8 +49,8 @@ proptest! {
     ) {
         let mut bytes = FRAME.clone();
         let at = at.index(bytes.len());
-        for (place, byte) in bytes[at..].iter_mut().zip(noise) {
-            *place = byte;
+        for (slot, byte) in bytes[at..].iter_mut().zip(noise) {
+            *slot = byte;
         }
         check(bytes, layout, is_444);
     }

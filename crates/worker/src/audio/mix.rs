@@ -165,7 +165,7 @@ impl Limiter {
 
     fn step(&mut self, sample: [f32; 2], out: &mut Vec<f32>) {
         let peak = sample[0].abs().max(sample[1].abs());
-        let wanted = if peak > CEILING {
+        let target = if peak > CEILING {
             f64::from(CEILING) / f64::from(peak)
         } else {
             1.0
@@ -173,11 +173,11 @@ impl Limiter {
         while self
             .required
             .back()
-            .is_some_and(|(_, gain)| *gain >= wanted)
+            .is_some_and(|(_, gain)| *gain >= target)
         {
             self.required.pop_back();
         }
-        self.required.push_back((self.position, wanted));
+        self.required.push_back((self.position, target));
         // Keep each required gain for `LOOKAHEAD` samples, so that all gains in a sample's moving
         // average are low enough for that sample.
         let oldest = self.position.saturating_sub(LOOKAHEAD as u64);

@@ -179,7 +179,7 @@ impl MixGraph {
         folder: &Output,
     ) -> Result<Vec<Peaks>, Failure> {
         let mut waveforms = Vec::new();
-        for (output, wanted) in self.outputs.iter_mut().zip(&task.outputs) {
+        for (output, spec) in self.outputs.iter_mut().zip(&task.outputs) {
             for (input, position) in output.tracks.iter().enumerate() {
                 let track = self.tracks.iter().find(|track| track.position == *position);
                 let rest = track.map_or(0, |track| track.timeline.remaining());
@@ -198,8 +198,8 @@ impl MixGraph {
             };
             let (file, levels) = waveform.finish();
             waveforms.push(Peaks {
-                object: folder.write(&format!("{}/peaks", wanted.name), "dat", &file)?,
-                track: wanted.name.clone(),
+                object: folder.write(&format!("{}/peaks", spec.name), "dat", &file)?,
+                track: spec.name.clone(),
                 sample_rate: SAMPLE_RATE,
                 channels: CHANNELS,
                 levels,
@@ -344,9 +344,9 @@ pub(super) fn connect(
             let count = (samples.len() / channels) as u64;
             let mut mix_graph = lock(&mix_graph);
             for part in clock.parts(sample_time(&sample), count, SAMPLE_RATE) {
-                let place = |count: u64| usize::try_from(count).unwrap_or(0) * channels;
-                let from = place(part.skip);
-                let samples = &samples[from..from + place(part.take)];
+                let offset = |count: u64| usize::try_from(count).unwrap_or(0) * channels;
+                let from = offset(part.skip);
+                let samples = &samples[from..from + offset(part.take)];
                 mix_graph
                     .take(position, part.at, caps, samples)
                     .map_err(|failure| failure_slot.set(failure))?;

@@ -76,11 +76,11 @@ pub(super) fn run(
 
     let mut encoders = Vec::new();
     let encode = pipeline::encode(task.kbps);
-    for wanted in &task.outputs {
+    for spec in &task.outputs {
         let encode = Running::build(&encode)?;
         let track = Arc::new(AacTrack::new(
             task,
-            wanted,
+            spec,
             output,
             duration_ns,
             samples.start / FRAME,

@@ -105,10 +105,10 @@ pub(crate) fn decode(
             let frame_bytes = writer.frame_bytes;
             let count = (pcm.len() / frame_bytes) as u64;
             for part in clock.parts(sample_time(&sample), count, rate) {
-                let place = |count: u64| usize::try_from(count).unwrap_or(0) * frame_bytes;
-                let from = place(part.skip);
+                let offset = |count: u64| usize::try_from(count).unwrap_or(0) * frame_bytes;
+                let from = offset(part.skip);
                 writer
-                    .take(part.at, &pcm[from..from + place(part.take)])
+                    .take(part.at, &pcm[from..from + offset(part.take)])
                     .map_err(|failure| failure_slot.set(failure))?;
             }
             Ok(gst::FlowSuccess::Ok)

@@ -46,8 +46,8 @@ pub fn segment(parts: &[Part<'_>], before: usize, count: usize, at: u64) -> Resu
     let mut frames = vec![SILENCE.to_vec(); before.min(count)];
     for part in parts {
         let coded = samples(part.segment)?;
-        let wanted = coded.get(part.frames.clone()).ok_or(Error::Short)?;
-        frames.extend(wanted.iter().map(|(data, _)| data.clone()));
+        let selected = coded.get(part.frames.clone()).ok_or(Error::Short)?;
+        frames.extend(selected.iter().map(|(data, _)| data.clone()));
     }
     frames.resize(count, SILENCE.to_vec());
     let times = (0..).map(|number: u64| at + number * FRAME);
@@ -101,8 +101,8 @@ mod tests {
         let times: Vec<u64> = found.iter().map(|(_, at)| *at).collect();
         assert_eq!(times, [700, 1724, 2748, 3772, 4796, 5820]);
         let data: Vec<&[u8]> = found.iter().map(|(data, _)| data.as_slice()).collect();
-        let wanted: [&[u8]; 6] = [&SILENCE, &[3], &[4], &[5], &SILENCE, &SILENCE];
-        assert_eq!(data, wanted);
+        let expected: [&[u8]; 6] = [&SILENCE, &[3], &[4], &[5], &SILENCE, &SILENCE];
+        assert_eq!(data, expected);
         let short = Part {
             segment: &one,
             frames: 3..6,

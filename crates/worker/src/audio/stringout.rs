@@ -104,9 +104,9 @@ fn default_mix(
         let data = sample.buffer().and_then(|data| data.map_readable().ok());
         pcm.extend_from_slice(&data.ok_or_else(|| internal("the audio mix cannot be read"))?);
     }
-    let wanted = bytes(samples.start - decoded.start)..bytes(samples.end - decoded.start);
-    let wanted = pcm.get(wanted).map(<[u8]>::to_vec);
-    wanted.ok_or_else(|| internal("the audio mix is too short"))
+    let range = bytes(samples.start - decoded.start)..bytes(samples.end - decoded.start);
+    let selected = pcm.get(range).map(<[u8]>::to_vec);
+    selected.ok_or_else(|| internal("the audio mix is too short"))
 }
 
 /// Encodes the PCM file `input`, and reports the number of encoded AAC frames.

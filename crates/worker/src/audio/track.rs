@@ -50,12 +50,12 @@ struct State {
 impl AacTrack {
     pub(super) fn new(
         task: &AudioTask,
-        wanted: &AudioOutput,
+        spec: &AudioOutput,
         output: &Output,
         duration_ns: u64,
         first_encoded: u64,
     ) -> Self {
-        let language = wanted
+        let language = spec
             .language
             .clone()
             .filter(|code| code.len() == 3 && code.bytes().all(|b| b.is_ascii_lowercase()));
@@ -67,8 +67,8 @@ impl AacTrack {
             kind: TrackKind::Audio {
                 channels: CHANNELS,
                 sample_rate: SAMPLE_RATE,
-                language: wanted.language.clone(),
-                label: wanted.label.clone(),
+                language: spec.language.clone(),
+                label: spec.label.clone(),
             },
             language: language.unwrap_or_else(|| "und".to_owned()),
             grid: if task.cuts_ns.is_empty() {
@@ -78,7 +78,7 @@ impl AacTrack {
                 SegmentGrid::irregular(&task.cuts_ns, &task.cuts_ns, 0)
             },
             done: AtomicU64::new(0),
-            state: Mutex::new(Some(State::new(output, &wanted.name))),
+            state: Mutex::new(Some(State::new(output, &spec.name))),
         }
     }
 

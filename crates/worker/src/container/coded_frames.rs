@@ -238,7 +238,7 @@ fn vp9_frame_is_shown(frame: &[u8]) -> bool {
 pub struct H264 {
     sequences: BTreeMap<u32, Sequence>,
     /// Maps each PPS id to its SPS id.
-    pictures: BTreeMap<u32, u32>,
+    pps_by_id: BTreeMap<u32, u32>,
     fields: Fields,
 }
 
@@ -343,7 +343,7 @@ impl H264 {
         let mut bits = Bits::new(payload);
         let (id, sequence) = (bits.unsigned()?, bits.unsigned()?);
         if id < 256 {
-            self.pictures.insert(id, sequence);
+            self.pps_by_id.insert(id, sequence);
         }
         Some(())
     }
@@ -361,7 +361,7 @@ impl H264 {
             field: None,
             order_count: None,
         };
-        let sequence = self.pictures.get(&bits.unsigned()?);
+        let sequence = self.pps_by_id.get(&bits.unsigned()?);
         let Some(sequence) = sequence.and_then(|id| self.sequences.get(id)) else {
             return Some(slice);
         };

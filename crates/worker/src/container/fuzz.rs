@@ -63,7 +63,7 @@ fn parse_index(moov: &[u8]) -> usize {
                     },
                     1,
                 );
-                assert!(span.is_none_or(|span| span.pictures.len() <= track.samples.count()));
+                assert!(span.is_none_or(|span| span.samples.len() <= track.samples.count()));
             }
         }
     }
@@ -246,12 +246,12 @@ fn a_byte_or_a_word_changed_anywhere_does_no_harm() {
     for _ in 0..3000 {
         let mut changed = file.clone();
         for _ in 0..=at() % 4 {
-            let place = 400 + at() % (file.len() - 404);
+            let offset = 400 + at() % (file.len() - 404);
             let word = [0, 1, u32::MAX, 0x7fff_ffff, 0x8000_0000][at() % 5].to_be_bytes();
             match at() % 3 {
-                0 => changed[place] = word[at() % 4],
-                1 => changed[place] ^= 1 << (at() % 8),
-                _ => changed[place..place + 4].copy_from_slice(&word),
+                0 => changed[offset] = word[at() % 4],
+                1 => changed[offset] ^= 1 << (at() % 8),
+                _ => changed[offset..offset + 4].copy_from_slice(&word),
             }
         }
         parse_file(&changed);
@@ -455,8 +455,8 @@ proptest! {
     ) {
         let mut file = small_file();
         let at = file.windows(4).position(|window| window == kind).expect("in the file");
-        for (place, byte) in file[at + 8..].iter_mut().zip(bytes) {
-            *place = byte;
+        for (slot, byte) in file[at + 8..].iter_mut().zip(bytes) {
+            *slot = byte;
         }
         parse_file(&file);
     }

@@ -8,10 +8,10 @@ const PER_DEGREE: i64 = 10_000_000;
 /// Formats latitude and longitude, given in ten-millionths of a degree, as in `geo:` URIs (RFC
 /// 5870). Returns `None` if they are out of range, or if both are zero, which cameras write without
 /// a GPS fix.
-fn place(latitude: i64, longitude: i64) -> Option<String> {
-    let is_place = latitude.abs() <= 90 * PER_DEGREE && longitude.abs() <= 180 * PER_DEGREE;
+fn format_location(latitude: i64, longitude: i64) -> Option<String> {
+    let is_valid = latitude.abs() <= 90 * PER_DEGREE && longitude.abs() <= 180 * PER_DEGREE;
     let text = format!("{},{}", degrees(latitude), degrees(longitude));
-    (is_place && (latitude, longitude) != (0, 0)).then_some(text)
+    (is_valid && (latitude, longitude) != (0, 0)).then_some(text)
 }
 
 fn degrees(value: i64) -> String {
@@ -29,7 +29,7 @@ pub(super) fn of_iso6709(text: &str) -> Option<String> {
     let (_, behind) = rest.split_at_checked(1)?;
     let end = behind.find(['+', '-', '/', 'C']);
     let longitude = end.map_or(rest, |end| &rest[..=end]);
-    place(coordinate(latitude, 2)?, coordinate(longitude, 3)?)
+    format_location(coordinate(latitude, 2)?, coordinate(longitude, 3)?)
 }
 
 /// Parses a sign, `digits` digits of degrees, and optional minutes and seconds, without separators.
@@ -72,7 +72,7 @@ pub(super) fn of_loci(loci: &[u8]) -> Option<String> {
     reader.skip(end + 1 + 1)?;
     let mut next = || Some(i64::from(reader.i32()?) * PER_DEGREE / 65536);
     let (longitude, latitude) = (next()?, next()?);
-    place(latitude, longitude)
+    format_location(latitude, longitude)
 }
 
 /// Maximum nesting depth of telemetry to parse.
@@ -98,7 +98,7 @@ fn gopro_position(mut bytes: &[u8], fix: &mut Option<u32>, depth: u8) -> Option<
             b"GPSF" => *fix = reader.u32(),
             // 2 is a 2D fix, and 3 is a 3D fix.
             b"GPS5" | b"GPS9" if fix.is_none_or(|fix| fix >= 2) => {
-                let found = place(reader.i32()?.into(), reader.i32()?.into());
+                let found = format_location(reader.i32()?.into(), reader.i32()?.into());
                 if found.is_some() {
                     return found;
                 }
@@ -122,8 +122,8 @@ mod tests {
 
     #[test]
     fn iso_6709_becomes_degrees() {
-        let check = |text: &str, wanted: Option<&str>| {
-            assert_eq!(of_iso6709(text).as_deref(), wanted, "{text}");
+        let check = |text: &str, expected: Option<&str>| {
+            assert_eq!(of_iso6709(text).as_deref(), expected, "{text}");
         };
         check("+48.8577+002.2950+035.0/", Some("48.8577,2.295"));
         check("-33.8568+151.2153/", Some("-33.8568,151.2153"));

@@ -150,8 +150,8 @@ fn video_track(tracks: &[u8]) -> Option<u64> {
         if id != TRACK {
             continue;
         }
-        let field = |wanted| Children(track).find(|(id, _)| *id == wanted);
-        let value = |wanted| number(field(wanted)?.1);
+        let field = |target| Children(track).find(|(id, _)| *id == target);
+        let value = |target| number(field(target)?.1);
         if value(TRACK_TYPE) != Some(VIDEO) {
             continue;
         }
@@ -315,7 +315,7 @@ mod tests {
         let span = access.span(FrameRange { start: 0, end: 4 }, 0);
         let found: Vec<_> = span
             .expect("all")
-            .pictures
+            .samples
             .iter()
             .map(|coded_frame| {
                 let range = coded_frame.range();

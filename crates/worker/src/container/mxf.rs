@@ -129,8 +129,8 @@ pub fn facts(head: &[u8]) -> Option<HeaderMetadata> {
     Some(facts)
 }
 
-/// The properties with a `wanted` tag in the header metadata at the start of `head`, sorted.
-pub(super) fn properties(head: &[u8], wanted: impl Fn(u16) -> bool) -> Vec<(u16, Vec<u8>)> {
+/// The properties with a `filter` tag in the header metadata at the start of `head`, sorted.
+pub(super) fn properties(head: &[u8], filter: impl Fn(u16) -> bool) -> Vec<(u16, Vec<u8>)> {
     let mut found = Vec::new();
     for (key, value) in klv::packets(head) {
         // Later partitions can repeat the metadata.
@@ -139,7 +139,7 @@ pub(super) fn properties(head: &[u8], wanted: impl Fn(u16) -> bool) -> Vec<(u16,
         }
         if key.starts_with(&METADATA) {
             let all = Set::parse(key[14], value).properties.into_iter();
-            let all = all.filter(|(tag, _)| wanted(*tag));
+            let all = all.filter(|(tag, _)| filter(*tag));
             found.extend(all.map(|(tag, value)| (tag, value.to_vec())));
         }
     }
@@ -234,9 +234,9 @@ fn recorded_from<'a>(
     components(package, sets)
         .filter(|part| part.kind == SOURCE_CLIP)
         .find_map(|clip| {
-            let wanted = clip.bytes::<32>(0x1101)?;
+            let target = clip.bytes::<32>(0x1101)?;
             let mut packages = sets.values().filter(|set| set.kind == SOURCE_PACKAGE);
-            let origin = packages.find(|set| set.bytes(0x4401) == Some(wanted))?;
+            let origin = packages.find(|set| set.bytes(0x4401) == Some(target))?;
             let offset = clip.bytes(0x1201).map_or(0, i64::from_be_bytes);
             Some((origin, u64::try_from(offset).unwrap_or(0)))
         })

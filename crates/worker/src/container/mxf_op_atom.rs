@@ -235,8 +235,8 @@ fn frames(mut segments: Vec<Segment>, essence: &Range<u64>) -> Option<(FrameRate
     let mut shown: Vec<i64> = (0..).take(entries.len()).collect();
     for (frame, entry) in (0..).zip(&entries) {
         let stored = usize::try_from(frame + i64::from(entry.shown_to_stored)).ok();
-        if let Some(place) = stored.and_then(|stored| shown.get_mut(stored)) {
-            *place = frame;
+        if let Some(slot) = stored.and_then(|stored| shown.get_mut(stored)) {
+            *slot = frame;
         }
     }
     let ends = entries.iter().skip(1).map(|entry| entry.offset);
@@ -333,7 +333,7 @@ mod tests {
                 coded_frame.rank,
             )
         };
-        span.pictures.iter().map(sample).collect()
+        span.samples.iter().map(sample).collect()
     }
 
     #[test]

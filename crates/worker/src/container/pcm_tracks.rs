@@ -72,7 +72,7 @@ mod tests {
 
     /// Checks the channel count, layout and label of each track of a file with these channel names.
     #[track_caller]
-    fn check(channels: u16, speakers: u32, names: &[&str], wanted: &[&str]) {
+    fn check(channels: u16, speakers: u32, names: &[&str], expected: &[&str]) {
         let file = PcmFile {
             container: "wav",
             coding: Coding::Integer { big_endian: false },
@@ -89,12 +89,12 @@ mod tests {
         };
         let name = |name: &&str| Some((*name).to_owned()).filter(|name| !name.is_empty());
         let names: Vec<_> = names.iter().map(name).collect();
-        let told = |track: AudioTrack| {
+        let describe = |track: AudioTrack| {
             let label = track.label.unwrap_or_default();
             format!("{} {} {label}", track.channels, track.layout)
         };
-        let found: Vec<String> = tracks(&file, &names).into_iter().map(told).collect();
-        assert_eq!(found, wanted);
+        let found: Vec<String> = tracks(&file, &names).into_iter().map(describe).collect();
+        assert_eq!(found, expected);
     }
 
     #[test]

@@ -273,8 +273,8 @@ fn channel_names(tracks: &str, description: &str, channels: u16) -> Vec<Option<S
         let index = element(track, "INTERLEAVE_INDEX").and_then(|index| index.trim().parse().ok());
         let index: usize = index.unwrap_or(counted);
         let written = element(track, "NAME").and_then(|text| name(&decoded(text), NAME_MAX));
-        if let Some(place) = index.checked_sub(1).and_then(|index| names.get_mut(index)) {
-            *place = written;
+        if let Some(slot) = index.checked_sub(1).and_then(|index| names.get_mut(index)) {
+            *slot = written;
         }
     }
     if counted > 0 {

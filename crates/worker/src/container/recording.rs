@@ -42,9 +42,9 @@ pub fn of(movie: &Movie<'_>) -> Recording {
         attribute(xml, "CreationDate", "value"),
     ];
     let at = said.into_iter().flatten().find_map(|text| date(&text));
-    let place = [key("location.ISO6709"), movie.user_text(*b"\xa9xyz")];
-    let mut place = place.into_iter().flatten();
-    let place = place.find_map(|text| gps::of_iso6709(&text));
+    let location = [key("location.ISO6709"), movie.user_text(*b"\xa9xyz")];
+    let mut location = location.into_iter().flatten();
+    let location = location.find_map(|text| gps::of_iso6709(&text));
     // Some recorders and cameras store the take number in the slate's shot field.
     let slate = |keys: &[&str]| {
         let written = |key: &&str| name(&movie.text_of(&format!("com.{key}"))?);
@@ -65,7 +65,7 @@ pub fn of(movie: &Movie<'_>) -> Recording {
         at: at.or_else(|| movie_date(movie.created()?)),
         camera: camera(maker, model),
         lens,
-        place: place.or_else(|| gps::of_loci(movie.user_data(*b"loci")?)),
+        place: location.or_else(|| gps::of_loci(movie.user_data(*b"loci")?)),
         log: log_curve(xml, |maker| {
             movie.text_of(&format!("com.{maker}.camera.ColorGammaSxS"))
         }),
@@ -179,7 +179,7 @@ mod tests {
         let panasonic = "<Camera><CaptureGamma>V-Log</CaptureGamma></Camera>";
         assert_eq!(log_curve(panasonic, none).as_deref(), Some("v-log"));
         let of = |maker: &'static str, gamma: &'static str| {
-            log_curve("", |asked| (asked == maker).then(|| gamma.to_owned()))
+            log_curve("", |key| (key == maker).then(|| gamma.to_owned()))
         };
         assert_eq!(of("arri", "LOG-C").as_deref(), Some("logc3"));
         assert_eq!(of("dji", "D-Log").as_deref(), Some("d-log"));
@@ -188,8 +188,8 @@ mod tests {
 
     #[test]
     fn dates_of_cameras_become_rfc_3339() {
-        let check = |text: &str, wanted: Option<&str>| {
-            assert_eq!(date(text).as_deref(), wanted, "{text}");
+        let check = |text: &str, expected: Option<&str>| {
+            assert_eq!(date(text).as_deref(), expected, "{text}");
         };
         let noon = Some("2026-05-01T12:34:56");
         check("2026-05-01T12:34:56", noon);

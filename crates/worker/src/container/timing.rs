@@ -148,11 +148,11 @@ impl Grid<'_> {
         let num = i128::from(rate.num());
         let frame = i128::from(self.timescale) * i128::from(rate.den());
         let allowed = tolerance(frame, num);
-        let mut place = 0;
+        let mut expected = 0;
         self.starts.iter().all(|start| {
             let at = (i128::from(*start) - i128::from(*first)) * num;
-            let off = (at - place).abs();
-            place += frame;
+            let off = (at - expected).abs();
+            expected += frame;
             off <= allowed
         })
     }
@@ -368,7 +368,7 @@ mod tests {
 
     #[test]
     fn rounded_rates_are_recognised() {
-        let check = |num, den, wanted| assert_eq!(unrounded(rate(num, den)), wanted);
+        let check = |num, den, expected| assert_eq!(unrounded(rate(num, den)), expected);
         check(500_000, 20_833, rate(24, 1));
         check(2997, 100, rate(30000, 1001));
         check(1_000_000, 33_367, rate(30000, 1001));

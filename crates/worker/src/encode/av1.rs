@@ -83,10 +83,10 @@ impl<'a> Iterator for Units<'a> {
         let mut size = all.len().saturating_sub(at);
         if head & 0b10 != 0 {
             size = 0;
-            for place in 0..8 {
+            for index in 0..8 {
                 let byte = *all.get(at)?;
                 at += 1;
-                size |= usize::from(byte & 0x7f) << (7 * place);
+                size |= usize::from(byte & 0x7f) << (7 * index);
                 if byte & 0x80 == 0 {
                     break;
                 }

@@ -27,15 +27,15 @@ pub(crate) fn open_video(
     frames: Option<FrameRange>,
 ) -> Result<Running, Failure> {
     let (rate, end) = (probe.video.frame_rate, probe.video.frames);
-    let wanted = frames.unwrap_or(FrameRange { start: 0, end });
+    let requested = frames.unwrap_or(FrameRange { start: 0, end });
     let path = path.to_owned();
     feed::open(description, &probe.video, move |sender| {
         let file = ImageFile::read(&path)?;
         // Each frame of an animation is drawn over the previous ones, so none can be skipped.
         let spans = timeline::spans(file.delays_ns(), rate);
-        let spans = spans.take_while(|span| span.start < wanted.end);
+        let spans = spans.take_while(|span| span.start < requested.end);
         for (span, frame) in spans.zip(file.decode()?.frames) {
-            let shown = span.start.max(wanted.start)..span.end.min(wanted.end);
+            let shown = span.start.max(requested.start)..span.end.min(requested.end);
             if !sender.send(frame?.pixels, shown) {
                 break;
             }

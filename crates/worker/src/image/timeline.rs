@@ -89,7 +89,7 @@ mod tests {
 
     #[test]
     fn delays_become_a_constant_rate() {
-        for (delays_ms, wanted, repeats) in [
+        for (delays_ms, expected, repeats) in [
             (&[][..], "1", &[1][..]),
             (&[70], "1", &[1]),
             (&[0, 10, 100], "10", &[1, 1, 1]),
@@ -103,7 +103,7 @@ mod tests {
             let delays: Vec<u64> = delays_ms.iter().map(|ms| ms * MS).collect();
             let rate = rate(&delays);
             let found: Vec<u64> = spans(&delays, rate).map(|it| it.end - it.start).collect();
-            assert_eq!((&*rate.to_string(), &*found), (wanted, repeats));
+            assert_eq!((&*rate.to_string(), &*found), (expected, repeats));
         }
     }
 

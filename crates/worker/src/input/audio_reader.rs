@@ -101,7 +101,7 @@ impl<'a> AudioReader<'a> {
         };
         let movie = index.movie();
         let movie = movie.map_err(|error| internal(&error.to_string()))?;
-        let tracks: Vec<_> = movie.of_kind(Kind::Sound).collect();
+        let tracks: Vec<_> = movie.of_kind(Kind::Audio).collect();
         if tracks.len() != input.probe.audio.len() {
             return Ok(None);
         }
@@ -239,7 +239,7 @@ pub(crate) fn indexed_extents(input: Input<'_>) -> Result<Vec<Option<Range<i64>>
     };
     let movie = index.movie();
     let movie = movie.map_err(|error| internal(&error.to_string()))?;
-    if movie.of_kind(Kind::Sound).count() != input.probe.audio.len() {
+    if movie.of_kind(Kind::Audio).count() != input.probe.audio.len() {
         return Ok(Vec::new());
     }
     let origin_ns = input.video_start()?.unwrap_or(0);
@@ -247,7 +247,7 @@ pub(crate) fn indexed_extents(input: Input<'_>) -> Result<Vec<Option<Range<i64>>
         let ns = u128::from(track.duration) * 1_000_000_000 / u128::from(track.timescale);
         AudioClock::of(track, movie.timescale, origin_ns)?.extent(0..i64::try_from(ns).ok()?)
     };
-    Ok(movie.of_kind(Kind::Sound).map(extent).collect())
+    Ok(movie.of_kind(Kind::Audio).map(extent).collect())
 }
 
 impl PacketFeed {

@@ -143,7 +143,7 @@ impl<'a> Input<'a> {
         // matroskademux 1.22 loses the timestamps of ProRes frames.
         let video = &self.probe.video;
         if self.probe.container == "mkv" && video.codec == "prores" && video.variable_frame_rate {
-            let end = self.probe.pictures();
+            let end = self.probe.source_frames();
             return self.open_blocks(description, FrameRange { start: 0, end });
         }
         let selection = Selection::Video {
@@ -213,7 +213,7 @@ impl<'a> Input<'a> {
         }
         let found = &self.probe.found;
         if !found.seeking.index.is_empty() && !self.probe.video.variable_frame_rate {
-            return Ok(Some(found.key_pictures.frames.clone()));
+            return Ok(Some(found.keyframes.frames.clone()));
         }
         let to_failure = |error: Error| internal(&error.to_string());
         let Some(index) = self.index()? else {
@@ -251,7 +251,7 @@ impl<'a> Input<'a> {
             let movie = index
                 .movie()
                 .map_err(|error| internal(&error.to_string()))?;
-            let tracks: Vec<_> = movie.of_kind(Kind::Sound).collect();
+            let tracks: Vec<_> = movie.of_kind(Kind::Audio).collect();
             let mut selected = positions
                 .iter()
                 .filter_map(|it| tracks.get(usize::from(*it)));
@@ -425,12 +425,12 @@ impl Index {
         Movie::parse(&self.moov.bytes).map(|movie| lead_in::hidden(movie, self.media_time))
     }
 
-    /// The patches that make qtdemux output all samples of the `wanted` tracks. A compressed index
+    /// The patches that make qtdemux output all samples of the `track_ids` tracks. A compressed index
     /// cannot be patched, so qtdemux decompresses it and applies its edit lists itself.
-    pub(super) fn patches(&self, wanted: Option<&[u32]>) -> Vec<Patch> {
+    pub(super) fn patches(&self, track_ids: Option<&[u32]>) -> Vec<Patch> {
         let offset = self.moov.offset;
         offset.map_or_else(Vec::new, |offset| {
-            demux_patch::patches(&self.moov.bytes, offset, wanted)
+            demux_patch::patches(&self.moov.bytes, offset, track_ids)
         })
     }
 }

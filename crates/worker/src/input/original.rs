@@ -1,7 +1,7 @@
 //! Reads a task's input file, parts of which may not be on this node yet.
 //!
 //! The node fetches missing chunks while the worker runs. The worker requests them with
-//! [`Event::Wanted`], and the node writes each chunk's number to standard input once it is on disk.
+//! [`Event::NeedChunks`], and the node writes each chunk's number to standard input once it is on disk.
 //! Until then a read blocks, both in our own code and in a demuxer. A hole in the file would read
 //! as zeros, which decode to wrong frames without an error.
 
@@ -28,7 +28,7 @@ static PARTIAL: OnceLock<Partial> = OnceLock::new();
 
 /// Maximum number of chunks per event. The event then fits in one atomic pipe write, so events from
 /// different threads do not interleave.
-const WANTED_MAX: usize = 512;
+const REQUEST_CHUNKS_MAX: usize = 512;
 
 #[derive(Debug)]
 struct Partial {
@@ -42,7 +42,7 @@ struct Partial {
 #[derive(Debug, Default)]
 struct Chunks {
     here: BTreeSet<u32>,
-    asked: BTreeSet<u32>,
+    requested: BTreeSet<u32>,
     /// Whether the node has stopped delivering chunks.
     is_over: bool,
 }
@@ -111,13 +111,13 @@ impl Partial {
         chunks_of(range).all(|chunk| chunks.here.contains(&chunk))
     }
 
-    fn ask(&self, chunks: &mut Chunks, wanted: impl Iterator<Item = u32>) -> io::Result<()> {
-        let (here, asked) = (&chunks.here, &mut chunks.asked);
-        let new: Vec<u32> = wanted
-            .filter(|chunk| !here.contains(chunk) && asked.insert(*chunk))
+    fn ask(&self, chunks: &mut Chunks, needed: impl Iterator<Item = u32>) -> io::Result<()> {
+        let (here, requested) = (&chunks.here, &mut chunks.requested);
+        let new: Vec<u32> = needed
+            .filter(|chunk| !here.contains(chunk) && requested.insert(*chunk))
             .collect();
-        for some in new.chunks(WANTED_MAX) {
-            worker::write_frame(&mut &self.events, &Event::Wanted(some.to_vec()))
+        for some in new.chunks(REQUEST_CHUNKS_MAX) {
+            worker::write_frame(&mut &self.events, &Event::NeedChunks(some.to_vec()))
                 .map_err(io::Error::other)?;
         }
         Ok(())
@@ -171,8 +171,8 @@ impl DiskFile {
     /// The position of `range` among the task's chunks, if they may be missing.
     fn arriving(&self, range: &Range<u64>) -> Option<(&'static Partial, Range<u64>)> {
         let (partial, base) = self.partial?;
-        let place = |offset: u64| base + offset.min(self.size_bytes);
-        Some((partial, place(range.start)..place(range.end)))
+        let position = |offset: u64| base + offset.min(self.size_bytes);
+        Some((partial, position(range.start)..position(range.end)))
     }
 
     fn read_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<usize> {
@@ -252,8 +252,8 @@ impl Original {
             return Ok(());
         };
         let arriving = ranges.flat_map(|range| self.arriving(range));
-        let wanted = arriving.flat_map(|(_, range)| chunks_of(range));
-        partial.ask(&mut partial.lock(), wanted)
+        let requested = arriving.flat_map(|(_, range)| chunks_of(range));
+        partial.ask(&mut partial.lock(), requested)
     }
 
     pub(crate) fn read_exact_at(&self, bytes: &mut [u8], offset: u64) -> io::Result<()> {

@@ -147,17 +147,17 @@ impl PcmFeed {
                 let _ = failure_slot.set(unreadable(&error));
                 break;
             }
-            let mut is_wanted = false;
+            let mut is_needed = false;
             for output in &self.outputs {
                 let mut buffer = gst::Buffer::from_mut_slice(output.samples(&bytes, frame_bytes));
                 if let Some(fields) = buffer.get_mut() {
                     fields.set_pts(time(at));
                     fields.set_duration(time(at + count) - time(at));
                 }
-                is_wanted |= output.source.push_buffer(buffer).is_ok();
+                is_needed |= output.source.push_buffer(buffer).is_ok();
             }
             // All tracks are complete, or the pipeline is shutting down.
-            if !is_wanted {
+            if !is_needed {
                 return;
             }
             at += count;

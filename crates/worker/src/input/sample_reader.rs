@@ -34,7 +34,7 @@ const FRAME_MAX_BYTES: u32 = 512 << 20;
 #[derive(Debug)]
 pub(crate) struct SampleFeed {
     file: Original,
-    pictures: Vec<RankedSample>,
+    samples: Vec<RankedSample>,
     rate: FrameRate,
     caps: gst::Caps,
     shown: ShownFrames,
@@ -50,7 +50,7 @@ struct ShownFrames {
     /// The number in the video of the first frame of `runs`.
     first: u64,
     /// The frames of `runs` to decode.
-    wanted: Range<u64>,
+    requested: Range<u64>,
     /// Start of each frame of `runs`, if the rate is variable.
     starts_ns: Option<Arc<[u64]>>,
 }
@@ -59,7 +59,7 @@ impl ShownFrames {
     /// The time at which the frame is shown; `None` if it is hidden or before the range.
     fn time_of(&self, decoded_ns: u64) -> Option<u64> {
         let frame = self.runs.frame_of(self.rate.ns_to_frame(decoded_ns))?;
-        if frame < self.wanted.start {
+        if frame < self.requested.start {
             return None;
         }
         match &self.starts_ns {
@@ -128,14 +128,14 @@ impl SampleFeed {
     pub(super) fn unlocated(path: &str, rate: FrameRate, caps: gst::Caps) -> Result<Self, Failure> {
         Ok(Self {
             file: Original::open(path).map_err(|error| unreadable(&error))?,
-            pictures: Vec::new(),
+            samples: Vec::new(),
             rate,
             caps,
             shown: ShownFrames {
                 runs: Runs::default(),
                 rate,
                 first: 0,
-                wanted: 0..0,
+                requested: 0..0,
                 starts_ns: None,
             },
             packets: None,
@@ -166,19 +166,19 @@ impl SampleFeed {
             end: self.shown.runs.frames(),
         };
         let frames = frames.unwrap_or(all);
-        self.shown.wanted = frames.start..frames.end;
-        let pictures = |spare| {
+        self.shown.requested = frames.start..frames.end;
+        let samples = |spare| {
             let span = access.span(frames, spare);
             let span = span.ok_or_else(|| {
                 internal(&format!("frames {frames:?} are not in the sample tables"))
             })?;
-            Ok::<_, Failure>(span.pictures)
+            Ok::<_, Failure>(span.samples)
         };
-        self.pictures = pictures(0)?;
+        self.samples = samples(0)?;
         if !self.starts_with_idr()? {
-            self.pictures = pictures(1)?;
+            self.samples = samples(1)?;
         }
-        let ranges = self.pictures.iter().map(RankedSample::range);
+        let ranges = self.samples.iter().map(RankedSample::range);
         let announced = self.file.announce(ranges);
         announced.map_err(|error| unreadable(&error))?;
         Ok(self)
@@ -200,7 +200,7 @@ impl SampleFeed {
         if structure.is_none_or(|structure| structure.name() != "video/x-h264") {
             return Ok(true);
         }
-        let Some(first) = self.pictures.first() else {
+        let Some(first) = self.samples.first() else {
             return Ok(true);
         };
         let data = self.read_bytes(first)?;
@@ -262,7 +262,7 @@ impl SampleFeed {
 
     fn push_all(self, source: &gst_app::AppSrc, failure_slot: &FailureSlot) {
         let mut parser = self.parser();
-        for coded_frame in &self.pictures {
+        for coded_frame in &self.samples {
             let buffer = match self.read(coded_frame, &mut parser) {
                 Ok(Some(buffer)) => buffer,
                 Ok(None) => continue,
@@ -324,9 +324,9 @@ impl SampleFeed {
     ) -> Result<Option<gst::Buffer>, Failure> {
         let mut data = self.read_bytes(coded_frame)?;
         let frame = self.shown.runs.frame_of(coded_frame.rank);
-        let is_wanted = frame.is_some_and(|frame| self.shown.wanted.contains(&frame));
+        let is_needed = frame.is_some_and(|frame| self.shown.requested.contains(&frame));
         // Keyframes are always parsed, because they have the parameter sets.
-        if coded_frame.sync || !is_wanted {
+        if coded_frame.sync || !is_needed {
             let is_disposable = parser.parse(&data).is_some_and(|it| it.is_disposable);
             if is_disposable && !coded_frame.sync {
                 return Ok(None);

@@ -132,7 +132,7 @@ impl<'a> Seekable<'a> {
                 .map_or(u64::MAX, |end| end.offset)
                 .min(file.size_bytes());
         let window = self.parse(&mut file, range, first.frame, positions);
-        let frames = end.map_or_else(|| probe.pictures(), |end| end.frame);
+        let frames = end.map_or_else(|| probe.source_frames(), |end| end.frame);
         let is_complete = |window: &Window| {
             first.frame + window.samples.len() as u64 == frames
                 && window.times().is_some()

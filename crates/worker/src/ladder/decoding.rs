@@ -86,18 +86,18 @@ fn stored_frames(probe: &Probe, frames: FrameRange) -> FrameRange {
 /// Checks that the held frame is the last of `stored`, so that holding doesn't hide lost frames.
 /// `shown` has the position among the decoded frames for each output frame.
 fn check_hold(shown: &[u32], stored: FrameRange) -> Result<(), Failure> {
-    let (found, wanted) = (
+    let (found, expected) = (
         shown.last().map_or(0, |last| u64::from(*last) + 1),
         stored.len(),
     );
-    if found == wanted {
+    if found == expected {
         return Ok(());
     }
     Err(Failure::new(
         FailureClass::Verification,
         "result_mismatch",
         format!(
-            "The rendered output failed verification: {found} of {wanted} frames were decoded."
+            "The rendered output failed verification: {found} of {expected} frames were decoded."
         ),
         "",
     ))

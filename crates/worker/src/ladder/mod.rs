@@ -56,11 +56,11 @@ pub(super) fn run(
     let (mut manifest, _) = run_pipeline(&rest, &pipeline, input, output, progress, false, begun)?;
     if opening.is_whole {
         manifest.tracks.extend(opening.tracks);
-        let place = |track: &Track| {
+        let index = |track: &Track| {
             task.all()
                 .position(|rendition| rendition.name == track.name)
         };
-        manifest.tracks.sort_by_key(place);
+        manifest.tracks.sort_by_key(index);
         manifest.captions.extend(opening.captions);
     }
     Ok(manifest)

@@ -88,7 +88,7 @@ fn samples(
     let cannot_copy = |what: &str| internal(&format!("frames {frames:?} cannot be copied: {what}"));
     let span = access.span(frames, 0);
     let span = span.ok_or_else(|| cannot_copy("they are not in the sample tables"))?;
-    if span.pictures.len() as u64 != frames.len() {
+    if span.samples.len() as u64 != frames.len() {
         return Err(cannot_copy("they reference frames in other segments"));
     }
     let sample = |coded_frame: &RankedSample| {
@@ -114,7 +114,7 @@ fn samples(
             pts: clock.frame_ticks(frame),
         })
     };
-    let samples = span.pictures.iter().map(sample);
+    let samples = span.samples.iter().map(sample);
     let samples = samples.collect::<Result<Vec<_>, Failure>>()?;
     if !samples.first().is_some_and(|first| first.sync) {
         return Err(cannot_copy("the first frame is not a keyframe"));

@@ -403,14 +403,14 @@ pub(crate) fn output_colorimetry(video: &VideoTrack) -> String {
 
 /// Crops the odd last column or row if that alone gives the rendition's size.
 fn crop_to_even(video: &VideoTrack, rendition: &Rendition) -> String {
-    let (display, wanted) = (video.display, rendition.resolution);
+    let (display, target) = (video.display, rendition.resolution);
     let square = video.pixel_aspect.0 == video.pixel_aspect.1;
-    let is_larger = display.width >= wanted.width && display.height >= wanted.height;
-    if square && is_larger && display != wanted && display.even() == wanted {
+    let is_larger = display.width >= target.width && display.height >= target.height;
+    if square && is_larger && display != target && display.even() == target {
         format!(
             "videocrop right={} bottom={} ! ",
-            display.width - wanted.width,
-            display.height - wanted.height,
+            display.width - target.width,
+            display.height - target.height,
         )
     } else {
         String::new()
@@ -510,8 +510,8 @@ pub(crate) mod tests {
         let part = in_software(&probe(), &ladder, &ladder[2..], keys, threads);
         let text = part.expect("offered").text;
         let steps = ["height=1080", "height=720", "height=360", "name=encoder0"];
-        let places: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
-        assert!(places[0].is_some() && places.is_sorted(), "{text}");
+        let positions: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
+        assert!(positions[0].is_some() && positions.is_sorted(), "{text}");
         assert_eq!(text.matches("x264enc").count(), 1, "{text}");
     }
 
@@ -528,9 +528,9 @@ pub(crate) mod tests {
             "videocrop right=1 bottom=1",
             "width=1078,height=1918",
         ];
-        let places: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
-        assert!(places.iter().all(Option::is_some), "{text}");
-        assert!(places.is_sorted(), "{text}");
+        let positions: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
+        assert!(positions.iter().all(Option::is_some), "{text}");
+        assert!(positions.is_sorted(), "{text}");
     }
 
     #[test]
@@ -555,9 +555,9 @@ pub(crate) mod tests {
             "reelmeshtosdr ! tee name=tee0",
             "height=360",
         ];
-        let places: Vec<_> = steps.iter().map(|step| progressive.find(step)).collect();
-        assert!(places.iter().all(Option::is_some), "{progressive}");
-        assert!(places.is_sorted(), "{progressive}");
+        let positions: Vec<_> = steps.iter().map(|step| progressive.find(step)).collect();
+        assert!(positions.iter().all(Option::is_some), "{progressive}");
+        assert!(positions.is_sorted(), "{progressive}");
         assert_eq!(progressive.matches(Pipeline::TO_SDR).count(), 1);
         // The deinterlacer supports 8 bits only.
         probe.video.field_order = "tff".to_owned();
@@ -595,8 +595,8 @@ pub(crate) mod tests {
             "reelmeshscale ! video/x-raw,format=I420,width=1920,height=1080",
             "videoflip video-direction=90r ! tee",
         ];
-        let places: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
-        assert!(places[0].is_some() && places.is_sorted(), "{text}");
+        let positions: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
+        assert!(positions[0].is_some() && positions.is_sorted(), "{text}");
         let text = from_prores(|video| video.coded.width = 2880);
         assert!(
             text.contains("avdec_prores") && text.contains(steps[1]),

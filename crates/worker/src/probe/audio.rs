@@ -3,8 +3,8 @@
 use protocol::media::probe::AudioTrack;
 
 use super::codec::audio_name;
-use super::index::{Index, Sound};
-use super::remarks::Remarks;
+use super::index::{Audio, Index};
+use super::notices::Notices;
 use super::scan::{Kind, Scan, Stream};
 use crate::container::bits::Bits;
 use crate::elements::is_audio_decodable;
@@ -13,28 +13,29 @@ use crate::elements::is_audio_decodable;
 const EMPTY: &str = "empty";
 
 /// The audio tracks, combining metadata from the index and from the streams.
-pub(super) fn tracks(scan: &Scan, index: Option<&Index>, remarks: &mut Remarks) -> Vec<AudioTrack> {
+pub(super) fn tracks(scan: &Scan, index: Option<&Index>, notices: &mut Notices) -> Vec<AudioTrack> {
     let streams = || scan.of_kind(Kind::Audio);
     let tracks: Vec<AudioTrack> = match index {
         // List every track in the index, so that track positions do not depend on the demuxer.
         Some(index) if !index.patches.is_empty() => {
-            let stream = |sound: &Sound| streams().find(|stream| stream.track == Some(sound.track));
-            let tracks = index.sound.iter();
+            let stream =
+                |indexed: &Audio| streams().find(|stream| stream.track == Some(indexed.track));
+            let tracks = index.audio.iter();
             tracks
-                .map(|sound| track(stream(sound), Some(sound)))
+                .map(|indexed| track(stream(indexed), Some(indexed)))
                 .collect()
         }
         Some(index) => {
             // Match tracks by position only if the index and the demuxer report the same number of
             // them.
-            let matches = index.sound.len() == streams().count();
-            let sound = |position: usize| index.sound.get(position).filter(|_| matches);
+            let matches = index.audio.len() == streams().count();
+            let indexed = |position: usize| index.audio.get(position).filter(|_| matches);
             let streams = streams().enumerate();
             streams
                 .map(|(position, stream)| {
-                    let mut sounds = index.sound.iter();
-                    let by_id = sounds.find(|sound| stream.track == Some(sound.track));
-                    let mut track = track(Some(stream), by_id.or_else(|| sound(position)));
+                    let mut candidates = index.audio.iter();
+                    let by_id = candidates.find(|indexed| stream.track == Some(indexed.track));
+                    let mut track = track(Some(stream), by_id.or_else(|| indexed(position)));
                     // The index of a fragmented file doesn't cover the fragments.
                     if !index.locates_samples() {
                         track.duration_ns = duration_ns(stream);
@@ -51,7 +52,7 @@ pub(super) fn tracks(scan: &Scan, index: Option<&Index>, remarks: &mut Remarks) 
                 EMPTY => "it contains no audio".to_owned(),
                 codec => format!("its codec ({codec}) is not supported"),
             };
-            remarks.warn(format!("Audio track {number} was skipped because {why}."));
+            notices.warn(format!("Audio track {number} was skipped because {why}."));
         }
     }
     tracks
@@ -61,7 +62,7 @@ fn duration_ns(stream: &Stream) -> u64 {
     stream.span.map_or(0, |(first, last)| last - first)
 }
 
-fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
+fn track(stream: Option<&Stream>, indexed: Option<&Audio>) -> AudioTrack {
     let none = gst::Caps::new_empty();
     let container = stream.map_or(&none, |stream| &stream.caps);
     let caps = stream

@@ -12,7 +12,7 @@ use protocol::media::probe::{
 };
 use protocol::media::timecode::Counting;
 
-use super::remarks::Remarks;
+use super::notices::Notices;
 use super::scan::{Kind, Scan};
 use super::{Headers, audio, audio_check, recording};
 use crate::container::pcm_file::{Coding, PcmFile};
@@ -36,7 +36,7 @@ struct Facts {
 }
 
 /// Probes a WAV or AIFF file.
-pub(super) fn of_pcm(file: &PcmFile, remarks: Remarks) -> Result<Probe, Failure> {
+pub(super) fn of_pcm(file: &PcmFile, notices: Notices) -> Result<Probe, Failure> {
     if file.missing_bytes > 0 {
         let missing_bytes = file.missing_bytes;
         return Err(Refusal::Truncated { missing_bytes }
@@ -52,24 +52,24 @@ pub(super) fn of_pcm(file: &PcmFile, remarks: Remarks) -> Result<Probe, Failure>
         };
         return Err(Refusal::UnsupportedAudioCodec { name }.into());
     }
-    let notes = RecorderMetadata::of(&file.bext, &file.ixml, file.sample_rate, file.channels);
-    let audio = pcm_tracks::tracks(file, &notes.channels);
+    let metadata = RecorderMetadata::of(&file.bext, &file.ixml, file.sample_rate, file.channels);
+    let audio = pcm_tracks::tracks(file, &metadata.channels);
     if audio.len() > MAX_TRACKS {
         return Err(Refusal::TooManyTracks { video: false }.into());
     }
     // Ignore frame rates that timecode cannot represent.
     let is_counted = |rate: &FrameRate| Counting::new(*rate, false).is_some();
-    let rate = notes.counting.map(|(rate, _)| rate).filter(is_counted);
+    let rate = metadata.counting.map(|(rate, _)| rate).filter(is_counted);
     let facts = Facts {
         container: file.container.to_owned(),
         audio,
         duration_ns: file.duration_ns(),
         rate,
-        timecode: notes.timecode(rate.unwrap_or_else(default_rate), file.sample_rate),
-        reel: notes.reel,
-        recording: notes.recording,
+        timecode: metadata.timecode(rate.unwrap_or_else(default_rate), file.sample_rate),
+        reel: metadata.reel,
+        recording: metadata.recording,
     };
-    facts.probe(remarks)
+    facts.probe(notices)
 }
 
 /// Whether the file has audio but no video.
@@ -89,10 +89,10 @@ pub(super) fn of_streams(
     path: &Path,
     headers: Headers,
     scan: &Scan,
-    mut remarks: Remarks,
+    mut notices: Notices,
 ) -> Result<Probe, Failure> {
     let index = headers.index.as_ref();
-    let audio = audio::tracks(scan, index, &mut remarks);
+    let audio = audio::tracks(scan, index, &mut notices);
     if !audio.iter().any(|track| is_audio_decodable(&track.codec)) {
         let name = audio.first().map(|track| track.codec.clone());
         let name = name.unwrap_or_default();
@@ -106,7 +106,7 @@ pub(super) fn of_streams(
         return Err(Refusal::UnsupportedAudioCodec { name }.into());
     }
     if scan.error.is_some() {
-        remarks.warn("The file is damaged. Only the readable part will play.");
+        notices.warn("The file is damaged. Only the readable part will play.");
     }
     let rate = index.and_then(|index| index.audio_only.as_ref()?.rate);
     let container = match (headers.container.demuxer, audio.first()) {
@@ -136,7 +136,7 @@ pub(super) fn of_streams(
     if facts.duration_ns == 0 {
         return Err(Refusal::NoAudioSamples.with_detail(scan.error.clone().unwrap_or_default()));
     }
-    audio_check::run(&path.to_string_lossy(), facts.probe(remarks)?)
+    audio_check::run(&path.to_string_lossy(), facts.probe(notices)?)
 }
 
 fn default_rate() -> FrameRate {
@@ -144,7 +144,7 @@ fn default_rate() -> FrameRate {
 }
 
 impl Facts {
-    fn probe(self, remarks: Remarks) -> Result<Probe, Failure> {
+    fn probe(self, notices: Notices) -> Result<Probe, Failure> {
         let rate = self.rate.unwrap_or_else(default_rate);
         check_time(rate, self.duration_ns)?;
         let video = VideoTrack::plain(rate, self.duration_ns);
@@ -155,7 +155,7 @@ impl Facts {
             found: Found {
                 parts: 0,
                 reel_source: reel_source.map(str::to_owned),
-                key_pictures: Keyframes::of(vec![0], video.frames),
+                keyframes: Keyframes::of(vec![0], video.frames),
                 recording: self.recording,
                 ..Default::default()
             },
@@ -163,8 +163,8 @@ impl Facts {
             audio: self.audio,
             timecode: self.timecode,
             reel,
-            remarks: remarks.all,
-            warnings: remarks.warnings,
+            notices: notices.all,
+            warnings: notices.warnings,
             subtitles: Vec::new(),
         })
     }

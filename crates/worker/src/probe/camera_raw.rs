@@ -84,7 +84,7 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
         found: Found {
             parts: 0,
             reel_source: reel.as_ref().map(|_| format.to_owned()),
-            key_pictures: Keyframes::of(keyframes(frames), frames),
+            keyframes: Keyframes::of(keyframes(frames), frames),
             recording: Recording {
                 camera: text("camera"),
                 ..Recording::default()
@@ -92,7 +92,7 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             ..Default::default()
         },
         reel,
-        remarks: Vec::new(),
+        notices: Vec::new(),
         warnings: Vec::new(),
         subtitles: Vec::new(),
     })

@@ -8,7 +8,7 @@ use protocol::failure::Failure;
 
 use super::codec::Container;
 use super::index::Index;
-use super::remarks::Remarks;
+use super::notices::Notices;
 use super::scan::{self, Depth, Kind, Scan, Stream};
 use super::seeking::Located;
 use super::{recording, typefind};
@@ -41,7 +41,7 @@ pub(super) struct Headers {
 }
 
 impl Headers {
-    pub(super) fn read(path: &Path, remarks: &mut Remarks) -> Result<Self, Failure> {
+    pub(super) fn read(path: &Path, notices: &mut Notices) -> Result<Self, Failure> {
         let mut file = Original::open(path).map_err(unreadable)?;
         let size_bytes = file.size_bytes();
         if size_bytes == 0 {
@@ -68,7 +68,7 @@ impl Headers {
             headers.pcm = Some(pcm);
         }
         if headers.container.demuxer == "qtdemux" {
-            let index = Index::read(&mut file, size_bytes, remarks)?;
+            let index = Index::read(&mut file, size_bytes, notices)?;
             headers.container.name = index.container;
             headers.index = Some(index);
         }

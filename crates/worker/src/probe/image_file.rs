@@ -8,7 +8,7 @@ use protocol::failure::Failure;
 use protocol::media::probe::{Colour, Found, Keyframes, Probe, VideoTrack, Web};
 use protocol::worker::Request;
 
-use super::remarks::Remarks;
+use super::notices::Notices;
 use crate::image::file::{ImageFile, frame_size};
 use crate::image::format::{self, Format};
 use crate::image::timeline;
@@ -42,21 +42,21 @@ fn probe(file: &ImageFile) -> Result<Probe, Failure> {
     let first = decoding.frames.next().ok_or(Refusal::NoFrames)??;
     let (stored, size) = (decoding.size, frame_size(decoding.size));
 
-    let mut remarks = Remarks::default();
-    file.warnings().for_each(|text| remarks.warn(text));
+    let mut notices = Notices::default();
+    file.warnings().for_each(|text| notices.warn(text));
     if first.is_profile_ignored {
-        remarks.warn("The image's ICC profile can't be applied, so its colours may be wrong.");
+        notices.warn("The image's ICC profile can't be applied, so its colours may be wrong.");
     }
     if first.had_transparency {
-        remarks.note("Transparent areas are shown over black.");
+        notices.info("Transparent areas are shown over black.");
     }
     if size.width < stored.width || size.height < stored.height {
-        remarks.note(format!(
+        notices.info(format!(
             "The image has {stored} pixels, and is reduced to {size} for viewing."
         ));
     }
     if frames > delays_ns.len().max(1) as u64 {
-        remarks.note(format!(
+        notices.info(format!(
             "To keep the animation's timing, its {} frames are converted to {frames} at a constant {rate} fps.",
             delays_ns.len()
         ));
@@ -86,12 +86,12 @@ fn probe(file: &ImageFile) -> Result<Probe, Failure> {
         timecode: None,
         reel: None,
         found: Found {
-            key_pictures: Keyframes::of(vec![0], frames),
+            keyframes: Keyframes::of(vec![0], frames),
             recording: decoding.recording,
             ..Found::default()
         },
-        remarks: remarks.all,
-        warnings: remarks.warnings,
+        notices: notices.all,
+        warnings: notices.warnings,
         subtitles: Vec::new(),
     })
 }

@@ -11,7 +11,7 @@ use protocol::media::probe::{Colour, Recording, SourceTimecode, Web};
 use protocol::media::timecode::{Counting, Timecode};
 
 use super::lead_in::Skipped;
-use super::remarks::Remarks;
+use super::notices::Notices;
 use crate::container::gps;
 use crate::container::image_metadata::ImageMetadata;
 use crate::container::mp4::demux_patch::{self, Patch};
@@ -50,7 +50,7 @@ pub(super) struct Index {
     pub(super) longest_gop: Option<u64>,
     /// Whether the video can be published without encoding; `None` if its samples are in fragments.
     pub(super) web: Option<Web>,
-    pub(super) sound: Vec<Sound>,
+    pub(super) audio: Vec<Audio>,
     /// Language and label of each text track; none if the samples are in fragments.
     pub(super) texts: Vec<(Option<String>, Option<String>)>,
     pub(super) timecode: Option<SourceTimecode>,
@@ -77,7 +77,7 @@ pub(super) struct AudioOnly {
 }
 
 #[derive(Debug)]
-pub(super) struct Sound {
+pub(super) struct Audio {
     /// Id of the track, and its sample entry type.
     pub(super) track: u32,
     pub(super) codec: String,
@@ -90,11 +90,11 @@ pub(super) struct Sound {
 }
 
 impl Index {
-    /// Reads and validates the index of `file`, and adds warnings about it to `remarks`.
+    /// Reads and validates the index of `file`, and adds warnings about it to `notices`.
     pub(super) fn read(
         file: &mut Original,
         size_bytes: u64,
-        remarks: &mut Remarks,
+        notices: &mut Notices,
     ) -> Result<Self, Failure> {
         let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
         let layout = Layout::scan(file, size_bytes).map_err(unreadable)?;
@@ -113,7 +113,7 @@ impl Index {
         let (movie, skipped) = Skipped::of_movie(movie, file);
         let video = movie.video();
         let Some(video) = video.filter(|video| !is_cover(video, &movie, &layout)) else {
-            if movie.of_kind(Kind::Sound).next().is_none() {
+            if movie.of_kind(Kind::Audio).next().is_none() {
                 return Err(Refusal::NoVideoTrack.into());
             }
             return Self::of_audio(&movie, &layout, moov.offset, size_bytes, file);
@@ -121,7 +121,7 @@ impl Index {
         if matches!(&video.codec, b"encv" | b"drmi") {
             return Err(Refusal::Encrypted.into());
         }
-        remark_on_tracks(&movie, video, remarks);
+        report_tracks(&movie, video, notices);
         let (width, height) = video.coded;
         if width > 0 && height > 0 {
             check_dimensions(u32::from(width), u32::from(height))?;
@@ -134,12 +134,12 @@ impl Index {
                 .with_detail("samples extend past the end of the file"));
         }
         if layout.missing_bytes > 0 && is_fragmented {
-            remarks.warn("The recording is truncated, so its last fragment was skipped.");
+            notices.warn("The recording is truncated, so its last fragment was skipped.");
         }
         let timing = if is_fragmented {
             None
         } else {
-            Some(timing(video, &movie, skipped.frames, remarks)?)
+            Some(timing(video, &movie, skipped.frames, notices)?)
         };
         let rate = timing.as_ref().map(|(_, timing)| timing.frame_rate);
         let access = if is_fragmented {
@@ -167,9 +167,9 @@ impl Index {
             longest_gop: (access.as_ref().filter(|_| video.entries() == 1))
                 .map(|access| access.longest_gop() as u64),
             access: access.filter(|_| video.entries() == 1),
-            sound: movie
-                .of_kind(Kind::Sound)
-                .map(|track| sound(track, &movie))
+            audio: movie
+                .of_kind(Kind::Audio)
+                .map(|track| audio(track, &movie))
                 .collect(),
             texts: timed_text::tracks(&movie)
                 .filter(|_| !is_fragmented)
@@ -218,7 +218,7 @@ impl Index {
         let clock = movie.of_kind(Kind::Timecode).next();
         let entry = clock.and_then(|track| track.timecode);
         let rate = entry.and_then(|entry| FrameRate::new(entry.timescale, entry.frame_duration));
-        let tracks = movie.of_kind(Kind::Sound);
+        let tracks = movie.of_kind(Kind::Audio);
         Ok(Self {
             container: container(layout),
             patches: match offset {
@@ -232,7 +232,7 @@ impl Index {
             timing: None,
             longest_gop: None,
             web: None,
-            sound: tracks.map(|track| sound(track, movie)).collect(),
+            audio: tracks.map(|track| audio(track, movie)).collect(),
             texts: Vec::new(),
             timecode: clock.and_then(|track| timecode(track, rate, file)),
             reel: clock
@@ -256,7 +256,7 @@ impl Index {
     /// Whether the index locates all samples, so that the rest of the file need not be read.
     pub(super) fn locates_samples(&self) -> bool {
         match &self.audio_only {
-            Some(sound) => !sound.is_fragmented,
+            Some(audio) => !audio.is_fragmented,
             None => self.timing.is_some(),
         }
     }
@@ -281,19 +281,19 @@ fn is_cover(video: &Track<'_>, movie: &Movie<'_>, layout: &Layout) -> bool {
         && (is_audio_file || !video.enabled || video.samples.count() == 0)
         && !movie.fragmented
         && video.samples.count() <= 1
-        && movie.of_kind(Kind::Sound).next().is_some()
+        && movie.of_kind(Kind::Audio).next().is_some()
 }
 
-fn remark_on_tracks(movie: &Movie<'_>, video: &Track<'_>, remarks: &mut Remarks) {
+fn report_tracks(movie: &Movie<'_>, video: &Track<'_>, notices: &mut Notices) {
     if !video.enabled {
-        remarks.warn("The video track is marked as disabled in the file, but is shown anyway.");
+        notices.warn("The video track is marked as disabled in the file, but is shown anyway.");
     }
     let others = movie.of_kind(Kind::Video);
     let others: Vec<_> = others.filter(|track| track.id != video.id).collect();
     if others.iter().any(|track| track.samples.count() > 1) {
-        remarks.warn("The file has multiple video tracks. Only one is shown.");
+        notices.warn("The file has multiple video tracks. Only one is shown.");
     } else if !others.is_empty() {
-        remarks.warn("The file also contains a still image, which is not shown.");
+        notices.warn("The file also contains a still image, which is not shown.");
     }
 }
 
@@ -395,9 +395,9 @@ fn telemetry_location(movie: &Movie<'_>, file: &mut Original) -> Option<String> 
     })
 }
 
-fn sound(track: &Track<'_>, movie: &Movie<'_>) -> Sound {
+fn audio(track: &Track<'_>, movie: &Movie<'_>) -> Audio {
     let entry = track.audio_entry().unwrap_or_default();
-    Sound {
+    Audio {
         track: track.id,
         codec: fourcc(track),
         language: track.language.clone(),
@@ -431,7 +431,7 @@ fn timing(
     video: &Track<'_>,
     movie: &Movie<'_>,
     skipped_frames: u64,
-    remarks: &mut Remarks,
+    notices: &mut Notices,
 ) -> Result<(Vec<i64>, Timing), Failure> {
     // Memory use is bounded here: each sample takes at least one byte, so the file's size limits
     // the number of samples.
@@ -444,7 +444,7 @@ fn timing(
         return Err(Refusal::UnsupportedEdit.into());
     }
     if shown.hidden > skipped_frames {
-        remarks.warn(format!(
+        notices.warn(format!(
             "The file's edit list hides {} of its frames.",
             shown.hidden - skipped_frames
         ));

@@ -15,9 +15,9 @@ mod image_file;
 mod index;
 mod lead_in;
 mod lost_frames;
+mod notices;
 pub(crate) mod raw;
 mod recording;
-mod remarks;
 mod scan;
 mod seeking;
 mod stream_start;
@@ -43,7 +43,7 @@ use self::first_frame::first_frame;
 use self::headers::Headers;
 use self::index::Index;
 use self::lost_frames::lost_frame;
-use self::remarks::Remarks;
+use self::notices::Notices;
 use self::scan::{Depth, Kind, Scan, Stream};
 use self::seeking::Located;
 use self::timeline::Timeline;
@@ -81,21 +81,21 @@ pub fn run(request: &Request) -> Result<Probe, Failure> {
         return Ok(probe);
     }
     let path = Path::new(&request.input);
-    let mut remarks = Remarks::default();
-    let mut headers = Headers::read(path, &mut remarks)?;
+    let mut notices = Notices::default();
+    let mut headers = Headers::read(path, &mut notices)?;
     if let Some(pcm) = headers.pcm.take_if(|pcm| pcm.is_read_directly()) {
-        return audio_file::of_pcm(&pcm, remarks);
+        return audio_file::of_pcm(&pcm, notices);
     }
     let scan = headers.scan(path)?;
     if headers.container.name == "ts" {
-        unexposed_audio::warn(path, &scan, &mut remarks)?;
+        unexposed_audio::warn(path, &scan, &mut notices)?;
     }
     if audio_file::is_audio_only(&scan, &headers) {
-        return audio_file::of_streams(path, headers, &scan, remarks);
+        return audio_file::of_streams(path, headers, &scan, notices);
     }
     audio_check::run(
         &request.input,
-        probe_video(request, headers, &scan, remarks)?,
+        probe_video(request, headers, &scan, notices)?,
     )
 }
 
@@ -104,14 +104,14 @@ fn probe_video(
     request: &Request,
     mut headers: Headers,
     scan: &Scan,
-    mut remarks: Remarks,
+    mut notices: Notices,
 ) -> Result<Probe, Failure> {
     let container = headers.container;
     let (stream, _) = select_video(scan, headers.index.as_ref())?;
     let caps = stream.parsed.as_ref().unwrap_or(&stream.caps);
     check_sizes(stream, caps)?;
-    let timeline = Timeline::read(&mut headers, scan, stream, &mut remarks)?;
-    let video = video_track(request, &headers, scan, &timeline, &mut remarks)?;
+    let timeline = Timeline::read(&mut headers, scan, stream, &mut notices)?;
+    let video = video_track(request, &headers, scan, &timeline, &mut notices)?;
     let has_index = timeline.has_index;
     let Headers {
         index,
@@ -122,7 +122,7 @@ fn probe_video(
     let Timeline {
         timing,
         frames,
-        pictures,
+        source_frames,
         skipped,
         keys,
         ..
@@ -138,10 +138,10 @@ fn probe_video(
         web: web::evaluate(index.as_ref().and_then(|index| index.web.clone()), &video),
         video,
         audio: with_durations(
-            audio::tracks(scan, index.as_ref(), &mut remarks),
+            audio::tracks(scan, index.as_ref(), &mut notices),
             located.filter(|_| !scan.is_at_end),
         ),
-        subtitles: subtitles(scan, index.as_ref(), &mut remarks),
+        subtitles: subtitles(scan, index.as_ref(), &mut notices),
         timecode,
         found: Found {
             seeking,
@@ -153,14 +153,14 @@ fn probe_video(
             } else {
                 Programme::Stable
             },
-            key_pictures: Keyframes::of(keys, frames),
-            pictures,
+            keyframes: Keyframes::of(keys, frames),
+            source_frames,
             recording: recording::recording(index.as_ref(), stream, scan),
             ..Default::default()
         },
         reel: index.and_then(|index| Some(index.reel?.0)).or(mxf.reel),
-        remarks: remarks.all,
-        warnings: remarks.warnings,
+        notices: notices.all,
+        warnings: notices.warnings,
     })
 }
 
@@ -170,7 +170,7 @@ fn video_track(
     headers: &Headers,
     scan: &Scan,
     timeline: &Timeline,
-    remarks: &mut Remarks,
+    notices: &mut Notices,
 ) -> Result<VideoTrack, Failure> {
     let path = Path::new(&request.input);
     let (container, index, mxf) = (headers.container, &headers.index, &headers.mxf);
@@ -184,7 +184,7 @@ fn video_track(
     let first_frame = first_frame.map_err(|why| undecodable(codec.name, mxf, why))?;
     check_dimensions(first_frame.width, first_frame.height)?;
     let lost = access.and_then(|access| lost_frame(path, access, codec, &stream.caps));
-    check_lost(lost, &timing, remarks)?;
+    check_lost(lost, &timing, notices)?;
 
     let colour = video_format::colour(index.as_ref(), [caps, &stream.caps], &first_frame);
     let colorimetry = video_format::colorimetry_name(colour);
@@ -220,7 +220,7 @@ fn video_track(
             timeline.has_times,
         ),
     };
-    add_remarks(remarks, &video, timeline.pictures, scan, stream);
+    add_notices(notices, &video, timeline.source_frames, scan, stream);
     let source = appearance::Source {
         path,
         container,
@@ -229,7 +229,7 @@ fn video_track(
         stream,
         first_frame: &first_frame,
     };
-    source.apply(video, remarks)
+    source.apply(video, notices)
 }
 
 fn check_sizes(stream: &Stream, parsed: &gst::Caps) -> Result<(), Failure> {
@@ -245,7 +245,7 @@ fn check_sizes(stream: &Stream, parsed: &gst::Caps) -> Result<(), Failure> {
 }
 
 /// Refuses a video whose frame `lost` is missing, unless its frame rate is variable.
-fn check_lost(lost: Option<u64>, timing: &Timing, remarks: &mut Remarks) -> Result<(), Failure> {
+fn check_lost(lost: Option<u64>, timing: &Timing, notices: &mut Notices) -> Result<(), Failure> {
     if let Some(frame) = lost {
         if !timing.variable {
             let at_ms = timing.frame_rate.frame_to_ns(frame) / 1_000_000;
@@ -253,7 +253,7 @@ fn check_lost(lost: Option<u64>, timing: &Timing, remarks: &mut Remarks) -> Resu
         }
         // The conversion to a constant rate repeats the previous frame in place of each lost one.
         let warning = "Some frames are missing. The previous frame is repeated in their place.";
-        remarks.warn(warning.to_owned());
+        notices.warn(warning.to_owned());
     }
     Ok(())
 }
@@ -309,13 +309,13 @@ fn undecodable(codec: &str, mxf: &mxf::HeaderMetadata, why: String) -> Failure {
 
 /// Returns the text subtitle tracks. Bitmap subtitles are skipped with a warning, because browsers
 /// can't show them.
-fn subtitles(scan: &Scan, index: Option<&Index>, remarks: &mut Remarks) -> Vec<SubtitleTrack> {
+fn subtitles(scan: &Scan, index: Option<&Index>, notices: &mut Notices) -> Vec<SubtitleTrack> {
     let has_bitmaps = scan.streams.iter().any(|stream| {
         let name = stream.caps.structure(0).map(gst::StructureRef::name);
         name.is_some_and(|name| name.starts_with("subpicture/"))
     });
     if has_bitmaps {
-        remarks.warn("The file has image-based subtitles, which are not shown.");
+        notices.warn("The file has image-based subtitles, which are not shown.");
     }
     if let Some(index) = index.filter(|index| !index.texts.is_empty()) {
         let tracks = index.texts.iter().map(|(language, label)| SubtitleTrack {
@@ -362,33 +362,33 @@ fn supports_random_access(
 }
 
 /// Adds messages for the user about irregularities in the video and how they are handled.
-fn add_remarks(
-    remarks: &mut Remarks,
+fn add_notices(
+    notices: &mut Notices,
     video: &VideoTrack,
     frames: Option<u64>,
     scan: &Scan,
     stream: &Stream,
 ) {
     if scan.error.is_some() {
-        remarks.warn("The file is damaged. Only the readable part will play.");
+        notices.warn("The file is damaged. Only the readable part will play.");
     }
     if stream.outside > 0 {
-        remarks.warn(format!(
+        notices.warn(format!(
             "Frames beyond the file's stated duration were skipped ({} in total).",
             stream.outside
         ));
     }
     if let Some(frames) = frames {
-        remarks.note(format!(
+        notices.info(format!(
             "The frame rate is variable. For playback, {frames} frames are converted to {} at a constant {} fps.",
             video.frames, video.frame_rate
         ));
     }
     if video.field_order != "progressive" {
-        remarks.note("Interlaced video is deinterlaced for playback.");
+        notices.info("Interlaced video is deinterlaced for playback.");
     }
     if video.hdr {
-        remarks.note("HDR video is tone-mapped to SDR for playback.");
+        notices.info("HDR video is tone-mapped to SDR for playback.");
     }
 }
 

@@ -2,14 +2,14 @@
 
 /// Remarks in full sentences, of which some are warnings.
 #[derive(Debug, Default)]
-pub(crate) struct Remarks {
+pub(crate) struct Notices {
     pub(crate) all: Vec<String>,
     pub(crate) warnings: Vec<String>,
 }
 
-impl Remarks {
+impl Notices {
     /// Reports an unusual property that is handled correctly.
-    pub(crate) fn note(&mut self, text: impl Into<String>) {
+    pub(crate) fn info(&mut self, text: impl Into<String>) {
         self.all.push(text.into());
     }
 

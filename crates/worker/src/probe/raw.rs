@@ -104,7 +104,7 @@ fn short(text: &str) -> String {
 
 /// Formats all tags. Location tags are omitted unless `facts` includes the location.
 fn texts(tags: &[gst::TagList], facts: &Probe) -> Vec<String> {
-    let keeps_place = facts.found.recording.place.is_some();
+    let keeps_location = facts.found.recording.place.is_some();
     let text = |tags: &gst::TagList| {
         let mut tags = tags.clone();
         let names: Vec<_> = tags
@@ -112,7 +112,7 @@ fn texts(tags: &[gst::TagList], facts: &Probe) -> Vec<String> {
             .map(|(name, _)| name.to_owned())
             .collect();
         for name in names {
-            if !keeps_place && name.starts_with("geo-location") {
+            if !keeps_location && name.starts_with("geo-location") {
                 tags.make_mut().remove_generic(&*name);
             }
         }
@@ -181,7 +181,7 @@ fn track(track: &Track<'_>, movie_timescale: u32, shown: Option<&Probe>) -> Valu
         "enabled": track.enabled,
         "kind": match track.kind {
             Kind::Other => "other",
-            Kind::Sound => "sound",
+            Kind::Audio => "sound",
             Kind::Timecode => "timecode",
             Kind::Video => "pictures",
         },

@@ -72,9 +72,11 @@ impl StreamStart {
             _ => Order::Delayed,
         };
         let orders: Vec<Order> = self.frames.iter().map(order).collect();
-        let places = frame_header::times(&orders)?;
+        let positions = frame_header::times(&orders)?;
         let stamped = self.frames.iter().position(|it| it.0 == Some(earliest))?;
-        let earlier = places.iter().filter(|place| **place < places[stamped]);
+        let earlier = positions
+            .iter()
+            .filter(|position| **position < positions[stamped]);
         earliest.checked_sub_unsigned(rate.frame_to_ns(earlier.count() as u64))
     }
 }

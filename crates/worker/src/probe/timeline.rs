@@ -4,7 +4,7 @@ use protocol::failure::Failure;
 
 use super::headers::Headers;
 use super::lead_in::Skipped;
-use super::remarks::Remarks;
+use super::notices::Notices;
 use super::scan::{Scan, Stream};
 use super::timestamps;
 use crate::container::mp4::random_access::FrameIndex;
@@ -17,7 +17,7 @@ pub(super) struct Timeline {
     pub(super) frames: u64,
     pub(super) duration_ns: u64,
     /// The number of frames in the file, if they are converted to a constant rate.
-    pub(super) pictures: Option<u64>,
+    pub(super) source_frames: Option<u64>,
     /// The undecodable frames before frame 0.
     pub(super) skipped: Skipped,
     pub(super) keys: Vec<u32>,
@@ -35,7 +35,7 @@ impl Timeline {
         headers: &mut Headers,
         scan: &Scan,
         stream: &Stream,
-        remarks: &mut Remarks,
+        notices: &mut Notices,
     ) -> Result<Self, Failure> {
         let has_index = headers.has_index();
         let (frames, timing) = match headers.timing() {
@@ -53,20 +53,20 @@ impl Timeline {
         skipped
             .warning()
             .into_iter()
-            .for_each(|text| remarks.warn(text));
+            .for_each(|text| notices.warn(text));
         if lacks_last_frames(headers, stream, frames, &timing) {
-            remarks.warn("The recording was cut off. A few frames just before its end are missing, so the last frames are shown early.");
+            notices.warn("The recording was cut off. A few frames just before its end are missing, so the last frames are shown early.");
         }
         let blocks = headers.blocks.as_ref();
         let longest_gop = headers.longest_gop();
         let longest_gop = longest_gop.or_else(|| longest_gop_of(blocks?, scan, stream, frames));
-        let pictures = timing.variable.then_some(frames);
+        let source_frames = timing.variable.then_some(frames);
         let (frames, duration_ns) = timestamps::displayed(frames, &timing);
         Ok(Self {
             timing,
             frames,
             duration_ns,
-            pictures,
+            source_frames,
             skipped,
             keys: headers.keys().unwrap_or_else(|| stream.keys(&timing)),
             longest_gop,

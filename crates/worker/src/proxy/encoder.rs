@@ -60,11 +60,11 @@ fn accept_any_size(pad: &gst::Pad, caps: &'static str) {
                 let Ok(caps) = caps.parse::<gst::Caps>() else {
                     return gst::PadProbeReturn::Ok;
                 };
-                let wanted = match query.filter() {
+                let requested = match query.filter() {
                     Some(filter) => caps.intersect(filter),
                     None => caps,
                 };
-                query.set_result(&wanted);
+                query.set_result(&requested);
                 gst::PadProbeReturn::Handled
             }
             gst::QueryViewMut::AcceptCaps(query) => {

@@ -44,7 +44,7 @@ pub(super) fn run(
     let encoded = video::run(task, input, filename, &scratch, &mut |done| {
         steps.report(done);
     })?;
-    steps.end(Steps::pictures(task));
+    steps.end(Steps::video(task));
     let source = &task.probe.video;
     let slate = task.preset.slate_frames();
     let after_slate = &encoded.frames[usize::from(slate > 0)..];
@@ -61,29 +61,29 @@ pub(super) fn run(
         },
         rate: task.probe.video.frame_rate,
     };
-    let mut sound = ExportAudio::default();
-    for track in &task.sound {
-        sound.add(track, Input::new(input, &task.probe), 0, part, &scratch)?;
-        steps.end(Steps::sound(task));
+    let mut audio = ExportAudio::default();
+    for track in &task.audio {
+        audio.add(track, Input::new(input, &task.probe), 0, part, &scratch)?;
+        steps.end(Steps::audio(task));
     }
     if let Some(recording) = &task.recording {
         let input = Input::new(&recording.input, &recording.probe);
         for track in &task.recorded {
-            sound.add(track, input, recording.start_ns, part, &scratch)?;
-            steps.end(Steps::sound(task));
+            audio.add(track, input, recording.start_ns, part, &scratch)?;
+            steps.end(Steps::audio(task));
         }
     }
-    let stereo = (task.preset.codec.is_review() && sound.samples().next().is_some()).then(|| {
+    let stereo = (task.preset.codec.is_review() && audio.samples().next().is_some()).then(|| {
         let silence = sample_at(slate, part.rate, SAMPLE_RATE);
         let (_, length) = part.samples(SAMPLE_RATE);
-        StereoTrack::encode(&sound, silence, length, &scratch, &mut || steps.report(0))
+        StereoTrack::encode(&audio, silence, length, &scratch, &mut || steps.report(0))
     });
     let stereo = stereo.transpose()?;
     let object = file::write(
         task,
         &encoded,
         map.as_deref(),
-        stereo.as_ref().map_or(Audio::Tracks(&sound), Audio::Stereo),
+        stereo.as_ref().map_or(Audio::Tracks(&audio), Audio::Stereo),
         &scratch,
         output,
         &mut |done, total| {
@@ -93,7 +93,7 @@ pub(super) fn run(
     steps.end(Steps::writing(task));
     let comparison = encoded.comparison;
     let map = encoded.sources.clone().or(map);
-    drop((encoded, sound, stereo));
+    drop((encoded, audio, stereo));
     scratch.remove()?;
     let facts = probe_proxy(output, &object, filename)?;
     check_facts(task, &facts, comparison, shown + slate)?;
@@ -127,25 +127,25 @@ struct Steps<'a> {
 
 impl<'a> Steps<'a> {
     fn new(task: &Plan, report: &'a mut dyn FnMut(u64, u64)) -> Self {
-        let tracks = (task.sound.len() + task.recorded.len()) as u64;
-        let sound = Self::sound(task).saturating_mul(tracks);
+        let tracks = (task.audio.len() + task.recorded.len()) as u64;
+        let audio = Self::audio(task).saturating_mul(tracks);
         Self {
             before: 0,
-            total: Self::pictures(task) + sound + Self::writing(task),
+            total: Self::video(task) + audio + Self::writing(task),
             report,
         }
     }
 
-    fn pictures(task: &Plan) -> u64 {
+    fn video(task: &Plan) -> u64 {
         task.preset.encoded_frames(&task.probe)
     }
 
-    fn sound(task: &Plan) -> u64 {
-        Self::pictures(task) / 32 + 1
+    fn audio(task: &Plan) -> u64 {
+        Self::video(task) / 32 + 1
     }
 
     fn writing(task: &Plan) -> u64 {
-        Self::pictures(task) / 16 + 1
+        Self::video(task) / 16 + 1
     }
 
     fn report(&mut self, done: u64) {
@@ -225,24 +225,24 @@ fn check_facts(
         ));
     }
     let found: Vec<u16> = facts.audio.iter().map(|track| track.channels).collect();
-    let tracks = task.sound.iter().chain(&task.recorded);
-    let mut wanted: Vec<u16> = tracks.map(|track| track.channels).collect();
-    if task.preset.codec.is_review() && !wanted.is_empty() {
-        wanted = vec![crate::audio::pipeline::CHANNELS];
+    let tracks = task.audio.iter().chain(&task.recorded);
+    let mut expected: Vec<u16> = tracks.map(|track| track.channels).collect();
+    if task.preset.codec.is_review() && !expected.is_empty() {
+        expected = vec![crate::audio::pipeline::CHANNELS];
     }
-    if found != wanted {
+    if found != expected {
         return mismatch(format!(
-            "its audio tracks have {found:?} channels instead of {wanted:?}"
+            "its audio tracks have {found:?} channels instead of {expected:?}"
         ));
     }
-    let wanted = task
+    let expected = task
         .preset
         .start_timecode(source)
         .map(|start| start.to_string());
     let found = Clock::of(facts).map(|clock| clock.start().to_string());
-    if wanted != found {
+    if expected != found {
         return mismatch(format!(
-            "its timecode starts at {found:?} instead of {wanted:?}"
+            "its timecode starts at {found:?} instead of {expected:?}"
         ));
     }
     if facts.reel != source.reel {

@@ -54,7 +54,7 @@ pub(crate) struct Plan {
     /// [`Pipeline::encoder_input`] at run time.
     pub(crate) video: Pipeline,
     /// One pipeline per audio track, in track order. Each outputs samples to sink 0.
-    pub(crate) sound: Vec<PcmTrackPlan>,
+    pub(crate) audio: Vec<PcmTrackPlan>,
     pub(crate) recording: Option<Box<Recording>>,
     /// The tracks of the synced external audio recording.
     pub(crate) recorded: Vec<PcmTrackPlan>,
@@ -151,7 +151,7 @@ pub(crate) fn plan(task: &ProxyTask, gpu: Option<&Gpu>) -> Result<Plan, Error> {
         size: *size,
         lanes,
         video,
-        sound: audio,
+        audio: audio,
         recorded,
         recording: recording.clone(),
         readback: readback(preset.codec, *threads),
@@ -390,7 +390,7 @@ pub(crate) fn pcm_track_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Error>
     let tracks = (0..).zip(&probe.audio);
     let decodable = tracks.filter(|(_, track)| is_audio_decodable(&track.codec));
     decodable
-        .map(|(position, track)| sound(probe, position, track))
+        .map(|(position, track)| audio(probe, position, track))
         .collect()
 }
 
@@ -404,7 +404,7 @@ fn mixed_track_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Error> {
             sample_rate: crate::audio::pipeline::SAMPLE_RATE,
             ..track.clone()
         };
-        Ok(sound(probe, position, &resampled)?.as_float())
+        Ok(audio(probe, position, &resampled)?.as_float())
     };
     let tracks = (0..).zip(&probe.audio);
     let tracks = tracks.filter(|(position, _)| mixed.contains(position));
@@ -412,7 +412,7 @@ fn mixed_track_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Error> {
 }
 
 /// Decodes an audio track, preserving its channels, sample rate and bit depth.
-fn sound(probe: &Probe, number: u16, track: &AudioTrack) -> Result<PcmTrackPlan, Error> {
+fn audio(probe: &Probe, number: u16, track: &AudioTrack) -> Result<PcmTrackPlan, Error> {
     let sample_bits = if track.sample_bits > 16 { 24 } else { 16 };
     let format = if sample_bits == 24 { "S24BE" } else { "S16LE" };
     let (rate, channels) = (track.sample_rate, track.channels);

@@ -88,7 +88,7 @@ pub(super) fn run(
             variable: video.variable_frame_rate,
             frames: FrameRange {
                 start: 0,
-                end: task.probe.pictures(),
+                end: task.probe.source_frames(),
             },
             numbering: FrameNumbering::Arrival,
         },
@@ -396,13 +396,13 @@ impl Received {
                 .zip(&frames)
                 .all(|(number, frame)| rate.ns_to_frame(frame.at_ns) == number);
         let count = frames.len() as u64;
-        let wanted = task.preset.encoded_frames(&task.probe);
-        if count != wanted || fingerprints.len() as u64 != count || !in_place {
+        let expected = task.preset.encoded_frames(&task.probe);
+        if count != expected || fingerprints.len() as u64 != count || !in_place {
             return Err(Failure::new(
                 FailureClass::Verification,
                 "proxy_mismatch",
                 format!(
-                    "The proxy does not match the original: {count} frames were encoded and {} decoded, but the original has {wanted}.",
+                    "The proxy does not match the original: {count} frames were encoded and {} decoded, but the original has {expected}.",
                     fingerprints.len(),
                 ),
                 "",

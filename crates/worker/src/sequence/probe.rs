@@ -84,11 +84,11 @@ fn describe(frame: Frame, number: FrameNumber, range: NumberRange) -> Result<Pro
         timecode: None,
         reel: None,
         found: Found {
-            key_pictures: Keyframes::of(keyframes(frames), frames),
+            keyframes: Keyframes::of(keyframes(frames), frames),
             sequence: Some(Box::new(settings(metadata, number, range.first))),
             ..Found::default()
         },
-        remarks: warnings.clone(),
+        notices: warnings.clone(),
         warnings,
         subtitles: Vec::new(),
     })

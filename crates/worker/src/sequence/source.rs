@@ -81,7 +81,7 @@ impl<W: Write, R: Read> Pipe<W, R> {
     fn exchange(&self, number: FrameNumber) -> Result<Result<Vec<u8>, Error>, worker::Error> {
         let ticket = {
             let (events, next) = &mut *lock(&self.requests);
-            worker::write_frame(events, &Event::WantedFrame(number))?;
+            worker::write_frame(events, &Event::NeedFrame(number))?;
             *next += 1;
             *next - 1
         };
@@ -135,8 +135,7 @@ mod tests {
         let pipe = &Pipe::new(events, replies);
         let file = |number: FrameNumber| number.to_le_bytes().repeat(20_000);
         let node = move || {
-            while let Some(Event::WantedFrame(number)) = worker::read_frame(&mut requests).unwrap()
-            {
+            while let Some(Event::NeedFrame(number)) = worker::read_frame(&mut requests).unwrap() {
                 if number == 7 {
                     let reason = "It\nchanged.".to_owned();
                     worker::write_frame(&mut stdin, &FrameReply::Unreadable { reason }).unwrap();

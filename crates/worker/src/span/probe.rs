@@ -11,7 +11,7 @@ pub(crate) fn complete_probe(request: &Request, mut probe: Probe) -> Probe {
     let parts = request.parts.len();
     if parts > 0 {
         probe.found.parts = u32::try_from(parts).unwrap_or(u32::MAX);
-        probe.remarks.push(format!(
+        probe.notices.push(format!(
             "This video was recorded in {} files, which are played as one.",
             parts + 1
         ));

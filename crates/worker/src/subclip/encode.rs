@@ -103,7 +103,7 @@ pub(super) fn encode_video(
     progress: &mut dyn FnMut(u64, u64),
     all_fingerprints: bool,
 ) -> Result<(Encoded, Vec<Fingerprint>), Failure> {
-    let mut video = cut.pictures();
+    let mut video = cut.video_frames();
     if let (Some(track), Some(source)) = (video.tracks.first_mut(), files.first()) {
         non_reference::drop_frames(track, source);
     }

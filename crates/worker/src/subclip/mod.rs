@@ -80,7 +80,7 @@ pub(super) fn run(
                 copy::write(&layout, &files, &mut writer, &mut |_, _| ())
             };
             let seam = cut_video(task, &plan, &movie, source, output, progress, &mut finish)?;
-            let tracks = movie.of_kind(Kind::Sound).count() + audio_movie.tracks.len();
+            let tracks = movie.of_kind(Kind::Audio).count() + audio_movie.tracks.len();
             (copy::brand(task), tracks, seam)
         }
         (None, Some(pipelines)) => {
@@ -89,7 +89,7 @@ pub(super) fn run(
             let recorded = task.recording.as_deref();
             let recorded = recorded.map(|recording| pcm_track_plans(&recording.probe));
             let recorded = recorded.transpose()?.map_or(0, |tracks| tracks.len());
-            (Brand::Mov, pipelines.sound.len() + recorded, seam)
+            (Brand::Mov, pipelines.audio.len() + recorded, seam)
         }
         (None, None) => return Err(cannot_cut(cut::Error::Fragmented)),
     };
@@ -146,7 +146,12 @@ fn cut_video(
     let video = &task.probe.video;
     let full_cut = || {
         let cut = if video.variable_frame_rate {
-            Cut::conformed(movie, task.probe.pictures(), video.frame_rate, task.frames)
+            Cut::conformed(
+                movie,
+                task.probe.source_frames(),
+                video.frame_rate,
+                task.frames,
+            )
         } else {
             Cut::of(movie, video.frames, task.frames)
         };
@@ -224,13 +229,13 @@ fn verify(
     let video = video.ok_or_else(|| mismatch("it has no video track"))?;
     let shown = Presentation::of(video, movie.timescale);
     let shown = shown.map_err(|error| mismatch(&error.to_string()))?;
-    let (found, wanted) = (shown.starts.len() as u64, task.frames.len());
+    let (found, expected) = (shown.starts.len() as u64, task.frames.len());
     // At a variable rate, accept any non-zero frame count. The frames are copied with their own
     // timestamps, so their number differs from that at the constant rate.
     let fits = task.probe.video.variable_frame_rate && found > 0;
-    if found != wanted && !fits {
+    if found != expected && !fits {
         return Err(mismatch(&format!(
-            "it has {found} frames instead of {wanted}"
+            "it has {found} frames instead of {expected}"
         )));
     }
     let begins = shown.starts.first().copied().unwrap_or(0);
@@ -239,10 +244,10 @@ fn verify(
             "its first frame starts at tick {begins} instead of 0"
         )));
     }
-    let (found, wanted) = (movie.of_kind(Kind::Sound).count(), audio_tracks);
-    if found != wanted {
+    let (found, expected) = (movie.of_kind(Kind::Audio).count(), audio_tracks);
+    if found != expected {
         return Err(mismatch(&format!(
-            "it has {found} audio tracks instead of {wanted}"
+            "it has {found} audio tracks instead of {expected}"
         )));
     }
     if movie.data_end() > clip.size_bytes {

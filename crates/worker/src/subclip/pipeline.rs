@@ -81,7 +81,7 @@ pub(crate) struct SequentialRead {
     /// Outputs coded frames, one in each buffer, to sink 0; `None` if they cannot be copied.
     pub(crate) remux: Option<Pipeline>,
     /// One entry per audio track, in file order.
-    pub(crate) sound: Vec<PcmTrackPlan>,
+    pub(crate) audio: Vec<PcmTrackPlan>,
     /// Encodes frames directly from the file, if the mode requires encoding. It has one rendition,
     /// and frame numbers count from the start of the file.
     pub(crate) encode: Option<Encode>,
@@ -135,7 +135,7 @@ fn sequential_read(task: &ClipTask, gpu: Option<&Gpu>) -> Result<SequentialRead,
     let encode = encodes(task).then(|| ladder(probe, task, gpu));
     Ok(SequentialRead {
         remux: remux.transpose()?,
-        sound: pcm_track_plans(probe)?,
+        audio: pcm_track_plans(probe)?,
         encode: encode.transpose()?,
     })
 }

@@ -115,7 +115,7 @@ fn decode_audio(
 ) -> Result<ExportAudio, Failure> {
     let mut audio = ExportAudio::default();
     let input = Input::new(input, &task.probe);
-    for track in &pipelines.sound {
+    for track in &pipelines.audio {
         audio.add(track, input, 0, part(task), scratch)?;
     }
     if let Some(recording) = &task.recording {

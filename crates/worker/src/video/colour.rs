@@ -184,13 +184,13 @@ mod tests {
     use super::*;
     use crate::ladder::pipeline::tests::probe;
 
-    fn check(height: u32, said: Codes, wanted: &str) {
+    fn check(height: u32, said: Codes, expected: &str) {
         let mut video = probe().video;
         video.coded.width = height;
         video.coded.height = height;
         video.colorimetry.clear();
         video.colour = said;
-        assert_eq!(notation(complete(&video)), wanted);
+        assert_eq!(notation(complete(&video)), expected);
     }
 
     #[test]
@@ -211,7 +211,7 @@ mod tests {
     #[test]
     fn untagged_renditions_get_the_tags_that_players_assume() {
         gst::init().expect("GStreamer is installed");
-        for (name, (width, height), wanted) in [
+        for (name, (width, height), expected) in [
             ("", (1280, 544), [1, 1, 1]),
             ("", (1920, 64), [1, 1, 1]),
             ("", (720, 1280), [1, 1, 1]),
@@ -221,7 +221,7 @@ mod tests {
         ] {
             let found = Colour::from_colorimetry(name, Resolution { width, height });
             let found = [found.primaries, found.transfer, found.matrix];
-            assert_eq!(found, wanted, "{name} {width}x{height}");
+            assert_eq!(found, expected, "{name} {width}x{height}");
         }
     }
 
@@ -229,19 +229,19 @@ mod tests {
     fn gstreamer_reads_the_same_codes() {
         gst::init().expect("GStreamer is installed");
         let tables = [(&PRIMARIES[..], 0), (&TRANSFERS[..], 1), (&MATRICES[..], 2)];
-        for (table, place) in tables {
+        for (table, index) in tables {
             for (code, _) in table {
                 let mut parts = [1, 1, 1];
-                parts[place] = *code;
+                parts[index] = *code;
                 let text = notation(codes(parts[0], parts[1], parts[2]));
                 let read: gst_video::VideoColorimetry = text.parse().expect("colorimetry");
                 let found = [
                     read.primaries().to_iso(),
                     read.transfer().to_iso(),
                     read.matrix().to_iso(),
-                ][place];
+                ][index];
                 // GStreamer treats these code points as equivalent.
-                let same = match (place, *code) {
+                let same = match (index, *code) {
                     (1, 11) => 1,
                     (2, 5) => 6,
                     (2, 10) => 9,

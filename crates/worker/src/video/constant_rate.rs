@@ -90,11 +90,11 @@ impl State {
         pad: &gst::Pad,
         frames: Range<u64>,
     ) -> Result<gst::FlowSuccess, gst::FlowError> {
-        let wanted = frames.start.max(self.frames.start)..frames.end.min(self.frames.end);
+        let requested = frames.start.max(self.frames.start)..frames.end.min(self.frames.end);
         let (Some(current), Some(peer)) = (&self.current, pad.peer()) else {
             return Ok(gst::FlowSuccess::Ok);
         };
-        for frame in wanted {
+        for frame in requested {
             let mut copy = current.copy();
             let at = self.rate.frame_to_ns(frame);
             let fields = copy.make_mut();

@@ -112,8 +112,8 @@ impl<'a> RangeDecoder<'a> {
             exponent += 1;
         }
         let mut value = 1;
-        for place in (0..exponent).rev() {
-            value = (value << 1) | u32::from(self.bit(22 + place.min(9)));
+        for shift in (0..exponent).rev() {
+            value = (value << 1) | u32::from(self.bit(22 + shift.min(9)));
         }
         if is_signed {
             self.bit(11 + exponent.min(10));

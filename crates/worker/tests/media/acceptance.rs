@@ -17,16 +17,16 @@ use testkit_base::samples;
 use super::numbered::{NUMBERS, Numbered, read, set};
 use super::probe::probe;
 use super::render::joined;
-use super::subclips::{cut, grey, sound_of};
+use super::subclips::{audio_of, cut, grey};
 
 type Checked = Result<(), String>;
 
 /// `Err` with both values unless they are equal.
-fn same<T: PartialEq + std::fmt::Debug>(what: &str, wanted: &T, found: &T) -> Checked {
-    if wanted == found {
+fn same<T: PartialEq + std::fmt::Debug>(what: &str, expected: &T, found: &T) -> Checked {
+    if expected == found {
         Ok(())
     } else {
-        Err(format!("{what}: {found:?} instead of {wanted:?}"))
+        Err(format!("{what}: {found:?} instead of {expected:?}"))
     }
 }
 
@@ -103,7 +103,7 @@ struct Expected<'a> {
 /// Checks a file with `ffprobe`, which shares no code with ours; `scripts/setup.sh test` installs
 /// it. The other independent reader is GStreamer's demuxer, which all comparisons of frames and
 /// samples below use.
-fn independent(path: &Path, wanted: &Expected<'_>) -> Checked {
+fn independent(path: &Path, expected: &Expected<'_>) -> Checked {
     let output = std::process::Command::new("ffprobe")
         .args([
             "-v",
@@ -134,16 +134,16 @@ fn independent(path: &Path, wanted: &Expected<'_>) -> Checked {
             .filter(|stream| stream["codec_type"] == kind)
             .collect()
     };
-    let facts = wanted.facts;
+    let facts = expected.facts;
     let video = of("video");
     let video = video.first().ok_or("ffprobe finds no video")?;
     let text = |value: &serde_json::Value| value.as_str().unwrap_or_default().to_owned();
     let frames = text(&video["nb_read_frames"]);
-    same("frames by ffprobe", &wanted.frames.to_string(), &frames)?;
-    if !facts.video.variable_frame_rate && wanted.frames > 1 {
+    same("frames by ffprobe", &expected.frames.to_string(), &frames)?;
+    if !facts.video.variable_frame_rate && expected.frames > 1 {
         let rate = facts.video.frame_rate;
-        let wanted = format!("{}/{}", rate.num(), rate.den());
-        same("rate by ffprobe", &wanted, &text(&video["r_frame_rate"]))?;
+        let expected = format!("{}/{}", rate.num(), rate.den());
+        same("rate by ffprobe", &expected, &text(&video["r_frame_rate"]))?;
     }
     let orders = match facts.video.field_order.as_str() {
         "tff" => ["tt", "tb"],
@@ -154,25 +154,25 @@ fn independent(path: &Path, wanted: &Expected<'_>) -> Checked {
     if !order.is_empty() && !orders.contains(&order.as_str()) {
         return Err(format!("field order by ffprobe: {order}"));
     }
-    let wanted = facts
+    let expected = facts
         .timecode
         .as_ref()
         .map(|timecode| timecode.text.clone());
     let timecode = text(&video["tags"]["timecode"]);
     same(
         "timecode by ffprobe",
-        &wanted.unwrap_or_default(),
+        &expected.unwrap_or_default(),
         &timecode,
     )?;
     let channels: Vec<u64> = (of("audio").iter())
         .map(|stream| stream["channels"].as_u64().unwrap_or(0))
         .collect();
-    let wanted: Vec<u64> = facts
+    let expected: Vec<u64> = facts
         .audio
         .iter()
         .map(|track| track.channels.into())
         .collect();
-    same("channels by ffprobe", &wanted, &channels)
+    same("channels by ffprobe", &expected, &channels)
 }
 
 fn presets() -> Vec<Preset> {
@@ -185,17 +185,17 @@ fn check_proxy(case: &Numbered, path: &Path, source: &Probe, preset: &Preset) ->
     let frames = made.facts.video.frames;
     let facts = &made.facts;
     independent(&file, &Expected { frames, facts })?;
-    let wanted = match &made.frame_map {
+    let expected = match &made.frame_map {
         Some(map) => {
             check_map(source, map)?;
             counted(map.iter().map(|number| u64::from(*number)))
         }
         None => counted(0..case.frames),
     };
-    same("frame numbers", &wanted, &numbers(&file, 0))?;
+    same("frame numbers", &expected, &numbers(&file, 0))?;
     let found = &made.facts;
     same("codec", &preset.codec.family(), &found.video.codec.as_str())?;
-    same("frames", &(wanted.len() as u64), &found.video.frames)?;
+    same("frames", &(expected.len() as u64), &found.video.frames)?;
     // Matroska rounds timestamps to milliseconds, and renditions keep the rounded rate.
     if source.container != "mkv" {
         same("rate", &source.video.frame_rate, &found.video.frame_rate)?;
@@ -257,19 +257,19 @@ fn check_audio(
             let sample = (frame * den * u64::from(track.sample_rate) + num / 2) / num;
             usize::try_from(sample * u64::from(track.channels) * 2).expect("small")
         };
-        let mut wanted = sound_of(path, number);
-        wanted.resize(wanted.len().max(at(end)), 0);
-        let wanted = &wanted[at(start)..at(end)];
-        let heard = sound_of(file, number);
-        let differs = wanted
+        let mut expected = audio_of(path, number);
+        expected.resize(expected.len().max(at(end)), 0);
+        let expected = &expected[at(start)..at(end)];
+        let heard = audio_of(file, number);
+        let differs = expected
             .iter()
             .zip(&heard)
             .position(|(one, other)| one != other);
-        if heard.len() != wanted.len() || differs.is_some() {
+        if heard.len() != expected.len() || differs.is_some() {
             return Err(format!(
                 "sound track {number}: {} bytes instead of {}, the first other one at {differs:?}",
                 heard.len(),
-                wanted.len()
+                expected.len()
             ));
         }
     }
@@ -285,7 +285,7 @@ fn check_map(source: &Probe, map: &[u32]) -> Checked {
         &(map.len() as u64),
     )?;
     same("the first source frame", &Some(&0), &map.first())?;
-    let last = u32::try_from(source.pictures() - 1).expect("small");
+    let last = u32::try_from(source.source_frames() - 1).expect("small");
     same("the last source frame", &Some(&last), &map.last())
 }
 
@@ -325,7 +325,7 @@ fn check_rendition(
         .map_err(|failure| format!("{}: {}", failure.code, failure.detail))?;
     let manifest = verify::unit(folder.path(), &task).map_err(|error| error.to_string())?;
     let [whole, slower] = [0, 1].map(|number| joined(folder.path(), &manifest.tracks[number]));
-    let wanted = match &manifest.frame_map {
+    let expected = match &manifest.frame_map {
         Some(map) => {
             check_map(source, map)?;
             counted(map.iter().map(|number| u64::from(*number)))
@@ -334,11 +334,11 @@ fn check_rendition(
     };
     same(
         "frame numbers",
-        &wanted,
+        &expected,
         &numbers(&whole, source.video.rotation),
     )?;
     let gop_frames = usize::try_from(gop_frames).expect("small");
-    let fewer = wanted
+    let fewer = expected
         .chunks(gop_frames)
         .flat_map(|gop| gop.iter().step_by(3));
     same(
@@ -368,9 +368,9 @@ fn check_for_browsers(source: &Probe, rung: &Path) -> Checked {
     same("chroma", &"4:2:0", &video.chroma.as_str())?;
     same("high dynamic range", &false, &video.hdr)?;
     let shape = |size: protocol::media::Resolution| f64::from(size.width) / f64::from(size.height);
-    let (wanted, found) = (shape(source.video.display), shape(video.display));
-    if (wanted / found - 1.0).abs() > 0.02 {
-        return Err(format!("shape: {found} instead of {wanted}"));
+    let (expected, found) = (shape(source.video.display), shape(video.display));
+    if (expected / found - 1.0).abs() > 0.02 {
+        return Err(format!("shape: {found} instead of {expected}"));
     }
     if source.video.hdr {
         same("colours", &"bt709", &video.colorimetry.as_str())?;
@@ -405,40 +405,40 @@ fn check_clips(case: &Numbered, path: &Path, source: &Probe, map: Option<&[u32]>
             // rotation 0.
             let encoded = probe(&file).is_ok_and(|facts| facts.video.rotation == 0);
             let turned = if encoded { source.video.rotation } else { 0 };
-            let mut wanted = counted(frames.start..frames.end);
+            let mut expected = counted(frames.start..frames.end);
             if let Some(map) = map {
-                let seen = wanted.iter().flatten();
+                let seen = expected.iter().flatten();
                 let seen =
                     seen.map(|frame| u64::from(map[usize::try_from(*frame).expect("small")]));
-                wanted = counted(seen);
+                expected = counted(seen);
                 // An instant subclip copies each source frame once with its duration, instead of
                 // repeating it.
                 if mode == Mode::Instant {
-                    wanted.dedup();
+                    expected.dedup();
                 }
             }
             // GStreamer 1.22 mishandles some edit lists. If the numbers differ, decode again with
             // `shown_grey`, which applies the edit list itself.
-            if numbers(&file, turned) != wanted {
+            if numbers(&file, turned) != expected {
                 let found: Vec<_> = (super::subclips::shown_grey(&file).iter())
                     .map(|frame| read(frame, turned))
                     .collect();
-                same(&label, &wanted, &found)?;
+                same(&label, &expected, &found)?;
             }
             let Ok(facts) = probe(&file) else { continue };
-            let wanted = Expected {
-                frames: wanted.len() as u64,
+            let expected = Expected {
+                frames: expected.len() as u64,
                 facts: &facts,
             };
-            independent(&file, &wanted).map_err(|what| format!("{label}: {what}"))?;
+            independent(&file, &expected).map_err(|what| format!("{label}: {what}"))?;
             if !matches!(source.container.as_str(), "mp4" | "mov") {
                 let range = (frames.start, frames.end);
                 check_audio(path, source, range, &file, &facts)
                     .map_err(|what| format!("{label}: {what}"))?;
             }
-            let wanted = Clock::of(source).map(|clock| clock.at(frames.start).to_string());
+            let expected = Clock::of(source).map(|clock| clock.at(frames.start).to_string());
             let timecode = facts.timecode.map(|timecode| timecode.text);
-            same(&format!("{label} timecode"), &wanted, &timecode)?;
+            same(&format!("{label} timecode"), &expected, &timecode)?;
         }
     }
     Ok(())
@@ -451,22 +451,22 @@ fn check(case: &Numbered, presets: &[Preset]) -> Vec<String> {
         Err(what) => return vec![format!("{}: {what}", case.name)],
     };
     let mut complaints = Vec::new();
-    let mut note = |part: String, checked: Checked| {
+    let mut record = |part: String, checked: Checked| {
         if let Err(what) = checked {
             complaints.push(format!("{} {part}: {what}", case.name));
         }
     };
     for preset in presets {
-        note(
+        record(
             preset.name.clone(),
             check_proxy(case, &path, &facts, preset),
         );
     }
     let rung = check_rendition(case, &path, &facts);
     let map = rung.as_ref().ok().cloned().flatten();
-    note("rung".to_owned(), rung.map(drop));
+    record("rung".to_owned(), rung.map(drop));
     let clips = check_clips(case, &path, &facts, map.as_deref());
-    note("clip".to_owned(), clips);
+    record("clip".to_owned(), clips);
     complaints
 }
 

@@ -41,16 +41,16 @@ fn summary(probe: &Probe) -> String {
 }
 
 /// Probes and renders the file, and checks the tone in its first rendition.
-fn check(input: &Path, wanted: &str, hertz: f64) {
-    let source = probe(input).unwrap_or_else(|error| panic!("{wanted}: {error}"));
+fn check(input: &Path, expected: &str, hertz: f64) {
+    let source = probe(input).unwrap_or_else(|error| panic!("{expected}: {error}"));
     assert!(source.is_audio());
-    assert_eq!(summary(&source), wanted);
+    assert_eq!(summary(&source), expected);
     media::verify::facts(&source).expect("plausible");
     let folder = tempfile::tempdir().expect("a temporary folder");
     let task = audio(&source).expect("offered");
     let manifest = rendered(input, folder.path(), &task).expect("rendered");
     let samples = left_channel(folder.path(), &manifest.tracks[0]);
-    assert!(amplitude(&samples, hertz) > 0.2, "{wanted}");
+    assert!(amplitude(&samples, hertz) > 0.2, "{expected}");
 }
 
 #[test]
@@ -58,7 +58,7 @@ fn audio_of_every_format_is_rendered() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let folder = folder.path();
     let make = |name: &str, options: &str| made(folder, name, &format!("{TONES} {options}"));
-    for (name, options, wanted) in [
+    for (name, options, expected) in [
         ("16.wav", "-c:a pcm_s16le", "wav 51 pcm/2"),
         ("24.wav", "-c:a pcm_s24le -write_bext 1", "wav 51 pcm/2"),
         ("float.wav", "-c:a pcm_f32le", "wav 51 pcm/2"),
@@ -73,7 +73,7 @@ fn audio_of_every_format_is_rendered() {
         ("a.mov", "-c:a pcm_s24le", "mov 51 pcm/2"),
         ("a.mka", "-c:a flac", "mkv 51 flac/2"),
     ] {
-        check(&make(name, options), wanted, 440.0);
+        check(&make(name, options), expected, 440.0);
     }
     // These formats pad the end to a whole codec frame.
     for (name, options) in [("a.mp3", "-c:a libmp3lame"), ("a.aac", "-c:a aac")] {
@@ -192,8 +192,8 @@ fn a_subclip_of_a_recording_keeps_its_time_of_day() {
         let size_bytes = file.metadata().expect("readable").len();
         let pcm = PcmFile::read(&mut file, size_bytes).expect("a WAV file");
         assert_eq!((pcm.samples(), pcm.channels), (38_400, 2));
-        let notes = RecorderMetadata::of(&pcm.bext, &pcm.ixml, 48_000, 2);
-        assert_eq!(notes.recording.first_sample, Some(first));
+        let metadata = RecorderMetadata::of(&pcm.bext, &pcm.ixml, 48_000, 2);
+        assert_eq!(metadata.recording.first_sample, Some(first));
         // The subclip's samples must equal the original's from the in point on.
         let samples = |path: &Path, options: &str| {
             let options = format!("{options} -i {} -f s16le", path.display());

@@ -12,7 +12,7 @@ use testkit_base::samples;
 
 use super::audio_files::made;
 use super::render::{probe, rendered};
-use super::subclips::sound_of;
+use super::subclips::audio_of;
 
 const RATE: usize = 48_000;
 /// The recording began this many samples before the video.
@@ -60,7 +60,7 @@ impl Take {
 /// Checks that the second track has the recording from the sample `first` on, and then silence.
 #[track_caller]
 fn check(file: &Path, first: usize, length: usize) {
-    let bytes = sound_of(file, 1);
+    let bytes = audio_of(file, 1);
     let samples = bytes
         .chunks_exact(2)
         .map(|pair| i16::from_le_bytes([pair[0], pair[1]]));
@@ -68,11 +68,11 @@ fn check(file: &Path, first: usize, length: usize) {
     assert_eq!(samples.len(), length);
     let heard = (3 * RATE - first).min(length);
     for at in [0, 1, heard / 2, heard - 1] {
-        let wanted = i16::try_from((first + at) % 30_000).expect("small");
+        let expected = i16::try_from((first + at) % 30_000).expect("small");
         // Allow a difference of 1 for rounding in the audio generator.
         assert!(
-            samples[at].abs_diff(wanted) <= 1,
-            "{at}: {} {wanted}",
+            samples[at].abs_diff(expected) <= 1,
+            "{at}: {} {expected}",
             samples[at]
         );
     }

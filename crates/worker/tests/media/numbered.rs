@@ -139,8 +139,8 @@ impl Numbered {
             // Number only the frames that are kept, so that the numbers have no gaps.
             let number = match keep {
                 Some((group, kept)) => {
-                    let place = kept.iter().position(|place| *place == number % group);
-                    number / group * kept.len() as u64 + place.expect("kept") as u64
+                    let index = kept.iter().position(|index| *index == number % group);
+                    number / group * kept.len() as u64 + index.expect("kept") as u64
                 }
                 None => number / fields,
             };
@@ -265,9 +265,9 @@ fn clocks() -> Vec<Numbered> {
             // eight-byte value of local tag 1501 (SMPTE ST 377-1).
             change: Some(|bytes| {
                 let start = 916_813_u64.to_be_bytes();
-                let wanted = [&[0x15, 0x01, 0x00, 0x08], &start[..]].concat();
+                let expected = [&[0x15, 0x01, 0x00, 0x08], &start[..]].concat();
                 let written = [0x15, 0x01, 0x00, 0x08, 0, 0, 0, 0, 0, 0, 0, 0];
-                replace(bytes, &written, &wanted)
+                replace(bytes, &written, &expected)
             }),
             ..base(
                 name,
@@ -285,9 +285,9 @@ fn clocks() -> Vec<Numbered> {
     let dropping = Numbered {
         change: Some(|bytes| {
             let start = 1_099_073_u64.to_be_bytes();
-            let wanted = [&[0x15, 0x01, 0x00, 0x08], &start[..]].concat();
+            let expected = [&[0x15, 0x01, 0x00, 0x08], &start[..]].concat();
             let written = [0x15, 0x01, 0x00, 0x08, 0, 0, 0, 0, 0, 0, 0, 0];
-            let bytes = replace(bytes, &written, &wanted);
+            let bytes = replace(bytes, &written, &expected);
             replace(bytes, &[0x15, 0x03, 0, 1, 0], &[0x15, 0x03, 0, 1, 1])
         }),
         ..mxf("n-mxf-df.mxf", NTSC, "10:11:12;13")
@@ -430,8 +430,8 @@ fn with_camera_metadata(mut bytes: Vec<u8>) -> Vec<u8> {
     };
     let words =
         |words: &[u32]| -> Vec<u8> { words.iter().flat_map(|word| word.to_be_bytes()).collect() };
-    let place = bytes.windows(4).position(|word| word == b"moov");
-    let moov = place.expect("there is an index") - 4;
+    let offset = bytes.windows(4).position(|word| word == b"moov");
+    let moov = offset.expect("there is an index") - 4;
     let sample = [&[0, 28, 1, 0][..], &[0; 9], &[10, 11, 12, 0, 13], &[0; 14]].concat();
     let track = |offset: u32| {
         let header = [words(&[0, 0, 0, 9, 0, 0]), vec![0; 60]].concat();
@@ -460,16 +460,16 @@ fn with_camera_metadata(mut bytes: Vec<u8>) -> Vec<u8> {
     bytes
 }
 
-/// Replaces every occurrence of `written` by `wanted`, which has the same length.
-fn replace(mut bytes: Vec<u8>, written: &[u8], wanted: &[u8]) -> Vec<u8> {
-    assert_eq!(written.len(), wanted.len());
-    let places: Vec<usize> = (bytes.windows(written.len()).enumerate())
+/// Replaces every occurrence of `written` by `replacement`, which has the same length.
+fn replace(mut bytes: Vec<u8>, written: &[u8], replacement: &[u8]) -> Vec<u8> {
+    assert_eq!(written.len(), replacement.len());
+    let offsets: Vec<usize> = (bytes.windows(written.len()).enumerate())
         .filter(|(_, word)| *word == written)
         .map(|(at, _)| at)
         .collect();
-    assert!(!places.is_empty(), "there is nothing to replace");
-    for at in places {
-        bytes[at..at + wanted.len()].copy_from_slice(wanted);
+    assert!(!offsets.is_empty(), "there is nothing to replace");
+    for at in offsets {
+        bytes[at..at + replacement.len()].copy_from_slice(replacement);
     }
     bytes
 }
@@ -478,13 +478,13 @@ fn replace(mut bytes: Vec<u8>, written: &[u8], wanted: &[u8]) -> Vec<u8> {
 fn turn(mut bytes: Vec<u8>, [a, b, c, d]: [i32; 4]) -> Vec<u8> {
     let at = bytes.windows(4).position(|word| word == b"tkhd");
     let at = at.expect("a track has a header") + 4 + 40;
-    for (place, value) in [(0, a), (4, b), (12, c), (16, d)] {
-        bytes[at + place..at + place + 4].copy_from_slice(&(value << 16).to_be_bytes());
+    for (offset, value) in [(0, a), (4, b), (12, c), (16, d)] {
+        bytes[at + offset..at + offset + 4].copy_from_slice(&(value << 16).to_be_bytes());
     }
     bytes
 }
 
-fn sounds() -> Vec<Numbered> {
+fn audio_cases() -> Vec<Numbered> {
     let with = |name, audio: Vec<u16>, wave: &str, core| {
         let mut text = muxed(&numbered_frames(30, NTSC, SMALL, ""), AVC, "qtmux");
         for (track, channels) in audio.iter().enumerate() {
@@ -590,5 +590,5 @@ fn codings() -> Vec<Numbered> {
 
 /// The whole set.
 pub(crate) fn set() -> Vec<Numbered> {
-    [rates(), clocks(), shapes(), sounds(), codings()].concat()
+    [rates(), clocks(), shapes(), audio_cases(), codings()].concat()
 }

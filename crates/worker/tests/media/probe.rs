@@ -89,8 +89,8 @@ fn complaint(case: &Case) -> Option<String> {
         }
         (Err(failure), Expect::Probe(_)) => Some(format!("refused: {failure:?}")),
         (Err(failure), Expect::Refused(code)) => {
-            let right = failure.code == *code && failure.class == FailureClass::Input;
-            (!right).then(|| format!("refused, but not as {code}: {failure:?}"))
+            let is_expected = failure.code == *code && failure.class == FailureClass::Input;
+            (!is_expected).then(|| format!("refused, but not as {code}: {failure:?}"))
         }
     }
 }
@@ -162,7 +162,7 @@ fn the_probe_counts_as_many_frames_as_a_decoder_outputs() {
         let path = case.file();
         let probe = probe(&path).ok()?;
         let decoded = decoded(&path, &probe);
-        let counted = probe.pictures();
+        let counted = probe.source_frames();
         (decoded != counted).then(|| format!("counted {counted}, decoded {decoded}"))
     });
 }

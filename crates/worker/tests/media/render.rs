@@ -160,15 +160,15 @@ fn check(case: &Case, folder: &Path) -> Result<(), String> {
         again.video.chroma.as_str(),
         again.video.field_order.as_str(),
     );
-    let wanted = (
+    let expected = (
         video.frames,
         video.display.even(),
         8,
         "4:2:0",
         "progressive",
     );
-    if seen != wanted {
-        return Err(format!("plays as {seen:?}, not {wanted:?}"));
+    if seen != expected {
+        return Err(format!("plays as {seen:?}, not {expected:?}"));
     }
     check_cells(&folder.join("ladder"), &ladder, &played)?;
     if video.random_access {
@@ -206,7 +206,7 @@ fn check_cells(folder: &Path, manifest: &Manifest, played: &Path) -> Result<(), 
         let stride = width.next_multiple_of(4);
         let cell_width = cell.width as usize;
         for (cell, index) in sheet.cells.iter().zip(0..) {
-            let (x, y) = sheet.place(index);
+            let (x, y) = sheet.position(index);
             let lines = image.chunks(stride).skip(y as usize);
             let lines = lines.take(sheet.cell.height as usize);
             let small: Vec<u8> = lines
@@ -648,7 +648,7 @@ pub(super) fn amplitude(samples: &[f32], hertz: f64) -> f64 {
 
 /// Creates a 1.5 s file from the pipeline `text`, and renders and verifies its audio. Returns the
 /// label, source tracks and samples of each rendition.
-fn sound_of(name: &'static str, text: String) -> Vec<(String, Vec<u16>, Vec<f32>)> {
+fn audio_of(name: &'static str, text: String) -> Vec<(String, Vec<u16>, Vec<f32>)> {
     let case = Case {
         name,
         recipe: Recipe::Pipeline { text, keep: None },
@@ -684,7 +684,7 @@ fn audio_tracks_are_mixed_and_also_published_separately() {
         let shape = "audio/x-raw,format=S16LE,rate=48000,channels=1";
         text.extend([" ", tone.as_str(), " ! ", shape, " ! queue ! mux."]);
     }
-    let found = sound_of("three-tracks.mov", text);
+    let found = audio_of("three-tracks.mov", text);
     let shape: Vec<_> = found
         .iter()
         .map(|(label, tracks, _)| (label.as_str(), tracks.clone()))
@@ -698,7 +698,7 @@ fn audio_tracks_are_mixed_and_also_published_separately() {
     assert_eq!(shape, expected);
     for (number, (label, tracks, samples)) in found.iter().enumerate() {
         for (track, hertz) in (0_u16..).zip(tones) {
-            let wanted = match (number, tracks.contains(&track)) {
+            let expected = match (number, tracks.contains(&track)) {
                 // In the mix, each track is panned to the centre, which lowers it by 3 dB.
                 (0, _) => 0.2 * std::f64::consts::FRAC_1_SQRT_2,
                 (_, true) => 0.2,
@@ -706,8 +706,8 @@ fn audio_tracks_are_mixed_and_also_published_separately() {
             };
             let found = amplitude(samples, hertz);
             assert!(
-                (found - wanted).abs() < 0.01,
-                "{label} {hertz}: {found}, not {wanted}"
+                (found - expected).abs() < 0.01,
+                "{label} {hertz}: {found}, not {expected}"
             );
         }
     }

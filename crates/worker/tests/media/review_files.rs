@@ -99,10 +99,10 @@ fn frames(path: &Path, width: usize, height: usize) -> Vec<Vec<[u8; 3]>> {
     frames.map(<[_]>::to_vec).collect()
 }
 
-fn assert_near(found: [u8; 3], wanted: [u8; 3]) {
-    let mut pairs = found.into_iter().zip(wanted);
-    let is_near = pairs.all(|(found, wanted)| found.abs_diff(wanted) <= 6);
-    assert!(is_near, "{found:?} instead of {wanted:?}");
+fn assert_near(found: [u8; 3], expected: [u8; 3]) {
+    let mut pairs = found.into_iter().zip(expected);
+    let is_near = pairs.all(|(found, expected)| found.abs_diff(expected) <= 6);
+    assert!(is_near, "{found:?} instead of {expected:?}");
 }
 
 #[test]

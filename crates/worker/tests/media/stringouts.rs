@@ -133,11 +133,11 @@ fn pieces_show_the_conformed_frames_of_the_renditions() {
             let mut task = piece(&probe, source, probe.video.display.even(), rate(to));
             task.piece.offsets.start = task.piece.offsets.end / 3;
             let (item, offsets) = (task.piece.item.unwrap(), task.piece.offsets);
-            let wanted: Vec<u64> = (offsets.start..offsets.end)
+            let expected: Vec<u64> = (offsets.start..offsets.end)
                 .map(|offset| numbers[usize::try_from(item.source_frame(offset)).unwrap()])
                 .collect();
             let found = Rendered::piece(&path, &task).numbers(case.rotation);
-            assert_eq!(found, wanted, "{} at {to} fps", case.name);
+            assert_eq!(found, expected, "{} at {to} fps", case.name);
         }
     }
 }
@@ -153,7 +153,7 @@ fn pieces_are_padded_bt709_with_one_init_segment() {
             .collect(),
     };
     let mut inits = BTreeSet::new();
-    for (format, lut, is_gap, wanted) in [
+    for (format, lut, is_gap, expected) in [
         ("yuv420p", None, false, [40, 200, 60]),
         ("yuvj420p", None, false, [40, 200, 60]),
         ("yuv422p10le", None, false, [40, 200, 60]),
@@ -176,10 +176,13 @@ fn pieces_are_padded_bt709_with_one_init_segment() {
         let rgb = result.decoded(
             "-frames:v 1 -sws_flags accurate_rnd+full_chroma_int -pix_fmt rgb24 -f rawvideo",
         );
-        for (x, wanted) in [(14, [0; 3]), (40, wanted), (88, wanted), (114, [0; 3])] {
+        for (x, expected) in [(14, [0; 3]), (40, expected), (88, expected), (114, [0; 3])] {
             let found = &rgb[(36 * 128 + x) * 3..][..3];
-            let is_close = found.iter().zip(wanted).all(|(a, b)| a.abs_diff(b) <= 4);
-            assert!(is_close, "{format} at {x}: {found:?} instead of {wanted:?}");
+            let is_close = found.iter().zip(expected).all(|(a, b)| a.abs_diff(b) <= 4);
+            assert!(
+                is_close,
+                "{format} at {x}: {found:?} instead of {expected:?}"
+            );
         }
     }
     assert_eq!(inits.len(), 1);
@@ -198,8 +201,8 @@ fn audio_has_exactly_the_samples_of_the_item() {
         // Three frames last 5,760 samples, and are conformed to 6,000.
         let mut task = piece(&probe(&path).unwrap(), 75..78, SIZE, rate("24"));
         task.piece.offsets.start = 1;
-        let wanted = counted(146_000..149_760).chain(silence(240));
-        assert!(wanted.eq(Rendered::piece(&path, &task).pcm()), "{name}");
+        let expected = counted(146_000..149_760).chain(silence(240));
+        assert!(expected.eq(Rendered::piece(&path, &task).pcm()), "{name}");
 
         let mut synced = |start_ns| {
             task.recording = Some(Box::new(Recording {
@@ -209,10 +212,10 @@ fn audio_has_exactly_the_samples_of_the_item() {
             }));
             Rendered::piece(&path, &task)
         };
-        let wanted = silence(2800).chain(counted(0..960)).chain(silence(240));
-        assert!(wanted.eq(synced(3_100_000_000).pcm()));
-        let wanted = counted(189_200..192_000).chain(silence(1200));
-        assert!(wanted.eq(synced(-900_000_000).pcm()));
+        let expected = silence(2800).chain(counted(0..960)).chain(silence(240));
+        assert!(expected.eq(synced(3_100_000_000).pcm()));
+        let expected = counted(189_200..192_000).chain(silence(1200));
+        assert!(expected.eq(synced(-900_000_000).pcm()));
         assert_eq!(synced(-60_000_000_000).manifest.clip, None);
     }
     // A restricted subclip can be of an audio file.

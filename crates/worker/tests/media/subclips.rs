@@ -169,13 +169,13 @@ fn hash(frame: &gst_video::VideoFrameRef<&gst::BufferRef>) -> BlobHash {
 }
 
 /// All samples of the first audio track, with 16 bits.
-fn sound(path: &Path) -> Vec<u8> {
-    sound_of(path, 0)
+fn audio(path: &Path) -> Vec<u8> {
+    audio_of(path, 0)
 }
 
 /// All samples of an audio track, with 16 bits.
-pub(crate) fn sound_of(path: &Path, track: usize) -> Vec<u8> {
-    let bytes = decode(path, Selection::Sound(track), |sample| {
+pub(crate) fn audio_of(path: &Path, track: usize) -> Vec<u8> {
+    let bytes = decode(path, Selection::Audio(track), |sample| {
         let buffer = sample.buffer().expect("a sample has one");
         buffer.map_readable().expect("readable").to_vec()
     });
@@ -187,7 +187,7 @@ pub(crate) fn sound_of(path: &Path, track: usize) -> Vec<u8> {
 enum Selection {
     Frames,
     /// An audio track, by its position among them.
-    Sound(usize),
+    Audio(usize),
     /// Small greyscale frames, to compare different encodings.
     Thumbnails,
     /// Small square greyscale frames.
@@ -207,7 +207,7 @@ fn thumbnails(path: &Path) -> Vec<Vec<u8>> {
 
 fn decode<T: Send + 'static>(
     path: &Path,
-    wanted: Selection,
+    selection: Selection,
     take: impl Fn(&gst::Sample) -> T + Send + 'static,
 ) -> Vec<T> {
     let demuxer = match path.extension().and_then(|ending| ending.to_str()) {
@@ -239,9 +239,9 @@ fn decode<T: Send + 'static>(
         let raw = caps.to_string().contains("x-raw");
         let is_audio = caps.to_string().starts_with("audio/");
         let track = is_audio.then(|| tracks.fetch_add(1, Ordering::Relaxed));
-        let text = match (codec, wanted) {
+        let text = match (codec, selection) {
             (Some(codec), Selection::Frames | Selection::Thumbnails | Selection::Grid) => {
-                let small = match wanted {
+                let small = match selection {
                     Selection::Thumbnails => {
                         " ! videoconvert ! videoscale ! capsfilter caps=video/x-raw,format=GRAY8,width=64,height=36"
                     }
@@ -252,7 +252,7 @@ fn decode<T: Send + 'static>(
                 };
                 format!("{}{small}", codec.elements(2))
             }
-            (None, Selection::Sound(wanted)) if track == Some(wanted) => {
+            (None, Selection::Audio(selected)) if track == Some(selected) => {
                 let decoder = if raw {
                     "identity"
                 } else {
@@ -262,11 +262,11 @@ fn decode<T: Send + 'static>(
             }
             _ => "fakesink sync=false async=false".to_owned(),
         };
-        let is_wanted = !text.starts_with("fakesink");
+        let is_selected = !text.starts_with("fakesink");
         let bin =
             gst::parse::bin_from_description(&format!("queue ! {text}"), true).expect("a bin");
         pipeline.add(&bin).expect("a new bin");
-        if is_wanted {
+        if is_selected {
             bin.link(&end).expect("the pads fit");
         }
         bin.sync_state_with_parent().expect("the bin starts");
@@ -328,9 +328,9 @@ fn check(case: &Case, mode: Mode) -> Result<(), String> {
             _ => 1_100_000,
         };
         for ((at, _), (known, _)) in shown.iter().zip(expected) {
-            let wanted = known.saturating_sub(begins);
-            if at.abs_diff(wanted) > rounding {
-                return fail(format!("a frame at {at} instead of {wanted}"));
+            let expected = known.saturating_sub(begins);
+            if at.abs_diff(expected) > rounding {
+                return fail(format!("a frame at {at} instead of {expected}"));
             }
         }
     }
@@ -360,14 +360,14 @@ fn check_facts(file: &Path, source: &Probe, frames: FrameRange) -> Result<(), St
         Err(failure) => return Err(format!("{failure:?}")),
     };
     let clock = Clock::of(source).expect("a usual rate");
-    let wanted = clock.at(frames.start).to_string();
+    let expected = clock.at(frames.start).to_string();
     let timecode = found.timecode.as_ref().map(|timecode| &timecode.text);
-    if timecode != Some(&wanted) {
-        return Err(format!("timecode {timecode:?} instead of {wanted}"));
+    if timecode != Some(&expected) {
+        return Err(format!("timecode {timecode:?} instead of {expected}"));
     }
     // At a variable rate, copied frames keep their timestamps, so they are counted differently.
     let counted = found.video.frames == frames.len()
-        || source.video.variable_frame_rate && found.pictures() <= frames.len();
+        || source.video.variable_frame_rate && found.source_frames() <= frames.len();
     if !counted || found.audio.len() != source.audio.len() {
         return Err(format!("{} frames, {:?}", found.video.frames, found.audio));
     }
@@ -430,7 +430,7 @@ fn subclips_of_files_without_sample_tables_show_exactly_the_requested_frames() {
 fn copied_audio_is_sample_accurate() {
     let path = case("prores-pcm.mov").file();
     let source = probe(&path).expect("the case is good");
-    let all = sound(&path);
+    let all = audio(&path);
     // Stereo, 16 bits; 24 frames of 2002 samples at 48 kHz; the audio ends after a second.
     let frame = 2002 * 4;
     for (start, end) in [(0, 1), (3, 17), (23, 24)] {
@@ -438,8 +438,8 @@ fn copied_audio_is_sample_accurate() {
         let (_folder, file) = cut(&path, &source, frames, Mode::Instant).expect("it is cut");
         let start = usize::try_from(start).expect("small") * frame;
         let end = (usize::try_from(end).expect("small") * frame).min(all.len());
-        assert_eq!(sound(&file).len(), all[start..end].len(), "{frames:?}");
-        assert!(sound(&file) == all[start..end], "{frames:?}");
+        assert_eq!(audio(&file).len(), all[start..end].len(), "{frames:?}");
+        assert!(audio(&file) == all[start..end], "{frames:?}");
     }
 }
 
@@ -504,8 +504,8 @@ fn smart_subclips_are_encoded_up_to_a_keyframe_and_copied_after_it() {
         assert!(before.is_empty() || before != source, "encoded before it");
         let ns = |(at, _): &(u64, BlobHash)| *at;
         for (frame, known) in shown.iter().zip(&all[index(start)..]) {
-            let wanted = ns(known) - ns(&all[index(start)]);
-            assert!(ns(frame).abs_diff(wanted) < 2000, "{frames:?}");
+            let expected = ns(known) - ns(&all[index(start)]);
+            assert!(ns(frame).abs_diff(expected) < 2000, "{frames:?}");
         }
     }
     looks_alike("h264-aac.mp4", Mode::Smart);

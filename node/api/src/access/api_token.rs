@@ -31,19 +31,19 @@ pub(crate) async fn create(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-    Json(wanted): Json<CreateApiToken>,
+    Json(request): Json<CreateApiToken>,
 ) -> Result<(StatusCode, axum::Json<NewApiToken>), Error> {
     let secret = new_secret()?;
     let create = AccessCommand::CreateToken(api_token::CreateApiToken {
         token: secret.hash(),
-        name: wanted.name.clone(),
-        quota_bytes: wanted.quota_bytes,
-        scope: scope(wanted.access),
+        name: request.name.clone(),
+        quota_bytes: request.quota_bytes,
+        scope: scope(request.access),
     });
     api.catalog.propose(caller, Command::Access(create)).await?;
     let made = NewApiToken {
         token: secret.to_string(),
-        name: wanted.name,
+        name: request.name,
     };
     Ok((StatusCode::CREATED, axum::Json(made)))
 }
@@ -57,9 +57,9 @@ pub(crate) async fn limit(
     caller: Caller,
     _: Local,
     Path(name): Path<String>,
-    Json(wanted): Json<TokenAccess>,
+    Json(request): Json<TokenAccess>,
 ) -> Result<StatusCode, Error> {
-    let scope = scope(wanted);
+    let scope = scope(request);
     let set = AccessCommand::SetScope(api_token::SetScope { name, scope });
     api.catalog.propose(caller, Command::Access(set)).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -67,11 +67,11 @@ pub(crate) async fn limit(
 
 /// Converts a token's restrictions for the catalogue. An unrestricted token gets `None`, so that
 /// older nodes understand it too.
-fn scope(wanted: TokenAccess) -> Option<api_token::Scope> {
+fn scope(request: TokenAccess) -> Option<api_token::Scope> {
     let TokenAccess {
         projects,
         valid_until,
-    } = wanted;
+    } = request;
     (projects.is_some() || valid_until.is_some()).then_some(api_token::Scope {
         projects,
         valid_until,
@@ -89,9 +89,9 @@ pub(crate) async fn replace_secret(
     caller: Caller,
     _: Local,
     Path(name): Path<String>,
-    Json(wanted): Json<ReplaceSecret>,
+    Json(request): Json<ReplaceSecret>,
 ) -> Result<axum::Json<NewApiToken>, Error> {
-    if wanted.previous_valid_for_s > PREVIOUS_MAX_S {
+    if request.previous_valid_for_s > PREVIOUS_MAX_S {
         return Err(Error::bad_request(
             "bad_span",
             format!("The previous secret can stay valid for at most {PREVIOUS_MAX_S} seconds."),
@@ -101,7 +101,7 @@ pub(crate) async fn replace_secret(
     let replace = AccessCommand::ReplaceSecret(api_token::ReplaceSecret {
         name: name.clone(),
         token: secret.hash(),
-        previous_until: api.catalog.now() + Span::from_secs(wanted.previous_valid_for_s),
+        previous_until: api.catalog.now() + Span::from_secs(request.previous_valid_for_s),
     });
     api.catalog
         .propose(caller, Command::Access(replace))
@@ -152,11 +152,11 @@ pub(crate) async fn change(
     caller: Caller,
     _: Local,
     Path(name): Path<String>,
-    Json(wanted): Json<ChangeApiToken>,
+    Json(request): Json<ChangeApiToken>,
 ) -> Result<StatusCode, Error> {
     let change = AccessCommand::SetQuota(SetQuota {
         name,
-        quota_bytes: wanted.quota_bytes,
+        quota_bytes: request.quota_bytes,
     });
     api.catalog.propose(caller, Command::Access(change)).await?;
     Ok(StatusCode::NO_CONTENT)

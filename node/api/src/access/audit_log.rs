@@ -9,7 +9,7 @@ use catalog::upload::link::is_link_account;
 use catalog::{Catalog, Command};
 use node_publish::audit_archive::page::{self, Filter, Start};
 use protocol::http::Page;
-use protocol::http::library::trash::HistoryEntry;
+use protocol::http::library::trash::AuditEntry;
 use protocol::http::problem::Problem;
 use protocol::id::{ProjectId, VideoId};
 use serde::Deserialize;
@@ -24,31 +24,31 @@ use crate::state::Api;
 const DOWNLOAD_LASTS: protocol::time::Span = protocol::time::Span::from_secs(3600);
 
 /// Records a sensitive read in the audit log. Does nothing until the cluster has users.
-pub(crate) async fn record(api: &Api, caller: Caller, note: AuditCommand) -> Result<(), Error> {
+pub(crate) async fn record(api: &Api, caller: Caller, audit: AuditCommand) -> Result<(), Error> {
     if !api.catalog.read(Catalog::has_users) {
         return Ok(());
     }
-    let noted = api
+    let recorded = api
         .catalog
-        .propose(caller, Command::AuditCommand(note))
+        .propose(caller, Command::AuditCommand(audit))
         .await;
     let is_machine = caller
         .by()
         .is_some_and(|by| matches!(by.who, Principal::Machine(_)));
-    match noted {
+    match recorded {
         // Allow the download without an audit log entry: an administrator on the local machine must
         // be able to rescue originals when there is no quorum.
-        Err(error) if is_machine && matches!(note, AuditCommand::Original { .. }) => {
+        Err(error) if is_machine && matches!(audit, AuditCommand::Original { .. }) => {
             tracing::warn!(%error, "cannot record a download in the audit log");
         }
-        noted => {
-            let is_download = matches!(note, AuditCommand::Original { .. });
+        recorded => {
+            let is_download = matches!(audit, AuditCommand::Original { .. });
             let blocked = if is_download {
                 Blocked::Download
             } else {
                 Blocked::Read
             };
-            noted.map_err(|error| Error::from(error).during(blocked))?;
+            recorded.map_err(|error| Error::from(error).during(blocked))?;
         }
     }
     Ok(())
@@ -95,12 +95,12 @@ pub(crate) struct ListQuery {
 /// the caller can see. If the caller cannot see all entries, it excludes those that were archived
 /// to the origin.
 #[utoipa::path(get, path = "/api/v1/trail", tag = "history", params(ListQuery),
-    responses((status = 200, body = Page<HistoryEntry>), (status = 400, body = Problem)))]
+    responses((status = 200, body = Page<AuditEntry>), (status = 400, body = Problem)))]
 pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
     Query(list): Query<ListQuery>,
-) -> Result<axum::Json<Page<HistoryEntry>>, Error> {
+) -> Result<axum::Json<Page<AuditEntry>>, Error> {
     let ListQuery {
         project,
         video,
@@ -165,14 +165,14 @@ pub(crate) fn name_of(catalog: &Catalog, who: &Principal) -> String {
     }
 }
 
-fn shown(catalog: &Catalog, entry: &Entry) -> HistoryEntry {
+fn shown(catalog: &Catalog, entry: &Entry) -> AuditEntry {
     let who = name_of(catalog, &entry.who);
     let subject = catalog.subject_of(entry).to_owned();
     let text = match Action::named(&entry.action) {
         Some(action) => action.sentence(&who, &subject),
         None => format!("{who} {} {subject}", entry.action),
     };
-    HistoryEntry {
+    AuditEntry {
         number: entry.number,
         at: entry.at,
         text,

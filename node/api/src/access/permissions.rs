@@ -34,7 +34,7 @@ pub(crate) enum Object {
 /// an invalid id.
 pub(crate) fn check(
     catalog: &Catalog,
-    rights: &Permissions,
+    permissions: &Permissions,
     act: Permission,
     kind: Object,
     id: &str,
@@ -46,12 +46,12 @@ pub(crate) fn check(
         found
             .projects
             .iter()
-            .all(|id| catalog.permits(rights, act, *id))
+            .all(|id| catalog.permits(permissions, act, *id))
     };
     let sees = found
         .projects
         .iter()
-        .any(|id| catalog.permits(rights, Permission::Watch, *id));
+        .any(|id| catalog.permits(permissions, Permission::Watch, *id));
     if !sees {
         return Err(found.missing);
     }
@@ -197,30 +197,30 @@ impl Access {
         })
     }
 
-    /// The project for a new object: `wanted`, or else the account's default project.
+    /// The project for a new object: `requested`, or else the account's default project.
     pub(crate) fn project(
         &self,
         catalog: &Handle,
-        wanted: Option<ProjectId>,
+        requested: Option<ProjectId>,
     ) -> Result<ProjectId, Error> {
         catalog.read(|catalog| {
-            let Some(wanted) = wanted else {
+            let Some(requested) = requested else {
                 let detail = "You don't have permission to add anything to a project. Ask a project manager for the editor role.";
                 let home = catalog.home(&self.0);
                 return home.ok_or_else(|| Error::not_allowed(detail));
             };
-            let is_known = wanted == ProjectId::LIBRARY || catalog.project(wanted).is_some();
-            if !is_known || !self.0.sees(wanted) {
+            let is_known = requested == ProjectId::LIBRARY || catalog.project(requested).is_some();
+            if !is_known || !self.0.sees(requested) {
                 let archived = catalog
-                    .project(wanted)
-                    .filter(|found| found.is_closed && catalog.manages(&self.0, wanted));
+                    .project(requested)
+                    .filter(|found| found.is_closed && catalog.manages(&self.0, requested));
                 return Err(match archived {
                     Some(found) => Error::project_archived(&found.name),
-                    None => Error::project_not_found(wanted),
+                    None => Error::project_not_found(requested),
                 });
             }
-            let may = catalog.permits(&self.0, Permission::Edit, wanted);
-            may.then_some(wanted).ok_or_else(|| Error::lacks(Permission::Edit))
+            let may = catalog.permits(&self.0, Permission::Edit, requested);
+            may.then_some(requested).ok_or_else(|| Error::lacks(Permission::Edit))
         })
     }
 

@@ -100,7 +100,10 @@ fn found(api: &Api, access: &Access, id: ProjectId) -> Result<Project, Error> {
 /// role, for example when an administrator seals a project.
 fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<axum::Json<Project>, Error> {
     let found = api.catalog.read(|catalog| {
-        let now = access.0.account.map(|account| catalog.rights(&account));
+        let now = access
+            .0
+            .account
+            .map(|account| catalog.permissions(&account));
         let level = now.as_ref().unwrap_or(&access.0).level(id);
         Some(described(catalog, catalog.project(id)?, level))
     });

@@ -11,18 +11,18 @@ use reqwest::Url;
 /// Maximum length of the target path.
 const PATH_MAX_BYTES: usize = 1000;
 
-/// Returns the path and query of `wanted` if it is on this site, and `/` otherwise. Browsers
+/// Returns the path and query of `requested` if it is on this site, and `/` otherwise. Browsers
 /// interpret `//x`, `/\x` and paths with line feeds as links to other sites.
-pub(crate) fn path(wanted: &str) -> String {
+pub(crate) fn path(requested: &str) -> String {
     let home = || "/".to_owned();
-    let is_plain = wanted.starts_with('/')
-        && !wanted.starts_with("//")
-        && wanted.len() <= PATH_MAX_BYTES
-        && !wanted.contains(|letter: char| letter == '\\' || letter.is_control());
+    let is_plain = requested.starts_with('/')
+        && !requested.starts_with("//")
+        && requested.len() <= PATH_MAX_BYTES
+        && !requested.contains(|letter: char| letter == '\\' || letter.is_control());
     let Ok(base) = Url::parse("http://here.invalid/") else {
         return home();
     };
-    let Some(url) = base.join(wanted).ok().filter(|_| is_plain) else {
+    let Some(url) = base.join(requested).ok().filter(|_| is_plain) else {
         return home();
     };
     if url.origin() != base.origin() || url.path().starts_with("//") {

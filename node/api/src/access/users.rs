@@ -213,7 +213,6 @@ fn shown_group(group: &catalog::access::users::Group) -> Group {
         name: group.name.clone(),
         members: group.members.iter().copied().collect(),
         sso_name: group.sso_name.clone(),
-        ..Default::default()
     }
 }
 

@@ -50,10 +50,10 @@ pub(crate) async fn backup(
     caller: Caller,
     _: Local,
     request_headers: HeaderMap,
-    Query(asked): Query<BackupQuery>,
+    Query(query): Query<BackupQuery>,
 ) -> Result<Response, Error> {
     // The backup includes every change that was acknowledged before the request.
-    if !asked.without_leader {
+    if !query.without_leader {
         api.catalog.linearize().await?;
         audit_log::record(&api, caller, AuditCommand::Backup).await?;
     }

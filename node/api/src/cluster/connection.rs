@@ -95,8 +95,8 @@ impl Snapshot {
         })
     }
 
-    pub(crate) fn shown(&self, rights: &Permissions) -> Connection {
-        let visible = (self.waiting.iter()).filter(|(project, _)| rights.sees(**project));
+    pub(crate) fn shown(&self, permissions: &Permissions) -> Connection {
+        let visible = (self.waiting.iter()).filter(|(project, _)| permissions.sees(**project));
         Connection {
             waiting_to_sync: visible.map(|(_, count)| count).sum(),
             ..self.connection.clone()

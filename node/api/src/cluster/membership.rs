@@ -6,7 +6,7 @@ use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::cluster::membership::{
-    self, ClusterCommand, Difference, DrainNode, NodeSpec, PlaceNode, differences,
+    self, ClusterCommand, Difference, DrainNode, NodeSpec, UpdateNode, differences,
 };
 use catalog::cluster::node::Role;
 use catalog::cluster::pool::TOKEN_ADDRESSES;
@@ -56,10 +56,10 @@ pub(crate) async fn create_token(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-    Json(wanted): Json<CreateToken>,
+    Json(request): Json<CreateToken>,
 ) -> Result<axum::Json<JoinToken>, Error> {
-    let role = role(&wanted.role)?;
-    if !(1..=TOKEN_MAX).contains(&wanted.valid_for_s) {
+    let role = role(&request.role)?;
+    if !(1..=TOKEN_MAX).contains(&request.valid_for_s) {
         return Err(Error::bad_request(
             "bad_span",
             format!(
@@ -68,7 +68,7 @@ pub(crate) async fn create_token(
             ),
         ));
     }
-    let valid_for = Span::from_secs(wanted.valid_for_s);
+    let valid_for = Span::from_secs(request.valid_for_s);
     // Use the wall clock, because the joining machine compares the expiry with its own clock.
     let token = new_token(&api, api.catalog.time_of_day() + valid_for)?;
     let create = ClusterCommand::CreateToken(membership::CreateToken {
@@ -202,10 +202,10 @@ pub(crate) async fn apply_file(
         ));
     }
     let shared = match &file.settings {
-        Some(wanted) => settings::with_removed_rules(&api.data_dir, wanted).await,
+        Some(shared) => settings::with_removed_rules(&api.data_dir, shared).await,
         None => Shared::new(),
     };
-    let wanted = file
+    let desired = file
         .nodes
         .into_iter()
         .map(|machine| {
@@ -217,7 +217,7 @@ pub(crate) async fn apply_file(
             })
         })
         .collect::<Result<Vec<_>, Error>>()?;
-    let (roles, about_nodes) = plan(&api.catalog, &wanted).await?;
+    let (roles, about_nodes) = plan(&api.catalog, &desired).await?;
     let mut sentences = settings::apply_with(&api.catalog, caller, &shared, roles).await?;
     sentences.extend(about_nodes);
     Ok(axum::Json(Applied {
@@ -236,7 +236,7 @@ impl From<settings::Error> for Error {
     }
 }
 
-/// Assigns roles and addresses as in `wanted`, promoting new voters before demoting old ones. The
+/// Assigns roles and addresses as in `desired`, promoting new voters before demoting old ones. The
 /// leader then changes the membership. Returns sentences that describe the changes and any steps
 /// left for the operator.
 ///
@@ -245,9 +245,9 @@ impl From<settings::Error> for Error {
 pub async fn apply(
     catalog: &Handle,
     caller: Caller,
-    wanted: &[NodeSpec],
+    desired: &[NodeSpec],
 ) -> Result<Vec<String>, raft::Error> {
-    let (commands, sentences) = plan(catalog, wanted).await?;
+    let (commands, sentences) = plan(catalog, desired).await?;
     catalog.propose_all(caller, commands).await?;
     Ok(sentences)
 }
@@ -255,12 +255,12 @@ pub async fn apply(
 /// The commands and the sentences of [`apply`].
 async fn plan(
     catalog: &Handle,
-    wanted: &[NodeSpec],
+    desired: &[NodeSpec],
 ) -> Result<(Vec<Command>, Vec<String>), raft::Error> {
     catalog.linearize().await?;
-    let mut found = catalog.read(|catalog| differences(catalog, wanted));
+    let mut found = catalog.read(|catalog| differences(catalog, desired));
     found.sort_by_key(|difference| {
-        !matches!(difference, Difference::Place { wanted, .. } if wanted.role == Role::Voter)
+        !matches!(difference, Difference::Changed { desired, .. } if desired.role == Role::Voter)
     });
     let (mut commands, mut sentences) = (Vec::new(), Vec::new());
     for difference in found {
@@ -271,21 +271,21 @@ async fn plan(
             Difference::NotInFile { name } => format!(
                 "Node {name} is in the cluster but not in the file. To remove it, run `reelmesh nodes rm {name}`."
             ),
-            Difference::Place {
+            Difference::Changed {
                 name,
                 node,
-                wanted,
+                desired,
                 before,
             } => {
-                let role = wanted.role;
-                let address = wanted.address.clone();
-                let place = ClusterCommand::PlaceNode(PlaceNode {
+                let role = desired.role;
+                let address = desired.address.clone();
+                let update = ClusterCommand::UpdateNode(UpdateNode {
                     node,
-                    site: wanted.site,
+                    site: desired.site,
                     role,
-                    address: wanted.address,
+                    address: desired.address,
                 });
-                commands.push(Command::Cluster(place));
+                commands.push(Command::Cluster(update));
                 if before == role {
                     format!("Node {name} was updated to match the file. Its address is {address}.")
                 } else {
@@ -311,10 +311,10 @@ pub(crate) async fn drain(
     _: Local,
     access: Access,
     Path(name): Path<String>,
-    Json(wanted): Json<Drain>,
+    Json(request): Json<Drain>,
 ) -> Result<axum::Json<Node>, Error> {
     let node = find(&api, &name)?;
-    let draining = wanted.draining;
+    let draining = request.draining;
     let drain = ClusterCommand::DrainNode(DrainNode { node, draining });
     api.catalog.propose(caller, Command::Cluster(drain)).await?;
     super::node::shown(&api, &access, &name).map(axum::Json)
@@ -370,10 +370,10 @@ pub(crate) async fn remove(
     // The node stops voting first, so that the remaining voters keep a majority at every moment.
     let members = api.catalog.members();
     if members.iter().any(|member| member.node == node) {
-        let before = place(&api, caller, node, Role::Learner).await?;
+        let before = set_role(&api, caller, node, Role::Learner).await?;
         if let Err(error) = api.catalog.change(Change::Demote { node }).await {
             if let Some(before) = before {
-                place(&api, caller, node, before).await?;
+                set_role(&api, caller, node, before).await?;
             }
             return Err(name_voters(&api, &name, error));
         }
@@ -435,21 +435,26 @@ fn check_lost(api: &Api, node: NodeId, name: &str) -> Result<(), Error> {
 
 /// Changes the role of a node and returns its previous role. Returns `None` and changes nothing if
 /// the node is unknown, is a worker, or already has the role.
-async fn place(api: &Api, caller: Caller, id: NodeId, role: Role) -> Result<Option<Role>, Error> {
+async fn set_role(
+    api: &Api,
+    caller: Caller,
+    id: NodeId,
+    role: Role,
+) -> Result<Option<Role>, Error> {
     let found = api
         .catalog
         .read(|catalog| catalog.node(id).map(|node| (**node).clone()));
     let Some(node) = found.filter(|node| node.role != role && node.role != Role::Worker) else {
         return Ok(None);
     };
-    let place = ClusterCommand::PlaceNode(PlaceNode {
+    let update = ClusterCommand::UpdateNode(UpdateNode {
         node: id,
         site: node.site,
         role,
         address: node.address,
     });
     // A retry skips this step, so the idempotency key must be left for the removal itself.
-    side_step(api.catalog.propose(caller, Command::Cluster(place))).await?;
+    side_step(api.catalog.propose(caller, Command::Cluster(update))).await?;
     Ok(Some(node.role))
 }
 

@@ -70,12 +70,13 @@ impl FileNames {
         has_watches || node.id == self.me && !self.damaged.is_empty()
     }
 
-    /// Returns `node` with only the file names that `rights` allow.
-    pub(crate) fn shown(&self, node: Node, rights: &Permissions) -> Node {
+    /// Returns `node` with only the file names that `permissions` allow.
+    pub(crate) fn shown(&self, node: Node, permissions: &Permissions) -> Node {
         // A watched folder may have files for any project.
-        let sees_watches = rights.is_admin || rights.sees_all();
+        let sees_watches = permissions.is_admin || permissions.sees_all();
         let damaged = self.damaged.iter();
-        let damaged = damaged.filter(|(project, _)| node.id == self.me && rights.sees(*project));
+        let damaged =
+            damaged.filter(|(project, _)| node.id == self.me && permissions.sees(*project));
         Node {
             damaged_originals: damaged.map(|(_, name)| name.clone()).collect(),
             watches: (node.watches).map(|all| if sees_watches { all } else { Vec::new() }),

@@ -36,13 +36,13 @@ pub struct SweepSettings {
 pub(crate) async fn begin(
     State(api): State<Api>,
     _: Local,
-    Json(wanted): Json<BeginSweep>,
+    Json(request): Json<BeginSweep>,
 ) -> Result<(StatusCode, axum::Json<Sweeps>), Error> {
     let options = Options {
         grace: api.sweeping.grace,
-        dry_run: wanted.dry_run,
-        retired: wanted.retired,
-        list_max: wanted.limit.unwrap_or(LISTED).min(sweep::LISTED_MAX),
+        dry_run: request.dry_run,
+        retired: request.retired,
+        list_max: request.limit.unwrap_or(LISTED).min(sweep::LISTED_MAX),
         every: None,
     };
     let sweeper = &api.sweeping.sweeper;
@@ -57,9 +57,12 @@ pub(crate) async fn begin(
 }
 
 /// Get the progress and results of this node's sweeps
-#[utoipa::path(get, path = "/api/v1/origin/sweep", tag = "nodes",
+#[utoipa::path(get, path = "/api/v1/origin/sweep", operation_id = "look", tag = "nodes",
     responses((status = 200, body = Sweeps), (status = 403, body = Problem)))]
-pub(crate) async fn look(State(api): State<Api>, _: Local) -> Result<axum::Json<Sweeps>, Error> {
+pub(crate) async fn progress(
+    State(api): State<Api>,
+    _: Local,
+) -> Result<axum::Json<Sweeps>, Error> {
     Ok(axum::Json(shown(&api.sweeping.sweeper)))
 }
 
@@ -99,7 +102,7 @@ fn ended(ended: SweepOutcome) -> Sweep {
                 reason: orphan.reason.code().to_owned(),
             })
             .collect(),
-        remarks: report.remarks.clone(),
+        notices: report.notices.clone(),
     }
 }
 

@@ -79,10 +79,10 @@ pub(crate) async fn change(
     _: Local,
     access: Access,
     Path(name): Path<String>,
-    Json(wanted): Json<ChangePool>,
+    Json(request): Json<ChangePool>,
 ) -> Result<axum::Json<Pool>, Error> {
     find(&api, &name)?;
-    let change = (api.catalog).read(|catalog| checked(catalog, &access, &name, wanted))?;
+    let change = (api.catalog).read(|catalog| checked(catalog, &access, &name, request))?;
     propose(&api, caller, PoolCommand::ChangePool(change)).await?;
     shown(&api, &access, &name).map(axum::Json)
 }
@@ -114,15 +114,15 @@ pub(crate) async fn create_token(
     _: Local,
     access: Access,
     Path(name): Path<String>,
-    Json(wanted): Json<CreatePoolToken>,
+    Json(request): Json<CreatePoolToken>,
 ) -> Result<(StatusCode, axum::Json<NewPoolToken>), Error> {
     require_level(&api, FormatLevel::has_pools, "A worker pool")?;
-    let valid_for = wanted.valid_for_s.map(lifetime).transpose()?;
+    let valid_for = request.valid_for_s.map(lifetime).transpose()?;
     // A lagging replica might not know that the pool exists.
     api.catalog.linearize().await?;
     let me = api.catalog.node();
     let pool = api.catalog.read(|catalog| {
-        let mut change = checked(catalog, &access, &name, wanted.pool)?;
+        let mut change = checked(catalog, &access, &name, request.pool)?;
         match catalog.pool(&name) {
             Some(existing) if differs(existing, &change) => return Err(pool_exists(&name)),
             None if change.site.is_none() => {
@@ -213,9 +213,9 @@ fn checked(
     catalog: &Catalog,
     access: &Access,
     name: &str,
-    wanted: ChangePool,
+    request: ChangePool,
 ) -> Result<pool::ChangePool, Error> {
-    let mut projects: Option<BTreeSet<ProjectId>> = wanted.projects.map(BTreeSet::from_iter);
+    let mut projects: Option<BTreeSet<ProjectId>> = request.projects.map(BTreeSet::from_iter);
     if let Some(ids) = projects.as_mut().filter(|ids| !ids.is_empty()) {
         let exists = |id: ProjectId| catalog.project(id).is_some();
         if let Some(id) = ids.iter().find(|id| !exists(**id) || !access.0.sees(**id)) {
@@ -227,9 +227,9 @@ fn checked(
     }
     Ok(pool::ChangePool {
         name: name.to_owned(),
-        site: wanted.site,
+        site: request.site,
         projects,
-        workers_max: wanted.max_workers,
+        workers_max: request.max_workers,
     })
 }
 

@@ -10,7 +10,7 @@ use catalog::editing::audio_sync::{
 use catalog::expectation::Subject;
 use catalog::{Catalog, Command};
 use protocol::http::Page;
-use protocol::http::editing::audio_sync::{FoundBy, NamedVideo, SoundChoice, SyncedSound};
+use protocol::http::editing::audio_sync::{AudioChoice, FoundBy, NamedVideo, SyncedAudio};
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use serde::Deserialize;
@@ -41,31 +41,31 @@ pub(crate) struct ListQuery {
 /// Returns at most 500 pairs, newest video first. Uncertain matches for a video that already has
 /// synced audio are left out unless `video` is given.
 #[utoipa::path(get, path = "/api/v1/synced-sound", tag = "sound", params(ListQuery),
-    responses((status = 200, body = Page<SyncedSound>)))]
+    responses((status = 200, body = Page<SyncedAudio>)))]
 pub(crate) async fn list(
     State(api): State<Api>,
     access: Access,
-    Query(asked): Query<ListQuery>,
-) -> axum::Json<Page<SyncedSound>> {
+    Query(query): Query<ListQuery>,
+) -> axum::Json<Page<SyncedAudio>> {
     api.catalog.read(|catalog| {
-        let all: Box<dyn Iterator<Item = &pairs::SyncedSound>> = match asked.video {
+        let all: Box<dyn Iterator<Item = &pairs::SyncedAudio>> = match query.video {
             Some(video) => Box::new(catalog.audio_matches_of(video)),
             None => Box::new(catalog.audio_matches()),
         };
-        let is_open = |pair: &pairs::SyncedSound| {
-            asked.video.is_some()
+        let is_open = |pair: &pairs::SyncedAudio| {
+            query.video.is_some()
                 || pair.state != SyncState::Doubtful
                 || catalog.active_recording(pair.video).is_none()
         };
-        let is_asked = |pair: &&pairs::SyncedSound| {
+        let is_match = |pair: &&pairs::SyncedAudio| {
             let is_doubtful = pair.state == SyncState::Doubtful;
-            asked
+            query
                 .doubtful
                 .is_none_or(|doubtful| doubtful == is_doubtful)
                 && is_open(pair)
         };
         let sees = |id| access.check(catalog, Permission::Watch, id).is_ok();
-        let found = all.filter(is_asked);
+        let found = all.filter(is_match);
         let mut found: Vec<_> = found
             .filter(|pair| sees(pair.video) && sees(pair.recording))
             .collect();
@@ -84,16 +84,16 @@ pub(crate) async fn list(
 /// The video then plays with this recording, unless `is_used` is `false`. Use `start_ns` to adjust
 /// the offset, or to sync a pair that was not matched automatically.
 #[utoipa::path(put, path = "/api/v1/videos/{id}/synced-sound/{recording}", tag = "sound",
-    params(("id" = VideoId, Path), ("recording" = VideoId, Path), Expected), request_body = SoundChoice,
-    responses((status = 200, body = SyncedSound), (status = 404, body = Problem), (status = 409, body = Problem)))]
+    params(("id" = VideoId, Path), ("recording" = VideoId, Path), Expected), request_body = AudioChoice,
+    responses((status = 200, body = SyncedAudio), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn choose(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Path((video, recording)): Path<(VideoId, VideoId)>,
     Query(expected): Query<Expected>,
-    Json(choice): Json<SoundChoice>,
-) -> Result<axum::Json<SyncedSound>, Error> {
+    Json(choice): Json<AudioChoice>,
+) -> Result<axum::Json<SyncedAudio>, Error> {
     let is_used = choice.is_used.unwrap_or(true);
     let choice = DecideAudioMatch {
         video,
@@ -103,7 +103,7 @@ pub(crate) async fn choose(
     };
     settle(&api, caller, &access, choice, &expected).await?;
     let shown = api.catalog.read(|catalog| {
-        let pair = catalog.synced_sound(video, recording)?;
+        let pair = catalog.synced_audio(video, recording)?;
         shown_pair(catalog, pair)
     });
     shown
@@ -150,13 +150,13 @@ async fn settle(
         Ok::<_, Error>(())
     })?;
     let recording = Subject::Recording(choice.video);
-    let command = Command::SyncedSound(AudioSyncCommand::Settle(choice));
+    let command = Command::SyncedAudio(AudioSyncCommand::Settle(choice));
     let guarded = expected.guard([recording], [command]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(())
 }
 
-fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedSound) -> Option<SyncedSound> {
+fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedAudio) -> Option<SyncedAudio> {
     let named = |id| {
         let filename = catalog.video(id)?.filename.clone();
         Some(NamedVideo { id, filename })
@@ -164,13 +164,13 @@ fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedSound) -> Option<SyncedSoun
     let take = pair.is_used.then(|| catalog.take_files(pair));
     let others = take.into_iter().flatten().map(|file| file.id);
     let others = others.filter(|id| *id != pair.recording);
-    Some(SyncedSound {
+    Some(SyncedAudio {
         video: named(pair.video)?,
         recording: named(pair.recording)?,
         start_ns: pair.start_ns,
         found_by: match pair.found_by {
             pairs::FoundBy::Timecode => FoundBy::Timecode,
-            pairs::FoundBy::Listening => FoundBy::Listening,
+            pairs::FoundBy::Waveform => FoundBy::Waveform,
             pairs::FoundBy::User => FoundBy::User,
         },
         is_by_name: pair.is_by_name(),

@@ -4,14 +4,14 @@ use axum::extract::State;
 use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use catalog::access::caller::Caller;
-use catalog::editing::colour_transform::{Look, SetLook, TransformScope};
+use catalog::editing::colour_transform::{ColourTransform, SetColourTransform, TransformScope};
 use catalog::library::video::Video;
 use catalog::{Catalog, Command};
 use media::colour_transforms::curves;
 use media::interchange::cube;
 use node_base::runtime::blocking;
 use node_render::colour_transform;
-use protocol::http::editing::colour_transform::{self as body, ChosenFor, LookChange};
+use protocol::http::editing::colour_transform::{self as body, ChosenFor, ColourTransformChange};
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use protocol::preset::LUT_SIZE_MAX;
@@ -29,16 +29,16 @@ const OFF: &str = "off";
 /// By default, log footage is displayed with the LUT for its log curve, if the file identifies the
 /// curve. The setting applies to all viewers. A setting for the video overrides one for its camera,
 /// which overrides one for its project. Nothing is re-rendered.
-#[utoipa::path(put, path = "/api/v1/videos/{id}/look", tag = "videos",
-    params(("id" = VideoId, Path)), request_body = LookChange,
-    responses((status = 200, body = Option<body::Look>), (status = 404, body = Problem), (status = 422, body = Problem)))]
-pub(crate) async fn choose_look(
+#[utoipa::path(put, path = "/api/v1/videos/{id}/look", operation_id = "choose_look", tag = "videos",
+    params(("id" = VideoId, Path)), request_body = ColourTransformChange,
+    responses((status = 200, body = Option<body::ColourTransform>), (status = 404, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn set_colour_transform(
     State(api): State<Api>,
     caller: Caller,
     Id(video): Id<VideoId>,
-    Json(change): Json<LookChange>,
-) -> Result<axum::Json<Option<body::Look>>, Error> {
-    let look = change.look.as_deref().map(read).transpose()?;
+    Json(change): Json<ColourTransformChange>,
+) -> Result<axum::Json<Option<body::ColourTransform>>, Error> {
+    let transform = change.colour_transform.as_deref().map(read).transpose()?;
     let of = api.catalog.read(|catalog| {
         let found = catalog.video(video);
         let found = found.ok_or_else(|| Error::video_not_found(video))?;
@@ -51,7 +51,10 @@ pub(crate) async fn choose_look(
             }),
         }
     })?;
-    let command = Command::SetLook(SetLook { of, look });
+    let command = Command::SetColourTransform(SetColourTransform {
+        of,
+        colour_transform: transform,
+    });
     api.catalog.propose(caller, command).await?;
     let shown = api
         .catalog
@@ -59,14 +62,14 @@ pub(crate) async fn choose_look(
     Ok(axum::Json(shown))
 }
 
-fn read(text: &str) -> Result<Look, Error> {
+fn read(text: &str) -> Result<ColourTransform, Error> {
     if text == OFF {
-        return Ok(Look::Off);
+        return Ok(ColourTransform::Off);
     }
     if curves::find(text).is_some() {
-        return Ok(Look::Curve(text.to_owned()));
+        return Ok(ColourTransform::Curve(text.to_owned()));
     }
-    text.parse().map(Look::Lut).map_err(|_| {
+    text.parse().map(ColourTransform::Lut).map_err(|_| {
         let known: Vec<&str> = curves::ALL.iter().map(|curve| curve.name).collect();
         let detail = format!(
             "Unknown LUT {text:?}. Use `off`, the hash of an uploaded LUT, or one of {}.",
@@ -77,13 +80,13 @@ fn read(text: &str) -> Result<Look, Error> {
 }
 
 /// The colour transform that applies to a video, and the scope in which it was set.
-pub(crate) fn shown(catalog: &Catalog, video: &Video) -> Option<body::Look> {
-    let (look, of) = catalog.look(video)?;
-    Some(body::Look {
-        look: match look {
-            Look::Off => OFF.to_owned(),
-            Look::Curve(name) => name,
-            Look::Lut(lut) => lut.to_string(),
+pub(crate) fn shown(catalog: &Catalog, video: &Video) -> Option<body::ColourTransform> {
+    let (transform, of) = catalog.colour_transform(video)?;
+    Some(body::ColourTransform {
+        colour_transform: match transform {
+            ColourTransform::Off => OFF.to_owned(),
+            ColourTransform::Curve(name) => name,
+            ColourTransform::Lut(lut) => lut.to_string(),
         },
         chosen_for: of.map(|of| match of {
             TransformScope::Video(_) => ChosenFor::Video,

@@ -77,7 +77,7 @@ pub(crate) async fn import(
     let placed = list.on(&video, how.start.as_deref()).map_err(refused)?;
     let length = placed.timeline_frames;
     let length = length.filter(|length| *length > 0 && *length != source.frames);
-    let remark = length.map(|length| {
+    let warning = length.map(|length| {
         format!(
             "The timeline is {length} frames long but the video is {}, so markers may be on the wrong frames.",
             source.frames
@@ -137,7 +137,7 @@ pub(crate) async fn import(
     Ok(axum::Json(MarkerList {
         new_markers,
         start: placed.start.map(|start| start.to_string()),
-        remarks: remark.into_iter().collect(),
+        warnings: warning.into_iter().collect(),
         markers: listed,
     }))
 }

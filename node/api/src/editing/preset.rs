@@ -72,7 +72,7 @@ pub(crate) async fn save(
     Json(change): Json<PresetChange>,
 ) -> Result<axum::Json<Preset>, Error> {
     let lut = match &change.lut {
-        Some(text) => Some(look(text)?),
+        Some(text) => Some(lut_hash(text)?),
         None => None,
     };
     let png = change.logo_png.as_deref().map(logo_file).transpose()?;
@@ -101,8 +101,8 @@ pub(crate) async fn save(
         lines: change.lines.unwrap_or(preset::LINES_DEFAULT),
         lut,
         burn_in: change.burn_in,
-        look: change.look,
-        synced_sound: change.synced_sound,
+        colour_transform: change.colour_transform,
+        synced_audio: change.synced_audio,
         overlays,
     };
     preset.check().map_err(unusable)?;
@@ -210,14 +210,14 @@ pub(crate) async fn remove_lut(
     caller: Caller,
     Id(hash): Id<String>,
 ) -> Result<StatusCode, Error> {
-    let lut = look(&hash)?;
+    let lut = lut_hash(&hash)?;
     api.catalog
         .propose(caller, Command::Proxy(ProxyCommand::DeleteLut { lut }))
         .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-fn look(text: &str) -> Result<BlobHash, Error> {
+fn lut_hash(text: &str) -> Result<BlobHash, Error> {
     text.parse().map_err(|_| {
         let detail = "A LUT is identified by its hash: the 64 hexadecimal digits that POST /api/v1/luts returns.";
         Error::bad_request("bad_preset", detail)
@@ -242,8 +242,8 @@ fn shown(catalog: &Catalog, preset: &preset::Preset) -> Preset {
         lines: preset.lines,
         lut: preset.lut.map(|lut| lut.to_string()),
         burn_in: preset.burn_in,
-        look: preset.look,
-        synced_sound: preset.synced_sound,
+        colour_transform: preset.colour_transform,
+        synced_audio: preset.synced_audio,
         overlays: preset.overlays.as_deref().cloned().unwrap_or_default(),
         logo_png: logo.map(|png| BASE64.encode(png)),
     }

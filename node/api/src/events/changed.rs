@@ -65,7 +65,7 @@ impl Changed {
             && !self.missed
     }
 
-    pub(super) fn note(&mut self, api: &Api, effect: &Effect) {
+    pub(super) fn record(&mut self, api: &Api, effect: &Effect) {
         match *effect {
             Effect::ClipChanged(id) => {
                 self.clips.insert(id);
@@ -98,7 +98,7 @@ impl Changed {
             Effect::JobChanged(id) => {
                 api.catalog.read(|catalog| {
                     if let Some(job) = catalog.job(id) {
-                        self.note_job(catalog, job);
+                        self.record_job(catalog, job);
                     }
                 });
             }
@@ -118,7 +118,7 @@ impl Changed {
             Effect::NodeChanged(id) => self.nodes |= !id.is_pool_worker(),
             Effect::PoolsChanged => self.pools = true,
             Effect::AccessChanged => self.access = true,
-            Effect::HistoryChanged | Effect::RulesChanged | Effect::WebhooksChanged => {}
+            Effect::AuditLogChanged | Effect::RulesChanged | Effect::WebhooksChanged => {}
             Effect::StringoutsChanged => self.stringouts = true,
             // A gap doesn't name its video, so clients can't tell that a restore fills it.
             Effect::TrashChanged => {
@@ -126,7 +126,7 @@ impl Changed {
             }
             Effect::BinsChanged => self.bins = true,
             Effect::SharesChanged => self.shares = true,
-            Effect::Told(ref notice) => self.notices.push(Notice::clone(notice)),
+            Effect::Notification(ref notice) => self.notices.push(Notice::clone(notice)),
             Effect::MarkerChanged(id) => {
                 self.markers.insert(id);
                 // The video's record includes its number of unresolved comments.
@@ -145,7 +145,7 @@ impl Changed {
 
     /// Records a job, and the video, subclip or edit proxy whose progress it changes. On-demand
     /// jobs are left out: every viewer causes several per second, and they change nothing else.
-    fn note_job(&mut self, catalog: &Catalog, job: &Job) {
+    fn record_job(&mut self, catalog: &Catalog, job: &Job) {
         if job.is_on_demand() {
             return;
         }
@@ -159,7 +159,7 @@ impl Changed {
 
     /// Records the periodic report of nodes and pools. If a node's availability differs from `known`,
     /// it also records the videos being rendered, because they may now wait for another reason.
-    pub(super) fn note_tick(&mut self, api: &Api, known: &mut Option<Vec<Availability>>) {
+    pub(super) fn record_tick(&mut self, api: &Api, known: &mut Option<Vec<Availability>>) {
         self.nodes = true;
         self.pool_load = true;
         let current = availability(api);
@@ -174,7 +174,12 @@ impl Changed {
     }
 
     /// Records the videos that became playable between the `old` and `new` tables.
-    pub(super) fn note_begun(&mut self, api: &Api, old: &rendering::Table, new: &rendering::Table) {
+    pub(super) fn record_begun(
+        &mut self,
+        api: &Api,
+        old: &rendering::Table,
+        new: &rendering::Table,
+    ) {
         let begun = new.keys().filter(|id| !old.contains_key(id));
         api.catalog.read(|catalog| {
             let generations = begun.filter_map(|id| catalog.generation(*id));
@@ -190,10 +195,10 @@ impl Changed {
         let turns = (new.uploads.len() + new.jobs.len())
             .div_ceil(MOVED_MAX)
             .max(1);
-        let has_turn = |place: usize| place % turns == round % turns;
+        let has_turn = |index: usize| index % turns == round % turns;
         api.catalog.read(|catalog| {
-            for (place, (&id, bytes)) in new.uploads.iter().enumerate() {
-                if !has_turn(place) {
+            for (index, (&id, bytes)) in new.uploads.iter().enumerate() {
+                if !has_turn(index) {
                     continue;
                 }
                 if old.uploads.get(&id) != Some(bytes) {
@@ -201,8 +206,8 @@ impl Changed {
                         .extend(catalog.upload(id).map(|upload| upload.video));
                 }
             }
-            for (place, (&id, progress)) in new.jobs.iter().enumerate() {
-                if !has_turn(place)
+            for (index, (&id, progress)) in new.jobs.iter().enumerate() {
+                if !has_turn(index)
                     || old.jobs.get(&id).map(|old| old.permille()) == Some(progress.permille())
                 {
                     continue;
@@ -211,7 +216,7 @@ impl Changed {
                     .job(id)
                     .filter(|job| matches!(job.state, JobState::Running { .. }))
                 {
-                    self.note_job(catalog, job);
+                    self.record_job(catalog, job);
                 }
             }
         });
@@ -261,7 +266,7 @@ mod tests {
         let silent = handle.read(|catalog| {
             let is_silent = |job: &Job| {
                 let mut changed = Changed::default();
-                changed.note_job(catalog, job);
+                changed.record_job(catalog, job);
                 changed.is_empty()
             };
             let jobs = catalog.jobs_of_video(video).filter(|job| is_silent(job));

@@ -85,13 +85,13 @@ impl Handle {
         }
     }
 
-    /// How long to delay events for the stream with sequence number `place`.
-    fn stagger_delay(&self, place: usize) -> Duration {
+    /// How long to delay events for the stream with sequence number `index`.
+    fn stagger_delay(&self, index: usize) -> Duration {
         let streams = self.events.receiver_count();
         if streams < STAGGER_FROM {
             return Duration::ZERO;
         }
-        STAGGER * u32::try_from(place % streams).unwrap_or(0)
+        STAGGER * u32::try_from(index % streams).unwrap_or(0)
     }
 
     /// Ends all streams. Browsers reconnect automatically, to this node or another.
@@ -167,14 +167,14 @@ pub(super) async fn follow(
 ) -> Result<Response, Error> {
     let slot = Arc::clone(&api.transient.events.streams).try_acquire_owned();
     let slot = slot.map_err(|_| Error::too_many_connections())?;
-    let Access(mut rights) = access;
+    let Access(mut permissions) = access;
     let identity = identity.map_or_else(Identity::default, |Extension(identity)| identity);
     let catalog = api.catalog.clone();
     let handle = api.transient.events.clone();
     let topics = Topic::named(follow.about.as_deref());
     let subscription = handle.subscribers.add(topics);
     let mut events = handle.events.subscribe();
-    let place = handle.opened.fetch_add(1, Ordering::Relaxed);
+    let index = handle.opened.fetch_add(1, Ordering::Relaxed);
     let stopping = handle.stopping.clone();
     // Check whether the catalogue has changed since the client loaded its data. Do this after
     // subscribing, so that no change is missed in between.
@@ -205,7 +205,7 @@ pub(super) async fn follow(
             };
             if is_first {
                 // Events that arrive during the delay are sent in the same write.
-                tokio::time::sleep(handle.stagger_delay(place)).await;
+                tokio::time::sleep(handle.stagger_delay(index)).await;
             }
             let round = match round {
                 Ok(round) => round,
@@ -216,34 +216,34 @@ pub(super) async fn follow(
                 }
                 Err(RecvError::Closed) => break,
             };
-            for text in round.iter().filter(|text| subscription.wants(text.topic)) {
+            for text in round.iter().filter(|text| subscription.includes(text.topic)) {
                 match &text.audience {
                     Audience::All => yield Ok(frame(text)),
                     Audience::Named(node, names) => {
-                        let node = names.shown((**node).clone(), &rights);
+                        let node = names.shown((**node).clone(), &permissions);
                         yield Ok(frame(&EncodedEvent::of(&Event::Node(Box::new(node)))));
                     }
-                    Audience::Pools(pools) => yield Ok(frame(&EncodedEvent::of_pools(pools, &rights))),
+                    Audience::Pools(pools) => yield Ok(frame(&EncodedEvent::of_pools(pools, &permissions))),
                     Audience::Connection(snapshot) => {
-                        if let Some(event) = connection_event(snapshot.shown(&rights), &mut last_connection) {
+                        if let Some(event) = connection_event(snapshot.shown(&permissions), &mut last_connection) {
                             yield Ok(frame(&event));
                         }
                     }
-                    Audience::Project(project) if rights.sees(*project) => yield Ok(frame(text)),
-                    Audience::User(user) if rights.user == Some(*user) => {
+                    Audience::Project(project) if permissions.sees(*project) => yield Ok(frame(text)),
+                    Audience::User(user) if permissions.user == Some(*user) => {
                         yield Ok(frame(text));
                     }
                     Audience::Project(_) | Audience::User(_) => {}
                     Audience::AccessChanged => {
                         let now = catalog.now();
-                        let new = catalog.read(|catalog| identity.rights(catalog, now));
+                        let new = catalog.read(|catalog| identity.permissions(catalog, now));
                         if new == Permissions::NONE {
                             // The client has lost all access, so end the stream. The browser
                             // reconnects and is asked to sign in.
                             break 'stream;
                         }
-                        if new != *rights {
-                            rights = Arc::new(new);
+                        if new != *permissions {
+                            permissions = Arc::new(new);
                             yield Ok(frame(&EncodedEvent::of(&Event::Reset {})));
                         }
                     }
@@ -324,7 +324,7 @@ async fn write(api: Api, mut effects: broadcast::Receiver<Effect>, shutdown: Can
         tokio::select! {
             () = shutdown.cancelled() => break,
             effect = effects.recv() => match effect {
-                Ok(effect) => changed.note(&api, &effect),
+                Ok(effect) => changed.record(&api, &effect),
                 Err(RecvError::Lagged(_)) => changed.missed = true,
                 Err(RecvError::Closed) => break,
             },
@@ -332,10 +332,10 @@ async fn write(api: Api, mut effects: broadcast::Receiver<Effect>, shutdown: Can
             () = any(&mut jobs) => moved = true,
             () = any(&mut so_far) => {
                 let begun = Arc::clone(&so_far.borrow_and_update());
-                changed.note_begun(&api, &figures.so_far, &begun);
+                changed.record_begun(&api, &figures.so_far, &begun);
                 figures.so_far = begun;
             }
-            _ = nodes.tick() => changed.note_tick(&api, &mut availability),
+            _ = nodes.tick() => changed.record_tick(&api, &mut availability),
             () = tokio::time::sleep_until(next), if waiting => {
                 if moved && progress_due <= Instant::now() {
                     moved = false;

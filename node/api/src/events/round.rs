@@ -8,7 +8,7 @@ use catalog::notify::mail::{Notice, NoticeSubject};
 use node_base::runtime::now;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::pool::Pool;
-use protocol::http::event::{Event, Told};
+use protocol::http::event::{Event, Notification};
 use protocol::id::{ProjectId, UserId, VideoId};
 
 use super::changed::Changed;
@@ -62,9 +62,9 @@ impl EncodedEvent {
         }
     }
 
-    /// The `pools` event for a client with `rights`.
-    pub(super) fn of_pools(pools: &[Pool], rights: &Permissions) -> Self {
-        let visible = |pool: &Pool| view::visible_pool(pool.clone(), rights);
+    /// The `pools` event for a client with `permissions`.
+    pub(super) fn of_pools(pools: &[Pool], permissions: &Permissions) -> Self {
+        let visible = |pool: &Pool| view::visible_pool(pool.clone(), permissions);
         let items = pools.iter().map(visible).collect();
         Self::of(&Event::Pools { items })
     }
@@ -208,10 +208,10 @@ fn jobs(api: &Api, figures: &LiveStats, changed: &Changed) -> Vec<(Event, Audien
 }
 
 /// Every stream gets this node's own event, which shows the client that the stream is alive.
-fn nodes(api: &Api, are_others_wanted: bool) -> Vec<EncodedEvent> {
+fn nodes(api: &Api, include_others: bool) -> Vec<EncodedEvent> {
     let (me, names) = (api.catalog.node(), Arc::new(FileNames::of(api)));
     let nodes = node::all(api).into_iter();
-    let nodes = nodes.filter(|node| are_others_wanted || node.id == me);
+    let nodes = nodes.filter(|node| include_others || node.id == me);
     let text = |node: Node| {
         let topic = (node.id != me).then_some(Topic::Nodes);
         let audience = if names.are_in(&node) {
@@ -232,15 +232,17 @@ fn audience(catalog: &Catalog, changed: &Changed, video: VideoId) -> Audience {
 }
 
 fn notice_event(catalog: &Catalog, notice: &Notice) -> Option<Event> {
-    Some(Event::Told(Box::new(Told {
+    Some(Event::Notification(Box::new(Notification {
         reason: notice.reason,
         author: notice.author.clone(),
         video_id: notice.video,
         filename: catalog.video(notice.video)?.filename.clone(),
-        marker_id: catalog.marker_of(notice.remark),
-        approval: match notice.remark {
+        marker_id: catalog.marker_of(notice.subject),
+        approval: match notice.subject {
             NoticeSubject::Approval(decision) => Some(decision),
-            NoticeSubject::Note(_) | NoticeSubject::Reply(_) | NoticeSubject::Asked => None,
+            NoticeSubject::Comment(_)
+            | NoticeSubject::Reply(_)
+            | NoticeSubject::ApprovalRequest => None,
         },
     })))
 }

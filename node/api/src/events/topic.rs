@@ -70,7 +70,7 @@ pub(super) struct Subscription {
 
 impl Subscription {
     /// Events without a topic are for all streams.
-    pub(super) fn wants(&self, topic: Option<Topic>) -> bool {
+    pub(super) fn includes(&self, topic: Option<Topic>) -> bool {
         topic.is_none_or(|topic| self.topics.contains(&topic))
     }
 }

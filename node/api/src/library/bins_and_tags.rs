@@ -98,25 +98,25 @@ pub(crate) async fn label(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Json(mut wanted): Json<Labelling>,
+    Json(mut request): Json<Labelling>,
 ) -> Result<Response, Error> {
-    let response = skip_hidden(&api, &access, &mut wanted.videos)?;
+    let response = skip_hidden(&api, &access, &mut request.videos)?;
     let (add_tags, remove_tags) = api.catalog.read(|catalog| {
         let scope = catalog.scope(catalog.visible(&access.0).as_ref());
         let known = |tag: &String| catalog.spelling_in(tag.trim(), &scope).map(str::to_owned);
-        let add = wanted.add_tags.iter();
+        let add = request.add_tags.iter();
         let add = add.map(|tag| known(tag).unwrap_or_else(|| tag.clone()));
-        let remove = wanted.remove_tags.iter();
+        let remove = request.remove_tags.iter();
         let remove = remove.flat_map(|tag| catalog.spellings(tag.trim()));
         let remove = remove.map(str::to_owned);
         (add.collect(), remove.collect())
     });
     let command = ReviewCommand::Label(SetLabels {
-        videos: wanted.videos,
+        videos: request.videos,
         add_tags,
         remove_tags,
-        add_bins: wanted.add_bins,
-        remove_bins: wanted.remove_bins,
+        add_bins: request.add_bins,
+        remove_bins: request.remove_bins,
     });
     propose(&api, caller, command).await?;
     Ok(response)
@@ -162,23 +162,23 @@ pub(crate) async fn create_bin(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Json(wanted): Json<BinName>,
+    Json(request): Json<BinName>,
 ) -> Result<(StatusCode, axum::Json<Bin>), Error> {
     let bin = BinId::from_uuid(new_id());
-    let name = wanted.name.trim().to_owned();
-    let project = match wanted.parent {
+    let name = request.name.trim().to_owned();
+    let project = match request.parent {
         Some(parent) => outer(&api, &access, parent)?.project,
-        None => access.project(&api.catalog, wanted.project)?,
+        None => access.project(&api.catalog, request.project)?,
     };
-    let place = BinLocation {
+    let location = BinLocation {
         project,
-        parent: wanted.parent,
+        parent: request.parent,
     };
-    check_bin_name(&api, &name, None, place)?;
+    check_bin_name(&api, &name, None, location)?;
     let create = ReviewCommand::CreateBin(CreateBin {
         bin,
         name,
-        parent: wanted.parent,
+        parent: request.parent,
     });
     propose(&api, caller.in_project(api.catalog.node(), project), create).await?;
     shown(&api, bin).map(|bin| (StatusCode::CREATED, axum::Json(bin)))
@@ -192,10 +192,10 @@ pub(crate) async fn rename_bin(
     State(api): State<Api>,
     caller: Caller,
     Id(bin): Id<BinId>,
-    Json(wanted): Json<BinName>,
+    Json(request): Json<BinName>,
 ) -> Result<axum::Json<Bin>, Error> {
     let known = shown(&api, bin)?;
-    let name = wanted.name.trim().to_owned();
+    let name = request.name.trim().to_owned();
     check_bin_name(&api, &name, Some(bin), BinLocation::of(&known))?;
     propose(
         &api,
@@ -224,11 +224,11 @@ pub(crate) async fn move_bin(
     if let Some(parent) = parent {
         outer(&api, &access, parent)?;
     }
-    let place = BinLocation {
+    let location = BinLocation {
         parent,
         ..BinLocation::of(&known)
     };
-    check_bin_name(&api, &known.name, Some(bin), place)?;
+    check_bin_name(&api, &known.name, Some(bin), location)?;
     let moved = ReviewCommand::MoveBin(MoveBin { bin, parent });
     let guarded = expected.guard([Subject::Parent(bin)], [Command::Review(moved)]);
     api.catalog.propose_all(caller, guarded).await?;
@@ -259,13 +259,13 @@ pub(crate) async fn order_clips(
     State(api): State<Api>,
     caller: Caller,
     Id(video): Id<VideoId>,
-    Json(wanted): Json<ClipOrder>,
+    Json(request): Json<ClipOrder>,
 ) -> Result<axum::Json<Page<Clip>>, Error> {
     let known = api.catalog.read(|catalog| catalog.video(video).is_some());
     if !known {
         return Err(Error::video_not_found(video));
     }
-    let clips = wanted.clips;
+    let clips = request.clips;
     propose(
         &api,
         caller,

@@ -29,15 +29,15 @@ pub(crate) struct ChecksumQuery {
 ///
 /// The response can take a while, because the whole original is read to compute the hash. For an
 /// image sequence, the file lists every frame.
-#[utoipa::path(get, path = "/api/v1/videos/{id}/original.mhl", tag = "videos",
+#[utoipa::path(get, path = "/api/v1/videos/{id}/original.mhl", operation_id = "hash_list", tag = "videos",
     params(("id" = VideoId, Path), ("hash" = Option<String>, Query, description = "xxh128 (the default), xxh3, xxh64, md5, sha1 or c4")),
     responses((status = 200, content_type = "application/xml"), (status = 400, body = Problem), (status = 404, body = Problem)))]
-pub(crate) async fn hash_list(
+pub(crate) async fn download(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-    Query(asked): Query<ChecksumQuery>,
+    Query(query): Query<ChecksumQuery>,
 ) -> Result<Response, Error> {
-    let name = asked.hash.as_deref().unwrap_or("xxh128");
+    let name = query.hash.as_deref().unwrap_or("xxh128");
     let algorithm = mhl::standard(name).ok_or_else(|| {
         Error::bad_query(format!(
             "Checksum files don't support the algorithm {:?}. Use xxh128, xxh3, xxh64, md5, sha1 or c4.",

@@ -24,9 +24,9 @@ pub(crate) struct FolderQuery {
 pub(crate) async fn folders(
     State(api): State<Api>,
     access: Access,
-    Query(place): Query<FolderQuery>,
+    Query(query): Query<FolderQuery>,
 ) -> axum::Json<Folders> {
-    let within = place.within.filter(|within| !within.is_empty());
+    let within = query.within.filter(|within| !within.is_empty());
     let items = api.catalog.read(|catalog| {
         let projects = catalog.visible(&access.0);
         let found = catalog.folders_in(within.as_deref(), projects.as_ref());

@@ -134,8 +134,8 @@ fn unavailable(api: &Api, id: VideoId) -> Option<Error> {
     let online = api.live.reachable();
     api.catalog.read(|catalog| {
         let video = catalog.video(id)?;
-        if let Some(place) = video.in_place.as_deref() {
-            let reason = match place.missing?.why {
+        if let Some(location) = video.in_place.as_deref() {
+            let reason = match location.missing?.why {
                 Loss::Gone => "is missing from",
                 Loss::Replaced => "was replaced by another file on",
             };

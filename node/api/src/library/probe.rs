@@ -98,7 +98,7 @@ pub(crate) async fn frames(
     let maps = manifests.into_iter().filter_map(|found| found.frame_map);
     Ok(axum::Json(FrameMap {
         frame_rate: video.frame_rate,
-        pictures: maps.flatten().collect(),
+        source_frames: maps.flatten().collect(),
     }))
 }
 

@@ -27,10 +27,10 @@ pub(crate) async fn rate_videos(
     caller: Caller,
     access: Access,
     Query(expected): Query<Expected>,
-    Json(wanted): Json<Rating>,
+    Json(request): Json<Rating>,
 ) -> Result<Response, Error> {
     require_level(&api, FormatLevel::has_video_fields, "Rating a video")?;
-    let Rating { mut videos, rating } = wanted;
+    let Rating { mut videos, rating } = request;
     let response = skip_hidden(&api, &access, &mut videos)?;
     let ratings: Vec<_> = videos.iter().copied().map(Subject::Rating).collect();
     let command = Annotate {

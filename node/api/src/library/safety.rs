@@ -61,7 +61,7 @@ pub(crate) async fn files(
     Query(query): Query<FileQuery>,
 ) -> Result<axum::Json<Page<OriginalFile>>, Error> {
     let limit = limit(query.limit)?;
-    let wanted = query.original.as_deref().map(states).transpose()?;
+    let filter = query.original.as_deref().map(states).transpose()?;
     let after = query.cursor.as_deref().map(str::parse::<VideoId>);
     let after = after.transpose().map_err(|_| Error::bad_cursor())?;
     let only_on = query.only_on.as_deref();
@@ -76,7 +76,7 @@ pub(crate) async fn files(
                 && query.project.is_none_or(|id| id == holding.project)
                 && query.unlisted != Some(holding.is_listed)
                 && only_on.is_none_or(|node| holding.depends_on(node))
-                && wanted.as_ref().is_none_or(|all| all.contains(&state()))
+                && filter.as_ref().is_none_or(|all| all.contains(&state()))
         };
         let (videos, total) = catalog.page_of_originals(matches, after, limit + 1);
         let last = videos.get(limit - 1).filter(|_| videos.len() > limit);

@@ -42,14 +42,14 @@ pub(crate) async fn save_search(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Json(wanted): Json<NewSearch>,
+    Json(request): Json<NewSearch>,
 ) -> Result<(StatusCode, axum::Json<SavedSearch>), Error> {
     let search = SearchId::from_uuid(new_id());
-    let project = access.project(&api.catalog, wanted.project)?;
+    let project = access.project(&api.catalog, request.project)?;
     let save = ReviewCommand::SaveSearch(SaveSearch {
         search,
-        name: wanted.name.trim().to_owned(),
-        query: wanted.query.trim_start_matches('?').to_owned(),
+        name: request.name.trim().to_owned(),
+        query: request.query.trim_start_matches('?').to_owned(),
     });
     let caller = caller.in_project(api.catalog.node(), project);
     api.catalog.propose(caller, Command::Review(save)).await?;

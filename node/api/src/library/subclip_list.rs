@@ -89,7 +89,7 @@ fn listed(catalog: &Catalog, figures: &LiveStats, clip: &Clip) -> Option<ListedC
         frame_rate: probe.video.frame_rate,
         start_timecode: probe.timecode.as_ref().map(|start| start.text.clone()),
         is_audio: probe.is_audio(),
-        look: colour_transform::shown(catalog, video),
+        colour_transform: colour_transform::shown(catalog, video),
         sprites_url: generation.map(|generation| names::sprites_url(video.id, generation)),
         private: catalog.is_playback_private(),
     })

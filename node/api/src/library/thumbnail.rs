@@ -41,22 +41,22 @@ pub(crate) struct ThumbnailQuery {
 pub(crate) async fn thumbnail(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-    Query(wanted): Query<ThumbnailQuery>,
+    Query(query): Query<ThumbnailQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
-    send(&api, id, &wanted, &headers, "/api/v1").await
+    send(&api, id, &query, &headers, "/api/v1").await
 }
 
 /// Serves the poster. `below` is the path prefix that the client used, which redirects keep.
 pub(crate) async fn send(
     api: &Api,
     id: VideoId,
-    wanted: &ThumbnailQuery,
+    query: &ThumbnailQuery,
     headers: &HeaderMap,
     below: &str,
 ) -> Result<Response, Error> {
-    let class = class(wanted.size.as_deref())?;
-    let format = format(wanted.format.as_deref())?;
+    let class = class(query.size.as_deref())?;
+    let format = format(query.format.as_deref())?;
     let newest = api.catalog.read(|catalog| {
         let video = catalog
             .video(id)
@@ -64,7 +64,7 @@ pub(crate) async fn send(
         Ok::<_, Error>(view::stills(catalog, video))
     })?;
     let newest = newest.ok_or_else(|| Error::thumbnail_not_found(id))?;
-    if wanted.generation != Some(newest) {
+    if query.generation != Some(newest) {
         // Only the redirect depends on `Accept`: a CDN stores one image for each URL.
         let format = format.unwrap_or_else(|| accepted(headers));
         let url = view::thumbnail_url(id, class, format, newest);

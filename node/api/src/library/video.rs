@@ -234,11 +234,11 @@ fn duplicates(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Err
 pub(crate) fn seen(
     catalog: &Catalog,
     access: &Access,
-    wanted: Option<ProjectId>,
+    requested: Option<ProjectId>,
 ) -> Option<BTreeSet<ProjectId>> {
-    match wanted {
-        Some(wanted) => Some(
-            [wanted]
+    match requested {
+        Some(requested) => Some(
+            [requested]
                 .into_iter()
                 .filter(|id| access.0.sees(*id))
                 .collect(),

@@ -60,7 +60,8 @@ const NAMED_MAX: usize = 20;
 
 #[derive(Debug, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct WantedArchive {
+#[schema(as = WantedArchive)]
+pub(crate) struct ArchiveForm {
     /// Video ids, separated by commas.
     videos: String,
     /// Files to include: `originals` (the default) or `proxies`, the newest one of each video.
@@ -84,7 +85,7 @@ pub(crate) struct WantedArchive {
 /// skipped. Originals that can't be read are listed in `MISSING FILES.txt`, and the header
 /// `Reelmesh-Missing-Files` has their number.
 #[utoipa::path(post, path = "/api/v1/archive", tag = "videos",
-    request_body(content = WantedArchive, content_type = "application/x-www-form-urlencoded"),
+    request_body(content = ArchiveForm, content_type = "application/x-www-form-urlencoded"),
     responses(
         (status = 200, body = ArchiveSummary, description = "With `summary`; otherwise the archive (`application/zip`)"),
         (status = 404, body = Problem),
@@ -94,17 +95,17 @@ pub(crate) async fn of_videos(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Form(wanted): Form<WantedArchive>,
+    Form(form): Form<ArchiveForm>,
 ) -> Result<Response, Error> {
     let parse = |text: &str| {
         text.parse::<VideoId>().map_err(|error| {
             Error::bad_query(format!("The `videos` parameter is invalid: {error}."))
         })
     };
-    let ids: Vec<VideoId> = (wanted.videos.split(','))
+    let ids: Vec<VideoId> = (form.videos.split(','))
         .map(parse)
         .collect::<Result<_, _>>()?;
-    let act = match wanted.media {
+    let act = match form.media {
         MediaFiles::Originals => Permission::DownloadOriginal,
         MediaFiles::Proxies => Permission::DownloadFile,
     };
@@ -112,21 +113,21 @@ pub(crate) async fn of_videos(
         let mut ids = ids.iter();
         ids.try_for_each(|id| access.check(catalog, act, *id))
     })?;
-    let parts = match wanted.media {
+    let parts = match form.media {
         MediaFiles::Originals => api.catalog.read(|catalog| parts_of(catalog, &access, &ids)),
         MediaFiles::Proxies => BTreeSet::new(),
     };
     let ids: Vec<VideoId> = ids.into_iter().chain(parts.iter().copied()).collect();
-    let files = stream::iter(ids).map(|id| File::of_video(&api, id, wanted.media));
+    let files = stream::iter(ids).map(|id| File::of_video(&api, id, form.media));
     let files: Vec<Option<File>> = files.buffered(PARALLEL).try_collect().await?;
     let (files, missing) = available(&api, files.into_iter().flatten().collect()).await?;
     if files.is_empty() {
-        return Err(Error::no_files(match wanted.media {
+        return Err(Error::no_files(match form.media {
             MediaFiles::Originals => "None of these videos has finished uploading.",
             MediaFiles::Proxies => "None of these videos has a finished edit proxy.",
         }));
     }
-    if wanted.summary {
+    if form.summary {
         let is_part =
             |file: &&File| matches!(file.content, Content::Original(id) if parts.contains(&id));
         let parts = files.iter().filter(is_part).count();
@@ -138,7 +139,7 @@ pub(crate) async fn of_videos(
         })
         .into_response());
     }
-    let name = wanted.name.as_deref().unwrap_or("videos");
+    let name = form.name.as_deref().unwrap_or("videos");
     answer(&api, caller, name, files, &missing).await
 }
 
@@ -320,11 +321,11 @@ impl File {
             let video = catalog
                 .video(id)
                 .ok_or_else(|| Error::video_not_found(id))?;
-            let place = video.slots.first();
-            let card = place.and_then(|place| catalog.card(place.card));
+            let slot = video.slots.first();
+            let card = slot.and_then(|slot| catalog.card(slot.card));
             let is_folder = video.sequence().is_some() && media == MediaFiles::Originals;
-            let path = match place {
-                Some(place) if card.is_some() => place.path.clone(),
+            let path = match slot {
+                Some(slot) if card.is_some() => slot.path.clone(),
                 _ if is_folder => portable_name(&video.stem()),
                 _ => video.plain_filename(),
             };
@@ -397,9 +398,9 @@ async fn answer(
             Content::Text(_) | Content::Proxy(_) => None,
         });
         let originals: Vec<AuditCommand> = originals.collect();
-        let noted = stream::iter(originals).map(|note| audit_log::record(api, caller, note));
-        let noted = noted.buffer_unordered(PARALLEL);
-        noted.try_collect::<()>().await?;
+        let recorded = stream::iter(originals).map(|audit| audit_log::record(api, caller, audit));
+        let recorded = recorded.buffer_unordered(PARALLEL);
+        recorded.try_collect::<()>().await?;
     }
     let mut response = archive(api, name, files).await;
     if !missing.is_empty() {

@@ -8,14 +8,14 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::Caller;
-use catalog::playback::{AddKey, DeliveryCommand, Secret, WantUnit};
+use catalog::playback::{AddKey, DeliveryCommand, RequestUnit, Secret};
 use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::{Catalog, Command};
 use coordinator::raft::{self};
 use node_auth::signed_url::grant::{self, Key};
 pub use node_auth::signed_url::key_derivation::{Announced, Options};
 use node_base::authority;
-use protocol::http::playback::{Grant, SigningKey, Want};
+use protocol::http::playback::{FrameHint, Grant, SigningKey};
 use protocol::http::problem::Problem;
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
@@ -182,9 +182,9 @@ pub(crate) async fn list_keys(
 ) -> Result<axum::Json<Vec<SigningKey>>, Error> {
     // Write the audit log in the background, so that a CDN gets its keys even while the cluster
     // cannot commit changes.
-    let asked = api.clone();
+    let task_api = api.clone();
     tokio::spawn(async move {
-        if let Err(error) = audit_log::record(&asked, caller, AuditCommand::Keys).await {
+        if let Err(error) = audit_log::record(&task_api, caller, AuditCommand::Keys).await {
             warn!(
                 error = error.detail(),
                 "cannot record access to the signing keys in the audit log"
@@ -243,14 +243,14 @@ pub(crate) async fn add_key(
 /// While the video is being rendered, the piece that contains this frame gets priority for one
 /// minute. If the video is rendered on demand, the audio at this frame is rendered at once. This is
 /// a hint: it may be ignored, and repeating it is harmless.
-#[utoipa::path(post, path = "/api/v1/videos/{id}/want", tag = "videos",
-    params(("id" = VideoId, Path)), request_body = Want,
+#[utoipa::path(post, path = "/api/v1/videos/{id}/want", operation_id = "want", tag = "videos",
+    params(("id" = VideoId, Path)), request_body = FrameHint,
     responses((status = 202), (status = 404, body = Problem), (status = 422, body = Problem)))]
-pub(crate) async fn want(
+pub(crate) async fn prioritise_frame(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
     client: Client,
-    Json(Want { frame }): Json<Want>,
+    Json(FrameHint { frame }): Json<FrameHint>,
 ) -> Result<StatusCode, Error> {
     let (building, active) = api.catalog.read(|catalog| {
         let video = catalog
@@ -261,7 +261,7 @@ pub(crate) async fn want(
         Ok::<_, Error>((building.map(Arc::clone), active.map(Arc::clone)))
     })?;
     if let Some(generation) = active {
-        on_demand::want(&api, &generation, frame, client);
+        on_demand::prioritise_frame(&api, &generation, frame, client);
     }
     if let Some(generation) = building {
         prioritise_piece(&api, &generation, |pieces| {
@@ -283,8 +283,8 @@ fn prioritise_piece<'a>(
     generation: &'a Generation,
     find: impl FnOnce(&mut std::slice::Iter<'a, protocol::media::FrameRange>) -> Option<usize>,
 ) {
-    let asked = find(&mut generation.pieces.iter());
-    let first = asked.unwrap_or(0);
+    let requested = find(&mut generation.pieces.iter());
+    let first = requested.unwrap_or(0);
     let count = generation.pieces.len();
     // Find the first piece that is not rendered yet, starting at the requested one.
     let waiting = (first..count).find_map(|number| {
@@ -297,13 +297,13 @@ fn prioritise_piece<'a>(
     if !api
         .transient
         .hint_times
-        .try_acquire(generation.id, asked.is_some())
+        .try_acquire(generation.id, requested.is_some())
     {
         return;
     }
     let (catalog, id) = (api.catalog.clone(), generation.id);
     tokio::spawn(async move {
-        let command = DeliveryCommand::WantUnit(WantUnit {
+        let command = DeliveryCommand::RequestUnit(RequestUnit {
             generation: id,
             unit,
         });

@@ -203,13 +203,13 @@ async fn file(
         return Ok(response);
     }
     let key = names::key(video_id, generation_id, name);
-    if let Some(asked) = FileRequest::parse(name) {
-        let mut response = clip_playlist(api, &generation, &asked, headers).await?;
+    if let Some(request) = FileRequest::parse(name) {
+        let mut response = clip_playlist(api, &generation, &request, headers).await?;
         tag(response.headers_mut(), video_id, generation_id);
         return Ok(response);
     }
-    if let Some(asked) = synced {
-        let mut response = hls_audio_sync::file(api, &generation, &asked, headers).await?;
+    if let Some(request) = synced {
+        let mut response = hls_audio_sync::file(api, &generation, &request, headers).await?;
         tag(response.headers_mut(), video_id, generation_id);
         return Ok(response);
     }
@@ -338,14 +338,14 @@ async fn published(
 async fn clip_playlist(
     api: &Api,
     generation: &Generation,
-    asked: &FileRequest<'_>,
+    request: &FileRequest<'_>,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
     let is_published = is_finished(api, generation);
     let plays = is_published || offline::is_whole(generation);
     let frames = generation.pieces.last().map_or(0, |piece| piece.end);
     // Reject invalid requests before reading any manifests, so that guessed URLs cost little.
-    if !plays || !asked.frames.is_within(frames) {
+    if !plays || !request.frames.is_within(frames) {
         return Err(Error::object_not_found());
     }
     let units = generation.units.keys().copied();
@@ -353,11 +353,11 @@ async fn clip_playlist(
         .filter(|unit| matches!(unit, Unit::Piece(_) | Unit::Audio(_)))
         .collect();
     let manifests = manifests(api, generation, &units).await?;
-    let text = subclip::playlist(&manifests, asked)
+    let text = subclip::playlist(&manifests, request)
         .map_err(|error| Error::internal("write the playlist", &error))?
         .ok_or_else(Error::object_not_found)?;
     let content_type = Kind::Playlist.content_type();
-    let text = match asked.list {
+    let text = match request.list {
         List::Multivariant => steering::steered(api, names::MASTER, Bytes::from(text)),
         List::Media(_) | List::Full(_) | List::Iframes(_) => Bytes::from(text),
     };

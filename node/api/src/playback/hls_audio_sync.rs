@@ -77,15 +77,15 @@ fn has_whole_duration(catalog: &Catalog, generation: &Generation) -> bool {
 pub(crate) async fn file(
     api: &Api,
     video: &Generation,
-    asked: &FileRequest<'_>,
+    request: &FileRequest<'_>,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
     let recording = api
         .catalog
-        .read(|catalog| recording(catalog, video, asked.placed));
+        .read(|catalog| recording(catalog, video, request.placed));
     let recording = recording.ok_or_else(Error::object_not_found)?;
     let key = |name: &str| names::key(recording.video, recording.id, name);
-    if let File::Init(name) = asked.file {
+    if let File::Init(name) = request.file {
         let hash = names::hash_in(name).ok_or_else(Error::object_not_found)?;
         return immutable(api, &key(name), &format!("\"{hash}\""), AUDIO, headers).await;
     }
@@ -94,12 +94,12 @@ pub(crate) async fn file(
         .filter(|unit| matches!(unit, Unit::Audio(_)))
         .collect();
     let manifests = manifests(api, &recording, &units).await?;
-    match asked.file {
+    match request.file {
         File::Multivariant => multivariant(api, video, &recording, &manifests, headers).await,
         File::Media(name) | File::Full(name) => {
             let top = video.up_front().first();
             let top = &top.ok_or_else(Error::object_not_found)?.name;
-            let (images, cache_control) = if matches!(asked.file, File::Full(_)) {
+            let (images, cache_control) = if matches!(request.file, File::Full(_)) {
                 let name = format!("{top}/{}", names::FULL);
                 (planned(api, video, &name).await?, PLAYLIST_CACHE)
             } else {
@@ -108,7 +108,7 @@ pub(crate) async fn file(
             };
             let track = track(&manifests, name).ok_or_else(Error::object_not_found)?;
             let rendition = Rendition::join(track).map_err(|error| inconsistent(&error))?;
-            let text = audio_sync::media(&images, &rendition, asked.placed);
+            let text = audio_sync::media(&images, &rendition, request.placed);
             let text = text.ok_or_else(Error::object_not_found)?;
             let content_type = Kind::Playlist.content_type();
             Ok(playlist(
@@ -120,14 +120,14 @@ pub(crate) async fn file(
         }
         File::Segment(name, frames) => {
             let track = track(&manifests, name).ok_or_else(Error::object_not_found)?;
-            let segment = segment(api, &recording, &track, asked.placed, frames).await?;
+            let segment = segment(api, &recording, &track, request.placed, frames).await?;
             Ok(answer(&segment, AUDIO, headers))
         }
         File::Outlines if hls::is_finished(api, video) => {
             let recorded = waveform::list(&manifests).into_iter();
             let length = length(api, video);
             let recorded =
-                recorded.map(|peaks| shifted_waveform::entry(&peaks, asked.placed, length));
+                recorded.map(|peaks| shifted_waveform::entry(&peaks, request.placed, length));
             let mut tracks: Vec<Outline> = recorded.collect();
             if has_waveform(video) {
                 let own: Outlines =
@@ -155,7 +155,7 @@ pub(crate) async fn file(
                 .find(|peaks| peaks.track == name);
             let peaks = peaks.ok_or_else(Error::object_not_found)?;
             let data = whole(api, &key(&peaks.name), OBJECT_MAX_BYTES).await?;
-            let moved = shifted_waveform::moved(&data, &peaks, asked.placed, length(api, video));
+            let moved = shifted_waveform::moved(&data, &peaks, request.placed, length(api, video));
             let moved = Bytes::from(moved.ok_or_else(Error::object_not_found)?);
             Ok(answer(&moved, Kind::Peaks.content_type(), headers))
         }
@@ -170,7 +170,7 @@ fn recording(
     placed: RecordingOffset,
 ) -> Option<Arc<Generation>> {
     let recording = catalog.generation(placed.recording)?;
-    let pair = catalog.synced_sound(video.video, recording.video)?;
+    let pair = catalog.synced_audio(video.video, recording.video)?;
     let is_offered = pair.state != SyncState::Wrong && placed.is_at(pair.start_ns);
     (is_offered && has_whole_duration(catalog, video) && is_finished(catalog, recording))
         .then(|| Arc::clone(recording))
@@ -183,7 +183,7 @@ async fn multivariant(
     manifests: &BTreeMap<Unit, Manifest>,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
-    let audio = playlists::sound(manifests).into_iter().map(Rendition::join);
+    let audio = playlists::audio(manifests).into_iter().map(Rendition::join);
     let audio: Vec<Rendition<'_>> = audio
         .collect::<Result<_, _>>()
         .map_err(|error| inconsistent(&error))?;
@@ -222,7 +222,7 @@ async fn of_video(api: &Api, video: &Generation, name: &str) -> Result<String, E
 }
 
 fn track<'a>(manifests: &'a BTreeMap<Unit, Manifest>, name: &str) -> Option<Vec<&'a Track>> {
-    let mut tracks = playlists::sound(manifests).into_iter();
+    let mut tracks = playlists::audio(manifests).into_iter();
     tracks.find(|parts| parts.first().is_some_and(|part| part.name == name))
 }
 

@@ -77,8 +77,8 @@ pub(crate) async fn file(
     let Some(folders) = folders.filter(|_| !is_published(generation, FIRST)) else {
         return Ok(None);
     };
-    let wanted = name.to_owned();
-    let bytes = blocking(move || folders.read(&wanted)).await;
+    let owned_name = name.to_owned();
+    let bytes = blocking(move || folders.read(&owned_name)).await;
     let response = bytes.map(|bytes| preview_uploading::file(bytes, name, kind, headers));
     response.transpose()
 }

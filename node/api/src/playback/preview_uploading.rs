@@ -59,8 +59,8 @@ pub(crate) async fn object(
             headers,
         ));
     }
-    let (wanted, found) = (name.to_owned(), Arc::clone(&early));
-    if let Some(bytes) = blocking(move || std::fs::read(found.file(&wanted)?).ok()).await {
+    let (owned_name, found) = (name.to_owned(), Arc::clone(&early));
+    if let Some(bytes) = blocking(move || std::fs::read(found.file(&owned_name)?).ok()).await {
         return file(bytes, name, kind, headers);
     }
     // The early render doesn't have this file, so redirect to the regular generation. A player that

@@ -34,18 +34,18 @@ pub(crate) async fn again(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<VideoId>,
-    Json(wanted): Json<RenderAgain>,
+    Json(request): Json<RenderAgain>,
 ) -> Result<axum::Json<RenderedAgain>, Error> {
     video::shown(&api, id)?;
-    if wanted.all_renditions {
-        if wanted.missing {
+    if request.all_renditions {
+        if request.missing {
             let detail = "`all_renditions` and `missing` can't be combined. Send one of them.";
             return Err(Error::bad_body(StatusCode::BAD_REQUEST, detail));
         }
         return all_renditions(&api, caller, id).await.map(axum::Json);
     }
     let can_rejoin = |catalog: &catalog::Catalog| !catalog.files_to_rejoin(id).is_empty();
-    if !wanted.missing && api.catalog.read(can_rejoin) {
+    if !request.missing && api.catalog.read(can_rejoin) {
         let command = Command::Delivery(DeliveryCommand::RetryJoin(id));
         api.catalog.propose(caller, command).await?;
         return Ok(axum::Json(RenderedAgain {
@@ -54,7 +54,7 @@ pub(crate) async fn again(
         }));
     }
     let origin = api.edge.origin();
-    let chosen = if wanted.missing {
+    let chosen = if request.missing {
         // An unmounted folder looks empty, as if everything were missing.
         if !mounted::is_mounted(&api.catalog, origin).await? {
             let why = "the cluster has not published to it yet";
@@ -135,8 +135,8 @@ fn check_original(api: &Api, id: VideoId) -> Result<(), Error> {
                 "{name:?} can't be rendered, because every node that has its original is offline. Its renditions are unchanged. Start one of these nodes, then try again."
             )));
         }
-        let place = footage.in_place.as_deref();
-        let (why, fix) = match place.map(|place| place.missing.map(|missing| missing.why)) {
+        let location = footage.in_place.as_deref();
+        let (why, fix) = match location.map(|location| location.missing.map(|missing| missing.why)) {
             Some(Some(Loss::Gone)) => (
                 "its original is missing from external storage",
                 "Restore the file",

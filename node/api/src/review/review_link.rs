@@ -68,7 +68,7 @@ pub(crate) async fn create(
     let items = items(&new.items)?;
     let (project, name) = api
         .catalog
-        .read(|catalog| place(catalog, &access, &items, &new.stringouts))?;
+        .read(|catalog| project_and_name(catalog, &access, &items, &new.stringouts))?;
     let originals = new.download.contains(&Download::Original);
     let needed = [Permission::Share].into_iter();
     let mut needed = needed.chain(originals.then_some(Permission::DownloadOriginal));
@@ -140,7 +140,7 @@ pub(crate) async fn change(
     if let Some(items) = &items {
         let stringouts = change.stringouts.as_ref().unwrap_or(&old.stringouts);
         api.catalog
-            .read(|catalog| place(catalog, &access, items, stringouts))?;
+            .read(|catalog| project_and_name(catalog, &access, items, stringouts))?;
     }
     let options = ChangeShareOptions {
         stringouts: change.stringouts,
@@ -210,7 +210,7 @@ fn items(items: &[body::ShareItem]) -> Result<Vec<ShareItem>, Error> {
 
 /// Returns the project of a link's items, and the name of the first item. An item that the account
 /// cannot see gets the same error as one that doesn't exist.
-fn place(
+fn project_and_name(
     catalog: &Catalog,
     access: &Access,
     items: &[ShareItem],

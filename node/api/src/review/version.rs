@@ -177,7 +177,7 @@ pub(crate) async fn ask(
         video,
         reviewer,
         name: new.name.trim().to_owned(),
-        is_asked: new.asked,
+        is_requested: new.asked,
     });
     propose(&api, caller, ask).await?;
     let items = api.catalog.read(|catalog| view::awaited(catalog, video));
@@ -213,8 +213,8 @@ fn version(catalog: &Catalog, id: VideoId) -> Option<Version> {
         marker.is_some_and(|marker| marker.resolved.is_none())
     };
     Some(Version {
-        awaits_notes: carry.is_some_and(|carry| carry.carried_at.is_none()),
-        gone_notes: carry.map_or_else(Vec::new, |carry| {
+        awaits_comments: carry.is_some_and(|carry| carry.carried_at.is_none()),
+        gone_comments: carry.map_or_else(Vec::new, |carry| {
             carry.gone.iter().copied().filter(is_open).collect()
         }),
         video: id,

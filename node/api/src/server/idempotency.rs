@@ -68,8 +68,11 @@ async fn serve(catalog: Handle, request: Request, next: Next) -> Result<Response
     }
     let fingerprint = BlobHash::from(hasher.finalize());
     let removes = parts.method == Method::DELETE;
-    let was_done =
-        || catalog.read(|all| (all.asked(&key)).is_some_and(|asked| asked.request == fingerprint));
+    let was_done = || {
+        catalog.read(|all| {
+            (all.stored_replies(&key)).is_some_and(|stored| stored.request == fingerprint)
+        })
+    };
     let mut request = Request::from_parts(parts, Body::from(body));
     if was_done() {
         request.extensions_mut().insert(Repeated);
@@ -103,8 +106,8 @@ pub(crate) async fn consistent(
     request: Request,
     next: Next,
 ) -> Response {
-    let wanted = request.headers().get(CONSISTENCY);
-    match wanted.map(HeaderValue::as_bytes) {
+    let requested = request.headers().get(CONSISTENCY);
+    match requested.map(HeaderValue::as_bytes) {
         None | Some(b"local") => found(&catalog, request, next).await,
         Some(b"linearizable") => match catalog.linearize().await {
             Ok(()) => next.run(request).await,

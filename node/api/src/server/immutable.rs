@@ -47,13 +47,13 @@ pub(crate) fn answer(headers: &HeaderMap, meta: &Meta<'_>) -> Answer {
         validators(response.headers_mut(), meta);
         return Answer::Ready(response);
     }
-    let asked = range::asked(
+    let requested = range::evaluate(
         text(headers, &header::RANGE).filter(|_| !is_text),
         text(headers, &header::IF_RANGE),
         meta.etag,
         meta.size_bytes,
     );
-    let (status, range) = match asked {
+    let (status, range) = match requested {
         RangeRequest::Whole => (StatusCode::OK, 0..meta.size_bytes),
         RangeRequest::Part(range) => (StatusCode::PARTIAL_CONTENT, range),
         RangeRequest::Unsatisfiable => {
@@ -165,10 +165,10 @@ mod tests {
     /// The status, `ETag`, `Vary` and `Accept-Ranges` of an object of `content_type`.
     fn response_headers(
         content_type: &'static str,
-        asked: &[(header::HeaderName, &str)],
+        sent: &[(header::HeaderName, &str)],
     ) -> [String; 4] {
         let mut headers = HeaderMap::new();
-        for (name, value) in asked {
+        for (name, value) in sent {
             headers.insert(name.clone(), HeaderValue::from_str(value).unwrap());
         }
         let meta = Meta {

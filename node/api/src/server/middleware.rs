@@ -133,7 +133,7 @@ fn to_https(request: &Request) -> Response {
         .uri()
         .path_and_query()
         .map_or("/", |path| path.as_str());
-    let place = host.and_then(|host| {
+    let location = host.and_then(|host| {
         // The host is client input: it is only copied into the response if it is a plain name.
         let plain = |b: u8| b.is_ascii_alphanumeric() || b".-_:[]".contains(&b);
         let fine = !host.is_empty() && host.len() <= 255 && host.bytes().all(plain);
@@ -141,10 +141,12 @@ fn to_https(request: &Request) -> Response {
             .ok()
             .filter(|_| fine)
     });
-    match place {
-        Some(place) => {
-            (StatusCode::PERMANENT_REDIRECT, [(header::LOCATION, place)]).into_response()
-        }
+    match location {
+        Some(location) => (
+            StatusCode::PERMANENT_REDIRECT,
+            [(header::LOCATION, location)],
+        )
+            .into_response(),
         None => Error::host_not_allowed("").into_response(),
     }
 }
@@ -247,9 +249,9 @@ mod tests {
             }
             let request = request.body(axum::body::Body::empty()).unwrap();
             let Ok(answer) = router.clone().oneshot(request).await;
-            let place = answer.headers().get(header::LOCATION);
-            let place = place.map_or("served", |place| place.to_str().unwrap());
-            assert_eq!(place, expected, "{path} by {by:?}");
+            let location = answer.headers().get(header::LOCATION);
+            let location = location.map_or("served", |location| location.to_str().unwrap());
+            assert_eq!(location, expected, "{path} by {by:?}");
         };
         check(Method::GET, "/hls/v/g/a.m4s", Some("via"), "served").await;
         check(Method::GET, "/hls/v/g/a.m4s", Some("cdn-loop"), "served").await;

@@ -29,7 +29,7 @@ pub(crate) async fn explain(State(api): State<Api>, mut request: Request, next: 
     let is_read = request.method().is_safe();
     let is_guest = request.uri().path().starts_with("/r/");
     let access = request.extensions().get::<Access>().cloned();
-    let Access(rights) = access.unwrap_or_default();
+    let Access(permissions) = access.unwrap_or_default();
     let mut response = next.run(request).await;
     let extensions = response.extensions();
     let error = if let Some(&blocked) = extensions.get::<Blocked>() {
@@ -37,12 +37,12 @@ pub(crate) async fn explain(State(api): State<Api>, mut request: Request, next: 
             Blocked::Change if is_read => Blocked::Read,
             blocked => blocked,
         };
-        let is_user = !is_guest && *rights != Permissions::NONE;
+        let is_user = !is_guest && *permissions != Permissions::NONE;
         refusal(&api, blocked, is_user)
     } else if let Some(&MissingVideo(id)) = extensions.get::<MissingVideo>() {
         let is_waiting = api.catalog.read(|catalog| {
             let video = catalog.video(id).filter(|_| catalog.is_waiting_to_sync(id));
-            video.is_some_and(|video| rights.sees(video.project))
+            video.is_some_and(|video| permissions.sees(video.project))
         });
         (is_waiting && !is_guest).then(Error::waiting_to_sync)
     } else {

@@ -21,7 +21,7 @@ pub(crate) enum RangeRequest {
 
 /// Evaluates the `Range` header for an object of `size` bytes. `if_range` is compared with `etag`
 /// strongly; if they differ, the client has another version and needs the whole object.
-pub(crate) fn asked(
+pub(crate) fn evaluate(
     range: Option<&str>,
     if_range: Option<&str>,
     etag: &str,
@@ -91,7 +91,11 @@ mod tests {
     use super::*;
 
     fn check(range: &str, expect: &RangeRequest) {
-        assert_eq!(&asked(Some(range), None, "\"e\"", 100), expect, "{range}");
+        assert_eq!(
+            &evaluate(Some(range), None, "\"e\"", 100),
+            expect,
+            "{range}"
+        );
     }
 
     #[test]
@@ -131,16 +135,16 @@ mod tests {
         ] {
             check(range, &RangeRequest::Whole);
         }
-        assert_eq!(asked(None, None, "\"e\"", 100), RangeRequest::Whole);
+        assert_eq!(evaluate(None, None, "\"e\"", 100), RangeRequest::Whole);
         assert_eq!(
-            asked(Some("bytes=-1"), None, "\"e\"", 0),
+            evaluate(Some("bytes=-1"), None, "\"e\"", 0),
             RangeRequest::Unsatisfiable
         );
     }
 
     #[test]
     fn if_range_is_strong() {
-        let part = |if_range| asked(Some("bytes=0-0"), Some(if_range), "\"e\"", 100);
+        let part = |if_range| evaluate(Some("bytes=0-0"), Some(if_range), "\"e\"", 100);
         assert_eq!(part("\"e\""), RangeRequest::Part(0..1));
         assert_eq!(part("W/\"e\""), RangeRequest::Whole);
         assert_eq!(part("\"other\""), RangeRequest::Whole);

@@ -56,7 +56,7 @@ async fn a_large_addition_is_applied_once_or_not_at_all() {
     );
     node.catalog.read(|all| {
         assert_eq!(all.stringout(id).unwrap().items.len(), 1200);
-        assert!(!all.records().any(|it| matches!(it, Record::Staged(_))));
+        assert!(!all.records().any(|it| matches!(it, Record::Staged(..))));
     });
 }
 

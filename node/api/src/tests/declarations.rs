@@ -238,7 +238,7 @@ async fn fingerprints_are_as_released() {
     }
     let stored = node
         .catalog
-        .read(|catalog| catalog.asked(&key).map(|asked| asked.request));
+        .read(|catalog| catalog.stored_replies(&key).map(|stored| stored.request));
     assert_eq!(stored, Some(expected.finalize().into()));
 }
 

@@ -37,26 +37,26 @@ async fn events_report_changes() {
     let writer = tokio::spawn(events::run(node.api.clone(), shutdown.clone()));
     let (id, _) = fixture::open(&node.catalog, 1, "a.mov", 200).await;
     // The node's own report may arrive first, and repeatedly.
-    let told = loop {
+    let event = loop {
         let text = next().await;
         if !text.contains("event: node\n") {
             break text;
         }
     };
     assert!(
-        told.contains("event: video\n") && told.contains(&format!("\"id\":\"{id}\"")),
-        "{told}"
+        event.contains("event: video\n") && event.contains(&format!("\"id\":\"{id}\"")),
+        "{event}"
     );
     propose(&node.catalog, Command::DeleteVideo { video: id }).await;
-    let told = loop {
+    let event = loop {
         let text = next().await;
         if text.contains("event: video_deleted\n") {
             break text;
         }
     };
     assert!(
-        told.contains(&format!("data: {{\"id\":\"{id}\"}}")),
-        "{told}"
+        event.contains(&format!("data: {{\"id\":\"{id}\"}}")),
+        "{event}"
     );
     shutdown.cancel();
     writer.await.unwrap();

@@ -280,9 +280,9 @@ async fn edits_are_refused_with_the_reason_and_guests_get_no_site_names() {
         node.get(&format!("{link}/review")).await.status,
         StatusCode::OK
     );
-    let notes = format!("{link}/videos/{video}/notes");
+    let comments_path = format!("{link}/videos/{video}/notes");
     let comment = r#"{"in_frame":1,"text":"x","name":"Guest"}"#;
-    let refused = node.by("editor", "POST", &notes, comment).await;
+    let refused = node.by("editor", "POST", &comments_path, comment).await;
     refused.check_problem(503, "not_leader");
     assert!(detail(&refused).starts_with("No connection to the rest of the cluster since"));
 }

@@ -3,7 +3,7 @@
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeProject, UserCommand};
-use catalog::cluster::membership::{ClusterCommand, PlaceNode};
+use catalog::cluster::membership::{ClusterCommand, UpdateNode};
 use catalog::cluster::node::Role;
 use catalog::cluster::pool::{AdmitWorker, PoolCommand};
 use protocol::cluster::join::Token;
@@ -27,13 +27,13 @@ const TOKENS: &str = "/api/v1/pools/night/tokens";
 impl Node {
     /// Gives the node an address, which a token needs.
     async fn with_address(self) -> Self {
-        let place = Command::Cluster(ClusterCommand::PlaceNode(PlaceNode {
+        let update = Command::Cluster(ClusterCommand::UpdateNode(UpdateNode {
             node: self.catalog.node(),
             site: "here".to_owned(),
             role: Role::Voter,
             address: "10.0.0.1:7443".to_owned(),
         }));
-        self.catalog.propose(Caller::Node, place).await.unwrap();
+        self.catalog.propose(Caller::Node, update).await.unwrap();
         self
     }
 

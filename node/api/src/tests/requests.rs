@@ -201,10 +201,10 @@ async fn the_page_of_another_node_may_use_the_api() {
 #[tokio::test]
 async fn a_read_can_require_recent_data() {
     let node = Node::new().await;
-    for (wanted, status) in [("linearizable", 200), ("local", 200), ("fresh", 422)] {
-        let headers = [("reelmesh-consistency", wanted)];
+    for (consistency, status) in [("linearizable", 200), ("local", 200), ("fresh", 422)] {
+        let headers = [("reelmesh-consistency", consistency)];
         let answer = node.get_with("/api/v1/videos", &headers).await;
-        assert_eq!(answer.status.as_u16(), status, "{wanted}");
+        assert_eq!(answer.status.as_u16(), status, "{consistency}");
     }
 }
 

@@ -229,9 +229,9 @@ async fn http_3_serves_the_same_beside_the_other_protocols() {
     for number in 0..12_usize {
         let mut client = client.clone();
         let range = number * 100_000..number * 100_000 + 500_000;
-        let wanted = format!("bytes={}-{}", range.start, range.end - 1);
+        let header = format!("bytes={}-{}", range.start, range.end - 1);
         let request = request(Method::GET, &path)
-            .header("range", wanted)
+            .header("range", header)
             .body(())
             .unwrap();
         let expected = large[range].to_vec();

@@ -70,8 +70,8 @@ async fn the_page_includes_its_initial_data() {
         ("proxies", format!("/api/v1/videos/{id}/proxies")),
         ("presets", "/api/v1/presets?all_codecs=true".to_owned()),
     ] {
-        let asked: serde_json::Value = node.get(&path).await.json();
-        assert_eq!(data[name], asked, "{name}");
+        let response: serde_json::Value = node.get(&path).await.json();
+        assert_eq!(data[name], response, "{name}");
     }
     // A filtered view has no initial data.
     let filtered = node.get("/?q=a").await;

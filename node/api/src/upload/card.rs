@@ -15,7 +15,7 @@ use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::upload::card::{Card, CardContents, CardFiling};
 use protocol::id::{BlobHash, CardId};
-use protocol::upload::card::{Place, check_path};
+use protocol::upload::card::{CardLocation, check_path};
 use serde::Deserialize;
 
 use super::card_match;
@@ -101,21 +101,21 @@ pub(crate) async fn file(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Json(wanted): Json<CardFiling>,
+    Json(request): Json<CardFiling>,
 ) -> Result<axum::Json<Card>, Error> {
-    check_path(&wanted.path).map_err(|error| Error::bad_filename(sentence(&error.to_string())))?;
-    if wanted.key.is_empty() || wanted.key.len() > KEY_MAX {
+    check_path(&request.path).map_err(|error| Error::bad_filename(sentence(&error.to_string())))?;
+    if request.key.is_empty() || request.key.len() > KEY_MAX {
         return Err(Error::bad_query(format!(
             "The card's key must be 1 to {KEY_MAX} bytes long."
         )));
     }
-    let expected = (wanted
+    let expected = (request
         .blake3
         .as_deref()
         .map(str::parse::<BlobHash>)
         .transpose())
     .map_err(|_| Error::bad_query("`blake3` must be 64 hexadecimal digits.".to_owned()))?;
-    let project = match wanted.video {
+    let project = match request.video {
         Some(id) => api.catalog.read(|catalog| {
             access.check(catalog, Permission::Edit, id)?;
             let video = catalog
@@ -126,17 +126,17 @@ pub(crate) async fn file(
         None => access.project(&api.catalog, None)?,
     };
     let caller = caller.in_project(api.catalog.node(), project);
-    let place = Place {
-        card: id_of_key(&wanted.key),
-        name: wanted.name.trim().to_owned(),
-        path: wanted.path,
-        files: wanted.files,
-        expected: expected.filter(|_| wanted.video.is_some()),
+    let location = CardLocation {
+        card: id_of_key(&request.key),
+        name: request.name.trim().to_owned(),
+        path: request.path,
+        files: request.files,
+        expected: expected.filter(|_| request.video.is_some()),
     };
-    let video = wanted.video;
-    let (card, place) = card_match::destination(&api, project, video, place).await;
-    if let Some(place) = place {
-        let file = AddFile { video, place };
+    let video = request.video;
+    let (card, location) = card_match::destination(&api, project, video, location).await;
+    if let Some(location) = location {
+        let file = AddFile { video, location };
         match offline::add_to_card(&api.catalog, &api.blobs, caller, file).await {
             Ok(()) => {}
             Err(upload::Error::Catalogue(error)) => return Err(error.into()),

@@ -5,7 +5,7 @@ use node_base::card_manifest::{CardManifest, CardMatch};
 use node_ingest::upload::card_identity::{CardHistory, Incoming, Matcher, file_at, stored_id};
 use protocol::http::problem::Problem;
 use protocol::id::{CardId, ProjectId, VideoId};
-use protocol::upload::card::{FILES_MAX, Place};
+use protocol::upload::card::{CardLocation, FILES_MAX};
 
 use crate::access::permissions::Access;
 use crate::error::Error;
@@ -44,25 +44,27 @@ pub(crate) async fn destination(
     api: &Api,
     project: ProjectId,
     video: Option<VideoId>,
-    place: Place,
-) -> (CardId, Option<Place>) {
+    location: CardLocation,
+) -> (CardId, Option<CardLocation>) {
     let stored = |card| api.catalog.read(|all| stored_id(all, card, project));
-    let asked = stored(place.card);
-    let place = if let Some(video) = api.catalog.read(|all| all.video(video?).cloned()) {
+    let requested = stored(location.card);
+    let location = if let Some(video) = api.catalog.read(|all| all.video(video?).cloned()) {
         let file = Incoming {
             video: Some(video.id),
             size_bytes: video.size_bytes,
             blob: video.blob,
             first_chunk: None,
         };
-        matcher(api, project).destination(place, file).await
+        matcher(api, project).destination(location, file).await
     } else {
-        let occupant = api.catalog.read(|all| file_at(all, asked, &place.path));
-        occupant.is_none().then_some(place)
+        let occupant = api
+            .catalog
+            .read(|all| file_at(all, requested, &location.path));
+        occupant.is_none().then_some(location)
     };
-    place.map_or((asked, None), |place| {
-        let card = stored(place.card);
-        (card, Some(Place { card, ..place }))
+    location.map_or((requested, None), |location| {
+        let card = stored(location.card);
+        (card, Some(CardLocation { card, ..location }))
     })
 }
 

@@ -159,8 +159,8 @@ pub(super) fn open_link(catalog: &Handle, given: &str) -> Option<Stored> {
     let now = catalog.now();
     catalog.read(|catalog| {
         let link = catalog.upload_link(id)?;
-        let is_right = bool::from(token(link).as_bytes().ct_eq(given.as_bytes()));
-        (is_right && catalog.accepts_uploads(link, now)).then(|| link.clone())
+        let is_correct = bool::from(token(link).as_bytes().ct_eq(given.as_bytes()));
+        (is_correct && catalog.accepts_uploads(link, now)).then(|| link.clone())
     })
 }
 

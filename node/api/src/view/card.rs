@@ -19,7 +19,7 @@ use super::video::status;
 
 pub(crate) fn card(
     catalog: &Catalog,
-    rights: &Permissions,
+    permissions: &Permissions,
     card: &Card,
     is_online: &impl Fn(NodeId) -> bool,
 ) -> body::upload::card::Card {
@@ -37,7 +37,7 @@ pub(crate) fn card(
         safety_detail,
     };
     let files = catalog.files_of_card(card.id);
-    for (_, file) in files.filter(|(_, file)| rights.sees(file.project)) {
+    for (_, file) in files.filter(|(_, file)| permissions.sees(file.project)) {
         if file.is_media() {
             shown.videos += 1;
         } else {
@@ -51,13 +51,13 @@ pub(crate) fn card(
 /// The files of a card, grouped by the clip they belong to.
 pub(crate) fn contents(
     catalog: &Catalog,
-    rights: &Permissions,
+    permissions: &Permissions,
     card: &Card,
     is_online: &impl Fn(NodeId) -> bool,
 ) -> body::upload::card::CardContents {
     let empty = card.empty.iter().map(|path| (path.as_str(), None));
     let kept = catalog.files_of_card(card.id);
-    let kept = kept.filter(|(_, video)| rights.sees(video.project));
+    let kept = kept.filter(|(_, video)| permissions.sees(video.project));
     let mut files: Vec<(&str, Option<&Arc<Video>>)> = empty
         .chain(kept.map(|(path, video)| (path, Some(video))))
         .collect();
@@ -87,7 +87,7 @@ pub(crate) fn contents(
     let recordings =
         super::span::regroup(sorted.recordings, |index| files[index].1.map(Arc::as_ref));
     body::upload::card::CardContents {
-        card: self::card(catalog, rights, card, is_online),
+        card: self::card(catalog, permissions, card, is_online),
         recordings: (recordings.into_iter())
             .map(|recording| body::upload::card::Recording {
                 parts: shown(recording.parts),

@@ -32,7 +32,7 @@ pub(crate) fn clip(
         video_id: clip.video,
         name: clip.name.clone(),
         mode: clip.mode,
-        made_by: probe.map_or_else(String::new, |probe| clip.mode.told(&probe.video)),
+        made_by: probe.map_or_else(String::new, |probe| clip.mode.describe(&probe.video)),
         status: clip_status(status),
         progress_permille: match status {
             subclip::Status::Ready => 1000,

@@ -29,12 +29,12 @@ pub(crate) fn pools(catalog: &Catalog, figures: &LiveStats, now: Timestamp) -> V
     catalog.pools().map(shown).collect()
 }
 
-/// Removes the projects and tokens that `rights` can't see.
-pub(crate) fn visible_pool(mut pool: body::Pool, rights: &Permissions) -> body::Pool {
+/// Removes the projects and tokens that `permissions` can't see.
+pub(crate) fn visible_pool(mut pool: body::Pool, permissions: &Permissions) -> body::Pool {
     if let Some(projects) = &mut pool.projects {
-        projects.retain(|project| rights.sees(*project));
+        projects.retain(|project| permissions.sees(*project));
     }
-    if !rights.is_admin {
+    if !permissions.is_admin {
         pool.tokens.clear();
     }
     pool

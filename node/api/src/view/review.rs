@@ -140,15 +140,17 @@ pub(crate) fn search(search: &SavedSearch) -> body::review::SavedSearch {
         query: search.query.clone(),
         project: search.project,
         created_at: search.created_at,
-        ..Default::default()
     }
 }
 
 /// The saved searches that an account can see, in alphabetical order.
-pub(crate) fn searches(catalog: &Catalog, rights: &Permissions) -> Vec<body::review::SavedSearch> {
+pub(crate) fn searches(
+    catalog: &Catalog,
+    permissions: &Permissions,
+) -> Vec<body::review::SavedSearch> {
     let seen = catalog
         .searches()
-        .filter(|search| rights.sees(search.project));
+        .filter(|search| permissions.sees(search.project));
     let mut searches: Vec<_> = seen.map(search).collect();
     searches.sort_by_cached_key(|search| folded(&search.name));
     searches

@@ -54,7 +54,7 @@ pub(super) fn safety(
 }
 
 /// Says that a video is waiting for its other files. A joined probe has a remark of its own.
-pub(super) fn remark(video: &Video) -> Option<String> {
+pub(super) fn notice(video: &Video) -> Option<String> {
     let span = video.span();
     if video.is_joining() {
         Some("The files of this recording are being joined.".to_owned())

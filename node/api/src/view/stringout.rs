@@ -13,16 +13,16 @@ use protocol::subclip::Clock;
 use super::stills::thumbnails;
 use super::video::error;
 
-/// A string-out without its items. `wanted` are the timelines that the leader renders.
+/// A string-out without its items. `needed` are the timelines that the leader renders.
 pub(crate) fn summary(
     catalog: &Catalog,
     stringout: &Stringout,
-    wanted: &BTreeSet<TimelineId>,
+    needed: &BTreeSet<TimelineId>,
 ) -> body::Stringout {
     let timeline = catalog.timeline_of(stringout);
     let (status, progress_permille, error) = match catalog.render_state(&timeline) {
         RenderState::Ready(_) => (ClipStatus::Ready, 1000, None),
-        _ if !wanted.contains(&timeline.id) => (ClipStatus::Virtual, 0, None),
+        _ if !needed.contains(&timeline.id) => (ClipStatus::Virtual, 0, None),
         RenderState::Failed(failure) => (ClipStatus::Failed, 0, Some(error(&failure))),
         RenderState::Incomplete {
             permille: 0,
@@ -65,7 +65,7 @@ pub(crate) fn with_items(catalog: &Catalog, stringout: &Stringout) -> body::Stri
     body::Stringout {
         items: items.collect(),
         revision: stringout.revision(),
-        ..summary(catalog, stringout, &catalog.wanted_timelines(catalog.at()))
+        ..summary(catalog, stringout, &catalog.needed_timelines(catalog.at()))
     }
 }
 

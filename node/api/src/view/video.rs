@@ -117,7 +117,7 @@ pub(crate) fn video(
         hdr: probe.map(|probe| probe.video.hdr),
         bit_depth: probe.map(|probe| probe.video.bit_depth),
         log: probe.and_then(|probe| probe.found.recording.log.clone()),
-        look: colour_transform::shown(catalog, video),
+        colour_transform: colour_transform::shown(catalog, video),
         camera: probe.and_then(|probe| probe.found.recording.camera.clone()),
         reel: probe.and_then(|probe| probe.reel.clone()),
         scene: probe.and_then(|probe| probe.found.recording.scene.clone()),
@@ -165,7 +165,7 @@ pub(crate) fn video(
         waiting_to_sync: catalog.is_waiting_to_sync(video.id),
         at_work: at_work(catalog, video),
         waiting_because: Vec::new(),
-        remarks: with_omissions(catalog, video, remarks(video)),
+        notices: with_omissions(catalog, video, notices(video)),
         warnings: with_omissions(catalog, video, warnings(video)),
         is_still: probe.is_some_and(Probe::is_still),
         sequence: sequence(catalog, video),
@@ -182,19 +182,19 @@ pub(crate) fn video(
         review: catalog.review_state(video.id),
         waits_for: awaited(catalog, video.id),
         cards: cards(catalog, video),
-        in_place: place(catalog, video),
+        in_place: storage_location(catalog, video),
     }
 }
 
-fn cards(catalog: &Catalog, video: &Video) -> Vec<body::library::video::CardPlace> {
-    let places = video.slots.iter().filter_map(|slot| {
-        Some(body::library::video::CardPlace {
+fn cards(catalog: &Catalog, video: &Video) -> Vec<body::library::video::CardLocation> {
+    let locations = video.slots.iter().filter_map(|slot| {
+        Some(body::library::video::CardLocation {
             card: slot.card,
             name: catalog.card(slot.card)?.name.clone(),
             path: slot.path.clone(),
         })
     });
-    places.collect()
+    locations.collect()
 }
 
 /// URL of the multivariant playlist, once there is something to play.
@@ -254,17 +254,17 @@ fn is_played_from_cdn(catalog: &Catalog) -> bool {
     catalog.is_playback_private() && !catalog.settings().delivery_base_url.is_empty()
 }
 
-fn remarks(video: &Video) -> Vec<String> {
+fn notices(video: &Video) -> Vec<String> {
     let probe = video.probe.as_deref();
-    let mut remarks = probe.map_or_else(Vec::new, |probe| probe.remarks.clone());
+    let mut notices = probe.map_or_else(Vec::new, |probe| probe.notices.clone());
     if video.shown_from.is_some() {
         let text = "This file can't be decoded, so the camera's own proxy is shown instead.";
-        remarks.insert(0, text.to_owned());
+        notices.insert(0, text.to_owned());
     }
-    remarks.extend(span::remark(video));
-    remarks.extend(video.span().warning.clone());
-    remarks.extend(archived(video));
-    remarks
+    notices.extend(span::notice(video));
+    notices.extend(video.span().warning.clone());
+    notices.extend(archived(video));
+    notices
 }
 
 fn warnings(video: &Video) -> Vec<String> {
@@ -288,39 +288,42 @@ fn with_omissions(catalog: &Catalog, video: &Video, mut texts: Vec<String>) -> V
     texts
 }
 
-fn place(catalog: &Catalog, video: &Video) -> Option<body::library::video::VideoPlace> {
-    use body::library::video::PlaceState;
+fn storage_location(
+    catalog: &Catalog,
+    video: &Video,
+) -> Option<body::library::video::StorageLocation> {
+    use body::library::video::InPlaceState;
     if let Some(sequence) = video.sequence() {
         let state = match catalog.frame_readers(video).as_slice() {
-            _ if sequence.is_missing => PlaceState::Missing,
-            [] => PlaceState::Away,
-            _ => PlaceState::There,
+            _ if sequence.is_missing => InPlaceState::Missing,
+            [] => InPlaceState::Away,
+            _ => InPlaceState::There,
         };
-        return Some(body::library::video::VideoPlace {
+        return Some(body::library::video::StorageLocation {
             folder: sequence.storage()?.to_owned(),
             path: sequence.path(),
             state,
             missing_since: None,
         });
     }
-    let place = video.in_place.as_deref()?;
-    let folder = catalog.folder(&place.folder);
-    let state = match place.missing.map(|missing| missing.why) {
-        Some(Loss::Gone) => PlaceState::Missing,
-        Some(Loss::Replaced) => PlaceState::Replaced,
-        None if folder.is_none_or(|folder| folder.nodes.is_empty()) => PlaceState::Away,
+    let location = video.in_place.as_deref()?;
+    let folder = catalog.folder(&location.folder);
+    let state = match location.missing.map(|missing| missing.why) {
+        Some(Loss::Gone) => InPlaceState::Missing,
+        Some(Loss::Replaced) => InPlaceState::Replaced,
+        None if folder.is_none_or(|folder| folder.nodes.is_empty()) => InPlaceState::Away,
         None if video.status == Status::Probing
             && catalog.jobs_of_video(video.id).next().is_none() =>
         {
-            PlaceState::Listed
+            InPlaceState::Listed
         }
-        None => PlaceState::There,
+        None => InPlaceState::There,
     };
-    Some(body::library::video::VideoPlace {
-        folder: place.folder.clone(),
-        path: place.path.clone(),
+    Some(body::library::video::StorageLocation {
+        folder: location.folder.clone(),
+        path: location.path.clone(),
         state,
-        missing_since: place.missing.map(|missing| missing.since),
+        missing_since: location.missing.map(|missing| missing.since),
     })
 }
 
@@ -450,7 +453,7 @@ fn rendered(catalog: &Catalog, figures: &LiveStats, generation: &Generation) -> 
     };
     let share = |unit: Unit| match unit {
         Unit::Piece(number) => length(&generation.pieces, number).saturating_mul(1000),
-        Unit::Audio(number) => length(&generation.sound, number).saturating_mul(AUDIO_SHARE),
+        Unit::Audio(number) => length(&generation.audio, number).saturating_mul(AUDIO_SHARE),
         Unit::Stills => frames.saturating_mul(STILLS_SHARE),
         Unit::Clip | Unit::Proxy | Unit::Subtitles => 0,
     };

@@ -122,13 +122,13 @@ mod tests {
     async fn a_provider_that_fails_is_asked_rarely_and_its_last_answer_is_used() {
         let known = Cached::default();
         let ask = async |answer: Result<u8, Error>| {
-            let mut is_asked = false;
+            let mut was_called = false;
             let read = async || {
-                is_asked = true;
+                was_called = true;
                 answer
             };
             let got = known.get(|_| true, read).await.map(|got| *got);
-            (got, is_asked)
+            (got, was_called)
         };
         assert_eq!(ask(Err(lost())).await, (Err(lost()), true));
         assert_eq!(ask(Ok(1)).await, (Err(lost()), false));

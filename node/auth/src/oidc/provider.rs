@@ -245,9 +245,9 @@ impl Provider {
         })?;
         // There is no session at the provider, so it redirects back at once if it knows the client.
         let address = format!("{}&prompt=none", self.address(&flow, redirect_uri).await?);
-        let asked = self.client().await?.get(address).send().await;
-        let asked = asked.map_err(unreachable)?;
-        if asked.status().is_client_error() {
+        let response = self.client().await?.get(address).send().await;
+        let response = response.map_err(unreachable)?;
+        if response.status().is_client_error() {
             let problem = format!(
                 "the identity provider has no client {id:?} with the redirect URI {redirect_uri}; register the client and add this URI"
             );
@@ -320,8 +320,8 @@ impl Provider {
         self.description.get(|_| true, read).await
     }
 
-    /// The provider's keys, read again if none of them has the id `wanted`.
-    async fn keys(&self, wanted: Option<String>) -> Result<Arc<Vec<Jwk>>, Error> {
+    /// The provider's keys, read again if none of them has the id `key_id`.
+    async fn keys(&self, key_id: Option<String>) -> Result<Arc<Vec<Jwk>>, Error> {
         let description = self.describe().await?;
         let read = async || {
             let keys: Keys = answer(self.client().await?.get(&description.jwks_uri)).await?;
@@ -331,11 +331,11 @@ impl Provider {
                 .filter_map(|key| serde_json::from_value(key).ok())
                 .collect())
         };
-        let has_wanted = |keys: &Vec<Jwk>| {
-            let wanted = wanted.as_ref();
-            wanted.is_none_or(|wanted| keys.iter().any(|key| key.is(wanted)))
+        let has_key = |keys: &Vec<Jwk>| {
+            let key_id = key_id.as_ref();
+            key_id.is_none_or(|key_id| keys.iter().any(|key| key.is(key_id)))
         };
-        self.keys.get(has_wanted, read).await
+        self.keys.get(has_key, read).await
     }
 
     /// The HTTP client, created on first use because it loads all system certificates. It follows
@@ -377,8 +377,8 @@ async fn answer<T: serde::de::DeserializeOwned>(
         }
     }
     if !status.is_success() {
-        let told: Value = serde_json::from_slice(&body).unwrap_or_default();
-        let why = [&told["error"], &told["error_description"]];
+        let json: Value = serde_json::from_slice(&body).unwrap_or_default();
+        let why = [&json["error"], &json["error_description"]];
         let why: Vec<&str> = why.into_iter().filter_map(Value::as_str).collect();
         let why: String = why.join(": ").chars().take(200).collect();
         let text = format!("{status} {why}").trim().to_owned();

@@ -48,12 +48,12 @@ enum CdnResponse {
     Unknown(String),
 }
 
-/// Checks the CDN periodically until `shutdown`, and publishes warnings for the operator to `told`.
+/// Checks the CDN periodically until `shutdown`, and publishes warnings for the operator to `warnings`.
 pub async fn run(
     catalog: Handle,
     options: Reading<Options>,
     now: fn() -> Timestamp,
-    told: watch::Sender<Vec<String>>,
+    warnings: watch::Sender<Vec<String>>,
     shutdown: CancellationToken,
 ) {
     let work = async {
@@ -75,7 +75,7 @@ pub async fn run(
                     Some(signs) => check_keys(&base, options, signs, next, now()).await,
                     None => None,
                 };
-                told.send_if_modified(|before| {
+                warnings.send_if_modified(|before| {
                     let after: Vec<String> = sentence.into_iter().collect();
                     let is_changed = *before != after;
                     *before = after;

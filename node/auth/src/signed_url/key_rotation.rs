@@ -173,7 +173,7 @@ mod tests {
     }
 
     /// The secrets that a CDN receives, by key number.
-    fn told(catalog: &Catalog) -> BTreeMap<u32, [u8; 32]> {
+    fn published_keys(catalog: &Catalog) -> BTreeMap<u32, [u8; 32]> {
         let added = catalog.signing_keys().iter();
         let added = added.map(|key| (key.id, key.secret.0));
         let announced = voter().announced(catalog);
@@ -185,7 +185,7 @@ mod tests {
     #[test]
     fn a_cdn_updated_once_a_week_knows_every_key_before_it_signs() {
         let mut catalog = private();
-        let mut cdn = told(&catalog);
+        let mut cdn = published_keys(&catalog);
         for hour in 0..24 * 365 {
             if let Some(Due { secret, .. }) = due(&catalog, &voter(), Some(at(hour))) {
                 add_key(&mut catalog, at(hour), secret.expect("the announced one"));
@@ -193,7 +193,7 @@ mod tests {
             let signs = catalog.signing_keys().last().unwrap();
             assert_eq!(cdn.get(&signs.id), Some(&signs.secret.0), "hour {hour}");
             if hour % (24 * 7) == 0 {
-                cdn = told(&catalog);
+                cdn = published_keys(&catalog);
             }
         }
         assert_eq!(catalog.signing_keys().last().unwrap().id, 13);
@@ -210,7 +210,10 @@ mod tests {
         let settings = catalog.settings().clone();
         apply(&mut catalog, signs_from, Command::SetSettings { settings });
         let Due { after, secret } = due(&catalog, &options, None).unwrap();
-        assert_eq!((after, secret), (1, Some(Secret(told(&catalog)[&2]))));
+        assert_eq!(
+            (after, secret),
+            (1, Some(Secret(published_keys(&catalog)[&2])))
+        );
         // Without the seed, only the leader adds a key, after its full lifetime.
         let none = Options::default();
         assert_eq!(due(&catalog, &none, None), None);
@@ -222,12 +225,12 @@ mod tests {
     #[test]
     fn a_key_added_by_hand_signs_at_once_and_the_previous_one_stays_valid() {
         let mut catalog = private();
-        let leaked = told(&catalog);
+        let leaked = published_keys(&catalog);
         let by_hand = at(0) + DAY;
         add_key(&mut catalog, by_hand, Secret([7; 32]));
         let keys: Vec<u32> = catalog.signing_keys().iter().map(|key| key.id).collect();
         assert_eq!(keys, [1, 2]);
-        let now = told(&catalog);
+        let now = published_keys(&catalog);
         assert_ne!(now[&2], leaked[&2], "the announced key is not used");
         assert!(!leaked.values().any(|secret| *secret == now[&3]));
         assert_eq!(

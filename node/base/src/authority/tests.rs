@@ -90,8 +90,8 @@ fn a_joined_node_has_the_same_cluster_and_its_own_id() {
         founder.certify(NodeId(3), b"no key"),
         Err(Error::PublicKey)
     ));
-    let stranger = Identity::open(&dir.path().join("c")).unwrap();
-    assert_ne!(stranger.cluster(), founder.cluster());
+    let foreign = Identity::open(&dir.path().join("c")).unwrap();
+    assert_ne!(foreign.cluster(), founder.cluster());
 }
 
 #[test]

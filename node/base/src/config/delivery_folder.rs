@@ -33,12 +33,13 @@ pub struct DeliveryFolder {
 pub enum FileKind {
     Proxies,
     Subclips,
-    HashLists,
+    #[serde(rename = "hash-lists")]
+    ChecksumFiles,
 }
 
 impl FileKind {
     fn all() -> BTreeSet<Self> {
-        [Self::Proxies, Self::Subclips, Self::HashLists].into()
+        [Self::Proxies, Self::Subclips, Self::ChecksumFiles].into()
     }
 }
 

@@ -60,7 +60,7 @@ impl InPlace {
     /// Name of the storage. Defaults to the last component of its path or URL.
     pub fn name(&self) -> String {
         self.name.clone().unwrap_or_else(|| {
-            let last = self.place().file_name().unwrap_or_default();
+            let last = self.location().file_name().unwrap_or_default();
             last.to_string_lossy().into_owned()
         })
     }
@@ -80,7 +80,7 @@ impl InPlace {
     }
 
     /// The path of the folder, or the URL of the bucket.
-    fn place(&self) -> &Path {
+    fn location(&self) -> &Path {
         let bucket = self.bucket.as_ref().map(|bucket| Path::new(&bucket.url));
         let folder = self.path.as_deref();
         folder.or(bucket).unwrap_or_else(|| Path::new(""))
@@ -94,11 +94,11 @@ impl InPlace {
             ));
         }
         if !nodes.iter().any(|node| self.is_on(node)) {
-            let place = self.site.as_ref().or(self.node.as_ref());
-            let place = place.map_or("", String::as_str);
+            let scope = self.site.as_ref().or(self.node.as_ref());
+            let scope = scope.map_or("", String::as_str);
             return Err(Error::invalid(
                 "in_place.site",
-                format!("there is no site or node named {place:?} in this file"),
+                format!("there is no site or node named {scope:?} in this file"),
             ));
         }
         match (&self.path, &self.bucket) {
@@ -142,13 +142,13 @@ impl InPlace {
 
 /// Checks that no two storage locations share a name by accident, and that no machine reads a
 /// folder twice.
-pub(super) fn check_apart(places: &[InPlace], nodes: &[Node]) -> Result<(), Error> {
-    for (number, one) in places.iter().enumerate() {
-        for other in &places[..number] {
+pub(super) fn check_apart(in_place: &[InPlace], nodes: &[Node]) -> Result<(), Error> {
+    for (number, one) in in_place.iter().enumerate() {
+        for other in &in_place[..number] {
             let is_shared = nodes
                 .iter()
                 .any(|node| one.is_on(node) && other.is_on(node));
-            let (here, there) = (one.place(), other.place());
+            let (here, there) = (one.location(), other.location());
             let is_nested = here.starts_with(there) || there.starts_with(here);
             if is_shared && is_nested {
                 return Err(Error::invalid(
@@ -190,9 +190,9 @@ mod tests {
     #[test]
     fn a_folder_is_named_by_its_path_unless_it_has_a_name() {
         let config = checked("[[in_place]]\nsite = \"london\"\npath = \"/mnt/san\"").unwrap();
-        assert_eq!(config.places[0].name(), "san");
+        assert_eq!(config.in_place[0].name(), "san");
         let named = "[[in_place]]\nnode = \"a\"\npath = \"/mnt/san\"\nname = \"Archive\"";
-        assert_eq!(checked(named).unwrap().places[0].name(), "Archive");
+        assert_eq!(checked(named).unwrap().in_place[0].name(), "Archive");
         for (url, name) in [
             ("s3://footage", "footage"),
             ("az://a/2026/", "2026"),
@@ -200,7 +200,7 @@ mod tests {
             ("gs://footage/Day 4 [B]", "Day 4 [B]"),
         ] {
             let section = format!("[[in_place]]\nnode = \"a\"\nbucket = {{ url = {url:?} }}");
-            assert_eq!(checked(&section).unwrap().places[0].name(), name);
+            assert_eq!(checked(&section).unwrap().in_place[0].name(), name);
         }
     }
 

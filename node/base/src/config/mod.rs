@@ -100,7 +100,7 @@ pub struct Config {
     pub delivery_folders: Vec<DeliveryFolder>,
     /// External storage with in-place media. Not serialised if empty, like `watches`.
     #[serde(rename = "in_place", skip_serializing_if = "Vec::is_empty")]
-    pub places: Vec<InPlace>,
+    pub in_place: Vec<InPlace>,
     /// Rules that create edit proxies automatically.
     #[serde(rename = "rule", skip_serializing_if = "Vec::is_empty")]
     pub rules: Vec<Rule>,
@@ -125,7 +125,7 @@ impl Default for Config {
             sites: Vec::new(),
             watches: Vec::new(),
             delivery_folders: Vec::new(),
-            places: Vec::new(),
+            in_place: Vec::new(),
             rules: Vec::new(),
         }
     }
@@ -255,10 +255,10 @@ impl Config {
             folder.check(&self.nodes)?;
         }
         delivery_folder::check_apart(&self.delivery_folders, &self.nodes)?;
-        for folder in &self.places {
+        for folder in &self.in_place {
             folder.check(&self.nodes)?;
         }
-        in_place::check_apart(&self.places, &self.nodes)?;
+        in_place::check_apart(&self.in_place, &self.nodes)?;
         for (number, rule) in self.rules.iter().enumerate() {
             rule.check()?;
             if self.rules[..number]

@@ -121,9 +121,9 @@ const GCS: &str = "GOOGLE_APPLICATION_CREDENTIALS";
 /// Refuses a file that contains a credential and says where to set it. Never repeats the value.
 pub(super) fn refuse_secrets(file: &toml::Table) -> Result<(), Error> {
     let origin = file.get("origin").map(|origin| ("origin", origin));
-    let places = file.get("in_place").and_then(toml::Value::as_array);
-    let buckets = places.into_iter().flatten();
-    let buckets = buckets.filter_map(|place| Some(("in_place.bucket", place.get("bucket")?)));
+    let in_place = file.get("in_place").and_then(toml::Value::as_array);
+    let buckets = in_place.into_iter().flatten();
+    let buckets = buckets.filter_map(|section| Some(("in_place.bucket", section.get("bucket")?)));
     let mut stores = origin.into_iter().chain(buckets);
     let found = stores.find_map(|(section, store)| {
         let store = store.as_table()?;

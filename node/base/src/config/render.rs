@@ -78,10 +78,12 @@ pub struct Preset {
     pub burn_in: BurnIn,
     /// Whether to apply the video's LUT or colour transform.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub look: bool,
+    #[serde(rename = "look")]
+    pub colour_transform: bool,
     /// Whether to add the video's synced audio recording.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub synced_sound: bool,
+    #[serde(rename = "synced_sound")]
+    pub synced_audio: bool,
 }
 
 const fn lines() -> u32 {
@@ -157,8 +159,8 @@ impl Render {
             lines: preset.lines,
             lut: None,
             burn_in: preset.burn_in,
-            look: preset.look,
-            synced_sound: preset.synced_sound,
+            colour_transform: preset.colour_transform,
+            synced_audio: preset.synced_audio,
             overlays: None,
         };
         self.presets.iter().map(preset).collect()

@@ -109,11 +109,11 @@ pub fn change(settings: &Settings, changes: &Shared) -> Result<(Settings, Vec<Pr
             }
             presets.push(preset);
             file["render"]["presets"] = json!(presets);
-        } else if let (true, Some(place)) = (
+        } else if let (true, Some(slot)) = (
             KEYS.contains(&key.as_str()),
             file.pointer_mut(&pointer(key)),
         ) {
-            *place = value.clone();
+            *slot = value.clone();
         } else {
             let problem = "this is not a cluster-wide setting";
             return Err(Error::invalid(key, problem));
@@ -175,10 +175,10 @@ fn preset_entry(preset: &Preset) -> (String, Value) {
         "lines": preset.lines,
         "burn_in": preset.burn_in,
     });
-    if preset.look {
+    if preset.colour_transform {
         value["look"] = json!(true);
     }
-    if preset.synced_sound {
+    if preset.synced_audio {
         value["synced_sound"] = json!(true);
     }
     // Only presets in the catalogue can have a LUT; those from a file never do.
@@ -286,12 +286,12 @@ mod tests {
     #[test]
     fn every_setting_of_a_file_reaches_the_cluster() {
         let file: Config = toml::from_str(OTHER).unwrap();
-        let wanted = file.shared();
+        let expected = file.shared();
         let default = Config::default().shared();
         for key in KEYS {
-            assert_ne!(wanted[key], default[key], "{key}");
+            assert_ne!(expected[key], default[key], "{key}");
         }
-        let (settings, presets) = change(&Settings::default(), &wanted).unwrap();
+        let (settings, presets) = change(&Settings::default(), &expected).unwrap();
         assert_eq!(settings, file.settings());
         assert_eq!(presets, file.render.presets());
         assert_eq!(by_key(&sections(&settings)), by_key(&file));

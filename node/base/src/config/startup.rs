@@ -37,11 +37,11 @@ impl Config {
     pub fn restarts(&self, started_with: &StartedWith) -> Vec<String> {
         let mut nodes_by_keys: BTreeMap<Option<String>, Vec<&str>> = BTreeMap::new();
         for (name, running) in started_with {
-            let Some(wanted) = self.fingerprints(name) else {
+            let Some(expected) = self.fingerprints(name) else {
                 continue;
             };
-            if running.as_ref() != Some(&wanted) {
-                let keys = running.as_ref().map(|it| changed_keys(it, &wanted));
+            if running.as_ref() != Some(&expected) {
+                let keys = running.as_ref().map(|it| changed_keys(it, &expected));
                 nodes_by_keys.entry(keys).or_default().push(name);
             }
         }
@@ -79,7 +79,7 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
         nodes,
         watches,
         delivery_folders,
-        places,
+        in_place,
         sites: _,
         rules: _,
     } = config;
@@ -97,8 +97,8 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
     values.retain(|key, _| !shared::KEYS.iter().chain(&APPLIED).any(|live| live == key));
 
     let watches: Vec<_> = watches.iter().filter(|it| it.node == node.name).collect();
-    let own_places: Vec<_> = places.iter().filter(|it| it.is_on(node)).collect();
-    let place_names: BTreeSet<String> = places.iter().map(InPlace::name).collect();
+    let own_in_place: Vec<_> = in_place.iter().filter(|it| it.is_on(node)).collect();
+    let storage_names: BTreeSet<String> = in_place.iter().map(InPlace::name).collect();
     let mut deliveries = Vec::new();
     for folder in delivery_folders {
         let writers = nodes.iter().filter(|it| folder.is_on(it));
@@ -110,7 +110,7 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
     let urls: BTreeMap<_, _> = others.map(|it| (&it.name, it.page_url())).collect();
     let lists = [
         ("[[watch]]", json!(watches)),
-        ("[[in_place]]", json!((own_places, place_names))),
+        ("[[in_place]]", json!((own_in_place, storage_names))),
         ("[[deliver]]", json!(deliveries)),
         ("the other nodes' web UI addresses", json!(urls)),
     ];

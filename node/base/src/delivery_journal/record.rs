@@ -32,7 +32,8 @@ pub enum Subject {
         clip: ClipId,
         on: Option<OnCard>,
     },
-    HashList {
+    #[serde(rename = "hash_list")]
+    ChecksumFile {
         card: CardId,
     },
 }
@@ -41,7 +42,7 @@ impl Subject {
     pub fn card(&self) -> Option<CardId> {
         match self {
             Self::Proxy { on, .. } | Self::Subclip { on, .. } => on.as_ref().map(|on| on.card),
-            Self::HashList { card } => Some(*card),
+            Self::ChecksumFile { card } => Some(*card),
         }
     }
 
@@ -171,10 +172,10 @@ impl Delivered {
         }
     }
 
-    /// Whether the file of `subject` was made from `source` and is stored at `place`, a path
+    /// Whether the file of `subject` was made from `source` and is stored at `stem`, a path
     /// without its extension.
-    pub fn has(&self, place: &str, subject: &Subject, source: &Source) -> bool {
-        let start = format!("{place}.");
+    pub fn has(&self, stem: &str, subject: &Subject, source: &Source) -> bool {
+        let start = format!("{stem}.");
         let near = self.entries.range(start.clone()..);
         let mut near = near.take_while(|(path, _)| path.starts_with(&start));
         near.any(|(path, (_, entry))| {

@@ -50,22 +50,22 @@ impl Deliveries {
             // The journal has the old paths of the files in a renamed folder until the next delivery.
             let files = journals.delivered().files();
             let movable: BTreeSet<(&str, u64)> = files
-                .filter(|(_, file)| !matches!(file.subject, Subject::HashList { .. }))
+                .filter(|(_, file)| !matches!(file.subject, Subject::ChecksumFile { .. }))
                 .map(|(path, file)| (tail(path), file.size_bytes))
                 .collect();
-            let is_delivered = |path: &Path, look: &FileStamp| {
+            let is_delivered = |path: &Path, stamp: &FileStamp| {
                 let path = root.join(path);
                 let path = path.strip_prefix(&folder).ok().and_then(slash_path);
-                let is_same = |file: &File| file.size_bytes == look.size_bytes;
+                let is_same = |file: &File| file.size_bytes == stamp.size_bytes;
                 path.is_some_and(|path| {
                     let mut claims = claims.values().filter(|claim| claim.path == path);
                     journals.delivered().file(&path).is_some_and(is_same)
-                        || movable.contains(&(tail(&path), look.size_bytes))
+                        || movable.contains(&(tail(&path), stamp.size_bytes))
                         || claims.any(|claim| is_same(&claim.file))
                 })
             };
-            listing.files.retain(|path, look| {
-                let is_delivered = is_delivered(path, look);
+            listing.files.retain(|path, stamp| {
+                let is_delivered = is_delivered(path, stamp);
                 if is_delivered {
                     listing.skipped.insert(path.clone(), Reason::Delivered);
                 }
@@ -109,7 +109,7 @@ mod tests {
             fs::write(san.join(path), path).unwrap();
         }
         let file = File {
-            subject: Subject::HashList {
+            subject: Subject::ChecksumFile {
                 card: CardId::LEAST,
             },
             source: Source::Card(BlobHash::of(b"")),

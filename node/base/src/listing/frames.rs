@@ -11,7 +11,7 @@ use protocol::sequence::name::{self, Arrival, Group, Pattern};
 use super::filter::Filter;
 use super::skipped::{self, Reason};
 use super::stable_files::FileStamp;
-use super::{Listing, look};
+use super::{Listing, stamp};
 use crate::platform::slash_path;
 
 /// Decides which files are frames. The scans for sequences and for ordinary files share it, so that
@@ -157,7 +157,7 @@ pub fn list_folder(root: &Path, folder: &str, filter: &Filter) -> io::Result<Fol
         let mut stamps = BTreeMap::new();
         for number in numbers {
             match files[&pattern.filename(number)].metadata() {
-                Ok(metadata) => _ = stamps.insert(number, look(&metadata)),
+                Ok(metadata) => _ = stamps.insert(number, stamp(&metadata)),
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 Err(error) => return Err(error),
             }

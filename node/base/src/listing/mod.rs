@@ -134,7 +134,7 @@ fn walk(
                         "it contains more than {files_max} files"
                     )));
                 }
-                found.files.insert(path, look(&metadata));
+                found.files.insert(path, stamp(&metadata));
             } else {
                 skip(&path, Reason::Unreadable);
             }
@@ -154,7 +154,7 @@ pub fn has_entries(folder: &Path) -> io::Result<bool> {
     Ok(fs::read_dir(folder)?.next().transpose()?.is_some())
 }
 
-pub fn look(metadata: &fs::Metadata) -> FileStamp {
+pub fn stamp(metadata: &fs::Metadata) -> FileStamp {
     let modified = metadata.modified().unwrap_or(UNIX_EPOCH);
     let modified_ns = match modified.duration_since(UNIX_EPOCH) {
         Ok(after) => after.as_nanos().cast_signed(),
@@ -178,7 +178,7 @@ mod tests {
         let span = std::time::Duration::from_millis(1500);
         for (time, sign) in [(UNIX_EPOCH + span, 1), (UNIX_EPOCH - span, -1)] {
             file.set_modified(time).unwrap();
-            let stamp = look(&file.metadata().unwrap());
+            let stamp = stamp(&file.metadata().unwrap());
             assert_eq!(stamp.modified_ns, sign * 1_500_000_000);
         }
     }

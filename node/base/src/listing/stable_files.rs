@@ -60,19 +60,19 @@ impl StabilityTracker {
         files: BTreeMap<PathBuf, FileStamp>,
     ) -> Vec<(PathBuf, FileStamp)> {
         let mut seen = BTreeMap::new();
-        for (path, look) in files {
+        for (path, stamp) in files {
             let since = match self.seen.get(&path) {
-                Some((before, since)) if *before == look => *since,
+                Some((before, since)) if *before == stamp => *since,
                 _ => now,
             };
-            seen.insert(path, (look, since));
+            seen.insert(path, (stamp, since));
         }
         self.seen = seen;
         self.seen
             .iter()
             // An empty file has probably just been created and is about to be written.
-            .filter(|(_, (look, since))| look.size_bytes > 0 && now.since(*since) >= stable)
-            .map(|(path, (look, _))| (path.clone(), *look))
+            .filter(|(_, (stamp, since))| stamp.size_bytes > 0 && now.since(*since) >= stable)
+            .map(|(path, (stamp, _))| (path.clone(), *stamp))
             .collect()
     }
 }
@@ -91,7 +91,7 @@ pub fn whole_cards(
 ) -> Vec<(PathBuf, FileStamp)> {
     let mut moving: BTreeMap<&Path, usize> = BTreeMap::new();
     // Ignore empty files: cameras create them, and they never count as unchanged.
-    for (path, _) in all.iter().filter(|(_, look)| look.size_bytes > 0) {
+    for (path, _) in all.iter().filter(|(_, stamp)| stamp.size_bytes > 0) {
         if let Some(card) = card(path) {
             *moving.entry(card).or_default() += 1;
         }
@@ -130,7 +130,7 @@ pub fn is_unfinished(name: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn look(size_bytes: u64, modified_ns: i128) -> FileStamp {
+    fn stamp(size_bytes: u64, modified_ns: i128) -> FileStamp {
         FileStamp {
             size_bytes,
             modified_ns,
@@ -141,7 +141,7 @@ mod tests {
 
     fn files(list: &[(&str, u64, i128)]) -> BTreeMap<PathBuf, FileStamp> {
         list.iter()
-            .map(|(path, size, modified)| (PathBuf::from(path), look(*size, *modified)))
+            .map(|(path, size, modified)| (PathBuf::from(path), stamp(*size, *modified)))
             .collect()
     }
 
@@ -203,7 +203,7 @@ mod tests {
         let some: Vec<_> = all
             .iter()
             .filter(|(path, _)| !path.ends_with("2.mov"))
-            .map(|(path, look)| (path.clone(), *look))
+            .map(|(path, stamp)| (path.clone(), *stamp))
             .collect();
         let taken = whole_cards(&all, some);
         assert_eq!(names(&taken), ["A002/1.mov", "loose.mov"]);

@@ -17,7 +17,7 @@ use protocol::api_token::Secret;
 use protocol::error_code::ErrorCode;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::upload::Storage;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::{
     ANSWER_MAX, Answer, CHUNK_SIZE, Empty, Finish, Known, NodeUploadStatus, Open, Opened,
     PROOF_LABEL, Put, QueryStatus, Refused, Request,
@@ -180,7 +180,7 @@ pub async fn known(
         size_bytes: source.size_bytes(),
         filename: source.filename().to_owned(),
         proof,
-        place: source.place().cloned(),
+        location: source.location().cloned(),
     });
     match ask(connection, &request).await? {
         Answer::Known {
@@ -205,13 +205,13 @@ pub async fn known(
 /// The connection breaks, or the node refuses.
 pub async fn file_empty(
     connection: &Connection,
-    place: Place,
+    location: CardLocation,
     secret: Option<Secret>,
     project: Option<ProjectId>,
 ) -> Result<(), Error> {
     let project = project;
     let empty = Empty {
-        place,
+        location,
         secret,
         project,
     };
@@ -280,7 +280,7 @@ pub async fn open(connection: &Connection, source: &Source, begin: Begin) -> Res
         fresh: begin.is_fresh,
         here: begin.is_here,
         first: source.first(),
-        place: source.place().cloned(),
+        location: source.location().cloned(),
         project: source.project,
         sequence: source.sequence,
     });
@@ -362,8 +362,8 @@ async fn send_missing(
             // Dropping the set at the first error stops the other streams.
             Ok(Some(ended)) => ended.map_err(|error| Error::Broken(error.to_string()))??,
             Err(_) => {
-                let wanted = window::streams_to_send(connection, STREAMS);
-                let lacking = wanted.saturating_sub(OPEN_STREAMS.load(Ordering::Relaxed));
+                let target = window::streams_to_send(connection, STREAMS);
+                let lacking = target.saturating_sub(OPEN_STREAMS.load(Ordering::Relaxed));
                 let unsent = missing
                     .len()
                     .saturating_sub(next.load(Ordering::Relaxed) as usize);

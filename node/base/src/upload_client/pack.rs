@@ -90,16 +90,16 @@ impl Pack {
     pub fn read_exact_at(&self, buffer: &mut [u8], offset: u64) -> Result<(), Error> {
         // The padding and the end of the archive are zeros.
         buffer.fill(0);
-        let wanted = offset..offset + buffer.len() as u64;
+        let requested = offset..offset + buffer.len() as u64;
         let first = self.members.partition_point(|it| it.data.end <= offset);
         let members = self.members[first..].iter();
-        for member in members.take_while(|it| it.start < wanted.end) {
-            if let Some((to, from)) = overlap(&wanted, &(member.start..member.data.start)) {
+        for member in members.take_while(|it| it.start < requested.end) {
+            if let Some((to, from)) = overlap(&requested, &(member.start..member.data.start)) {
                 let from = usize::try_from(from).expect("within a header");
                 let part = &mut buffer[to];
                 part.copy_from_slice(&member.header()[from..from + part.len()]);
             }
-            if let Some((to, from)) = overlap(&wanted, &member.data) {
+            if let Some((to, from)) = overlap(&requested, &member.data) {
                 member.read_exact_at(&mut buffer[to], from)?;
             }
         }
@@ -158,10 +158,10 @@ fn modified(metadata: &Metadata) -> SystemTime {
     metadata.modified().unwrap_or(UNIX_EPOCH)
 }
 
-/// The bytes that two ranges share: as a range within `wanted`, and as an offset within `part`.
-fn overlap(wanted: &Range<u64>, part: &Range<u64>) -> Option<(Range<usize>, u64)> {
-    let (start, end) = (wanted.start.max(part.start), wanted.end.min(part.end));
-    let within = |at: u64| usize::try_from(at - wanted.start).expect("within a buffer");
+/// The bytes that two ranges share: as a range within `requested`, and as an offset within `part`.
+fn overlap(requested: &Range<u64>, part: &Range<u64>) -> Option<(Range<usize>, u64)> {
+    let (start, end) = (requested.start.max(part.start), requested.end.min(part.end));
+    let within = |at: u64| usize::try_from(at - requested.start).expect("within a buffer");
     (start < end).then(|| (within(start)..within(end), start - part.start))
 }
 

@@ -13,7 +13,7 @@ use protocol::api_token::Secret;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::media::isobmff::{IndexLocation, find_index};
 use protocol::time::Timestamp;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::{CHUNK_SIZE, ChunkHash, ChunkHasher, FileKey, Layout, Proof};
 
 use super::pack::Pack;
@@ -35,7 +35,7 @@ pub struct Source {
     key: FileKey,
     filename: String,
     /// Path of the file on its card, if it belongs to one.
-    place: Option<Place>,
+    location: Option<CardLocation>,
     modified: Timestamp,
     /// API token for the node, if there is one.
     pub secret: Option<Secret>,
@@ -107,7 +107,10 @@ impl Source {
     ///
     /// # Errors
     /// The file cannot be read, or the path is not a file.
-    pub fn open_of_card(path: &Path, place: Option<Place>) -> Result<Option<Self>, Error> {
+    pub fn open_of_card(
+        path: &Path,
+        location: Option<CardLocation>,
+    ) -> Result<Option<Self>, Error> {
         let read = |source| Error::Read {
             path: path.to_owned(),
             source,
@@ -129,8 +132,8 @@ impl Source {
         let mut source = Self::new(path, contents, layout, filename, modified);
         // Cards contain small files with the same name and content in several folders. They are
         // distinct files, so the path is part of the key.
-        source.key = source.key_for(place.as_ref().map_or(&source.filename, |it| &it.path))?;
-        source.place = place;
+        source.key = source.key_for(location.as_ref().map_or(&source.filename, |it| &it.path))?;
+        source.location = location;
         Ok(Some(source))
     }
 
@@ -167,7 +170,7 @@ impl Source {
             layout,
             key: FileKey::new("", 0, modified, &unknown, &unknown),
             filename,
-            place: None,
+            location: None,
             modified,
             secret: None,
             project: None,
@@ -237,8 +240,8 @@ impl Source {
         &self.filename
     }
 
-    pub const fn place(&self) -> Option<&Place> {
-        self.place.as_ref()
+    pub const fn location(&self) -> Option<&CardLocation> {
+        self.location.as_ref()
     }
 
     /// Reads and hashes chunk `index`. Blocks on the disk.
@@ -257,11 +260,11 @@ impl Source {
             offset += piece.len() as u64;
         }
         let hash = hasher.finish();
-        self.note(index, hash);
+        self.record(index, hash);
         Ok((hash, Bytes::from_owner(buffer)))
     }
 
-    fn note(&self, index: u32, hash: ChunkHash) {
+    fn record(&self, index: u32, hash: ChunkHash) {
         let mut hashes = self.hashes.lock().expect("no holder panics");
         if let Some(slot) = hashes.get_mut(index as usize) {
             *slot = Some(hash);

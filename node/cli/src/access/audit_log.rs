@@ -1,7 +1,7 @@
 //! `reelmesh audit`: shows the audit log.
 
 use protocol::http::Page;
-use protocol::http::library::trash::HistoryEntry;
+use protocol::http::library::trash::AuditEntry;
 
 use crate::client::Client;
 use crate::{Error, Shared, table};
@@ -22,13 +22,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if let Some(name) = &args.video {
         filter.push(("video", client.video(name).await?.id.to_string()));
     }
-    let mut entries: Vec<HistoryEntry> = Vec::new();
+    let mut entries: Vec<AuditEntry> = Vec::new();
     let mut cursor: Option<String> = None;
     while entries.len() < args.limit {
         let mut query = filter.clone();
         query.push(("limit", (args.limit - entries.len()).min(200).to_string()));
         query.extend(cursor.take().map(|cursor| ("cursor", cursor)));
-        let page: Page<HistoryEntry> = client.fetch("/trail", &query).await?;
+        let page: Page<AuditEntry> = client.fetch("/trail", &query).await?;
         entries.extend(page.items);
         cursor = page.next_cursor;
         if cursor.is_none() {

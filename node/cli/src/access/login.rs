@@ -128,7 +128,7 @@ async fn by_browser(shared: &Shared) -> Result<Credentials, Error> {
         .chars()
         .filter(char::is_ascii_alphanumeric)
         .collect();
-    let mut is_asked = false;
+    let mut has_prompted = false;
     let began = Instant::now();
     while began.elapsed() < BROWSER_WITHIN {
         match client.fetch::<Me>("/me", &[]).await {
@@ -143,8 +143,8 @@ async fn by_browser(shared: &Shared) -> Result<Credentials, Error> {
             Err(error) if error.code() == "token_unknown" => {}
             Err(error) => return Err(error),
         }
-        if !is_asked {
-            is_asked = true;
+        if !has_prompted {
+            has_prompted = true;
             let base = client.page_url().await;
             eprintln!(
                 "Open this URL in a browser:\n\n  {base}/terminal?key={hash}&name={name}\n\nCheck that the page shows the code {}.",

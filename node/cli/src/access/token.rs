@@ -228,11 +228,11 @@ async fn create(shared: &Shared, client: &Client, args: CreateArgs) -> Result<()
         );
     }
     let valid = args.access.expires.or(args.valid);
-    let wanted = CreateToken {
+    let request = CreateToken {
         role: args.role,
         valid_for_s: valid.map_or(JOIN_TOKEN_VALID_S, |span| span.as_millis() / 1000),
     };
-    let made: JoinToken = client.post_json("/tokens", &wanted).await?;
+    let made: JoinToken = client.post_json("/tokens", &request).await?;
     if shared.json {
         println!("{}", crate::json!(made));
     } else {
@@ -249,7 +249,7 @@ async fn create_for_pool(
     args: CreateArgs,
 ) -> Result<(), Error> {
     let valid = args.access.expires.or(args.valid);
-    let wanted = CreatePoolToken {
+    let request = CreatePoolToken {
         valid_for_s: valid.map(|span| span.as_millis() / 1000),
         pool: ChangePool {
             site: args.site,
@@ -258,7 +258,7 @@ async fn create_for_pool(
         },
     };
     let path = format!("{}/tokens", pools::path(pool));
-    let made: NewPoolToken = client.post_json(&path, &wanted).await?;
+    let made: NewPoolToken = client.post_json(&path, &request).await?;
     print(shared, &made, || made.token.clone());
     let done = format!(
         "Created token {} for pool {}. It is shown only once. To start a worker, run `reelmesh work --join TOKEN`.",
@@ -338,12 +338,12 @@ async fn revoke(shared: &Shared, client: &Client, token: &TokenName) -> Result<(
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn create_api(shared: &Shared, client: &Client, args: CreateArgs) -> Result<(), Error> {
-    let wanted = CreateApiToken {
+    let request = CreateApiToken {
         name: args.name.unwrap_or_default(),
         quota_bytes: args.quota.0,
         access: args.access.find(client).await?,
     };
-    let made: NewApiToken = client.post_json("/api-tokens", &wanted).await?;
+    let made: NewApiToken = client.post_json("/api-tokens", &request).await?;
     if shared.json {
         println!("{}", crate::json!(made));
     } else {
@@ -354,11 +354,11 @@ async fn create_api(shared: &Shared, client: &Client, args: CreateArgs) -> Resul
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 async fn rotate(shared: &Shared, client: &Client, name: &str, previous: Span) -> Result<(), Error> {
-    let wanted = ReplaceSecret {
+    let request = ReplaceSecret {
         previous_valid_for_s: previous.as_millis() / 1000,
     };
     let path = format!("{}/secret", path(name));
-    let made: NewApiToken = client.post_json(&path, &wanted).await?;
+    let made: NewApiToken = client.post_json(&path, &request).await?;
     if shared.json {
         println!("{}", crate::json!(made));
     } else {

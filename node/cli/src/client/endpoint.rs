@@ -277,11 +277,11 @@ impl Endpoint {
 
     fn moved(&self, response: &Response) -> Error {
         let message = format!("{} redirects to another address", self.shown);
-        let place = response.headers().get(header::LOCATION);
-        let place = place.and_then(|place| Url::parse(place.to_str().ok()?).ok());
+        let location = response.headers().get(header::LOCATION);
+        let location = location.and_then(|location| Url::parse(location.to_str().ok()?).ok());
         let error = Error::new(Kind::Usage, message);
-        match place {
-            Some(place) => error.hint(format!("try --server {}", server_of(&place))),
+        match location {
+            Some(location) => error.hint(format!("try --server {}", server_of(&location))),
             None => error,
         }
     }
@@ -296,11 +296,11 @@ impl Endpoint {
             "connection failed"
         };
         let message = format!("cannot reach a node at {}: {reason}", self.shown);
-        let told = Error::new(Kind::Unreachable, message).hint(UNREACHABLE_HINT);
+        let unreachable = Error::new(Kind::Unreachable, message).hint(UNREACHABLE_HINT);
         if error.is_connect() {
-            Failure::Unserved(told)
+            Failure::Unserved(unreachable)
         } else {
-            Failure::Unanswered(told)
+            Failure::Unanswered(unreachable)
         }
     }
 

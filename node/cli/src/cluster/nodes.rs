@@ -340,10 +340,10 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         rows.extend(pools::all(client).await?.iter().map(pool_row));
     }
     table::print_released(HEAD, &rows);
-    let mut notes: Vec<String> = page.items.iter().flat_map(problems).collect();
-    notes.extend(page.items.iter().find_map(pending_restart));
-    if !notes.is_empty() {
-        println!("\n{}", table::printable_lines(&notes));
+    let mut warnings: Vec<String> = page.items.iter().flat_map(problems).collect();
+    warnings.extend(page.items.iter().find_map(pending_restart));
+    if !warnings.is_empty() {
+        println!("\n{}", table::printable_lines(&warnings));
     }
     if table::is_terminal() && page.items.iter().any(|node| !node.gpus.is_empty()) {
         println!("\nGPUs:");
@@ -396,8 +396,8 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
         ),
     ]);
     fields.extend(node.gpus.iter().map(|gpu| ("gpu", describe_gpu(gpu))));
-    let notes = problems(&node).into_iter().chain(pending_restart(&node));
-    fields.extend(notes.map(|note| ("problem", table::printable(&note))));
+    let warnings = problems(&node).into_iter().chain(pending_restart(&node));
+    fields.extend(warnings.map(|warning| ("problem", table::printable(&warning))));
     table::details(shared, &node, &fields);
     Ok(())
 }
@@ -444,13 +444,13 @@ const HEAD: [&str; 11] = [
 
 fn row(node: &Node) -> [String; 11] {
     let mut role = node.role.clone();
-    let wanted = if node.role == "voter" {
+    let expected = if node.role == "voter" {
         "voter"
     } else {
         "learner"
     };
     // A worker does not need a copy of the catalogue.
-    let has_role = node.member == wanted || (node.role == "worker" && node.member == "none");
+    let has_role = node.member == expected || (node.role == "worker" && node.member == "none");
     if !has_role {
         role = format!("{role} (now {})", node.member);
     }

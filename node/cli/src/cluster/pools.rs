@@ -214,8 +214,8 @@ pub(crate) fn projects(pool: &Pool) -> String {
 pub(super) fn summary(pool: &Pool) -> String {
     let workers = table::count(pool.workers.into(), "worker");
     match (pool.workers_paused, pool.workers_wanted) {
-        (0, wanted) => format!("{workers}, {wanted} wanted"),
-        (paused, wanted) => format!("{workers} ({paused} paused), {wanted} wanted"),
+        (0, needed) => format!("{workers}, {needed} wanted"),
+        (paused, needed) => format!("{workers} ({paused} paused), {needed} wanted"),
     }
 }
 

@@ -1,7 +1,7 @@
 //! `reelmesh audio-sync`: shows and changes which audio recording is synced to which video.
 
 use protocol::http::Page;
-use protocol::http::editing::audio_sync::{FoundBy, SoundChoice, SyncedSound};
+use protocol::http::editing::audio_sync::{AudioChoice, FoundBy, SyncedAudio};
 use reqwest::Method;
 
 use crate::client::Client;
@@ -138,11 +138,11 @@ pub(crate) async fn run(shared: &Shared, args: SoundArgs) -> Result<(), Error> {
         Ok::<_, Error>(format!("/videos/{video}/synced-sound/{recording}"))
     };
     if let Some(recording) = &args.recording {
-        let choice = SoundChoice {
+        let choice = AudioChoice {
             start_ns: args.start,
             is_used: None,
         };
-        let pair: SyncedSound = client
+        let pair: SyncedAudio = client
             .send_json(Method::PUT, &path(recording).await?, &choice)
             .await?;
         print(shared, &[pair]);
@@ -151,9 +151,9 @@ pub(crate) async fn run(shared: &Shared, args: SoundArgs) -> Result<(), Error> {
     if let Some(recording) = &args.wrong {
         client.delete(&path(recording).await?).await?;
     }
-    let mut found: Page<SyncedSound> = client.fetch("/synced-sound", &query).await?;
+    let mut found: Page<SyncedAudio> = client.fetch("/synced-sound", &query).await?;
     if args.camera {
-        let of_video = |pair: &&mut SyncedSound| {
+        let of_video = |pair: &&mut SyncedAudio| {
             pair.is_used
                 && video
                     .as_ref()
@@ -163,7 +163,7 @@ pub(crate) async fn run(shared: &Shared, args: SoundArgs) -> Result<(), Error> {
             found.items.iter_mut().find(of_video).ok_or_else(|| {
                 Error::new(Kind::NotFound, "the video already uses its camera audio")
             })?;
-        let choice = SoundChoice {
+        let choice = AudioChoice {
             start_ns: None,
             is_used: Some(false),
         };
@@ -184,14 +184,14 @@ pub(crate) async fn run(shared: &Shared, args: SoundArgs) -> Result<(), Error> {
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-fn print(shared: &Shared, pairs: &[SyncedSound]) {
+fn print(shared: &Shared, pairs: &[SyncedAudio]) {
     if shared.json {
         for pair in pairs {
             println!("{}", crate::json!(pair));
         }
         return;
     }
-    let row = |pair: &SyncedSound| {
+    let row = |pair: &SyncedAudio| {
         let state = match (pair.is_doubtful, pair.is_used) {
             (true, _) => table::term("unconfirmed", "doubtful"),
             (false, true) => table::term("in use", "used"),
@@ -199,7 +199,7 @@ fn print(shared: &Shared, pairs: &[SyncedSound]) {
         };
         let found_by = match pair.found_by {
             FoundBy::Timecode => "timecode",
-            FoundBy::Listening => table::term("waveform", "listening"),
+            FoundBy::Waveform => table::term("waveform", "listening"),
             FoundBy::User if pair.is_by_name => "name",
             FoundBy::User => table::term("manual", "a person"),
         };
@@ -221,7 +221,7 @@ fn print(shared: &Shared, pairs: &[SyncedSound]) {
 
 /// Explains unconfirmed matches, and names the tracks that aren't played.
 #[expect(clippy::print_stderr, reason = "this is the command line")]
-fn print_warnings(pairs: &[SyncedSound]) {
+fn print_warnings(pairs: &[SyncedAudio]) {
     for pair in pairs {
         let others = pair.other_tracks.iter().map(|file| file.filename.as_str());
         let others = others.collect::<Vec<_>>().join(", ");

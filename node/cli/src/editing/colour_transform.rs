@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 
 use media::colour_transforms::curves;
-use protocol::http::editing::colour_transform::{ChosenFor, Look, LookChange};
+use protocol::http::editing::colour_transform::{
+    ChosenFor, ColourTransform, ColourTransformChange,
+};
 use protocol::http::editing::proxy::Lut;
 use reqwest::Method;
 
@@ -72,7 +74,8 @@ pub(crate) struct LookArgs {
     /// Colour transform to apply: a log curve such as `s-log3`, the name or hash of a LUT, or
     /// `off`.
     #[arg(conflicts_with = "reset")]
-    look: Option<String>,
+    #[arg(id = "look", value_name = "LOOK")]
+    colour_transform: Option<String>,
     #[command(flatten)]
     scope: Scope,
     /// Reset the choice to the default.
@@ -102,7 +105,7 @@ impl From<Args> for LookArgs {
             },
             Action::Set { video, lut, scope } => Self {
                 video: Some(video),
-                look: Some(lut),
+                colour_transform: Some(lut),
                 scope,
                 ..Self::default()
             },
@@ -127,17 +130,20 @@ pub(crate) async fn run(shared: &Shared, args: LookArgs) -> Result<(), Error> {
     let file = args.output.as_deref();
     let part = file.map(Part::replacing).transpose()?;
     let part = part.map(|part| part.asking(args.force));
-    let no_look = || {
+    let no_lut = || {
         Error::new(Kind::NotFound, format!("{} has no LUT", video.filename))
             .hint("choose one from `reelmesh luts ls`, and apply it with `reelmesh luts set`")
     };
-    if part.is_some() && args.look.as_deref() == Some("off") {
-        return Err(no_look());
+    if part.is_some() && args.colour_transform.as_deref() == Some("off") {
+        return Err(no_lut());
     }
-    let mut look = video.look;
-    if args.look.is_some() || args.reset {
-        let change = LookChange {
-            look: args.look.map(|look| by_name(&luts, look)).transpose()?,
+    let mut transform = video.colour_transform;
+    if args.colour_transform.is_some() || args.reset {
+        let change = ColourTransformChange {
+            colour_transform: args
+                .colour_transform
+                .map(|transform| by_name(&luts, transform))
+                .transpose()?,
             chosen_for: match args.scope.chosen_for.as_str() {
                 "camera" => ChosenFor::Camera,
                 "project" => ChosenFor::Project,
@@ -145,20 +151,26 @@ pub(crate) async fn run(shared: &Shared, args: LookArgs) -> Result<(), Error> {
             },
         };
         let path = format!("/videos/{}/look", video.id);
-        look = client.send_json(Method::PUT, &path, &change).await?;
+        transform = client.send_json(Method::PUT, &path, &change).await?;
     }
     if let Some(mut part) = part {
-        let shown = look.as_ref().filter(|look| look.look != "off");
-        let source = format!("/luts/{}", shown.ok_or_else(no_look)?.look);
+        let shown = transform
+            .as_ref()
+            .filter(|transform| transform.colour_transform != "off");
+        let source = format!("/luts/{}", shown.ok_or_else(no_lut)?.colour_transform);
         client.download(&source, &mut part).await?;
         part.commit()?;
     }
     if shared.json {
-        output::report(file, crate::json!(look));
+        output::report(file, crate::json!(transform));
     } else {
         output::report(
             file,
-            format!("{}: {}", video.filename, describe(&luts, look.as_ref())),
+            format!(
+                "{}: {}",
+                video.filename,
+                describe(&luts, transform.as_ref())
+            ),
         );
     }
     Ok(())
@@ -178,25 +190,27 @@ fn list(shared: &Shared, luts: &[Lut]) {
         .map(|lut| (lut.blake3.as_str(), lut.name.as_str()));
     let all: Vec<_> = curves.chain(luts).collect();
     if shared.json {
-        for (look, name) in all {
-            println!("{}", serde_json::json!({ "look": look, "name": name }));
+        for (transform, name) in all {
+            println!("{}", serde_json::json!({ "look": transform, "name": name }));
         }
         return;
     }
     let rows: Vec<_> = all
         .iter()
-        .map(|(look, name)| [(*look).to_owned(), (*name).to_owned()])
+        .map(|(transform, name)| [(*transform).to_owned(), (*name).to_owned()])
         .collect();
     table::print_released(["LOOK", "NAME"], &rows);
 }
 
-fn describe(luts: &[Lut], look: Option<&Look>) -> String {
-    let Some(look) = look else {
+fn describe(luts: &[Lut], transform: Option<&ColourTransform>) -> String {
+    let Some(transform) = transform else {
         return table::term("no LUT", "no look").to_owned();
     };
-    let lut = luts.iter().find(|lut| lut.blake3 == look.look);
-    let name = lut.map_or(look.look.as_str(), |lut| lut.name.as_str());
-    let by = match look.chosen_for {
+    let lut = luts
+        .iter()
+        .find(|lut| lut.blake3 == transform.colour_transform);
+    let name = lut.map_or(transform.colour_transform.as_str(), |lut| lut.name.as_str());
+    let by = match transform.chosen_for {
         None => table::term("detected from the file", "named by the file"),
         Some(ChosenFor::Video) => table::term("set for the video", "chosen for the video"),
         Some(ChosenFor::Camera) => table::term("set for its camera", "chosen for its camera"),

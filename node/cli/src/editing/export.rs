@@ -11,7 +11,7 @@ use crate::{Error, Kind, Shared, output};
 use media::interchange::Format;
 
 /// Response header with warnings about data that the format could not represent.
-pub(crate) const REMARKS: &str = "reelmesh-remarks";
+pub(crate) const WARNINGS_HEADER: &str = "reelmesh-remarks";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -121,15 +121,15 @@ pub(super) async fn save(
     if args.bom {
         query.push(("bom", "true".to_owned()));
     }
-    let (document, remarks) = client.bytes_with(path, &query, REMARKS).await?;
-    let remarks = remarks.map(|remarks| decoded(&remarks));
-    write(shared, args, &document, remarks.as_deref())
+    let (document, warnings) = client.bytes_with(path, &query, WARNINGS_HEADER).await?;
+    let warnings = warnings.map(|warnings| decoded(&warnings));
+    write(shared, args, &document, warnings.as_deref())
 }
 
-/// Decodes the value of [`REMARKS`].
-pub(crate) fn decoded(remarks: &str) -> String {
-    let remarks = percent_decode_str(remarks);
-    remarks.decode_utf8_lossy().into_owned()
+/// Decodes the value of [`WARNINGS_HEADER`].
+pub(crate) fn decoded(warnings: &str) -> String {
+    let warnings = percent_decode_str(warnings);
+    warnings.decode_utf8_lossy().into_owned()
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
@@ -137,19 +137,19 @@ fn write(
     shared: &Shared,
     args: &Options,
     document: &[u8],
-    remarks: Option<&str>,
+    warnings: Option<&str>,
 ) -> Result<(), Error> {
-    if let Some(remarks) = remarks
+    if let Some(warnings) = warnings
         && !shared.json
     {
         // Print to standard error, because the document may go to standard output.
-        print_notice(remarks);
+        print_notice(warnings);
     }
     let Some(path) = &args.output else {
         if shared.json {
             let text = String::from_utf8_lossy(document);
             let value =
-                serde_json::json!({ "format": args.format, "document": text, "remarks": remarks });
+                serde_json::json!({ "format": args.format, "document": text, "remarks": warnings });
             println!("{value}");
             return Ok(());
         }
@@ -162,7 +162,7 @@ fn write(
     };
     output::write(path, document, args.force)?;
     if shared.json {
-        let value = serde_json::json!({ "format": args.format, "file": path, "remarks": remarks });
+        let value = serde_json::json!({ "format": args.format, "file": path, "remarks": warnings });
         output::report(Some(path), value);
     } else {
         output::report(Some(path), format!("Exported to {}.", path.display()));

@@ -67,8 +67,8 @@ fn show(shared: &Shared, args: &Args, result: &MarkerList, first: i64) {
     };
     let rows: Vec<_> = result.markers.iter().map(row).collect();
     table::print_released(["MARKER", "FRAME", "TEXT"], &rows);
-    for remark in &result.remarks {
-        print_notice(remark);
+    for warning in &result.warnings {
+        print_notice(warning);
     }
     let start = result
         .start

@@ -157,10 +157,10 @@ async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Erro
         lines: args.lines.or_else(|| base.as_ref().map(|base| base.lines)),
         lut: base.as_ref().and_then(|base| base.lut.clone()),
         burn_in: base.as_ref().map_or_else(BurnIn::default, |it| it.burn_in),
-        look: base
+        colour_transform: base
             .as_ref()
-            .map_or_else(|| codec.is_review(), |base| base.look),
-        synced_sound: (base.as_ref()).map_or_else(|| codec.is_review(), |base| base.synced_sound),
+            .map_or_else(|| codec.is_review(), |base| base.colour_transform),
+        synced_audio: (base.as_ref()).map_or_else(|| codec.is_review(), |base| base.synced_audio),
         overlays: Some(overlays),
         logo_png: args.logo.as_deref().map(read_logo).transpose()?,
     };

@@ -229,7 +229,7 @@ async fn ask(client: &Client, new: &NewProxyRule) -> Result<(), Error> {
     if all.proxies == 0 {
         return Ok(());
     }
-    let told = format!(
+    let message = format!(
         "This will create proxies for {} ({} of footage, about {})",
         table::count(all.proxies, "video"),
         length(all.duration_ms),
@@ -239,10 +239,10 @@ async fn ask(client: &Client, new: &NewProxyRule) -> Result<(), Error> {
         Error::new(Kind::Usage, format!("cannot ask for confirmation: {error}"))
     };
     if !std::io::stdin().is_terminal() {
-        return Err(Error::new(Kind::Usage, told).hint("add --yes to confirm"));
+        return Err(Error::new(Kind::Usage, message).hint("add --yes to confirm"));
     }
     let terminal = console::Term::stderr();
-    let question = format!("{told}. Continue? [y/N] ");
+    let question = format!("{message}. Continue? [y/N] ");
     terminal.write_str(&question).map_err(failed)?;
     let answer = terminal.read_line().map_err(failed)?;
     if matches!(answer.trim().to_lowercase().as_str(), "y" | "yes") {

@@ -2,7 +2,7 @@
 
 use protocol::http::Page;
 use protocol::http::library::original::{OriginalFile, SafetyState};
-use protocol::http::library::video::{PlaceState, Video, VideoStatus};
+use protocol::http::library::video::{InPlaceState, Video, VideoStatus};
 use protocol::media::probe::VideoTrack;
 
 use super::filter::Filter;
@@ -142,8 +142,8 @@ fn marker(video: &Video) -> String {
 }
 
 fn is_listed(video: &Video) -> bool {
-    let place = video.in_place.as_ref();
-    place.is_some_and(|place| place.state == PlaceState::Listed)
+    let location = video.in_place.as_ref();
+    location.is_some_and(|location| location.state == InPlaceState::Listed)
 }
 
 /// The status in words, with its progress.

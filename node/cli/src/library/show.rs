@@ -3,7 +3,7 @@
 use protocol::http::Page;
 use protocol::http::editing::proxy::Proxies;
 use protocol::http::job::{Job, JobState};
-use protocol::http::library::video::{PlaceState, Rendition, Video, VideoPlace};
+use protocol::http::library::video::{InPlaceState, Rendition, StorageLocation, Video};
 use protocol::http::review::{Facets, Marker};
 use protocol::media::VideoCodec;
 use protocol::media::probe::VideoTrack;
@@ -92,10 +92,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             proxy::line(each)
         );
     }
-    for remark in &video.remarks {
-        let is_warning = video.warnings.contains(remark);
+    for notice in &video.notices {
+        let is_warning = video.warnings.contains(notice);
         let label = if is_warning { "WARNING" } else { "notice" };
-        println!("{:<12} {remark}", table::term(label, "remark"));
+        println!("{:<12} {notice}", table::term(label, "remark"));
     }
     let mut shown = video.waiting_because.clone();
     let open = page.items.iter().filter(|job| job.state != JobState::Done);
@@ -121,22 +121,22 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 }
 
 /// Formats the location and state of an in-place original.
-fn storage_location(place: &VideoPlace) -> String {
-    let VideoPlace {
+fn storage_location(location: &StorageLocation) -> String {
+    let StorageLocation {
         folder,
         path,
         state,
         missing_since,
-    } = place;
+    } = location;
     let since = missing_since.map_or_else(String::new, |since| {
         format!(" since {}", table::time(since))
     });
     match state {
-        PlaceState::There => format!("{folder}: {path}"),
-        PlaceState::Listed => format!("{folder}: {path} (not analysed yet)"),
-        PlaceState::Away => format!("{folder}: {path} (no online node can read {folder})"),
-        PlaceState::Missing => format!("{folder}: {path} (missing{since})"),
-        PlaceState::Replaced => format!("{folder}: {path} (replaced by another file{since})"),
+        InPlaceState::There => format!("{folder}: {path}"),
+        InPlaceState::Listed => format!("{folder}: {path} (not analysed yet)"),
+        InPlaceState::Away => format!("{folder}: {path} (no online node can read {folder})"),
+        InPlaceState::Missing => format!("{folder}: {path} (missing{since})"),
+        InPlaceState::Replaced => format!("{folder}: {path} (replaced by another file{since})"),
     }
 }
 
@@ -168,12 +168,15 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
         add("waiting", Some(table::printable(reason)));
     }
     add("blake3", video.blake3.clone());
-    for place in &video.cards {
-        let text = format!("{} on card {} ({})", place.path, place.name, place.card);
+    for location in &video.cards {
+        let text = format!(
+            "{} on card {} ({})",
+            location.path, location.name, location.card
+        );
         add("card", Some(text));
     }
-    if let Some(place) = &video.in_place {
-        add("storage", Some(storage_location(place)));
+    if let Some(location) = &video.in_place {
+        add("storage", Some(storage_location(location)));
     }
     add(
         table::term("duration", "length"),
@@ -307,14 +310,14 @@ fn rendition_line(rendition: &Rendition) -> String {
 /// Formats a comment on one line: its position, author, whether it is resolved, and its text.
 fn comment(marker: &Marker) -> String {
     let timecode = marker.in_timecode.as_deref();
-    let place = position::label(marker.in_frame_number, timecode, marker.in_frame);
+    let label = position::label(marker.in_frame_number, timecode, marker.in_frame);
     let resolved = marker.resolved_at.map_or("", |_| ", resolved");
     let author = match marker.author.as_str() {
         "" => "anonymous",
         author => author,
     };
     let text: Vec<&str> = marker.text.split_whitespace().collect();
-    format!("{place} ({author}{resolved}) {}", text.join(" "))
+    format!("{label} ({author}{resolved}) {}", text.join(" "))
 }
 
 fn line(job: &Job, reasons: &[String]) -> String {

@@ -140,10 +140,10 @@ async fn prioritise(
     shared: &Shared,
     client: &Client,
     id: &str,
-    wanted: PriorityArg,
+    requested: PriorityArg,
 ) -> Result<(), Error> {
     let id = parsed(id)?;
-    let priority = wanted.into();
+    let priority = requested.into();
     let change = PriorityChange { priority };
     let job: Job = client
         .post_json(&format!("/jobs/{id}/priority"), &change)

@@ -76,7 +76,7 @@ fn print_skipped(shared: &Shared, video: &Video, error: &Error) {
 /// Checks the whole library, and renders what is missing from the origin.
 #[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Error> {
-    let (mut looked, mut rendered, mut failed) = (0, 0, 0);
+    let (mut checked, mut rendered, mut failed) = (0, 0, 0);
     let options = RenderAgain {
         missing: true,
         all_renditions: false,
@@ -91,7 +91,7 @@ pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Erro
         query.extend(cursor.map(|cursor: String| ("cursor", cursor)));
         let page: Page<Video> = client.fetch("/videos", &query).await?;
         for video in &page.items {
-            looked += 1;
+            checked += 1;
             match again(client, video, options).await {
                 Ok(done) if done.is_nothing() => {}
                 Ok(done) => {
@@ -117,7 +117,7 @@ pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Erro
     if !shared.json {
         println!(
             "Checked {}; re-rendering missing files for {rendered}.",
-            table::count(looked, "video")
+            table::count(checked, "video")
         );
     }
     if failed > 0 {

@@ -244,12 +244,12 @@ async fn list(
     shared: &Shared,
     client: &Client,
     video: &str,
-    wanted: Option<&str>,
+    filter: Option<&str>,
 ) -> Result<(), Error> {
     let video = client.video(video).await?;
     let path = format!("/videos/{}/markers", video.id);
     let mut comments = client.fetch::<Page<Marker>>(&path, &[]).await?.items;
-    comments.retain(|comment| wanted.is_none_or(|wanted| wanted == status(comment)));
+    comments.retain(|comment| filter.is_none_or(|filter| filter == status(comment)));
     let row = |comment: &Marker| {
         [
             location(comment, &video),
@@ -270,7 +270,7 @@ async fn list(
         "REPLIES",
         "ID",
     ];
-    let empty = match wanted {
+    let empty = match filter {
         Some(status) => format!("No {status} comments."),
         None => "No comments. Add one with `reelmesh comments create VIDEO TEXT`.".to_owned(),
     };

@@ -11,7 +11,7 @@ use node_base::listing::{self, Listing};
 use node_base::platform::slash_path;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::sequence::name::Arrival;
-use protocol::upload::card::{self, Clips, Place, check_path};
+use protocol::upload::card::{self, CardLocation, Clips, check_path};
 
 use super::super::{Error, Kind};
 use super::sequence::find::{self, Shot};
@@ -21,11 +21,11 @@ use super::sequence::find::{self, Shot};
 pub(super) struct Item {
     pub(super) path: PathBuf,
     /// `None` for a file that was named on the command line.
-    pub(super) place: Option<Place>,
+    pub(super) location: Option<CardLocation>,
     /// The id of its card in the API. In a project, it can differ from the id in `place`.
     pub(super) card: Option<CardId>,
     /// Expected hash from a checksum file.
-    pub(super) wanted: Option<ChecksumEntry>,
+    pub(super) checksum: Option<ChecksumEntry>,
     /// Whether the file is only stored and not rendered, such as a sidecar.
     pub(super) is_kept: bool,
     /// The file that the card already has at this path, with its hash.
@@ -37,9 +37,9 @@ impl Item {
     pub(super) const fn single(path: PathBuf) -> Self {
         Self {
             path,
-            place: None,
+            location: None,
             card: None,
-            wanted: None,
+            checksum: None,
             is_kept: false,
             stored: None,
         }
@@ -53,9 +53,9 @@ pub(super) struct Folder {
     pub(super) name: String,
     pub(super) items: Vec<Item>,
     /// Empty files.
-    pub(super) empty: Vec<Place>,
+    pub(super) empty: Vec<CardLocation>,
     /// Warnings about its checksum files, as complete sentences.
-    pub(super) remarks: Vec<String>,
+    pub(super) warnings: Vec<String>,
     pub(super) manifest: CardManifest,
     /// Files and folders that are not uploaded.
     pub(super) skipped: BTreeMap<PathBuf, Reason>,
@@ -71,14 +71,16 @@ impl Folder {
 
     /// Adds a warning if the card has frames that `--sequences` would upload as a video.
     pub(super) fn suggest_sequences(&mut self) {
-        let places = self.items.iter().filter_map(|item| item.place.as_ref());
-        let on_card: Vec<PathBuf> = places.map(|place| PathBuf::from(&place.path)).collect();
+        let locations = self.items.iter().filter_map(|item| item.location.as_ref());
+        let on_card: Vec<PathBuf> = locations
+            .map(|location| PathBuf::from(&location.path))
+            .collect();
         if find::is_camera_card(on_card.iter()) {
             return;
         }
         let paths: Vec<PathBuf> = self.items.iter().map(|item| item.path.clone()).collect();
         if let Some(shot) = find::among(&paths, Arrival::Finished).first() {
-            self.remarks.push(format!(
+            self.warnings.push(format!(
                 "The frames of {} are stored as separate files of the card. To upload image sequences as videos, add --sequences.",
                 shot.path().display()
             ));
@@ -86,9 +88,9 @@ impl Folder {
     }
 
     /// The locations of its files, including the empty ones.
-    pub(super) fn places(&mut self) -> impl Iterator<Item = &mut Place> {
+    pub(super) fn locations(&mut self) -> impl Iterator<Item = &mut CardLocation> {
         let items = self.items.iter_mut();
-        (items.filter_map(|item| item.place.as_mut())).chain(&mut self.empty)
+        (items.filter_map(|item| item.location.as_mut())).chain(&mut self.empty)
     }
 
     /// Sets and returns the number of files that its card must have, if the card already has files
@@ -98,10 +100,10 @@ impl Folder {
         let skipped = skipped.filter(|reason| reason.may_hold_data()).count();
         // The card lacks the frames, so it must never be reported as safe to erase.
         let skipped = skipped + self.shots.len();
-        let paths = self.places().map(|place| place.path.as_str());
+        let paths = self.locations().map(|location| location.path.as_str());
         let files = file_count(paths.chain(stored.iter().copied()), skipped);
-        for place in self.places() {
-            place.files = Some(files);
+        for location in self.locations() {
+            location.files = Some(files);
         }
         files
     }
@@ -139,7 +141,7 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
         Vec::new()
     };
     let mut named = Vec::with_capacity(files.len());
-    for (path, look) in &files {
+    for (path, stamp) in &files {
         let text = slash_path(path).ok_or_else(|| {
             let message = format!("the name of {} is not valid Unicode", path.display());
             Error::new(Kind::Usage, message)
@@ -148,7 +150,7 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
             Error::new(Kind::Usage, format!("{}: {error}", path.display()))
                 .hint("rename the file, or upload the other files individually")
         })?;
-        named.push((path, text, look));
+        named.push((path, text, stamp));
     }
     if named.len() > card::FILES_MAX {
         let message = format!(
@@ -161,21 +163,21 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
             "upload its subfolders separately, or add --sequences if it has image sequences",
         ));
     }
-    let known = named.iter().map(|(_, text, look)| {
-        let modified_ms = i64::try_from(look.modified_ns / 1_000_000).unwrap_or_default();
-        (&**text, look.size_bytes, modified_ms)
+    let known = named.iter().map(|(_, text, stamp)| {
+        let modified_ms = i64::try_from(stamp.modified_ns / 1_000_000).unwrap_or_default();
+        (&**text, stamp.size_bytes, modified_ms)
     });
     // A fallback id, for nodes that cannot identify a card by its content.
     let card = CardId::of_key(&card::key(&name, known));
     let clips = Clips::of(named.iter().map(|(_, text, _)| &**text));
     let mut lists = ChecksumFiles::default();
-    let remarks = lists.refresh(root, &files);
+    let warnings = lists.refresh(root, &files);
     let mut folder = Folder {
         card,
         name: name.clone(),
         items: Vec::new(),
         empty: Vec::new(),
-        remarks,
+        warnings,
         manifest: CardManifest {
             name: name.clone(),
             project: None,
@@ -186,26 +188,26 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
             .collect(),
         shots,
     };
-    for (path, text, look) in named {
-        let place = Place {
+    for (path, text, stamp) in named {
+        let location = CardLocation {
             card,
             name: name.clone(),
             path: text.to_string(),
             files: None,
             expected: Default::default(),
         };
-        if look.size_bytes == 0 {
-            folder.empty.push(place);
+        if stamp.size_bytes == 0 {
+            folder.empty.push(location);
         } else {
             // A file that cannot be read is reported when its upload fails.
-            let sampled = ManifestFile::read(root, &text, look.size_bytes);
+            let sampled = ManifestFile::read(root, &text, stamp.size_bytes);
             folder.manifest.files.extend(sampled);
             folder.items.push(Item {
                 stored: None,
                 card: Some(card),
                 path: root.join(path),
-                place: Some(place),
-                wanted: lists.wanted(path),
+                location: Some(location),
+                checksum: lists.checksum(path),
                 is_kept: !(card::is_video(&text)
                     || card::is_image(&text)
                     || clips.is_standalone_audio(&text)),
@@ -227,9 +229,9 @@ fn checked(root: &Path, mut folder: Folder) -> Result<Folder, Error> {
         let message = format!("{} has no files to upload{skipped}", root.display());
         return Err(Error::new(Kind::Refused, message));
     }
-    for place in std::mem::take(&mut folder.empty) {
-        let remark = format!("The empty file {} was not uploaded.", place.path);
-        folder.remarks.push(remark);
+    for location in std::mem::take(&mut folder.empty) {
+        let warning = format!("The empty file {} was not uploaded.", location.path);
+        folder.warnings.push(warning);
     }
     Ok(folder)
 }
@@ -255,7 +257,7 @@ mod tests {
         // The hidden folder counts as a missing file, but the symbolic link holds no data.
         assert_eq!(folder.count_files(&[]), 4);
         assert_eq!(folder.count_files(&["a.mov.tmp", "erased.mov"]), 5);
-        assert!(folder.places().all(|place| place.files == Some(5)));
+        assert!(folder.locations().all(|location| location.files == Some(5)));
         let paths: Vec<_> = folder.items.into_iter().map(|item| item.path).collect();
         assert_eq!(paths, uploaded.map(|path| root.join(path)));
         let skipped = [(".private", Reason::Hidden), ("link.mov", Reason::Symlink)];
@@ -274,7 +276,7 @@ mod tests {
         assert_eq!(folder.count_files(&[]), 2);
         let mut card = gather(dir.path(), false).unwrap();
         card.suggest_sequences();
-        assert_eq!((card.items.len(), card.remarks.len()), (4, 1));
+        assert_eq!((card.items.len(), card.warnings.len()), (4, 1));
     }
 
     #[test]
@@ -292,10 +294,10 @@ mod tests {
         }
         let folder = gather(&root.join("CLIP/.."), true).unwrap();
         assert_eq!(folder.name, "A001");
-        let places: Vec<_> = (folder.items.iter())
-            .map(|item| item.place.as_ref().unwrap().path.as_str())
+        let locations: Vec<_> = (folder.items.iter())
+            .map(|item| item.location.as_ref().unwrap().path.as_str())
             .collect();
-        assert_eq!(places, ["CLIP/C0001.MP4", "CLIP/C0001M01.XML"]);
+        assert_eq!(locations, ["CLIP/C0001.MP4", "CLIP/C0001M01.XML"]);
         assert_eq!(folder.empty[0].path, "CLIP/EMPTY.TXT");
         // Files that are recorded later do not change the card's id.
         fs::write(root.join("CLIP/C0002.MP4"), "two").unwrap();

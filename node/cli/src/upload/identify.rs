@@ -30,7 +30,7 @@ pub(super) async fn identify(
         Err(error) if error.kind() == Kind::Unreachable => return Err(error),
         // Older nodes lack this route. Any other error will occur again in the upload itself.
         Err(error) => {
-            folder.remarks.push(format!(
+            folder.warnings.push(format!(
                 "The node cannot identify {} by its content ({error}), so it is identified by its name and its oldest file.",
                 folder.name
             ));
@@ -39,8 +39,8 @@ pub(super) async fn identify(
     };
     folder.card = found.id;
     let card = id_of_key(&found.key);
-    for place in folder.places() {
-        place.card = card;
+    for location in folder.locations() {
+        location.card = card;
     }
     for item in &mut folder.items {
         item.card = Some(found.id);
@@ -86,7 +86,8 @@ pub(super) async fn identify(
     }
     if finds_stored && !found.stored_paths.is_empty() {
         for item in &mut folder.items {
-            item.stored = (item.place.as_ref()).and_then(|place| stored.get(&*place.path).copied());
+            item.stored =
+                (item.location.as_ref()).and_then(|location| stored.get(&*location.path).copied());
         }
     }
     Ok(())
@@ -99,7 +100,7 @@ async fn compare(folder: &Folder, known: &[&CardFile]) -> Vec<(String, VideoId, 
     let known: BTreeMap<&str, &CardFile> = known.iter().map(|file| (&*file.path, *file)).collect();
     let mut reports = Vec::new();
     for item in &folder.items {
-        let file = (item.place.as_ref()).and_then(|place| known.get(&*place.path));
+        let file = (item.location.as_ref()).and_then(|location| known.get(&*location.path));
         let Some(file) = file.filter(|file| file.is_outdated || !is_recording(&file.path)) else {
             continue;
         };

@@ -63,7 +63,7 @@ struct Inner {
 #[derive(Default)]
 struct Entry {
     seen: Option<ConnectedNode>,
-    is_asked: bool,
+    is_queried: bool,
     /// Error of the last query.
     trouble: Option<ConnectError>,
     /// Whether this is another address of a node that is already connected.
@@ -144,7 +144,7 @@ impl KnownNodes {
     /// `REELMESH_URL`.
     pub(crate) async fn find(shared: &Shared, file: Option<&Path>) -> Result<Self, Error> {
         let bases = bases(shared, file)?;
-        let mut asked: FuturesUnordered<_> = bases
+        let mut requests: FuturesUnordered<_> = bases
             .iter()
             .map(|base| async move {
                 let client = Client::of(base, shared)?;
@@ -154,7 +154,7 @@ impl KnownNodes {
             })
             .collect();
         let mut error = None;
-        while let Some(answer) = asked.next().await {
+        while let Some(answer) = requests.next().await {
             match answer {
                 Ok((quic, address, (page, base))) => {
                     let statuses = Self {
@@ -174,7 +174,7 @@ impl KnownNodes {
                         // Peer discovery is off with `--server`, since it could add nodes that the user
                         // did not list. So wait briefly for the other listed nodes.
                         let others = async {
-                            while let Some(answer) = asked.next().await {
+                            while let Some(answer) = requests.next().await {
                                 if let Ok((_, address, _)) = answer {
                                     statuses.know(address.to_string());
                                 }
@@ -296,12 +296,12 @@ impl KnownNodes {
     /// Queries connected nodes again, because their load and free space change.
     async fn refresh(&self, size_bytes: u64) {
         let seen = self.seen();
-        let looks = seen.into_iter().map(|seen| async move {
+        let polls = seen.into_iter().map(|seen| async move {
             let node_status = upload_client::node_status(&seen.connection, size_bytes);
             let node_status = tokio::time::timeout(GRACE, node_status).await;
             (seen, node_status)
         });
-        for (seen, node_status) in futures::future::join_all(looks).await {
+        for (seen, node_status) in futures::future::join_all(polls).await {
             match node_status {
                 Ok(Ok(outlook)) => {
                     let mut nodes = self.nodes();
@@ -321,7 +321,7 @@ impl KnownNodes {
         // A node that did not respond last time may do so now.
         for entry in self.nodes().values_mut() {
             if entry.trouble.take().is_some() {
-                entry.is_asked = false;
+                entry.is_queried = false;
             }
         }
     }
@@ -329,10 +329,10 @@ impl KnownNodes {
     fn ask_all(&self, size_bytes: u64) {
         let unasked: Vec<String> = {
             let mut nodes = self.nodes();
-            let unasked = nodes.iter_mut().filter(|(_, entry)| !entry.is_asked);
+            let unasked = nodes.iter_mut().filter(|(_, entry)| !entry.is_queried);
             unasked
                 .map(|(address, entry)| {
-                    entry.is_asked = true;
+                    entry.is_queried = true;
                     address.clone()
                 })
                 .collect()
@@ -390,7 +390,7 @@ impl KnownNodes {
                 })
         });
         let entry = nodes.entry(address.to_owned()).or_default();
-        entry.is_asked = true;
+        entry.is_queried = true;
         entry.is_duplicate = is_known;
         if is_known {
             seen.connection.close(0_u32.into(), b"known");
@@ -450,8 +450,9 @@ impl KnownNodes {
     fn is_waiting(&self) -> bool {
         let nodes = self.nodes();
         nodes.values().any(|entry| {
-            let is_told = entry.seen.is_some() || entry.trouble.is_some() || entry.is_duplicate;
-            entry.is_asked && !is_told
+            let has_answered =
+                entry.seen.is_some() || entry.trouble.is_some() || entry.is_duplicate;
+            entry.is_queried && !has_answered
         })
     }
 

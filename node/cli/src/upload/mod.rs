@@ -105,8 +105,8 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
     let mut sequences = Sequences::new(shared, statuses, &api, args, project).await?;
     let found = items(shared, statuses, args, project, &mut sequences, &bars);
     let (items, folders) = Box::pin(found).await?;
-    for remark in folders.iter().flat_map(|folder| &folder.remarks) {
-        bars.warn(remark);
+    for warning in folders.iter().flat_map(|folder| &folder.warnings) {
+        bars.warn(warning);
     }
     let has_skipped = folders.iter().any(|folder| !folder.skipped.is_empty());
     let count = items.len() + sequences.count();
@@ -318,9 +318,9 @@ async fn one(
     args: &Args,
 ) -> Result<VideoId, Error> {
     let path = item.path.as_path();
-    if let Some(wanted) = item.wanted.clone() {
+    if let Some(checksum) = item.checksum.clone() {
         let owned = item.path.clone();
-        let compared = blocking(move || checksum_files::compare(&owned, &wanted)).await;
+        let compared = blocking(move || checksum_files::compare(&owned, &checksum)).await;
         compared.map_err(|error| {
             Error::new(
                 Kind::Refused,
@@ -345,7 +345,7 @@ async fn one(
             "video": video, "blake3": finished.hash,
             "size_bytes": source.size_bytes(), "was_there": finished.was_there,
             "was_sent": finished.was_sent, "node": node.outlook.node,
-            "hash_list": item.wanted.as_ref().and_then(ChecksumEntry::compared),
+            "hash_list": item.checksum.as_ref().and_then(ChecksumEntry::compared),
             "card": item.card, "is_video": !is_kept, "storage": finished.storage,
         }),
     );
@@ -363,7 +363,7 @@ async fn one(
         };
         // A card has many small files, so only the complete card is reported.
         if !is_kept {
-            progress.note(&format!("{} {how} as video {video}", path.display()));
+            progress.notice(&format!("{} {how} as video {video}", path.display()));
             report_storage(&progress, &finished);
         }
         return Ok(video);
@@ -436,19 +436,19 @@ async fn set_fields(
 fn report_ready(progress: &Progress, path: &Path, video: &Video, is_part: bool) {
     let (path, id) = (path.display(), video.id);
     if is_part {
-        progress.note(&format!("{path} is ready as part of video {id}"));
+        progress.notice(&format!("{path} is ready as part of video {id}"));
         return;
     }
-    progress.note(&format!("{path} is ready as video {id}"));
+    progress.notice(&format!("{path} is ready as video {id}"));
     for warning in &video.warnings {
-        progress.note(&format!("Warning: {path}: {}", table::printable(warning)));
+        progress.notice(&format!("Warning: {path}: {}", table::printable(warning)));
     }
 }
 
 /// Says where a file is stored. Piped output stays as released, unless the file is waiting to sync.
 fn report_storage(progress: &Progress, finished: &Finished) {
     match &finished.storage {
-        Some(storage) if storage.waiting_to_sync => progress.note(&storage.describe()),
+        Some(storage) if storage.waiting_to_sync => progress.notice(&storage.describe()),
         Some(storage) => progress.detail(&storage.describe()),
         None => {}
     }
@@ -469,8 +469,8 @@ async fn open(
     project: Option<ProjectId>,
 ) -> Result<Arc<Source>, Error> {
     let path = item.path.as_path();
-    let (owned, place) = (item.path.clone(), item.place.clone());
-    let opened = blocking(move || Source::open_of_card(&owned, place)).await;
+    let (owned, location) = (item.path.clone(), item.location.clone());
+    let opened = blocking(move || Source::open_of_card(&owned, location)).await;
     match opened {
         Ok(Some(mut source)) => {
             (source.secret, source.project) = (secret, project);
@@ -501,7 +501,7 @@ async fn open(
 }
 
 /// Converts an upload client error into a CLI error with the matching exit code.
-fn told(error: &upload_client::Error) -> Error {
+fn reported(error: &upload_client::Error) -> Error {
     let kind = match error {
         upload_client::Error::Broken(_) | upload_client::Error::Elsewhere { .. } => {
             Kind::Unreachable
@@ -566,7 +566,7 @@ async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Res
             }
             Err(error) if error.kind() == Kind::Unreachable && backoff.is_left() => {
                 if backoff.is_first() {
-                    progress.note(&format!(
+                    progress.notice(&format!(
                         "Lost the connection to the node; retrying ({error})"
                     ));
                 }

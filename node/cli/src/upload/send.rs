@@ -7,13 +7,13 @@ use node_base::upload_client::{self, Begin, Event, Finished, Source};
 use protocol::api_token::Secret;
 use protocol::error_code::ErrorCode;
 use protocol::id::ProjectId;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use serde_json::json;
 
 use super::super::progress::Progress;
 use super::super::{Error, table};
 use super::known_nodes::{ConnectedNode, KnownNodes};
-use super::{RetryTimer, told};
+use super::{RetryTimer, reported};
 
 /// A completed upload, with the node that received it.
 pub(super) struct Sent {
@@ -27,11 +27,11 @@ struct RetryState {
     begin: Begin,
     has_been_fresh: bool,
     /// Whether the cluster was already asked if it has the file.
-    has_asked: bool,
+    has_queried: bool,
     /// Address of the node to use next, from a redirect by another node.
     target: Option<String>,
     /// The node last shown to the user.
-    told: Option<String>,
+    reported: Option<String>,
     /// Set after the first connection, or after a node temporarily refused one. Failures before
     /// that are not retried.
     backoff: Option<RetryTimer>,
@@ -75,13 +75,13 @@ pub(super) async fn send(
                         // Also retry if the upload no longer exists: the next attempt finds the
                         // video or creates a new upload.
                         if !error.is_retryable() && !is_gone {
-                            return Err(told(&error));
+                            return Err(reported(&error));
                         }
                         retry.backoff.get_or_insert_with(RetryTimer::new);
                         if matches!(error, upload_client::Error::Broken(_)) {
                             statuses.lose(&node);
                         }
-                        told(&error)
+                        reported(&error)
                     }
                 }
             }
@@ -99,7 +99,7 @@ pub(super) async fn send(
         }
         progress.say("reconnecting");
         if backoff.is_first() {
-            progress.note(&format!(
+            progress.notice(&format!(
                 "Lost the connection to the node; retrying ({error})"
             ));
         }
@@ -117,18 +117,18 @@ pub(super) async fn nothing(statuses: &KnownNodes, finished: Finished) -> Result
 /// Registers the empty files of a card, which have no content to send.
 pub(super) async fn empty(
     statuses: &KnownNodes,
-    places: &[Place],
+    locations: &[CardLocation],
     secret: Option<Secret>,
     project: Option<ProjectId>,
 ) -> Result<(), Error> {
-    if places.is_empty() {
+    if locations.is_empty() {
         return Ok(());
     }
     let node = statuses.choose(0).await?.node;
-    for place in places {
+    for location in locations {
         let filed =
-            upload_client::file_empty(&node.connection, place.clone(), secret, project).await;
-        filed.map_err(|error| told(&error))?;
+            upload_client::file_empty(&node.connection, location.clone(), secret, project).await;
+        filed.map_err(|error| reported(&error))?;
     }
     Ok(())
 }
@@ -162,10 +162,10 @@ async fn reach(
 fn show_node(progress: &Progress, retry: &mut RetryState, node: &ConnectedNode, why: &str) {
     let name = &node.outlook.node;
     progress.to(name);
-    if retry.told.as_ref() == Some(name) {
+    if retry.reported.as_ref() == Some(name) {
         return;
     }
-    let is_first = retry.told.replace(name.clone()).is_none();
+    let is_first = retry.reported.replace(name.clone()).is_none();
     let rtt_us = u64::try_from(node.connection.rtt().as_micros()).unwrap_or(u64::MAX);
     progress.event(
         "node",
@@ -196,9 +196,9 @@ async fn attempt(
         }
         show(&shown, event, &shared, &copies);
     };
-    if node.outlook.has_same_size_file && !retry.has_asked {
+    if node.outlook.has_same_size_file && !retry.has_queried {
         let known = upload_client::known(&node.connection, source, on_event.clone()).await?;
-        retry.has_asked = true;
+        retry.has_queried = true;
         if let Some(finished) = known {
             return Ok(finished);
         }

@@ -89,7 +89,7 @@ fn next_step(catalog: &Catalog, members: &[Member]) -> Option<Change> {
     let in_raft = catalog.permanent_members().filter(|node| !node.no_replica);
     for node in in_raft.filter(|node| !node.address.is_empty()) {
         let id = node.id;
-        let wants_vote = node.role == Role::Voter;
+        let should_vote = node.role == Role::Voter;
         let Some(member) = find(id) else {
             return Some(Change::AddLearner {
                 node: id,
@@ -102,14 +102,14 @@ fn next_step(catalog: &Catalog, members: &[Member]) -> Option<Change> {
                 address: node.address.clone(),
             });
         }
-        if wants_vote && !member.voter {
+        if should_vote && !member.voter {
             // Prefer a node that has caught up, so that a lagging node doesn't delay the promotion
             // of another.
             let caught_up = member.answers == Some(true);
             if promotion.is_none() || caught_up {
                 promotion = Some(Change::Promote { node: id });
             }
-        } else if !wants_vote && member.voter {
+        } else if !should_vote && member.voter {
             demotion = Some(Change::Demote { node: id });
         }
     }

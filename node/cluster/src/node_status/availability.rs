@@ -92,8 +92,8 @@ mod tests {
     #[test]
     fn a_machine_in_use_gets_jobs_after_a_minute_of_idling() {
         let mut resting = IdleTime::new(Work::Idle, TimeZone::UTC);
-        let looks = [(0, 100), (2, 400), (4, 0), (61, 0), (62, 0), (64, 251)];
-        let rests = looks.map(|(secs, processors_permille)| {
+        let samples = [(0, 100), (2, 400), (4, 0), (61, 0), (62, 0), (64, 251)];
+        let rests = samples.map(|(secs, processors_permille)| {
             let others = MachineUse {
                 processors_permille,
                 ..MachineUse::default()

@@ -252,14 +252,14 @@ mod tests {
     #[test]
     fn only_the_load_of_other_programs_count() {
         let folder = tempfile::tempdir().unwrap();
-        let look = || uses(folder.path(), 100);
+        let sample = || uses(folder.path(), 100);
         process(folder.path(), 7, 1, &client(1, 500));
         process(folder.path(), 101, 100, &client(2, 500));
-        let before = look();
+        let before = sample();
         process(folder.path(), 7, 1, &client(1, 800));
         process(folder.path(), 101, 100, &client(2, 1500));
         process(folder.path(), 8, 1, &client(3, 900));
-        assert_eq!(busiest(&before, &look(), 1000)["0000:03:00.0"], 300);
+        assert_eq!(busiest(&before, &sample(), 1000)["0000:03:00.0"], 300);
         assert_eq!(busiest(&before, &before, 1000)["0000:03:00.0"], 0);
         assert!(busiest(&before, &EngineUse::new(), 0).is_empty());
     }

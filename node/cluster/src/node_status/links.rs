@@ -96,12 +96,12 @@ impl Links {
                 peers.collect()
             });
             let others = neighbours::measured(me, others);
-            let looks = others.iter().map(|Peer { id, address, .. }| {
+            let polls = others.iter().map(|Peer { id, address, .. }| {
                 let vitals = &vitals;
                 let measure_rtt = measure_rtt(catalog, cluster, pool, handle, *id, address, vitals);
                 async move { (*id, measure_rtt.await) }
             });
-            let Some(trips) = shutdown.run_until_cancelled(join_all(looks)).await else {
+            let Some(trips) = shutdown.run_until_cancelled(join_all(polls)).await else {
                 return;
             };
             pause = PERIOD;

@@ -424,11 +424,11 @@ mod tests {
         };
         // Node 1 is the leader and the only member.
         let (catalog, now) = (raft::Handle::in_memory(NodeId(1)), Timestamp::default());
-        let told = |asker| handle.answer(&catalog, NodeId(asker), now).reports.len();
+        let reports_for = |asker| handle.answer(&catalog, NodeId(asker), now).reports.len();
         (1..=3).for_each(|node| handle.take(vitals(node, 0), now));
-        assert_eq!((told(1), told(2)), (3, 3));
+        assert_eq!((reports_for(1), reports_for(2)), (3, 3));
         (4..=300).for_each(|node| handle.take(vitals(node, 0), now));
-        assert_eq!((told(1), told(2)), (300, 1));
+        assert_eq!((reports_for(1), reports_for(2)), (300, 1));
     }
 
     #[tokio::test]

@@ -44,8 +44,8 @@ pub(super) async fn report(
     let Some(leader) = members.iter().find(|member| Some(member.node) == leader) else {
         return Ok(None);
     };
-    let told = exchange(catalog, cluster, pool, leader.node, &leader.address, vitals).await?;
-    Ok(Some(told.0))
+    let answer = exchange(catalog, cluster, pool, leader.node, &leader.address, vitals).await?;
+    Ok(Some(answer.0))
 }
 
 /// Sends a report to one node and records that node's clock. Returns the reports in its reply, and

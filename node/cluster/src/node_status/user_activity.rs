@@ -65,7 +65,7 @@ fn open_all(devices: &Path) -> Vec<File> {
     let Ok(entries) = fs::read_dir(devices) else {
         return Vec::new();
     };
-    let wanted = entries.flatten().filter(|entry| {
+    let selected = entries.flatten().filter(|entry| {
         let name = entry.file_name();
         let name = name.to_string_lossy();
         name.ends_with("-event-kbd") || name.ends_with("-event-mouse")
@@ -75,14 +75,14 @@ fn open_all(devices: &Path) -> Vec<File> {
         let mut options = OpenOptions::new();
         options.read(true).custom_flags(flags).open(path).ok()
     };
-    wanted.filter_map(|entry| open(entry.path())).collect()
+    selected.filter_map(|entry| open(entry.path())).collect()
 }
 
 fn has_input(device: &File) -> bool {
-    let mut asked = [PollFd::new(device, PollFlags::IN)];
+    let mut poll_fds = [PollFd::new(device, PollFlags::IN)];
     let at_once = Timespec::default();
-    poll(&mut asked, Some(&at_once)).is_ok_and(|count| count > 0)
-        && asked[0].revents().contains(PollFlags::IN)
+    poll(&mut poll_fds, Some(&at_once)).is_ok_and(|count| count > 0)
+        && poll_fds[0].revents().contains(PollFlags::IN)
 }
 
 #[cfg(test)]

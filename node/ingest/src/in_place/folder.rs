@@ -81,9 +81,9 @@ impl Folder {
             let listed =
                 listing::list(&root, FILES_MAX, &mut deliveries, &filter).map(|mut found| {
                     let clips = Clips::of(found.files.keys().filter_map(|path| path.to_str()));
-                    found.files.retain(|path, look| {
+                    found.files.retain(|path, stamp| {
                         let path = path.to_str();
-                        look.size_bytes > 0
+                        stamp.size_bytes > 0
                             && path.is_some_and(|path| is_entry(&clips, &filter, path))
                     });
                     add_kept(&root, kept, &mut found);
@@ -107,7 +107,7 @@ fn add_kept(root: &Path, kept: BTreeSet<String>, found: &mut listing::Listing) {
     for path in kept {
         match fs::symlink_metadata(root.join(&path)) {
             Ok(metadata) if metadata.is_file() => {
-                found.files.insert(path.into(), listing::look(&metadata));
+                found.files.insert(path.into(), listing::stamp(&metadata));
             }
             Err(error) if !is_gone(&error) => found.unreadable.push(path.into()),
             Ok(_) | Err(_) => {}

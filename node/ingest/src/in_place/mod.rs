@@ -132,7 +132,7 @@ pub struct Service {
     /// The task for image sequences, until it is started.
     sequences: Option<Box<Sequences>>,
     shared: Arc<Mutex<sequences::Shared>>,
-    told: watch::Sender<Vec<String>>,
+    warnings: watch::Sender<Vec<String>>,
 }
 
 impl Service {
@@ -143,7 +143,7 @@ impl Service {
         blobs: Store,
         statuses: watch::Receiver<Table>,
     ) -> (Self, watch::Receiver<Vec<String>>) {
-        let (told, receiver) = watch::channel(Vec::new());
+        let (warnings, receiver) = watch::channel(Vec::new());
         let turn = Sharding {
             folder: options.name.clone(),
             catalog: catalog.clone(),
@@ -166,7 +166,7 @@ impl Service {
             retried: BTreeSet::new(),
             sequences: None,
             shared: Arc::default(),
-            told,
+            warnings,
         };
         (service, receiver)
     }
@@ -204,7 +204,7 @@ impl Service {
             return Box::pin(std::future::ready(()));
         };
         let mount = mount::Mount::new(root);
-        let (catalog, warnings) = (self.catalog.clone(), self.told.clone());
+        let (catalog, warnings) = (self.catalog.clone(), self.warnings.clone());
         let folder = self.options.name.clone();
         Box::pin(async move {
             let unregister = async {
@@ -264,15 +264,18 @@ impl Service {
             let name = self.options.source.name();
             self.problem = result.err().map(|error| format!("{name} {error}."));
         }
-        let told = self.warnings();
-        self.told.send_if_modified(|before| {
-            if *before == told {
+        let warnings = self.warnings();
+        self.warnings.send_if_modified(|before| {
+            if *before == warnings {
                 return false;
             }
-            for sentence in told.iter().filter(|sentence| !before.contains(sentence)) {
+            for sentence in warnings
+                .iter()
+                .filter(|sentence| !before.contains(sentence))
+            {
                 warn!("{sentence}");
             }
-            *before = told;
+            *before = warnings;
             true
         });
     }
@@ -336,10 +339,10 @@ impl Service {
     }
 
     async fn propose_change(&self, command: InPlaceCommand) -> Result<(), raft::Error> {
-        let told = self
+        let result = self
             .catalog
             .propose(Caller::Node, Command::InPlace(command));
-        told.await.map(drop)
+        result.await.map(drop)
     }
 
     async fn compare(&mut self, now: Timestamp) -> Result<(), Error> {
@@ -405,25 +408,25 @@ impl Service {
             self.catalog.read(|catalog| {
                 let videos = catalog.videos_in_folder(&self.options.name, after.as_deref());
                 for video in videos.take(PER_READ) {
-                    let Some(place) = video.in_place.as_deref() else {
+                    let Some(location) = video.in_place.as_deref() else {
                         continue;
                     };
                     let state = FileState {
                         size_bytes: video.size_bytes,
-                        modified_ns: place.modified_ns,
+                        modified_ns: location.modified_ns,
                     };
-                    let is_missing = place.missing.is_some();
+                    let is_missing = location.missing.is_some();
                     if video.probe.is_none() && video.failure.is_none() && !is_missing {
-                        waiting.push((place.modified_ns, video.id));
+                        waiting.push((location.modified_ns, video.id));
                     }
                     let one = KnownFile {
                         video: video.id,
                         state,
-                        hash: video.blob.filter(|_| place.is_hashed),
+                        hash: video.blob.filter(|_| location.is_hashed),
                         is_missing,
                         has_failed_to_read: !is_missing && retry::has_failed_to_read(video),
                     };
-                    known.insert(place.path.clone(), one);
+                    known.insert(location.path.clone(), one);
                 }
             });
             if known.len() == count {
@@ -470,7 +473,7 @@ impl Service {
 /// Whether in-place media has [`WAITING_MAX`] queued jobs. The jobs of uploads don't count: they go
 /// first by priority, and a probe is enough to make a video playable on demand.
 fn is_queue_full(catalog: &Catalog) -> bool {
-    let classes = [Class::Interactive, Class::Sound, Class::Bulk].into_iter();
+    let classes = [Class::Interactive, Class::Audio, Class::Bulk].into_iter();
     let jobs = classes.flat_map(|class| catalog.waiting_jobs(class, usize::MAX));
     let videos = jobs.filter_map(|job| catalog.video(job.video));
     let in_place = videos.filter(|video| {

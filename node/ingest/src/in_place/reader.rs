@@ -122,9 +122,9 @@ impl Reader {
         if work.ahead >= AHEAD_MAX || self.catalog.read(is_queue_full) {
             return Ok(false);
         }
-        let (wanted, _) = choose(&work.files, self.bucket.read_at_most_bytes);
-        let mut wanted = wanted.iter().filter(|file| share.has(file.video));
-        let next = wanted.find(|file| !self.failed.contains(&file.video));
+        let (selected, _) = choose(&work.files, self.bucket.read_at_most_bytes);
+        let mut selected = selected.iter().filter(|file| share.has(file.video));
+        let next = selected.find(|file| !self.failed.contains(&file.video));
         let Some(&File { video, state, .. }) = next else {
             self.failed.clear();
             return Ok(false);
@@ -168,7 +168,7 @@ impl Reader {
                 debug!(%error, "a video in a bucket has changed");
                 Ok(())
             }
-            told => told.map(drop),
+            result => result.map(drop),
         }
     }
 
@@ -226,7 +226,10 @@ impl Reader {
                 let videos = catalog.videos_in_folder(&self.folder, after.as_deref());
                 let mut last = None;
                 for video in videos.take(PER_READ) {
-                    last = video.in_place.as_deref().map(|place| place.path.clone());
+                    last = video
+                        .in_place
+                        .as_deref()
+                        .map(|location| location.path.clone());
                     // Archived objects don't count towards the read budget.
                     if !(video.is_unread()
                         && last.as_ref().is_some_and(|path| archived.contains(path)))
@@ -257,7 +260,7 @@ impl Work {
         if let Some(blob) = video.blob.filter(|_| video.copies.contains(&me)) {
             if !is_done {
                 self.ahead += 1;
-            } else if catalog.copies_wanted(video) == 0 && unfinished().next().is_none() {
+            } else if catalog.copies_required(video) == 0 && unfinished().next().is_none() {
                 self.to_drop.push((video.id, blob));
             }
         }

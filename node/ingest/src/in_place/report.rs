@@ -54,7 +54,7 @@ impl Service {
             let project = project(&self.catalog, self.options.project.as_deref())?;
             let caller = Caller::Node.in_project(self.catalog.node(), project);
             self.add(caller, &new, listing).await?;
-            self.note_refused(&new);
+            self.record_refused(&new);
         }
         if count != (0, 0, 0) {
             let (moved, new, lost) = count;
@@ -99,7 +99,7 @@ impl Service {
         mut files: Vec<(String, FileState)>,
         moved: &mut Vec<(String, FileState, VideoId)>,
     ) -> Vec<(String, FileState)> {
-        let mut wanted = Vec::new();
+        let mut selected = Vec::new();
         while !files.is_empty() {
             let some: Vec<_> = files.drain(..files.len().min(PER_READ)).collect();
             self.catalog.read(|catalog| {
@@ -118,13 +118,13 @@ impl Service {
                     }
                     match remount::video(catalog, &former, &path, state) {
                         Some(video) => moved.push((path, state, video)),
-                        None => wanted.push((path, state)),
+                        None => selected.push((path, state)),
                     }
                 }
             });
             tokio::task::yield_now().await;
         }
-        wanted
+        selected
     }
 
     /// Returns the files that can be opened and are still in their listed state. Records the
@@ -139,7 +139,7 @@ impl Service {
     }
 
     /// Remembers the files that the catalogue skipped because their names are invalid.
-    fn note_refused(&mut self, files: &[(String, FileState)]) {
+    fn record_refused(&mut self, files: &[(String, FileState)]) {
         for some in files.chunks(PER_READ) {
             let refused: Vec<String> = self.catalog.read(|catalog| {
                 let name = &self.options.name;

@@ -81,9 +81,9 @@ fn find(
     mut parent: Range<u64>,
     path: &[&[u8; 4]],
 ) -> io::Result<Option<Range<u64>>> {
-    for wanted in path {
+    for target in path {
         let mut children = children(file, parent)?.into_iter();
-        let Some((_, payload)) = children.find(|(kind, _)| kind == *wanted) else {
+        let Some((_, payload)) = children.find(|(kind, _)| kind == *target) else {
             return Ok(None);
         };
         parent = payload;

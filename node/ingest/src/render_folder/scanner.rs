@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use node_base::listing::filter::Filter;
 use node_base::listing::frames::{FolderListing, list_folder, split};
 use node_base::listing::stable_files::FileStamp;
-use node_base::listing::{has_entries, look};
+use node_base::listing::{has_entries, stamp};
 use protocol::sequence::name::Pattern;
 use protocol::time::{Span, Timestamp};
 use rustix::fs::inotify;
@@ -38,7 +38,7 @@ pub(crate) type Listed = BTreeMap<String, BTreeMap<Pattern, Frames>>;
 
 #[derive(Debug, Default)]
 struct Folder {
-    stamp: Option<FileStamp>,
+    dir_stamp: Option<FileStamp>,
     subfolders: BTreeSet<String>,
     has_sequences: bool,
     /// Whether something has changed since the last listing.
@@ -170,7 +170,7 @@ impl Scanner {
         }
         let began = Instant::now();
         for (path, folder) in &mut self.folders {
-            if folder.listed_at.is_some() && stamp(self.root.join(path)) != folder.stamp {
+            if folder.listed_at.is_some() && dir_stamp(self.root.join(path)) != folder.dir_stamp {
                 folder.is_stale = true;
                 folder.changed_at = Some(now);
             }
@@ -185,7 +185,7 @@ impl Scanner {
                 continue;
             };
             let began = Instant::now();
-            folder.stamp = stamp(self.root.join(&path));
+            folder.dir_stamp = dir_stamp(self.root.join(&path));
             let result = list_folder(&self.root, &path, &self.filter);
             folder.is_stale = false;
             folder.listed_at = Some(now);
@@ -263,9 +263,9 @@ impl Scanner {
 }
 
 /// Opens the folder, because NFS clients otherwise answer from their attribute cache.
-fn stamp(path: PathBuf) -> Option<FileStamp> {
+fn dir_stamp(path: PathBuf) -> Option<FileStamp> {
     let metadata: io::Result<_> = File::open(path).and_then(|it| it.metadata());
-    metadata.ok().map(|it| look(&it))
+    metadata.ok().map(|it| stamp(&it))
 }
 
 fn millis(since: Instant) -> u64 {

@@ -9,7 +9,7 @@ use node_base::runtime::{blocking, now};
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name;
 use protocol::time::Timestamp;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::{ChunkHash, FileKey, Layout, display_name};
 use tracing::{info, warn};
 
@@ -44,7 +44,7 @@ pub struct Begin<'a> {
     /// The request comes from this machine, so it needs no token.
     pub is_trusted: bool,
     /// Path of the file on its card, if it belongs to one.
-    pub place: Option<Place>,
+    pub location: Option<CardLocation>,
     /// If set, the file is a pack of frames for this image sequence.
     pub sequence: Option<VideoId>,
 }
@@ -68,24 +68,26 @@ impl Handle {
     /// The file cannot be accepted; the error says why.
     pub async fn begin(&self, caller: Caller, mut begin: Begin<'_>) -> Result<Opened, Error> {
         let caller = self.prepare_pack(caller, &begin)?;
-        let place = begin.place.take();
-        if let Some(place) = &place {
-            Self::check_place(place)?;
+        let location = begin.location.take();
+        if let Some(location) = &location {
+            Self::check_location(location)?;
         }
         let (first, is_trusted) = (begin.first, begin.is_trusted);
         let opened = self.begin_file(caller, begin).await?;
         // An upload that only this node knows has no video in the catalogue yet, so it can't be
         // added to the card.
-        if let Some(place) = place
+        if let Some(location) = location
             && !opened.live.is_private()
         {
             let _once = opened.live.finishing.lock().await;
             // Use the location that a watched folder asks for: it has already compared the whole
             // card, and may be replacing an incomplete copy.
             if is_trusted {
-                self.file(caller, Some(opened.live.video()), &place).await?;
+                self.file(caller, Some(opened.live.video()), &location)
+                    .await?;
             } else {
-                self.file_upload(caller, &opened.live, first, place).await?;
+                self.file_upload(caller, &opened.live, first, location)
+                    .await?;
             }
         }
         Ok(opened)
@@ -254,7 +256,7 @@ impl Handle {
             stage: Stage::Receiving,
             shape: begin.shape,
             owner: begin.owner,
-            deferred_place: None,
+            deferred_location: None,
             is_terminated: false,
             sequence: begin.sequence,
         };

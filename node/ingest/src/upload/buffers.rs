@@ -32,7 +32,7 @@ const HELD_MAX: Duration = Duration::from_secs(1);
 #[derive(Debug)]
 pub(super) struct Buffers {
     spare: Mutex<Vec<BytesMut>>,
-    places: Arc<Semaphore>,
+    slots: Arc<Semaphore>,
     /// Limits concurrent hashing and writing: more threads than processors only cost memory.
     write_permits: Arc<Semaphore>,
 }
@@ -42,7 +42,7 @@ impl Default for Buffers {
         let cores = std::thread::available_parallelism().map_or(2, usize::from);
         Self {
             spare: Mutex::default(),
-            places: Arc::new(Semaphore::new(BUFFERS_MAX)),
+            slots: Arc::new(Semaphore::new(BUFFERS_MAX)),
             write_permits: Arc::new(Semaphore::new(2 * cores + 2)),
         }
     }
@@ -51,13 +51,13 @@ impl Default for Buffers {
 impl Buffers {
     /// Returns an empty buffer; waits until one is free.
     pub(super) async fn take(self: &Arc<Self>) -> Buffer {
-        let place = Arc::clone(&self.places).acquire_owned().await;
+        let slot = Arc::clone(&self.slots).acquire_owned().await;
         let spare = self.spare.lock().expect("no holder panics").pop();
         Buffer {
             bytes: spare.unwrap_or_else(|| BytesMut::with_capacity(BUFFER_BYTES)),
             taken_at: Instant::now(),
             home: Arc::clone(self),
-            _place: place.expect("the semaphore is never closed"),
+            _slot: slot.expect("the semaphore is never closed"),
         }
     }
 
@@ -74,7 +74,7 @@ pub(super) struct Buffer {
     bytes: BytesMut,
     taken_at: Instant,
     home: Arc<Buffers>,
-    _place: OwnedSemaphorePermit,
+    _slot: OwnedSemaphorePermit,
 }
 
 impl Buffer {

@@ -7,7 +7,7 @@ use catalog::upload::card::AddFile;
 use coordinator::raft;
 use node_base::runtime::blocking;
 use protocol::id::{BlobHash, ProjectId, VideoId};
-use protocol::upload::card::{self, Place};
+use protocol::upload::card::{self, CardLocation};
 use protocol::upload::{ChunkHash, display_name};
 use tracing::warn;
 
@@ -22,9 +22,9 @@ const NAME_CHARS_MAX: usize = 255;
 
 impl Handle {
     /// Checks the path of a file on its card.
-    pub(super) fn check_place(place: &Place) -> Result<(), Error> {
-        card::check_path(&place.path)?;
-        display_name(&place.name, NAME_CHARS_MAX)?;
+    pub(super) fn check_location(location: &CardLocation) -> Result<(), Error> {
+        card::check_path(&location.path)?;
+        display_name(&location.name, NAME_CHARS_MAX)?;
         Ok(())
     }
 
@@ -46,11 +46,11 @@ impl Handle {
         caller: Caller,
         live: &Arc<ActiveUpload>,
         first_chunk: Option<ChunkHash>,
-        place: Place,
+        location: CardLocation,
     ) -> Result<(), Error> {
         let video = live.video();
         let Some(stored) = self.catalogue().read(|all| all.video(video).cloned()) else {
-            return self.file(caller, Some(video), &place).await;
+            return self.file(caller, Some(video), &location).await;
         };
         let file = Incoming {
             video: Some(video),
@@ -59,13 +59,15 @@ impl Handle {
             first_chunk,
         };
         let matcher = self.matcher(stored.project);
-        if self.catalogue().level().checks_card_contents() && matcher.needs_hash(&place, file) {
+        if self.catalogue().level().checks_card_contents() && matcher.needs_hash(&location, file) {
             let live = Arc::clone(live);
-            return blocking(move || live.change_meta(|meta| meta.deferred_place = Some(place)))
-                .await;
+            return blocking(move || {
+                live.change_meta(|meta| meta.deferred_location = Some(location))
+            })
+            .await;
         }
-        match matcher.destination(place, file).await {
-            Some(place) => self.file(caller, Some(video), &place).await,
+        match matcher.destination(location, file).await {
+            Some(location) => self.file(caller, Some(video), &location).await,
             None => Ok(()),
         }
     }
@@ -77,7 +79,7 @@ impl Handle {
         blob: BlobHash,
     ) -> Result<(), Error> {
         let (meta, node) = (live.meta(), self.catalogue().node());
-        let Some(place) = meta.deferred_place else {
+        let Some(location) = meta.deferred_location else {
             return Ok(());
         };
         let caller = self.catalogue().read(|all| uploader(all, meta.video, node));
@@ -91,10 +93,10 @@ impl Handle {
             first_chunk: None,
         };
         let matcher = self.matcher(caller.project());
-        let Some(place) = matcher.destination(place, file).await else {
+        let Some(location) = matcher.destination(location, file).await else {
             return Ok(());
         };
-        match self.file(caller, Some(meta.video), &place).await {
+        match self.file(caller, Some(meta.video), &location).await {
             // All of the file has been received, so keep it as a video without a card.
             Err(Error::Catalogue(raft::Error::Rejected(why))) => {
                 warn!(upload = %meta.upload, %why, "cannot add an upload to its card");
@@ -112,12 +114,12 @@ impl Handle {
         &self,
         caller: Caller,
         video: Option<VideoId>,
-        place: &Place,
+        location: &CardLocation,
     ) -> Result<(), Error> {
-        Self::check_place(place)?;
+        Self::check_location(location)?;
         // A connected node's view can leave out a pending item, which got its path when it began.
         if let Some(video) = video
-            && self.item(video).is_some_and(|file| file.place.is_some())
+            && self.item(video).is_some_and(|file| file.location.is_some())
             && self.catalogue().read(|all| all.video(video).is_none())
         {
             return Ok(());
@@ -125,18 +127,18 @@ impl Handle {
         let catalogue = self.catalogue();
         let project = catalogue.read(|all| Some(all.video(video?)?.project));
         let project = project.unwrap_or_else(|| caller.project());
-        let card = catalogue.read(|all| stored_id(all, place.card, project));
+        let card = catalogue.read(|all| stored_id(all, location.card, project));
         // An empty file never replaces a stored one.
-        if video.is_none() && catalogue.read(|all| file_at(all, card, &place.path).is_some()) {
+        if video.is_none() && catalogue.read(|all| file_at(all, card, &location.path).is_some()) {
             return Ok(());
         }
-        let place = Place {
-            name: display_name(&place.name, NAME_CHARS_MAX)?,
+        let location = CardLocation {
+            name: display_name(&location.name, NAME_CHARS_MAX)?,
             card,
-            ..place.clone()
+            ..location.clone()
         };
         let blobs = &self.inner().blobs;
-        add_to_card(catalogue, blobs, caller, AddFile { video, place }).await
+        add_to_card(catalogue, blobs, caller, AddFile { video, location }).await
     }
 
     /// Registers an empty file of a card, which has no upload. Needs the same permission as an
@@ -147,10 +149,10 @@ impl Handle {
     pub async fn file_empty(
         &self,
         caller: Caller,
-        place: &Place,
+        location: &CardLocation,
         owner: Option<BlobHash>,
     ) -> Result<(), Error> {
         self.check_quota(owner, 0)?;
-        self.file(caller, None, place).await
+        self.file(caller, None, location).await
     }
 }

@@ -17,7 +17,7 @@ use node_base::card_manifest::{
 use node_storage::blob;
 use protocol::id::{BlobHash, CardId, NodeId, ProjectId, VideoId};
 use protocol::name::is_same;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::{ChunkHash, Layout};
 use tracing::warn;
 
@@ -126,16 +126,20 @@ impl Matcher<'_> {
         }
     }
 
-    /// Chooses a location that replaces no existing recording: `place`, or the same path on a
+    /// Chooses a location that replaces no existing recording: `location`, or the same path on a
     /// fallback card (see `successor`). Returns `None` if the card already has this content as
     /// another video.
-    pub async fn destination(&self, place: Place, file: Incoming) -> Option<Place> {
-        let is_protected = is_recording(&place.path);
-        let mut card = place.card;
+    pub async fn destination(
+        &self,
+        location: CardLocation,
+        file: Incoming,
+    ) -> Option<CardLocation> {
+        let is_protected = is_recording(&location.path);
+        let mut card = location.card;
         loop {
             let next = successor(card);
             let (occupant, has_next) = self.catalog.read(|all| {
-                let occupant = file_at(all, stored_id(all, card, self.project), &place.path);
+                let occupant = file_at(all, stored_id(all, card, self.project), &location.path);
                 (occupant, all.card(next.in_project(self.project)).is_some())
             });
             let stays = match occupant {
@@ -153,7 +157,7 @@ impl Matcher<'_> {
                 None => !has_next,
             };
             if stays {
-                return Some(Place { card, ..place });
+                return Some(CardLocation { card, ..location });
             }
             card = next;
         }
@@ -161,16 +165,16 @@ impl Matcher<'_> {
 
     /// Whether [`Self::destination`] needs the hash of `file`, because a recording of the same size
     /// is at its path and can't be read. Guessing would split a card whose original is lost.
-    pub(super) fn needs_hash(&self, place: &Place, file: Incoming) -> bool {
-        if file.blob.is_some() || !is_recording(&place.path) {
+    pub(super) fn needs_hash(&self, location: &CardLocation, file: Incoming) -> bool {
+        if file.blob.is_some() || !is_recording(&location.path) {
             return false;
         }
         let offline = offline_nodes(self.catalog);
         let occupants: Vec<(BlobHash, bool)> = self.catalog.read(|all| {
-            let cards = std::iter::successors(Some(place.card), |card| Some(successor(*card)));
+            let cards = std::iter::successors(Some(location.card), |card| Some(successor(*card)));
             (cards.map(|card| stored_id(all, card, self.project)))
                 .take_while(|card| all.card(*card).is_some())
-                .filter_map(|card| file_at(all, card, &place.path))
+                .filter_map(|card| file_at(all, card, &location.path))
                 .filter(|video| video.size_bytes == file.size_bytes)
                 .filter_map(|video| {
                     let is_gone = all.lacks_original(&video) || is_unreachable(&video, &offline);

@@ -203,7 +203,7 @@ impl Handle {
                 .inner()
                 .catalogue
                 .read(|catalogue| catalogue.owner(open.video)),
-            deferred_place: None,
+            deferred_location: None,
             is_terminated: false,
             sequence: video.pack().map(|pack| pack.sequence),
         };

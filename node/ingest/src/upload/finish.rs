@@ -157,9 +157,9 @@ async fn repair_unreachable(
 /// The video with this content at the card path that an upload is waiting to get. `None` if users
 /// have already worked with the upload's own video. The catalogue itself repairs a lost original.
 fn same_file_on_card(catalog: &Catalog, meta: &Meta, blob: BlobHash) -> Option<VideoId> {
-    let (place, own) = (meta.deferred_place.as_ref()?, catalog.video(meta.video)?);
-    let card = stored_id(catalog, place.card, own.project);
-    let file = file_at(catalog, card, &place.path).filter(|file| file.blob == Some(blob))?;
+    let (location, own) = (meta.deferred_location.as_ref()?, catalog.video(meta.video)?);
+    let card = stored_id(catalog, location.card, own.project);
+    let file = file_at(catalog, card, &location.path).filter(|file| file.blob == Some(blob))?;
     let is_unused = own.blob.is_none()
         && own.labels.tags.is_empty()
         && own.labels.bins.is_empty()

@@ -198,11 +198,11 @@ impl Handle {
         if !is_first {
             return;
         }
-        let wanted = live.session().promise(chunks);
+        let needed = live.session().promise(chunks);
         let (handle, live) = (self.clone(), Arc::clone(live));
         tokio::spawn(async move {
-            let count = wanted.len();
-            let result = handle.fetch_all(&live, &donor, wanted).await;
+            let count = needed.len();
+            let result = handle.fetch_all(&live, &donor, needed).await;
             let failed_at = result.is_err().then(Instant::now);
             live.session().break_promises();
             live.gathering.send_replace(State {
@@ -235,9 +235,9 @@ impl Handle {
         &self,
         live: &Arc<ActiveUpload>,
         donor: &Donor,
-        wanted: Vec<(u32, ChunkHash)>,
+        needed: Vec<(u32, ChunkHash)>,
     ) -> Result<(), FetchError> {
-        let mut fetches = stream::iter(wanted)
+        let mut fetches = stream::iter(needed)
             .map(|(index, hash)| self.fetch(live, donor, index, hash))
             .buffer_unordered(AT_ONCE);
         while let Some(fetched) = fetches.next().await {
@@ -286,7 +286,7 @@ impl Handle {
         let (answer, bytes) = self.ask(donor, Request::Fetch { upload, index }).await?;
         match answer {
             Answer::Found { length } if length as usize == bytes.len() => {
-                place(live, index, hash, bytes).await?;
+                store_chunk(live, index, hash, bytes).await?;
                 Ok(())
             }
             _ => Err(FetchError::Wrong),
@@ -311,7 +311,7 @@ impl Handle {
 }
 
 /// Writes a chunk alongside the current writer, unless it was received in the meantime.
-async fn place(
+async fn store_chunk(
     live: &Arc<ActiveUpload>,
     index: u32,
     hash: ChunkHash,

@@ -14,7 +14,7 @@ use node_base::runtime::blocking;
 use node_storage::blob;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name::is_same;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::{Known, Proof, display_name};
 use tracing::{info, warn};
 
@@ -45,8 +45,8 @@ impl Handle {
         if self.requires_account() {
             return Ok(None);
         }
-        if let Some(place) = &known.place {
-            Self::check_place(place)?;
+        if let Some(location) = &known.location {
+            Self::check_location(location)?;
         }
         // This is only reached if no account is required, so the file goes to the library project.
         let matcher = self.matcher(ProjectId::LIBRARY);
@@ -60,7 +60,7 @@ impl Handle {
             hash,
             size_bytes,
             filename,
-            place,
+            location,
             ..
         } = known;
         let file = Incoming {
@@ -69,12 +69,18 @@ impl Handle {
             blob: Some(*hash),
             first_chunk: None,
         };
-        let place = match place.clone() {
-            Some(place) => matcher.destination(place, file).await,
+        let location = match location.clone() {
+            Some(location) => matcher.destination(location, file).await,
             None => None,
         };
-        self.adopt(Caller::Node, *hash, *size_bytes, filename, place.as_ref())
-            .await
+        self.adopt(
+            Caller::Node,
+            *hash,
+            *size_bytes,
+            filename,
+            location.as_ref(),
+        )
+        .await
     }
 
     /// Whether the cluster has this original. Returns false if this node's copy is damaged or a
@@ -99,7 +105,7 @@ impl Handle {
         blob: BlobHash,
         size_bytes: u64,
         filename: &str,
-        place: Option<&Place>,
+        location: Option<&CardLocation>,
     ) -> Result<Option<(VideoId, bool)>, Error> {
         if !self.has_original(&blob, size_bytes) {
             return Ok(None);
@@ -125,8 +131,8 @@ impl Handle {
         let Some(made) = self.adopt_original(caller, adopt).await? else {
             return Ok(None);
         };
-        if let Some(place) = place {
-            match self.file(caller, Some(made), place).await {
+        if let Some(location) = location {
+            match self.file(caller, Some(made), location).await {
                 // Some cameras write identical small files to every card, which can exceed the
                 // number of cards that one video can be on. Store a separate copy instead. The
                 // same applies without a majority, because the card needs a copy on this node.

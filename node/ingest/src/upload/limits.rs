@@ -181,13 +181,13 @@ impl Handle {
         let machine = Principal::Machine(catalogue.node());
         catalogue.read(|catalogue| {
             let owner = owner.filter(|_| catalogue.has_users());
-            let rights = owner.map_or(Permissions::ALL, |owner| catalogue.rights(&owner));
+            let permissions = owner.map_or(Permissions::ALL, |owner| catalogue.permissions(&owner));
             if let Some(project) = project
-                && !(catalogue.project(project).is_some() && rights.sees(project))
+                && !(catalogue.project(project).is_some() && permissions.sees(project))
             {
                 let archived = catalogue
                     .project(project)
-                    .filter(|found| found.is_closed && catalogue.manages(&rights, project));
+                    .filter(|found| found.is_closed && catalogue.manages(&permissions, project));
                 return Err(match archived {
                     Some(found) => Error::Archived {
                         name: found.name.clone(),
@@ -195,7 +195,7 @@ impl Handle {
                     None => Error::Invalid(format!("project {project} was not found")),
                 });
             }
-            let home = || catalogue.home(&rights).unwrap_or_default();
+            let home = || catalogue.home(&permissions).unwrap_or_default();
             if owner.is_none() && project.is_none() {
                 return Ok(Caller::Node);
             }

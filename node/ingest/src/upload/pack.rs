@@ -24,7 +24,7 @@ impl Handle {
         if catalogue.is_disconnected() {
             return Err(Error::FramesWhileDisconnected);
         }
-        if begin.place.is_some() {
+        if begin.location.is_some() {
             let why = "an upload can't belong to both a card and an image sequence";
             return Err(Error::Invalid(why.to_owned()));
         }

@@ -11,7 +11,7 @@ use futures::Stream;
 use node_base::runtime::blocking;
 use protocol::id::{BlobHash, UploadId};
 use protocol::upload::CHUNK_SIZE;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use tracing::{debug, info, warn};
 
 use super::active_upload::ActiveUpload;
@@ -73,14 +73,15 @@ impl Handle {
         caller: Caller,
         upload: UploadId,
         size_bytes: u64,
-        place: Option<Place>,
+        location: Option<CardLocation>,
     ) -> Result<Opened, Error> {
         let handle = self.clone();
         // Spawn a task: this replaces the upload in memory and must not be cancelled halfway.
-        let task =
-            tokio::spawn(
-                async move { handle.measure_now(caller, upload, size_bytes, place).await },
-            );
+        let task = tokio::spawn(async move {
+            handle
+                .measure_now(caller, upload, size_bytes, location)
+                .await
+        });
         task.await.unwrap_or(Err(Error::ShuttingDown))
     }
 
@@ -89,7 +90,7 @@ impl Handle {
         caller: Caller,
         upload: UploadId,
         size_bytes: u64,
-        place: Option<Place>,
+        location: Option<CardLocation>,
     ) -> Result<Opened, Error> {
         let opened = self.take_over(upload).await?;
         let live = Arc::clone(&opened.live);
@@ -137,10 +138,10 @@ impl Handle {
         // Update the catalogue first. The length on disk is still unknown, so a client that gets no
         // response sends the length again, and the command is idempotent.
         self.announce(caller, &meta).await?;
-        if let Some(place) = place {
+        if let Some(location) = location {
             let _once = live.finishing.lock().await;
-            self.file_upload(caller, &live, None, place).await?;
-            meta.deferred_place = live.meta().deferred_place;
+            self.file_upload(caller, &live, None, location).await?;
+            meta.deferred_location = live.meta().deferred_location;
         }
         live.close().await;
         let spool = self.inner().spool.clone();
@@ -380,8 +381,8 @@ fn rehash(
     {
         return Ok(Vec::new());
     }
-    if let Some(noted) = before.session().hash(last).copied()
-        && !before.folder().verify(last, noted)?
+    if let Some(recorded) = before.session().hash(last).copied()
+        && !before.folder().verify(last, recorded)?
     {
         return Ok(Vec::new());
     }

@@ -109,8 +109,8 @@ impl Peer {
             Ok(Request::Open(open)) => self.open(open).await,
             Ok(Request::Put(put)) => self.put(put, &mut recv).await,
             Ok(Request::Finish(finish)) => self.finish(finish, &mut send).await,
-            Ok(Request::QueryStatus(look)) => {
-                self.handle.outlook(look.size_bytes).map(Answer::Seen)
+            Ok(Request::QueryStatus(query)) => {
+                self.handle.outlook(query.size_bytes).map(Answer::Seen)
             }
             Ok(Request::Known(known)) => self.known(&known).await,
             Ok(Request::Empty(empty)) => {
@@ -118,7 +118,7 @@ impl Peer {
 
                 match self.handle.caller(owner, empty.project) {
                     Ok(caller) => {
-                        let filed = self.handle.file_empty(caller, &empty.place, owner);
+                        let filed = self.handle.file_empty(caller, &empty.location, owner);
                         filed.await.map(|()| Answer::Filed)
                     }
                     Err(error) => Err(error),
@@ -160,7 +160,7 @@ impl Peer {
                 is_here: open.here,
                 first: open.first,
                 owner,
-                place: open.place,
+                location: open.location,
                 sequence: open.sequence,
                 ..Begin::default()
             },
@@ -208,8 +208,8 @@ impl Peer {
     async fn known(&self, known: &Known) -> Result<Answer, Error> {
         // Limit the lookups per connection, because each one reads parts of an original that may be
         // on another node.
-        let asked = self.known.fetch_add(1, Ordering::Relaxed);
-        if asked >= KNOWN_MAX {
+        let count = self.known.fetch_add(1, Ordering::Relaxed);
+        if count >= KNOWN_MAX {
             return Err(Error::Invalid(format!(
                 "a connection can look up at most {KNOWN_MAX} files"
             )));

@@ -104,10 +104,10 @@ impl Service {
         let here = self.handle.announced();
         let node = inner.catalogue.node();
         let (theirs, kept): (BTreeSet<UploadId>, BTreeSet<UploadId>) = replica.read(|catalogue| {
-            let of = |wanted: fn(&Upload, NodeId) -> bool| {
+            let of = |filter: fn(&Upload, NodeId) -> bool| {
                 let uploads = catalogue.uploads();
                 uploads
-                    .filter(|upload| wanted(upload, node))
+                    .filter(|upload| filter(upload, node))
                     .map(|upload| upload.id)
                     .collect()
             };

@@ -15,7 +15,7 @@ use catalog::upload::OpenUpload;
 use protocol::Record;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::{ChunkHash, ChunkMap, FileKey, Layout};
 
 use super::shape::Shape;
@@ -40,7 +40,7 @@ pub struct Meta {
     pub owner: Option<BlobHash>,
     /// A path on a card that may already have this file, which only its hash can tell.
     #[since(3)]
-    pub deferred_place: Option<Place>,
+    pub deferred_location: Option<CardLocation>,
     /// The client has terminated the finished upload, and the catalogue doesn't know that yet.
     #[since(3)]
     pub is_terminated: bool,
@@ -175,14 +175,14 @@ impl Session {
 
     /// Counts the `chunks` of another node as received; returns those that must be fetched.
     pub fn promise(&mut self, chunks: Vec<(u32, ChunkHash)>) -> Vec<(u32, ChunkHash)> {
-        let wanted: Vec<(u32, ChunkHash)> = chunks
+        let needed: Vec<(u32, ChunkHash)> = chunks
             .into_iter()
             .filter(|(index, _)| *index < self.layout.chunks() && !self.has(*index))
             .collect();
-        self.promised = wanted.iter().copied().collect();
+        self.promised = needed.iter().copied().collect();
         self.lengthen();
         self.check_tail();
-        wanted
+        needed
     }
 
     /// Marks the chunks that could not be fetched from the other node as missing again.
@@ -368,12 +368,12 @@ mod tests {
         let mut s = session(4 * CHUNK);
         assert!(s.apply(chunk(1)));
         let promised = (0..3).map(|index| (index, hash(1))).collect();
-        let wanted: Vec<u32> = s
+        let needed: Vec<u32> = s
             .promise(promised)
             .iter()
             .map(|(index, _)| *index)
             .collect();
-        assert_eq!(wanted, [0, 2]);
+        assert_eq!(needed, [0, 2]);
         assert_eq!((s.offset(), s.missing()), (3 * CHUNK, 1));
         assert_eq!((s.readable_bytes(), s.received_bytes()), (0, 3 * CHUNK));
         assert!(s.apply(chunk(0)) && s.apply(tail(3, 5)));

@@ -98,12 +98,12 @@ impl ChunkWriter {
     /// Takes the bytes that the chunk still lacks, and leaves the rest in `bytes`.
     pub async fn push(&mut self, bytes: &mut Bytes) -> Result<(), Error> {
         while !bytes.is_empty() && self.missing() > 0 {
-            let wanted = self.missing().min(bytes.len());
+            let needed = self.missing().min(bytes.len());
             let buffer = match &mut self.buffer {
                 Some(buffer) => buffer,
                 None => self.buffer.insert(self.live.buffers().take().await),
             };
-            let taken = buffer.fill(&bytes[..wanted]);
+            let taken = buffer.fill(&bytes[..needed]);
             bytes.advance(taken);
             if buffer.is_due() {
                 self.flush().await?;
@@ -461,10 +461,10 @@ async fn begin(
     if length == 0 {
         return Ok(writer);
     }
-    let noted = live.session().tail().map(|tail| tail.hash);
+    let recorded = live.session().tail().map(|tail| tail.hash);
     let folder = Arc::clone(live);
     let hasher = blocking(move || folder.folder().hash(index, length)).await?;
-    if noted != Some(hasher.finish()) {
+    if recorded != Some(hasher.finish()) {
         // The bytes on disk do not match the recorded hash: receive the chunk from its start.
         let record = Record::Tail {
             index,

@@ -40,27 +40,27 @@ impl Service {
     ) {
         let files: BTreeMap<PathBuf, FileStamp> = (all.range(folder.to_owned()..))
             .take_while(|(path, _)| path.starts_with(folder))
-            .filter(|(_, look)| look.size_bytes > 0)
-            .map(|(path, look)| (path.clone(), *look))
+            .filter(|(_, stamp)| stamp.size_bytes > 0)
+            .map(|(path, stamp)| (path.clone(), *stamp))
             .collect();
         let Some(before) = self.cards.get(folder) else {
             return;
         };
         if let Some(before) = before
-            && (files.iter()).all(|(path, look)| before.files.get(path) == Some(look))
+            && (files.iter()).all(|(path, stamp)| before.files.get(path) == Some(stamp))
         {
             return;
         }
         let mut history = history(folder, &files, known, all, now);
         let changed: Vec<_> = (files.iter())
-            .filter(|(path, look)| !known.has(path, look))
+            .filter(|(path, stamp)| !known.has(path, stamp))
             .filter_map(|(path, _)| Some((self.options.path.join(path), known.get(path)?.content?)))
             .collect();
         let sizes: Vec<(String, u64)> = (files.iter())
-            .filter_map(|(path, look)| {
+            .filter_map(|(path, stamp)| {
                 let inside = path.strip_prefix(folder).ok()?.to_str()?;
                 check_path(inside).ok()?;
-                Some((inside.to_owned(), look.size_bytes))
+                Some((inside.to_owned(), stamp.size_bytes))
             })
             .collect();
         let root = self.options.path.join(folder);
@@ -132,7 +132,7 @@ fn history(
         .iter()
         .filter(|(path, _)| path.to_str().is_some_and(is_recording));
     let renamed = recordings
-        .flat_map(|(_, look)| known.of_size(look.size_bytes))
+        .flat_map(|(_, stamp)| known.of_size(stamp.size_bytes))
         .filter(|(path, file)| {
             path.starts_with(folder) || (file.aside.is_none() && !all.contains_key(*path))
         })

@@ -73,7 +73,7 @@ impl Service {
                 file: Some(file.clone()),
             };
             self.record(journal, vec![change]);
-            let is_unchanged = all.get(&path) == Some(&file.look) && !file.needs_hash;
+            let is_unchanged = all.get(&path) == Some(&file.stamp) && !file.needs_hash;
             if exists && self.options.put_away && is_unchanged {
                 all.remove(&path);
                 let whole = self.options.path.join(&path);

@@ -24,7 +24,7 @@ use node_base::runtime::blocking;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::name::folded;
 use protocol::time::Timestamp;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::{ChunkHash, FileKey, Layout};
 use tokio::time::Instant;
 use tracing::{info, warn};
@@ -48,10 +48,10 @@ pub(super) struct ReadyFile {
     pub(super) path: PathBuf,
     /// Full path.
     pub(super) whole: PathBuf,
-    pub(super) look: FileStamp,
+    pub(super) stamp: FileStamp,
     /// The file's entry in a checksum file (MHL).
-    pub(super) wanted: Option<ChecksumEntry>,
-    pub(super) place: Option<Place>,
+    pub(super) checksum: Option<ChecksumEntry>,
+    pub(super) location: Option<CardLocation>,
     /// Whether a file of this size was imported before or is in the library, so that this one may
     /// be a duplicate.
     pub(super) may_be_known: bool,
@@ -71,10 +71,10 @@ pub(super) struct Taken {
 
 impl Service {
     /// Whether the library or the watched folder had a file of this size.
-    pub(super) fn may_be_known(&self, known: &ImportedFiles, look: &FileStamp) -> bool {
+    pub(super) fn may_be_known(&self, known: &ImportedFiles, stamp: &FileStamp) -> bool {
         let catalogue = self.handle.catalogue();
-        known.of_size(look.size_bytes).next().is_some()
-            || catalogue.read(|all| all.has_original_of_size(look.size_bytes))
+        known.of_size(stamp.size_bytes).next().is_some()
+            || catalogue.read(|all| all.has_original_of_size(stamp.size_bytes))
     }
 
     /// Finds or creates the video of a file. A file that cannot be a duplicate is not hashed in
@@ -86,20 +86,23 @@ impl Service {
         file: &ReadyFile,
     ) -> Result<Taken, Error> {
         let ReadyFile {
-            path, look, place, ..
+            path,
+            stamp,
+            location,
+            ..
         } = file;
-        let card = place.as_ref().map(|place| place.card);
+        let card = location.as_ref().map(|location| location.card);
         // Different cards can have identical sidecars, so a known one may have to be added to
         // another card.
-        let is_sidecar = place.as_ref().is_some_and(|at| !is_recording(&at.path));
+        let is_sidecar = location.as_ref().is_some_and(|at| !is_recording(&at.path));
         let is_filed = |before: &known::File| !is_sidecar || before.card == card;
         let mut content = None;
         if file.may_be_known {
             let before = known.get(path).filter(|file| file.gone_since.is_none());
-            let hash = hash(&file.whole, *look, before.is_some()).await?;
+            let hash = hash(&file.whole, *stamp, before.is_some()).await?;
             if let Some(before) = before.filter(|before| before.content == Some(hash))
                 // After a remount, a card whose videos were deleted can get another id.
-                && (is_filed(before) || (before.needs_hash && before.look == *look))
+                && (is_filed(before) || (before.needs_hash && before.stamp == *stamp))
                 && !before.video.is_some_and(|video| self.is_lost(video))
             {
                 // The content is the same and only the file's attributes have changed. Do not
@@ -114,12 +117,12 @@ impl Service {
             }
             content = Some(hash);
         }
-        if let Some(wanted) = file.wanted.clone() {
+        if let Some(checksum) = file.checksum.clone() {
             let whole = file.whole.clone();
-            blocking(move || checksum_files::compare(&whole, &wanted)).await?;
+            blocking(move || checksum_files::compare(&whole, &checksum)).await?;
         }
         if let Some(content) = content {
-            let moved = known.moved_to(path, look, content, all);
+            let moved = known.moved_to(path, stamp, content, all);
             if let Some((from, before)) = moved
                 && is_filed(before)
                 && before
@@ -135,9 +138,13 @@ impl Service {
                 });
             }
             let name = path.file_name().unwrap_or_default().to_string_lossy();
-            let adopted =
-                self.handle
-                    .adopt(self.caller, content, look.size_bytes, &name, place.as_ref());
+            let adopted = self.handle.adopt(
+                self.caller,
+                content,
+                stamp.size_bytes,
+                &name,
+                location.as_ref(),
+            );
             if let Some((video, was_there)) = adopted.await? {
                 return Ok(Taken {
                     content,
@@ -209,8 +216,8 @@ impl Service {
         ready: &ReadyFile,
         content: Option<BlobHash>,
     ) -> Result<(VideoId, BlobHash), Error> {
-        let (path, look, place) = (ready.whole.as_path(), ready.look, ready.place.clone());
-        let layout = Layout::new(look.size_bytes).ok_or(Error::Empty)?;
+        let (path, stamp, location) = (ready.whole.as_path(), ready.stamp, ready.location.clone());
+        let layout = Layout::new(stamp.size_bytes).ok_or(Error::Empty)?;
         let owned = path.to_owned();
         let (file, first, last) = blocking(move || {
             let file = File::open(&owned)?;
@@ -221,10 +228,12 @@ impl Service {
         .await
         .map_err(|error| gone(&error))?;
         let filename = path.file_name().unwrap_or_default().to_string_lossy();
-        let modified = i64::try_from(look.modified_ns / 1_000_000).unwrap_or_default();
+        let modified = i64::try_from(stamp.modified_ns / 1_000_000).unwrap_or_default();
         let modified = Timestamp::from_millis(modified);
-        let name: &str = place.as_ref().map_or(&filename, |place| &place.path);
-        let key = FileKey::new(name, look.size_bytes, modified, &first, &last);
+        let name: &str = location
+            .as_ref()
+            .map_or(&filename, |location| &location.path);
+        let key = FileKey::new(name, stamp.size_bytes, modified, &first, &last);
         // A file that differs only in the middle has the key of the earlier upload.
         let hashes = content.zip(self.handle.finished_hash(&key));
         let begin = Begin {
@@ -232,20 +241,20 @@ impl Service {
             is_fresh: hashes.is_some_and(|(own, earlier)| own != earlier),
             first: Some(first),
             filename: &filename,
-            size_bytes: look.size_bytes,
+            size_bytes: stamp.size_bytes,
             is_trusted: true,
             // The file is on this machine, so no other node can continue the upload.
             is_here: true,
-            place,
+            location,
             ..Begin::default()
         };
         let opened = self.handle.begin(self.caller, begin).await?;
         let live = opened.live;
         if let Some(ticket) = opened.ticket {
             let offset = live.session().offset();
-            let bytes = contents(Arc::clone(&file), offset, look.size_bytes);
+            let bytes = contents(Arc::clone(&file), offset, stamp.size_bytes);
             writer::append(&live, &ticket, offset, bytes).await?;
-            if let Err(changed) = check_unchanged(file, look).await {
+            if let Err(changed) = check_unchanged(file, stamp).await {
                 self.handle.abort(live.upload()).await?;
                 return Err(changed);
             }
@@ -347,11 +356,11 @@ fn gone(error: &io::Error) -> Error {
     Error::Gone(error.to_string())
 }
 
-async fn check_unchanged(file: Arc<File>, look: FileStamp) -> Result<(), Error> {
+async fn check_unchanged(file: Arc<File>, stamp: FileStamp) -> Result<(), Error> {
     let metadata = blocking(move || file.metadata())
         .await
         .map_err(|error| gone(&error))?;
-    if listing::look(&metadata) == look {
+    if listing::stamp(&metadata) == stamp {
         return Ok(());
     }
     Err(Error::Gone(
@@ -360,16 +369,16 @@ async fn check_unchanged(file: Arc<File>, look: FileStamp) -> Result<(), Error> 
 }
 
 /// Hashes a file. `is_paced` throttles it to half speed, to leave disk bandwidth for other work.
-async fn hash(path: &Path, look: FileStamp, is_paced: bool) -> Result<BlobHash, Error> {
+async fn hash(path: &Path, stamp: FileStamp, is_paced: bool) -> Result<BlobHash, Error> {
     let path = path.to_owned();
     let file = blocking(move || File::open(path))
         .await
         .map_err(|error| gone(&error))?;
     let file = Arc::new(file);
     let (mut hasher, mut at) = (blake3::Hasher::new(), 0);
-    while at < look.size_bytes {
+    while at < stamp.size_bytes {
         let began = Instant::now();
-        let end = look.size_bytes.min(at + HASHED_BYTES);
+        let end = stamp.size_bytes.min(at + HASHED_BYTES);
         let shared = Arc::clone(&file);
         hasher = blocking(move || {
             let (mut buffer, mut from) = (vec![0; READ_BYTES], at);
@@ -388,7 +397,7 @@ async fn hash(path: &Path, look: FileStamp, is_paced: bool) -> Result<BlobHash, 
             tokio::time::sleep(began.elapsed()).await;
         }
     }
-    check_unchanged(file, look).await?;
+    check_unchanged(file, stamp).await?;
     Ok(hasher.finalize().into())
 }
 

@@ -83,7 +83,7 @@ impl Journal {
             if known.get(&path).is_none() {
                 is_changed = true;
                 let file = Some(File {
-                    look: FileStamp {
+                    stamp: FileStamp {
                         size_bytes: entry.size_bytes,
                         modified_ns: entry.modified_ns,
                         inode: entry.inode,
@@ -153,11 +153,11 @@ impl Journal {
     ///
     /// # Errors
     /// The disk fails.
-    pub fn write_old(&mut self, is_wanted: bool) -> io::Result<()> {
+    pub fn write_old(&mut self, is_needed: bool) -> io::Result<()> {
         let Some(old) = self.old.clone() else {
             return Ok(());
         };
-        if !is_wanted {
+        if !is_needed {
             self.old = None;
             return match fs::remove_file(&old) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
@@ -172,14 +172,14 @@ impl Journal {
             .files()
             .filter(|(_, file)| file.gone_since.is_none());
         let mut files: Vec<(&PathBuf, &File)> = there.collect();
-        files.sort_by_key(|(_, file)| std::cmp::Reverse(file.look.modified_ns));
+        files.sort_by_key(|(_, file)| std::cmp::Reverse(file.stamp.modified_ns));
         let mut size_bytes = 0;
         let entries: Vec<OldEntry> = (files.into_iter())
             .map(|(path, file)| OldEntry {
                 path: path.to_string_lossy().into_owned(),
-                size_bytes: file.look.size_bytes,
-                modified_ns: file.look.modified_ns,
-                inode: file.look.inode,
+                size_bytes: file.stamp.size_bytes,
+                modified_ns: file.stamp.modified_ns,
+                inode: file.stamp.inode,
             })
             // Keep the newest entries that fit. The constants are the maximum encoded sizes of the
             // path length, size, time and inode.
@@ -242,7 +242,7 @@ mod tests {
 
     fn file(size_bytes: u64) -> File {
         File {
-            look: FileStamp {
+            stamp: FileStamp {
                 size_bytes,
                 modified_ns: -7,
                 inode: u64::MAX,
@@ -281,14 +281,14 @@ mod tests {
         }
         journal.record(change("b", Some(file(4)))).unwrap();
         journal.record(change("b", None)).unwrap();
-        let wanted = BTreeMap::from([(odd, file(1)), ("a".into(), file(3))]);
-        assert_eq!(said(&journal), wanted);
+        let expected = BTreeMap::from([(odd, file(1)), ("a".into(), file(3))]);
+        assert_eq!(said(&journal), expected);
         let log = path.with_extension("jsonl");
         let mut torn = fs::read(&log).unwrap();
         torn.extend_from_slice(b"{\"path\":\"c");
         fs::write(&log, torn).unwrap();
         for _ in 0..2 {
-            assert_eq!(said(&Journal::open(path.clone()).unwrap()), wanted);
+            assert_eq!(said(&Journal::open(path.clone()).unwrap()), expected);
         }
         fs::write(&log, "damaged\n").unwrap();
         assert!(Journal::open(path).is_err());
@@ -302,14 +302,14 @@ mod tests {
         let old = [1, 1, 1, b'a', 5, 13, 3];
         fs::write(&path, old).unwrap();
         let mut journal = Journal::open(path.clone()).unwrap();
-        let look = FileStamp {
+        let stamp = FileStamp {
             size_bytes: 5,
             modified_ns: -7,
             inode: 3,
             changed_ns: None,
         };
-        assert!(journal.known().has(Path::new("a"), &look));
-        let same = File { look, ..file(0) };
+        assert!(journal.known().has(Path::new("a"), &stamp));
+        let same = File { stamp, ..file(0) };
         journal.record(change("a", Some(same))).unwrap();
         journal.write_old(true).unwrap();
         assert_eq!(fs::read(&path).unwrap(), old);

@@ -26,7 +26,8 @@ const GONE_MAX: usize = 20_000;
 /// An imported file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct File {
-    pub look: FileStamp,
+    #[serde(rename = "look")]
+    pub stamp: FileStamp,
     /// Content hash. This and `video` are `None` if an older version imported the file.
     pub content: Option<BlobHash>,
     pub video: Option<VideoId>,
@@ -64,10 +65,10 @@ pub struct ImportedFiles {
 impl ImportedFiles {
     pub fn apply(&mut self, Change { path, file }: Change) {
         if let Some(old) = self.files.remove(&path) {
-            self.by_size.remove(&(old.look.size_bytes, path.clone()));
+            self.by_size.remove(&(old.stamp.size_bytes, path.clone()));
         }
         if let Some(file) = file {
-            self.by_size.insert((file.look.size_bytes, path.clone()));
+            self.by_size.insert((file.stamp.size_bytes, path.clone()));
             self.files.insert(path, file);
         }
     }
@@ -81,9 +82,11 @@ impl ImportedFiles {
     }
 
     /// Whether this file was imported and is unchanged.
-    pub fn has(&self, path: &Path, look: &FileStamp) -> bool {
+    pub fn has(&self, path: &Path, stamp: &FileStamp) -> bool {
         let file = self.files.get(path);
-        file.is_some_and(|file| file.look == *look && file.gone_since.is_none() && !file.needs_hash)
+        file.is_some_and(|file| {
+            file.stamp == *stamp && file.gone_since.is_none() && !file.needs_hash
+        })
     }
 
     /// Returns the imported files of this size, which may be duplicates of a new file.
@@ -109,20 +112,20 @@ impl ImportedFiles {
         let mut changes = BTreeMap::new();
         let is_valid = |file: &File| file.gone_since.is_none() || file.video.is_some_and(&exists);
         let displaced: BTreeMap<FileStamp, (&PathBuf, &File)> = (self.files.iter())
-            .filter(|(path, file)| all.get(*path).map(identity) != Some(identity(&file.look)))
+            .filter(|(path, file)| all.get(*path).map(identity) != Some(identity(&file.stamp)))
             .filter(|(_, file)| is_valid(file))
-            .map(|(path, file)| (identity(&file.look), (path, file)))
+            .map(|(path, file)| (identity(&file.stamp), (path, file)))
             .collect();
-        for (path, look) in all {
+        for (path, stamp) in all {
             let before = self.files.get(path);
-            if before.is_some_and(|file| file.look == *look && file.gone_since.is_none()) {
+            if before.is_some_and(|file| file.stamp == *stamp && file.gone_since.is_none()) {
                 continue;
             }
             // The path takes precedence over the inode: files with the same size and time, such as
             // the sidecars of a card, may have swapped inodes.
-            let back = before.filter(|file| file.look.is_like(look) && is_valid(file));
+            let back = before.filter(|file| file.stamp.is_like(stamp) && is_valid(file));
             let moved = if back.is_none() {
-                displaced.get(&identity(look)).copied()
+                displaced.get(&identity(stamp)).copied()
             } else {
                 None
             };
@@ -130,10 +133,10 @@ impl ImportedFiles {
                 continue;
             };
             // Older versions recorded no change time, and the first one no hash.
-            let may_differ = file.look.inode != look.inode
-                || (file.look.changed_ns).is_some_and(|ns| Some(ns) != look.changed_ns);
+            let may_differ = file.stamp.inode != stamp.inode
+                || (file.stamp.changed_ns).is_some_and(|ns| Some(ns) != stamp.changed_ns);
             let file = File {
-                look: *look,
+                stamp: *stamp,
                 needs_hash: file.needs_hash || (may_differ && file.content.is_some()),
                 gone_since: None,
                 aside: None,
@@ -144,9 +147,9 @@ impl ImportedFiles {
                 changes.entry(from).or_insert(None);
             }
         }
-        let is_there = all.iter().any(|(path, look)| {
+        let is_there = all.iter().any(|(path, stamp)| {
             let file = self.files.get(path);
-            file.is_some_and(|file| file.look.is_like(look))
+            file.is_some_and(|file| file.stamp.is_like(stamp))
         });
         let missing = |path: &PathBuf| !all.contains_key(path) && !changes.contains_key(path);
         let mut gone: Vec<(Timestamp, &PathBuf, &File)> = (self.files.iter())
@@ -155,8 +158,8 @@ impl ImportedFiles {
             .collect();
         gone.sort_by_key(|(since, path, _)| (*since, *path));
         let surplus = gone.len().saturating_sub(GONE_MAX);
-        for (place, (since, path, file)) in gone.into_iter().enumerate() {
-            if place < surplus || since + GONE_KEPT <= now {
+        for (index, (since, path, file)) in gone.into_iter().enumerate() {
+            if index < surplus || since + GONE_KEPT <= now {
                 changes.insert(path, None);
             } else if file.gone_since.is_none() {
                 let file = File {
@@ -178,11 +181,11 @@ impl ImportedFiles {
     pub fn moved_to<'a>(
         &'a self,
         path: &Path,
-        look: &FileStamp,
+        stamp: &FileStamp,
         content: BlobHash,
         all: &BTreeMap<PathBuf, FileStamp>,
     ) -> Option<(&'a Path, &'a File)> {
-        self.of_size(look.size_bytes).find(|(from, file)| {
+        self.of_size(stamp.size_bytes).find(|(from, file)| {
             let is_away = file.aside.is_none() && !all.contains_key(*from);
             file.content == Some(content) && *from != path && is_away
         })
@@ -190,10 +193,10 @@ impl ImportedFiles {
 }
 
 /// The attributes that a file keeps when it is moved.
-fn identity(look: &FileStamp) -> FileStamp {
+fn identity(stamp: &FileStamp) -> FileStamp {
     FileStamp {
         changed_ns: None,
-        ..*look
+        ..*stamp
     }
 }
 
@@ -201,7 +204,7 @@ fn identity(look: &FileStamp) -> FileStamp {
 mod tests {
     use super::*;
 
-    fn look(size_bytes: u64, modified_ns: i128, inode: u64) -> FileStamp {
+    fn stamp(size_bytes: u64, modified_ns: i128, inode: u64) -> FileStamp {
         FileStamp {
             size_bytes,
             modified_ns,
@@ -218,12 +221,12 @@ mod tests {
     fn known() -> (ImportedFiles, BTreeMap<PathBuf, FileStamp>) {
         let (mut known, mut all) = (ImportedFiles::default(), BTreeMap::new());
         for (number, path) in (1..).zip(["a", "b", "card/c"]) {
-            let look = look(number, 0, number);
-            all.insert(PathBuf::from(path), look);
+            let stamp = stamp(number, 0, number);
+            all.insert(PathBuf::from(path), stamp);
             known.apply(Change {
                 path: path.into(),
                 file: Some(File {
-                    look,
+                    stamp,
                     content: Some(BlobHash::of(path.as_bytes())),
                     video: Some(video(number)),
                     card: None,
@@ -250,7 +253,7 @@ mod tests {
         }
         let again = known.listed(all, now, |id| id != video(2));
         assert_eq!(again, [], "a second look changes nothing");
-        let unknown = all.iter().filter(|(path, look)| !known.has(path, look));
+        let unknown = all.iter().filter(|(path, stamp)| !known.has(path, stamp));
         unknown
             .map(|(path, _)| path.display().to_string())
             .collect()
@@ -261,7 +264,7 @@ mod tests {
         change: impl Fn(&Path, FileStamp) -> Option<(PathBuf, FileStamp)>,
     ) -> BTreeMap<PathBuf, FileStamp> {
         (all.iter())
-            .filter_map(|(path, look)| change(path, *look))
+            .filter_map(|(path, stamp)| change(path, *stamp))
             .collect()
     }
 
@@ -271,9 +274,9 @@ mod tests {
         let (mut all, mut videos) = (BTreeMap::new(), Vec::new());
         for (inode, path) in (1..).zip(["a", "b", "card/c"]) {
             let mut file = known.get(Path::new(path)).unwrap().clone();
-            file.look = look(5, 5, inode);
+            file.stamp = stamp(5, 5, inode);
             videos.push(file.video);
-            all.insert(PathBuf::from(path), look(5, 5, inode % 3 + 1));
+            all.insert(PathBuf::from(path), stamp(5, 5, inode % 3 + 1));
             let change = Change {
                 path: path.into(),
                 file: Some(file),
@@ -291,7 +294,7 @@ mod tests {
         assert!(list(&mut known, 0, &BTreeMap::new()).is_empty());
         assert!(list(&mut known, 99_999_999, &BTreeMap::new()).is_empty());
         let back = map(&all, |path, old| {
-            Some((path.to_owned(), look(old.size_bytes, 0, old.inode + 90)))
+            Some((path.to_owned(), stamp(old.size_bytes, 0, old.inode + 90)))
         });
         assert_eq!(list(&mut known, 99_999_999, &back), ["a", "b", "card/c"]);
         assert!(known.files().all(|(_, file)| file.needs_hash));
@@ -301,8 +304,8 @@ mod tests {
     fn a_new_change_time_needs_a_hash_unless_the_journal_had_none() {
         let (mut known, mut all) = known();
         for (ns, unknown) in [(1, 0), (1, 0), (2, 3)] {
-            for look in all.values_mut() {
-                look.changed_ns = Some(ns);
+            for stamp in all.values_mut() {
+                stamp.changed_ns = Some(ns);
             }
             assert_eq!(list(&mut known, 0, &all).len(), unknown);
         }
@@ -311,17 +314,19 @@ mod tests {
     #[test]
     fn renamed_folders_and_files_are_followed() {
         let (mut known, all) = known();
-        let renamed = map(&all, |path, look| Some((Path::new("new").join(path), look)));
+        let renamed = map(&all, |path, stamp| {
+            Some((Path::new("new").join(path), stamp))
+        });
         assert!(list(&mut known, 0, &renamed).is_empty());
         assert_eq!(known.files().len(), 3);
         // `a` and `b` swap their names.
-        let swapped = map(&renamed, |path, look| {
+        let swapped = map(&renamed, |path, stamp| {
             let path = match path.to_str() {
                 Some("new/a") => Path::new("new/b"),
                 Some("new/b") => Path::new("new/a"),
                 _ => path,
             };
-            Some((path.to_owned(), look))
+            Some((path.to_owned(), stamp))
         });
         assert!(list(&mut known, 0, &swapped).is_empty());
         let a = known.get(Path::new("new/a")).expect("known");
@@ -331,12 +336,12 @@ mod tests {
     #[test]
     fn a_removed_file_that_comes_back_is_new_if_its_video_was_deleted() {
         let (mut known, all) = known();
-        let rest = map(&all, |path, look| {
-            path.starts_with("card").then(|| (path.to_owned(), look))
+        let rest = map(&all, |path, stamp| {
+            path.starts_with("card").then(|| (path.to_owned(), stamp))
         });
         assert!(list(&mut known, 0, &rest).is_empty());
         let copied = map(&all, |path, old| {
-            Some((path.to_owned(), look(old.size_bytes, 0, old.inode + 90)))
+            Some((path.to_owned(), stamp(old.size_bytes, 0, old.inode + 90)))
         });
         for listing in [&copied, &all] {
             list(&mut known, 9, listing);
@@ -352,12 +357,12 @@ mod tests {
     fn changed_times_or_sizes_need_a_content_check() {
         let (mut known, all) = known();
         let touched = map(&all, |path, old| {
-            Some((path.to_owned(), look(old.size_bytes, 7, old.inode)))
+            Some((path.to_owned(), stamp(old.size_bytes, 7, old.inode)))
         });
         assert_eq!(list(&mut known, 0, &touched), ["a", "b", "card/c"]);
         let content = BlobHash::of(b"a");
         let moved = |all| {
-            let moved = known.moved_to(Path::new("d"), &look(1, 7, 9), content, all);
+            let moved = known.moved_to(Path::new("d"), &stamp(1, 7, 9), content, all);
             moved.map(|(path, _)| path.to_owned())
         };
         assert_eq!(moved(&all), None, "a copy");

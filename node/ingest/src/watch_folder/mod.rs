@@ -37,7 +37,7 @@ use node_base::runtime::{blocking, now};
 use node_storage::mount::Mount;
 use protocol::id::{ProjectId, VideoId};
 use protocol::time::{Span, Timestamp};
-use protocol::upload::card::{self, Place};
+use protocol::upload::card::{self, CardLocation};
 use sequences::Sequences;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -219,14 +219,14 @@ impl Service {
         let cards: Vec<PathBuf> = self.cards.keys().cloned().collect();
         let mut deliveries = std::mem::take(&mut self.deliveries);
         let filter = self.options.filter.clone();
-        let look = move || {
+        let scan = move || {
             let all = listing::list(&root, listing::FILES_MAX, &mut deliveries, &filter);
             let gone = cards.into_iter().filter(|card| !root.join(card).is_dir());
             let gone: Vec<PathBuf> = gone.collect();
             (all.map(|all| (all, gone)), deliveries)
         };
         let found;
-        (found, self.deliveries) = blocking(look).await;
+        (found, self.deliveries) = blocking(scan).await;
         match found {
             Ok((all, gone)) => {
                 self.cards.retain(|card, _| !gone.contains(card));
@@ -288,15 +288,18 @@ impl Service {
         let is_on_card = |path: &Path| {
             stable_files::card(path).is_some_and(|card| self.cards.contains_key(card))
         };
-        let wanted = |path: &Path, look: &FileStamp| {
+        let filter = |path: &Path, stamp: &FileStamp| {
             (self.options.is_match(path)
                 || is_on_card(path)
                 || self.options.is_sequence_audio(path))
-                && look.size_bytes > 0
-                && !journal.known().has(path, look)
+                && stamp.size_bytes > 0
+                && !journal.known().has(path, stamp)
         };
-        let waiting = all.iter().filter(|(path, look)| wanted(path, look)).count();
-        ready.retain(|(path, look)| wanted(path, look) && !self.is_backing_off(path, look, now));
+        let waiting = all
+            .iter()
+            .filter(|(path, stamp)| filter(path, stamp))
+            .count();
+        ready.retain(|(path, stamp)| filter(path, stamp) && !self.is_backing_off(path, stamp, now));
         self.status.send_modify(|status| {
             status.waiting = u64::try_from(waiting).unwrap_or(u64::MAX);
         });
@@ -312,11 +315,11 @@ impl Service {
             self.count_files(folder, project, &all);
         }
         let root = self.options.path.clone();
-        let (mut lists, looks) = (std::mem::take(&mut self.lists), all.clone());
+        let (mut lists, stamps) = (std::mem::take(&mut self.lists), all.clone());
         let (writing, root, lists, sentences) = blocking(move || {
             // /proc lists paths with all symbolic links resolved.
             let root = fs::canonicalize(&root).unwrap_or(root);
-            let sentences = lists.refresh(&root, &looks);
+            let sentences = lists.refresh(&root, &stamps);
             (folder::being_written(), root, lists, sentences)
         })
         .await;
@@ -326,13 +329,13 @@ impl Service {
             self.report_problem(sentence);
         }
         let mut ready: Vec<ReadyFile> = (ready.into_iter())
-            .map(|(path, look)| ReadyFile {
+            .map(|(path, stamp)| ReadyFile {
                 whole: root.join(&path),
-                wanted: self.lists.wanted(&path),
-                place: self.place(&path),
-                may_be_known: self.may_be_known(journal.known(), &look),
+                checksum: self.lists.checksum(&path),
+                location: self.location(&path),
+                may_be_known: self.may_be_known(journal.known(), &stamp),
                 path,
-                look,
+                stamp,
             })
             .filter(|file| !writing.contains(&file.whole))
             .collect();
@@ -350,7 +353,7 @@ impl Service {
                     touched.extend(stable_files::card(&file.path).map(Path::to_owned));
                     self.taken(journal, file, taken, is_deferred, now).await;
                 }
-                Err(error) => self.schedule_retry(file.path, file.look, &error, now),
+                Err(error) => self.schedule_retry(file.path, file.stamp, &error, now),
             }
         }
         self.register_empty_files(&all, &touched).await;
@@ -383,16 +386,16 @@ impl Service {
             })
             .filter_map(|(path, file)| {
                 let path = self.options.path.join(path);
-                Some((path, file.aside.clone()?, file.look))
+                Some((path, file.aside.clone()?, file.stamp))
             })
             .collect();
         if aside.is_empty() {
             return;
         }
         let back = move || {
-            let changed = aside.into_iter().filter(|(path, aside, look)| {
-                let found = fs::metadata(aside).map(|found| listing::look(&found));
-                found.is_ok_and(|found| !found.is_like(look)) && !path.exists()
+            let changed = aside.into_iter().filter(|(path, aside, stamp)| {
+                let found = fs::metadata(aside).map(|found| listing::stamp(&found));
+                found.is_ok_and(|found| !found.is_like(stamp)) && !path.exists()
             });
             let moved = changed.filter(|(path, aside, _)| fs::rename(aside, path).is_ok());
             moved.map(|(path, ..)| path).collect::<Vec<_>>()
@@ -425,13 +428,13 @@ impl Service {
         all: &BTreeMap<PathBuf, FileStamp>,
         cards: &BTreeSet<PathBuf>,
     ) {
-        let empty = all.iter().filter(|(path, look)| {
-            look.size_bytes == 0
+        let empty = all.iter().filter(|(path, stamp)| {
+            stamp.size_bytes == 0
                 && stable_files::card(path).is_some_and(|card| cards.contains(card))
         });
-        for place in empty.filter_map(|(path, _)| self.place(path)) {
-            if let Err(error) = self.handle.file(self.caller, None, &place).await {
-                warn!(path = place.path, %error, "cannot register an empty file on its card");
+        for location in empty.filter_map(|(path, _)| self.location(path)) {
+            if let Err(error) = self.handle.file(self.caller, None, &location).await {
+                warn!(path = location.path, %error, "cannot register an empty file on its card");
             }
         }
     }
@@ -441,19 +444,19 @@ impl Service {
         if !self.options.cards {
             return;
         }
-        let wanted = all.keys().filter(|path| self.options.is_match(path));
-        for folder in wanted.filter_map(|path| stable_files::card(path)) {
+        let matching = all.keys().filter(|path| self.options.is_match(path));
+        for folder in matching.filter_map(|path| stable_files::card(path)) {
             self.cards.entry(folder.to_owned()).or_default();
         }
     }
 
     /// Path of a file on its card. A file whose path cannot be stored is imported without a card.
-    fn place(&self, path: &Path) -> Option<Place> {
+    fn location(&self, path: &Path) -> Option<CardLocation> {
         let folder = stable_files::card(path).filter(|_| !self.options.is_sequence_audio(path))?;
         let inside = path.strip_prefix(folder).ok()?.to_str()?;
         card::check_path(inside).ok()?;
         let identified = self.cards.get(folder)?.as_ref()?;
-        Some(Place {
+        Some(CardLocation {
             card: identified.card,
             name: folder.to_string_lossy().into_owned(),
             path: inside.to_owned(),
@@ -462,22 +465,22 @@ impl Service {
         })
     }
 
-    fn is_backing_off(&self, path: &Path, look: &FileStamp, now: Timestamp) -> bool {
+    fn is_backing_off(&self, path: &Path, stamp: &FileStamp, now: Timestamp) -> bool {
         let failed = self.failed.get(path);
-        failed.is_some_and(|(before, _, until)| before == look && now < *until)
+        failed.is_some_and(|(before, _, until)| before == stamp && now < *until)
     }
 
-    fn schedule_retry(&mut self, path: PathBuf, look: FileStamp, error: &Error, now: Timestamp) {
+    fn schedule_retry(&mut self, path: PathBuf, stamp: FileStamp, error: &Error, now: Timestamp) {
         let sentence = format!("{} was not imported: {}", path.display(), error.sentence());
         warn!(folder = %self.options.path.display(), "{sentence}");
         self.report_problem(sentence);
         let times = match self.failed.get(&path) {
-            Some((before, times, _)) if *before == look => times + 1,
+            Some((before, times, _)) if *before == stamp => times + 1,
             _ => 1,
         };
         let doublings = (times - 1).min(RETRY_DOUBLINGS_MAX);
         let wait = Span::from_millis(RETRY_MIN.as_millis() << doublings);
-        self.failed.insert(path, (look, times, now + wait));
+        self.failed.insert(path, (stamp, times, now + wait));
     }
 
     fn report_problem(&self, sentence: String) {
@@ -505,7 +508,7 @@ impl Service {
         now: Timestamp,
     ) {
         let ReadyFile {
-            path, whole, look, ..
+            path, whole, stamp, ..
         } = file;
         let video = taken.video.map(tracing::field::display);
         if taken.is_new {
@@ -521,7 +524,7 @@ impl Service {
         });
         let before = journal.known().get(&path).cloned();
         let known = File {
-            look,
+            stamp,
             content: Some(taken.content),
             video: taken.video,
             card: taken.card,

@@ -316,12 +316,12 @@ async fn a_card_includes_sidecars_and_keeps_its_id_while_files_are_removed() {
         assert_eq!(cards[0].name, "A001");
         let files = catalogue.files_of_card(cards[0].id);
         let files: Vec<_> = files.map(|(path, file)| (path, !file.is_media())).collect();
-        let wanted = [
+        let expected = [
             ("CLIP/C1.MOV", false),
             ("CLIP/C1M01.XML", true),
             ("CLIP/C2.MOV", false),
         ];
-        assert_eq!(files, wanted);
+        assert_eq!(files, expected);
     });
 }
 

@@ -318,8 +318,8 @@ async fn archive(
 
 /// Lets the catalogue drop the entries up to `last`.
 async fn forget(catalog: &Handle, last: u64) -> anyhow::Result<()> {
-    let note = Command::AuditCommand(AuditCommand::Archived { last });
-    catalog.propose(Caller::Node, note).await?;
+    let audit = Command::AuditCommand(AuditCommand::Archived { last });
+    catalog.propose(Caller::Node, audit).await?;
     Ok(())
 }
 
@@ -332,7 +332,7 @@ mod tests {
     use super::*;
     use crate::fixture;
 
-    async fn history(count: u64) -> Handle {
+    async fn with_entries(count: u64) -> Handle {
         let catalog = fixture::library().await;
         let by = Actor {
             who: Principal::Machine(NodeId(1)),
@@ -357,7 +357,7 @@ mod tests {
 
     #[tokio::test]
     async fn old_entries_move_into_files_and_are_found_there() {
-        let (catalog, origin) = (history(13).await, Origin::in_memory());
+        let (catalog, origin) = (with_entries(13).await, Origin::in_memory());
         let first =
             catalog.read(|catalog| (**catalog.audit_entries_after(0).next().unwrap()).clone());
         // One call archives all excess entries, because they can arrive faster than one file per
@@ -381,7 +381,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn entries_are_deleted_when_their_time_is_over() {
-        let (catalog, origin) = (history(9).await, Origin::in_memory());
+        let (catalog, origin) = (with_entries(9).await, Origin::in_memory());
         tidy(&catalog, &origin, None, (4, 4)).await.unwrap();
         let forever = Some(Span::from_secs(1 << 40));
         tidy(&catalog, &origin, forever, (4, 4)).await.unwrap();

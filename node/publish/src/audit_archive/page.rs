@@ -21,7 +21,7 @@ pub struct Filter {
 }
 
 impl Filter {
-    fn is_wanted(&self, catalog: &Catalog, entry: &Entry) -> bool {
+    fn matches(&self, catalog: &Catalog, entry: &Entry) -> bool {
         let is_about = self.project.is_none_or(|project| project == entry.project)
             && self.video.is_none_or(|video| Some(video) == entry.video);
         is_about && catalog.can_see_entry(&self.permissions, entry)
@@ -30,14 +30,14 @@ impl Filter {
     /// The number of matching entries. Archived entries are included only for an administrator to
     /// whom all entries in the catalogue are visible.
     pub fn count(&self, catalog: &Catalog) -> u64 {
-        let wanted = catalog
+        let matching = catalog
             .audit_entries_after(0)
-            .filter(|entry| self.is_wanted(catalog, entry))
+            .filter(|entry| self.matches(catalog, entry))
             .count();
         let newest = catalog.audit_entries_after(0).next_back();
-        match newest.filter(|_| self.permissions.is_admin && wanted == catalog.audit_log_len()) {
+        match newest.filter(|_| self.permissions.is_admin && matching == catalog.audit_log_len()) {
             Some(newest) => newest.number,
-            None => wanted as u64,
+            None => matching as u64,
         }
     }
 
@@ -48,8 +48,8 @@ impl Filter {
         room: usize,
     ) -> Vec<Entry> {
         let entries = entries.into_iter();
-        let wanted = entries.filter(|entry| self.is_wanted(catalog, entry));
-        wanted.take(room).cloned().collect()
+        let matching = entries.filter(|entry| self.matches(catalog, entry));
+        matching.take(room).cloned().collect()
     }
 }
 

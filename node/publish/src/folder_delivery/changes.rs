@@ -35,12 +35,12 @@ impl ChangeTracker {
         self.is_unknown = true;
     }
 
-    /// Updates `wanted`. Returns whether the folder has to be compared with it again.
+    /// Updates `desired`. Returns whether the folder has to be compared with it again.
     pub(super) async fn update(
         &mut self,
         catalog: &Handle,
         rules: &Rules,
-        wanted: &mut DesiredFiles,
+        desired: &mut DesiredFiles,
     ) -> bool {
         let mut videos = BTreeSet::new();
         let (mut proxies, mut clips) = (BTreeSet::new(), BTreeSet::new());
@@ -65,7 +65,7 @@ impl ChangeTracker {
             }
         }
         if self.is_unknown {
-            *wanted = DesiredFiles::default();
+            *desired = DesiredFiles::default();
             self.is_unknown = false;
             let mut after = None;
             loop {
@@ -77,10 +77,10 @@ impl ChangeTracker {
                     break;
                 };
                 after = Some(*last);
-                update_videos(catalog, rules, wanted, &ids);
+                update_videos(catalog, rules, desired, &ids);
                 tokio::task::yield_now().await;
             }
-            update_lists(catalog, rules, wanted, None);
+            update_lists(catalog, rules, desired, None);
             return true;
         }
         catalog.read(|all| {
@@ -95,7 +95,7 @@ impl ChangeTracker {
             return false;
         }
         let videos: Vec<VideoId> = videos.into_iter().collect();
-        let is_changed = update_videos(catalog, rules, wanted, &videos);
+        let is_changed = update_videos(catalog, rules, desired, &videos);
         // The cards of deleted videos can no longer be looked up, so a deletion updates all cards.
         let cards = (!has_deletions).then(|| {
             catalog.read(|all| {
@@ -104,21 +104,21 @@ impl ChangeTracker {
                 slots.map(|slot| slot.card).collect()
             })
         });
-        update_lists(catalog, rules, wanted, cards) || is_changed || has_deletions
+        update_lists(catalog, rules, desired, cards) || is_changed || has_deletions
     }
 }
 
 fn update_videos(
     catalog: &Handle,
     rules: &Rules,
-    wanted: &mut DesiredFiles,
+    desired: &mut DesiredFiles,
     ids: &[VideoId],
 ) -> bool {
     let mut is_changed = false;
     for ids in ids.chunks(VIDEOS_AT_ONCE) {
         catalog.read(|all| {
             for id in ids {
-                is_changed |= wanted.update(all, rules, *id);
+                is_changed |= desired.update(all, rules, *id);
             }
         });
     }
@@ -129,20 +129,20 @@ fn update_videos(
 fn update_lists(
     catalog: &Handle,
     rules: &Rules,
-    wanted: &mut DesiredFiles,
+    desired: &mut DesiredFiles,
     cards: Option<BTreeSet<CardId>>,
 ) -> bool {
-    if !rules.files.contains(&FileKind::HashLists) {
+    if !rules.files.contains(&FileKind::ChecksumFiles) {
         return false;
     }
     let cards = cards.unwrap_or_else(|| {
-        let mut cards: BTreeSet<CardId> = wanted.lists.keys().copied().collect();
+        let mut cards: BTreeSet<CardId> = desired.lists.keys().copied().collect();
         catalog.read(|all| cards.extend(all.cards().map(|card| card.id)));
         cards
     });
     let mut is_changed = false;
     for card in cards {
-        is_changed |= catalog.read(|all| wanted.update_list(all, rules, card));
+        is_changed |= catalog.read(|all| desired.update_list(all, rules, card));
     }
     is_changed
 }

@@ -24,7 +24,7 @@ const SUBCLIPS: &str = "Subclips";
 
 /// Folder with the checksum files that came with a card. Its files are not listed in the delivered
 /// checksum file.
-const HASH_LISTS: &str = "ascmhl/";
+const MHL_FOLDER: &str = "ascmhl/";
 
 /// Selects the files to deliver.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -71,8 +71,8 @@ impl OriginalState {
                 Self::InPlace
             };
         }
-        let place = video.in_place.as_deref().filter(|_| video.slots.is_empty());
-        match place.map(|place| place.missing.map(|missing| missing.why)) {
+        let location = video.in_place.as_deref().filter(|_| video.slots.is_empty());
+        match location.map(|location| location.missing.map(|missing| missing.why)) {
             None => Self::Uploaded,
             Some(None) => Self::InPlace,
             Some(Some(Loss::Gone)) => Self::Gone,
@@ -112,8 +112,8 @@ impl DesiredFiles {
     pub fn files(&self) -> impl Iterator<Item = (Subject, &DesiredFile)> {
         let videos = self.videos.values().flatten();
         let lists = self.lists.iter();
-        let lists = lists.map(|(card, want)| (Subject::HashList { card: *card }, want));
-        (videos.map(|(subject, want)| (subject.clone(), want))).chain(lists)
+        let lists = lists.map(|(card, file)| (Subject::ChecksumFile { card: *card }, file));
+        (videos.map(|(subject, file)| (subject.clone(), file))).chain(lists)
     }
 
     pub fn card(&self, id: CardId) -> Option<&Card> {
@@ -125,7 +125,7 @@ impl DesiredFiles {
         let video = catalog.video(id).filter(|video| rules.includes(video));
         let new = video.map_or_else(Vec::new, |video| of_video(catalog, rules, video));
         for card in new.iter().filter_map(|(subject, _)| subject.card()) {
-            self.note(catalog, card);
+            self.add_card(catalog, card);
         }
         let old = if new.is_empty() {
             self.videos.remove(&id).unwrap_or_default()
@@ -139,24 +139,24 @@ impl DesiredFiles {
     /// Recomputes the desired checksum file of a card. Returns whether it changed.
     pub fn update_list(&mut self, catalog: &Catalog, rules: &Rules, id: CardId) -> bool {
         let card = catalog.card(id);
-        let card = card.filter(|_| rules.files.contains(&FileKind::HashLists));
+        let card = card.filter(|_| rules.files.contains(&FileKind::ChecksumFiles));
         let originals = card.and_then(|_| originals(catalog, rules, id));
-        let want = card.zip(originals).map(|(card, originals)| DesiredFile {
+        let file = card.zip(originals).map(|(card, originals)| DesiredFile {
             source: source(&originals),
             folder: String::new(),
             stem: names::stem(&card.name),
             since: card.created_at,
             original: OriginalState::Uploaded,
         });
-        let Some(want) = want else {
+        let Some(file) = file else {
             return self.lists.remove(&id).is_some();
         };
-        self.note(catalog, id);
-        let old = self.lists.insert(id, want.clone());
-        old != Some(want)
+        self.add_card(catalog, id);
+        let old = self.lists.insert(id, file.clone());
+        old != Some(file)
     }
 
-    fn note(&mut self, catalog: &Catalog, id: CardId) {
+    fn add_card(&mut self, catalog: &Catalog, id: CardId) {
         if let Some(card) = catalog.card(id) {
             self.cards.entry(id).or_insert_with(|| Card {
                 name: card.name.clone(),
@@ -180,42 +180,42 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
         return Vec::new();
     }
     let mut files = Vec::new();
-    let mut places: Vec<Option<OnCard>> = (video.slots.iter())
+    let mut locations: Vec<Option<OnCard>> = (video.slots.iter())
         .map(|slot| {
             let (card, path) = (slot.card, slot.path.clone());
             Some(OnCard { card, path })
         })
         .collect();
-    if places.is_empty() {
-        places.push(None);
+    if locations.is_empty() {
+        locations.push(None);
     }
     let proxies = catalog.proxies_of_video(video.id).filter_map(|proxy| {
         let preset = rules.preset.as_ref();
         // NLEs link to the delivered file, so a review file is only delivered if its preset is named.
-        let is_wanted = match preset {
+        let is_needed = match preset {
             Some(preset) => *preset == proxy.preset.name,
             None => proxy.preset.is_for_editing(),
         };
-        let generation = proxy.rendered.filter(|_| is_wanted)?;
+        let generation = proxy.rendered.filter(|_| is_needed)?;
         let proxy = proxy.id;
         Some(Source::Proxy { proxy, generation })
     });
     // Proxies are sorted oldest first.
     let newest = proxies.last();
     let newest = newest.filter(|_| rules.files.contains(&FileKind::Proxies));
-    for on in places {
+    for on in locations {
         let (folder, name) = original_path(video, on.as_ref().map(|on| &*on.path));
         if let Some(source) = newest {
             let plain = video.sequence().map(|_| video.plain_filename());
             let name = plain.as_deref().unwrap_or(name);
-            let want = proxy_file(video, folder, name, source);
+            let file = proxy_file(video, folder, name, source);
             let on = on.clone();
             files.push((
                 Subject::Proxy {
                     video: video.id,
                     on,
                 },
-                want,
+                file,
             ));
         }
         if !rules.files.contains(&FileKind::Subclips) {
@@ -225,7 +225,7 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
             let Some(generation) = clip.rendered else {
                 continue;
             };
-            let want = DesiredFile {
+            let file = DesiredFile {
                 source: Source::Subclip { generation },
                 folder: path(folder, SUBCLIPS),
                 stem: names::stem(&clip.name),
@@ -234,7 +234,7 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
                 original: OriginalState::Uploaded,
             };
             let (video, clip, on) = (video.id, clip.id, on.clone());
-            files.push((Subject::Subclip { video, clip, on }, want));
+            files.push((Subject::Subclip { video, clip, on }, file));
         }
     }
     files
@@ -245,7 +245,7 @@ fn original_path<'a>(video: &'a Video, on_card: Option<&'a str>) -> (&'a str, &'
     if let Some(sequence) = video.sequence().filter(|it| it.storage().is_some()) {
         return (&sequence.folder, &video.filename);
     }
-    let in_place = video.in_place.as_deref().map(|place| &*place.path);
+    let in_place = video.in_place.as_deref().map(|location| &*location.path);
     // A video that is neither on a card nor in place has only a file name, which is not treated as
     // a path.
     on_card.or(in_place).map_or(("", &*video.filename), |path| {
@@ -272,7 +272,7 @@ fn path(folder: &str, last: &str) -> String {
 /// or if there are none.
 pub fn originals(catalog: &Catalog, rules: &Rules, card: CardId) -> Option<Vec<Original>> {
     let files = catalog.files_of_card(card);
-    let files = files.filter(|(path, file)| rules.includes(file) && !path.starts_with(HASH_LISTS));
+    let files = files.filter(|(path, file)| rules.includes(file) && !path.starts_with(MHL_FOLDER));
     let mut originals = Vec::new();
     for (path, file) in files {
         originals.push(Original {
@@ -325,7 +325,7 @@ pub fn is_gone(catalog: &Catalog, file: &File) -> bool {
             let clip = catalog.clip(*clip);
             clip.is_none_or(|clip| clip.rendered.is_none())
         }
-        Subject::HashList { card } => {
+        Subject::ChecksumFile { card } => {
             let mut trash = catalog.trash();
             catalog.card(*card).is_none()
                 && !trash.any(|one| one.video.slots.iter().any(|slot| slot.card == *card))

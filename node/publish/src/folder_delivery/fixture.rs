@@ -23,7 +23,7 @@ use protocol::media::manifest::{Manifest, Proxy};
 use protocol::media::probe::Probe;
 use protocol::subclip::Mode;
 use protocol::time::Timestamp;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::probe::ProbeBuilder;
 use testkit::{commands, samples};
 use uuid::Uuid;
@@ -88,12 +88,12 @@ impl Cluster {
         );
         self.propose(open).await;
         if let Some((card, name)) = card {
-            let place = Place {
+            let location = CardLocation {
                 name: name.to_owned(),
-                ..samples::place(CardId::from_uuid(Uuid::from_u128(card)), path)
+                ..samples::location(CardId::from_uuid(Uuid::from_u128(card)), path)
             };
             let video = Some(video);
-            let file = CardCommand::File(AddFile { video, place });
+            let file = CardCommand::File(AddFile { video, location });
             self.propose(Command::Card(file)).await;
         }
         let blob = BlobHash::of(path.as_bytes());
@@ -184,13 +184,13 @@ impl Cluster {
         clip
     }
 
-    async fn render(&self, video: VideoId, wanted: Unit, content: &str) {
+    async fn render(&self, video: VideoId, target: Unit, content: &str) {
         let totals = JobResult::Unit(UnitTotals {
             frames: FRAMES,
             ..UnitTotals::default()
         });
-        let is_wanted = |kind| matches!(kind, Kind::Unit { unit, .. } if unit == wanted);
-        let (kind, epoch) = self.finish(video, is_wanted, totals).await;
+        let is_match = |kind| matches!(kind, Kind::Unit { unit, .. } if unit == target);
+        let (kind, epoch) = self.finish(video, is_match, totals).await;
         let Kind::Unit { generation, unit } = kind else {
             panic!("it is a unit");
         };
@@ -227,12 +227,12 @@ impl Cluster {
     async fn finish(
         &self,
         video: VideoId,
-        is_wanted: impl Fn(Kind) -> bool,
+        is_match: impl Fn(Kind) -> bool,
         result: JobResult,
     ) -> (Kind, u32) {
         let (job, kind) = self.catalog.read(|all| {
             let jobs = all.jobs_of_video(video);
-            let mut jobs = jobs.filter(|job| job.state == State::Waiting && is_wanted(job.kind));
+            let mut jobs = jobs.filter(|job| job.state == State::Waiting && is_match(job.kind));
             let job = jobs.next().expect("a job of this kind waits");
             (job.id, job.kind)
         });

@@ -126,7 +126,7 @@ pub struct Service {
     originals: blob::Fetcher,
     news: ChangeTracker,
     rules: Option<Rules>,
-    wanted: DesiredFiles,
+    desired: DesiredFiles,
     state: Arc<Mutex<State>>,
     queue: Queue,
     /// Names of the nodes that deliver into the folder and have stopped.
@@ -159,7 +159,7 @@ impl Service {
         origin: Origin,
         originals: blob::Fetcher,
     ) -> (Self, watch::Receiver<Vec<String>>) {
-        let (troubles, told) = Problems::new(&options.location.path);
+        let (troubles, warnings) = Problems::new(&options.location.path);
         let state = State {
             journals: Journals::without(options.others.clone()),
             ..State::default()
@@ -173,7 +173,7 @@ impl Service {
             origin,
             originals,
             rules: None,
-            wanted: DesiredFiles::default(),
+            desired: DesiredFiles::default(),
             state: Arc::new(Mutex::new(state)),
             queue: Queue::default(),
             polled_at: None,
@@ -182,7 +182,7 @@ impl Service {
             is_moving: false,
             troubles,
         };
-        (service, told)
+        (service, warnings)
     }
 
     /// Runs until `shutdown`.
@@ -269,14 +269,14 @@ impl Service {
             Ok(true) => {
                 self.is_outdated |= self.is_moving && self.journal_version() != version;
                 self.queue.done(&step, now);
-                self.troubles.done(step.place());
+                self.troubles.done(step.path_stem());
             }
             Ok(false) => self.queue.requeue(step, now),
             Err(Error::Busy) => self.queue.wait(step, now),
             Err(error) => {
                 if let Some(cause) = Cause::of(&error) {
                     let why = error.to_string();
-                    self.troubles.report(cause, why, Some(step.place()));
+                    self.troubles.report(cause, why, Some(step.path_stem()));
                 }
                 self.queue.failed(step, now);
             }
@@ -322,7 +322,7 @@ impl Service {
             self.news.forget();
         }
         self.is_outdated |= (self.news)
-            .update(&self.catalog, &rules, &mut self.wanted)
+            .update(&self.catalog, &rules, &mut self.desired)
             .await;
         self.rules = Some(rules);
     }
@@ -364,18 +364,18 @@ impl Service {
             }
         };
         self.follow().await;
-        self.wanted.trashed = self.catalog.read(|all| {
+        self.desired.trashed = self.catalog.read(|all| {
             let in_place = all.trash().filter(|one| one.video.in_place.is_some());
             in_place.map(|one| one.video.id).collect()
         });
-        let (wanted, state) = (std::mem::take(&mut self.wanted), Arc::clone(&self.state));
-        let (plan, wanted) = blocking(move || {
+        let (desired, state) = (std::mem::take(&mut self.desired), Arc::clone(&self.state));
+        let (plan, desired) = blocking(move || {
             let exists = folder::subfolder_test(&root);
-            let plan = plan::plan(&wanted, lock(&state).journals.delivered(), &exists);
-            (plan, wanted)
+            let plan = plan::plan(&desired, lock(&state).journals.delivered(), &exists);
+            (plan, desired)
         })
         .await;
-        self.wanted = wanted;
+        self.desired = desired;
         let Plan {
             writes,
             mut moved,
@@ -389,8 +389,8 @@ impl Service {
         let steps: Vec<Step> = removals
             .chain(writes.into_iter().map(Step::Write))
             .collect();
-        let open: BTreeSet<&str> = steps.iter().map(Step::place).collect();
-        self.troubles.retain(|place| open.contains(place));
+        let open: BTreeSet<&str> = steps.iter().map(Step::path_stem).collect();
+        self.troubles.retain(|stem| open.contains(stem));
         let running = self.options.nodes.iter();
         let running = running.filter(|node| !self.stopped.contains(*node));
         let running: Vec<String> = running.cloned().collect();
@@ -426,7 +426,7 @@ impl Service {
         {
             let state = lock(&self.state);
             let delivered = state.journals.delivered();
-            if delivered.has(&write.place, &write.subject, &write.source) {
+            if delivered.has(&write.path_stem, &write.subject, &write.source) {
                 return Ok(true);
             }
             if state.busy.contains(&write.subject) {
@@ -451,7 +451,7 @@ impl Service {
             return Ok(true);
         }
         let made = RenderedFile::find(&self.origin, video, generation, unit).await?;
-        let path = format!("{}.{}", write.place, made.ending());
+        let path = format!("{}.{}", write.path_stem, made.ending());
         let (size_bytes, blake3) = (made.object.size_bytes, made.object.blake3);
         let begun = self.begin(folder, write, &path, size_bytes, blake3).await?;
         let Some(writing) = begun else {
@@ -504,7 +504,7 @@ impl Service {
                 return Ok(false);
             }
         };
-        let path = format!("{}.mhl", write.place);
+        let path = format!("{}.mhl", write.path_stem);
         let (size_bytes, blake3) = (text.len() as u64, BlobHash::of(&text));
         let begun = self.begin(folder, write, &path, size_bytes, blake3).await?;
         if let Some(mut writing) = begun {

@@ -23,7 +23,7 @@ pub struct Write {
     pub subject: Subject,
     pub source: Source,
     /// Path without the extension, which is only known from the rendered file.
-    pub place: String,
+    pub path_stem: String,
 }
 
 /// The changes to make, most urgent first.
@@ -40,7 +40,7 @@ pub struct Plan {
 }
 
 /// Compares the desired files with the delivered ones. `exists` tells whether a folder exists.
-pub fn plan(wanted: &DesiredFiles, delivered: &Delivered, exists: &dyn Fn(&str) -> bool) -> Plan {
+pub fn plan(desired: &DesiredFiles, delivered: &Delivered, exists: &dyn Fn(&str) -> bool) -> Plan {
     let mut existing_files: Copies<'_> = BTreeMap::new();
     for (path, file) in delivered.files() {
         existing_files
@@ -55,26 +55,28 @@ pub fn plan(wanted: &DesiredFiles, delivered: &Delivered, exists: &dyn Fn(&str) 
     let mut missing: BTreeSet<Subject> = BTreeSet::new();
     let mut somewhere: BTreeSet<Subject> = BTreeSet::new();
     let mut writes = Vec::new();
-    for (subject, want, place_of) in places(wanted, delivered, &existing_files, exists) {
+    for (subject, entry, target_stem) in assign_stems(desired, delivered, &existing_files, exists) {
         let copies = existing_files.get(&subject).map_or(&[][..], Vec::as_slice);
-        let mut there = copies.iter().filter(|(path, _)| place(path) == place_of);
+        let mut there = copies
+            .iter()
+            .filter(|(path, _)| path_stem(path) == target_stem);
         somewhere.insert(subject.anywhere());
-        if let Some((path, _)) = there.find(|(_, file)| file.source == want.source) {
+        if let Some((path, _)) = there.find(|(_, file)| file.source == entry.source) {
             current.insert(subject, path);
         } else {
             missing.insert(subject.anywhere());
             let write = Write {
                 subject,
-                source: want.source,
-                place: place_of,
+                source: entry.source,
+                path_stem: target_stem,
             };
-            writes.push((want.since, write));
+            writes.push((entry.since, write));
         }
     }
-    let targets: BTreeSet<&str> = writes.iter().map(|(_, write)| &*write.place).collect();
+    let targets: BTreeSet<&str> = writes.iter().map(|(_, write)| &*write.path_stem).collect();
     for (path, file) in delivered.files() {
         let subject = &file.subject;
-        if targets.contains(place(path)) {
+        if targets.contains(path_stem(path)) {
             // A write replaces this file. Removing it too could remove the new file.
         } else if let Some(at) = current.get(subject) {
             if *at != path {
@@ -104,28 +106,28 @@ type Copies<'a> = BTreeMap<&'a Subject, Vec<(&'a str, &'a File)>>;
 /// A delivered file keeps its name when other files are added or deleted, because NLE projects
 /// refer to it. The exception is in-place media: NLEs link proxies by name, so the plain name
 /// belongs to the file that is on the storage now.
-fn places<'a>(
-    wanted: &'a DesiredFiles,
+fn assign_stems<'a>(
+    desired: &'a DesiredFiles,
     delivered: &Delivered,
     copies: &Copies<'_>,
     exists: &dyn Fn(&str) -> bool,
 ) -> Vec<(Subject, &'a DesiredFile, String)> {
-    let mut files: Vec<(Subject, &DesiredFile)> = wanted.files().collect();
+    let mut files: Vec<(Subject, &DesiredFile)> = desired.files().collect();
     files.sort_by(|(one, a), (other, b)| (a.since, one).cmp(&(b.since, other)));
     let cards = files.iter().filter_map(|(subject, _)| subject.card());
-    let cards = card_folders(cards.collect(), wanted, delivered, exists);
+    let cards = card_folders(cards.collect(), desired, delivered, exists);
     // The plain names of the in-place files that are present, and of those that are missing.
     let (mut present, mut vacated) = (BTreeSet::new(), BTreeSet::new());
     let mut missing = BTreeSet::new();
     let mut located = Vec::new();
-    for (subject, want) in files {
+    for (subject, file) in files {
         let card = subject.card().and_then(|card| cards.get(&card));
         let mut base = card.map_or_else(String::new, |card| format!("{card}/"));
-        for name in want.folder.split('/').filter(|name| !name.is_empty()) {
+        for name in file.folder.split('/').filter(|name| !name.is_empty()) {
             base = format!("{base}{}/", names::subfolder(&base, name, exists));
         }
-        let key = folded(&format!("{base}{}", want.stem));
-        match want.original {
+        let key = folded(&format!("{base}{}", file.stem));
+        match file.original {
             OriginalState::Uploaded => {}
             OriginalState::InPlace => drop(present.insert(key.clone())),
             OriginalState::Gone | OriginalState::Replaced => {
@@ -133,25 +135,25 @@ fn places<'a>(
                 missing.insert(subject.clone());
             }
         }
-        located.push((subject, want, base, key));
+        located.push((subject, file, base, key));
     }
     let mut taken: BTreeMap<String, Subject> = BTreeMap::new();
     for (path, file) in delivered.files() {
-        let key = folded(place(path));
+        let key = folded(path_stem(path));
         let is_obsolete = missing.contains(&file.subject)
-            || matches!(&file.subject, Subject::Proxy { video, .. } if wanted.trashed.contains(video));
+            || matches!(&file.subject, Subject::Proxy { video, .. } if desired.trashed.contains(video));
         if is_obsolete && present.contains(&key) {
             vacated.insert(key);
         } else {
             taken.insert(key, file.subject.clone());
         }
     }
-    let assign = |(subject, want, base, key): (Subject, &'a DesiredFile, String, String)| {
-        let own = format!("{base}{}", want.stem);
-        let other = format!("{base}{}", names::distinct(&want.stem, &id(&subject)));
+    let assign = |(subject, file, base, key): (Subject, &'a DesiredFile, String, String)| {
+        let own = format!("{base}{}", file.stem);
+        let other = format!("{base}{}", names::distinct(&file.stem, &id(&subject)));
         let copies = copies.get(&subject).map_or(&[][..], Vec::as_slice);
-        let is_at = |wanted: &str| copies.iter().any(|(path, _)| place(path) == wanted);
-        let (must_yield, inherits) = match want.original {
+        let is_at = |target: &str| copies.iter().any(|(path, _)| path_stem(path) == target);
+        let (must_yield, inherits) = match file.original {
             OriginalState::Uploaded => (false, false),
             OriginalState::InPlace => (false, vacated.contains(&key)),
             OriginalState::Gone => (present.contains(&key), false),
@@ -161,7 +163,7 @@ fn places<'a>(
             && (is_at(&own)
                 || ((inherits || !is_at(&other))
                     && *taken.entry(key).or_insert_with(|| subject.clone()) == subject));
-        (subject, want, if is_plain { own } else { other })
+        (subject, file, if is_plain { own } else { other })
     };
     located.into_iter().map(assign).collect()
 }
@@ -173,28 +175,28 @@ pub fn expected_proxy(
     rules: &Rules,
     video: VideoId,
 ) -> Option<(Subject, String)> {
-    let mut wanted = DesiredFiles::default();
-    wanted.update(catalog, rules, video);
+    let mut desired = DesiredFiles::default();
+    desired.update(catalog, rules, video);
     let is_in_place = catalog.video(video)?.in_place.is_some();
-    let writes = plan(&wanted, &Delivered::default(), &|_| is_in_place).writes;
+    let writes = plan(&desired, &Delivered::default(), &|_| is_in_place).writes;
     let write = writes
         .into_iter()
         .find(|write| matches!(write.subject, Subject::Proxy { .. }))?;
-    Some((write.subject, write.place))
+    Some((write.subject, write.path_stem))
 }
 
 const fn kind(subject: &Subject) -> u8 {
     match subject {
         Subject::Proxy { .. } => 0,
         Subject::Subclip { .. } => 1,
-        Subject::HashList { .. } => 2,
+        Subject::ChecksumFile { .. } => 2,
     }
 }
 
 /// Assigns a folder to each card. Cards with the same name get different folders.
 fn card_folders(
     cards: BTreeSet<CardId>,
-    wanted: &DesiredFiles,
+    desired: &DesiredFiles,
     delivered: &Delivered,
     exists: &dyn Fn(&str) -> bool,
 ) -> BTreeMap<CardId, String> {
@@ -209,14 +211,14 @@ fn card_folders(
         };
         let first = path.split('/').next().unwrap_or_default();
         taken.insert(folded(first));
-        let name = wanted.card(id).map(name_of);
+        let name = desired.card(id).map(name_of);
         if name.is_some_and(|name| first == name || first == other(id, &name)) {
             folders.entry(id).or_insert_with(|| first.to_owned());
         }
     }
     let cards = cards
         .into_iter()
-        .filter_map(|id| Some((wanted.card(id)?, id)));
+        .filter_map(|id| Some((desired.card(id)?, id)));
     let mut cards: Vec<_> = cards.collect();
     cards.sort_by_key(|(card, id)| (card.since, *id));
     for (card, id) in cards {
@@ -236,15 +238,15 @@ fn id(subject: &Subject) -> String {
     let (id, on) = match subject {
         Subject::Proxy { video, on } => (video.to_string(), on),
         Subject::Subclip { clip, on, .. } => (clip.to_string(), on),
-        Subject::HashList { card } => return card.to_string(),
+        Subject::ChecksumFile { card } => return card.to_string(),
     };
     let on = on.as_ref();
     on.map_or_else(|| id.clone(), |on| format!("{id} {} {}", on.card, on.path))
 }
 
 /// `path` without the extension.
-fn place(path: &str) -> &str {
-    path.rsplit_once('.').map_or(path, |(place, _)| place)
+fn path_stem(path: &str) -> &str {
+    path.rsplit_once('.').map_or(path, |(stem, _)| stem)
 }
 
 #[cfg(test)]
@@ -262,14 +264,14 @@ mod tests {
 
     /// Test state: desired and delivered proxies. Videos and cards are identified by number.
     struct World {
-        wanted: DesiredFiles,
+        desired: DesiredFiles,
         delivered: Delivered,
     }
 
     impl World {
         fn new() -> Self {
             Self {
-                wanted: DesiredFiles::default(),
+                desired: DesiredFiles::default(),
                 delivered: Delivered::default(),
             }
         }
@@ -279,19 +281,19 @@ mod tests {
                 name: name.to_owned(),
                 since: Timestamp::from_millis(i64::try_from(number).unwrap()),
             };
-            self.wanted
+            self.desired
                 .cards
                 .insert(CardId::from_uuid(uuid(number)), card);
         }
 
         /// Adds version `version` of a video's proxy to the desired files.
-        fn want(&mut self, number: u128, card: Option<u128>, stem: &str, version: u128) {
+        fn add_file(&mut self, number: u128, card: Option<u128>, stem: &str, version: u128) {
             let video = VideoId::from_uuid(uuid(number));
             let on = card.map(|card| OnCard {
                 card: CardId::from_uuid(uuid(card)),
                 path: format!("CLIP/{number}"),
             });
-            let want = DesiredFile {
+            let file = DesiredFile {
                 source: Source::Proxy {
                     proxy: ProxyId::from_uuid(uuid(version)),
                     generation: GenerationId::from_uuid(uuid(version)),
@@ -306,15 +308,15 @@ mod tests {
                 since: Timestamp::from_millis(i64::try_from(number).unwrap()),
                 original: OriginalState::Uploaded,
             };
-            let files = vec![(Subject::Proxy { video, on }, want)];
-            self.wanted.videos.insert(video, files);
+            let files = vec![(Subject::Proxy { video, on }, file)];
+            self.desired.videos.insert(video, files);
         }
 
         /// Adds the proxy of the in-place video `sh010`.
         fn in_place(&mut self, number: u128, original: OriginalState) -> &mut DesiredFile {
-            self.want(number, None, "sh010", number);
+            self.add_file(number, None, "sh010", number);
             let files = self
-                .wanted
+                .desired
                 .videos
                 .get_mut(&VideoId::from_uuid(uuid(number)));
             let file = &mut files.unwrap()[0].1;
@@ -337,7 +339,9 @@ mod tests {
         }
 
         fn forget(&mut self, number: u128) {
-            self.wanted.videos.remove(&VideoId::from_uuid(uuid(number)));
+            self.desired
+                .videos
+                .remove(&VideoId::from_uuid(uuid(number)));
         }
 
         fn change(
@@ -351,10 +355,12 @@ mod tests {
 
         /// Carries out the plan, and returns the paths that were written and removed.
         fn deliver(&mut self) -> (Vec<String>, Vec<String>) {
-            let plan = plan(&self.wanted, &self.delivered, &|path| path == "Day 4: ext.");
+            let plan = plan(&self.desired, &self.delivered, &|path| {
+                path == "Day 4: ext."
+            });
             let mut written = Vec::new();
             for write in plan.writes {
-                let path = format!("{}.mov", write.place);
+                let path = format!("{}.mov", write.path_stem);
                 let file = File {
                     subject: write.subject,
                     source: write.source,
@@ -423,7 +429,7 @@ mod tests {
         world.in_place(1, OriginalState::InPlace);
         world.settle();
         world.forget(1);
-        world.wanted.trashed.insert(VideoId::from_uuid(uuid(1)));
+        world.desired.trashed.insert(VideoId::from_uuid(uuid(1)));
         world.in_place(2, OriginalState::InPlace);
         world.check(&["Proxy/sh010.mov"], &[]);
     }
@@ -434,7 +440,7 @@ mod tests {
         world.in_place(1, OriginalState::InPlace).folder = "Day 4: ext./B?/Proxy".to_owned();
         world.check(&["Day 4: ext./B_/Proxy/sh010.mov"], &[]);
         world.card(1, "Day 4: ext.");
-        world.want(2, Some(1), "C1", 2);
+        world.add_file(2, Some(1), "C1", 2);
         world.check(&["Day 4: ext./CLIP/Proxy/C1.mov"], &[]);
     }
 
@@ -442,12 +448,12 @@ mod tests {
     fn proxies_are_written_once_beside_their_originals() {
         let mut world = World::new();
         world.card(1, "A001");
-        world.want(10, Some(1), "C0001", 100);
-        world.want(11, None, "harbour", 101);
+        world.add_file(10, Some(1), "C0001", 100);
+        world.add_file(11, None, "harbour", 101);
         // The newest comes first.
         world.check(&["Proxy/harbour.mov", "A001/CLIP/Proxy/C0001.mov"], &[]);
         world.check(&[], &[]);
-        world.want(10, Some(1), "C0001", 102);
+        world.add_file(10, Some(1), "C0001", 102);
         world.check(&["A001/CLIP/Proxy/C0001.mov"], &[]);
         world.forget(10);
         world.check(&[], &["A001/CLIP/Proxy/C0001.mov"]);
@@ -459,10 +465,10 @@ mod tests {
         world.card(1, "A001");
         world.card(2, "a001");
         world.card(3, "Proxy");
-        world.want(10, Some(1), "C1", 100);
-        world.want(11, Some(1), "c1", 101);
-        world.want(12, Some(2), "C1", 102);
-        world.want(13, Some(3), "C1", 103);
+        world.add_file(10, Some(1), "C1", 100);
+        world.add_file(11, Some(1), "c1", 101);
+        world.add_file(12, Some(2), "C1", 102);
+        world.add_file(13, Some(3), "C1", 103);
         let (mut written, _) = world.deliver();
         written.sort();
         assert_eq!(written[0], "A001/CLIP/Proxy/C1.mov");
@@ -473,7 +479,7 @@ mod tests {
         // file.
         world.forget(10);
         world.check(&[], &["A001/CLIP/Proxy/C1.mov"]);
-        world.want(5, Some(1), "C1", 104);
+        world.add_file(5, Some(1), "C1", 104);
         world.check(&["A001/CLIP/Proxy/C1.mov"], &[]);
         world.check(&[], &[]);
     }
@@ -481,14 +487,14 @@ mod tests {
     #[test]
     fn a_file_that_moves_is_written_before_the_old_one_is_removed() {
         let mut world = World::new();
-        world.want(10, None, "old", 100);
+        world.add_file(10, None, "old", 100);
         world.check(&["Proxy/old.mov"], &[]);
-        world.want(10, None, "new", 100);
+        world.add_file(10, None, "new", 100);
         world.check(&["Proxy/new.mov"], &[]);
         world.check(&[], &["Proxy/old.mov"]);
         // The video was added to a card.
         world.card(1, "A001");
-        world.want(10, Some(1), "new", 100);
+        world.add_file(10, Some(1), "new", 100);
         world.check(&["A001/CLIP/Proxy/new.mov"], &[]);
         world.check(&[], &["Proxy/new.mov"]);
     }

@@ -56,14 +56,14 @@ impl Queue {
     pub(super) fn fill(&mut self, now: Timestamp, steps: Vec<Step>, turn: impl Fn(&Step) -> u64) {
         let mut before = std::mem::take(&mut self.pauses);
         self.steps.clear();
-        for (place, step) in steps.into_iter().enumerate() {
+        for (position, step) in steps.into_iter().enumerate() {
             let turn = turn(&step);
             let pause = before.remove(&step);
             // Drop the delay if the rank has changed: the node that ranked earlier may have
             // stopped.
             let pause = pause.filter(|pause| pause.failures > 0 || pause.turn == turn);
             let pause = pause.or_else(|| {
-                let settled = if step.is_hash_list() {
+                let settled = if step.is_checksum_file() {
                     SETTLED
                 } else {
                     Span::default()
@@ -79,7 +79,7 @@ impl Queue {
             if let Some(pause) = pause {
                 self.pauses.insert(step.clone(), pause);
             }
-            self.steps.insert((due, place), step);
+            self.steps.insert((due, position), step);
         }
     }
 
@@ -142,21 +142,21 @@ impl Queue {
     /// Adds a step after all others that are due at the same time.
     fn insert(&mut self, due: Timestamp, step: Step) {
         let last = self.steps.range((due, 0)..=(due, usize::MAX)).next_back();
-        let place = last.map_or(0, |((_, place), _)| place + 1);
-        self.steps.insert((due, place), step);
+        let position = last.map_or(0, |((_, position), _)| position + 1);
+        self.steps.insert((due, position), step);
     }
 }
 
 impl Step {
-    fn is_hash_list(&self) -> bool {
-        matches!(self, Self::Write(write) if matches!(write.subject, Subject::HashList { .. }))
+    fn is_checksum_file(&self) -> bool {
+        matches!(self, Self::Write(write) if matches!(write.subject, Subject::ChecksumFile { .. }))
     }
 
     /// The path of the step's file, without its extension if that is not known yet.
-    pub(super) fn place(&self) -> &str {
+    pub(super) fn path_stem(&self) -> &str {
         match self {
             Self::Remove { path } => path,
-            Self::Write(write) => &write.place,
+            Self::Write(write) => &write.path_stem,
         }
     }
 
@@ -166,7 +166,7 @@ impl Step {
             Self::Remove { path } => path.clone(),
             Self::Write(write) => match &write.subject {
                 Subject::Proxy { video, .. } | Subject::Subclip { video, .. } => video.to_string(),
-                Subject::HashList { card } => card.to_string(),
+                Subject::ChecksumFile { card } => card.to_string(),
             },
         }
     }

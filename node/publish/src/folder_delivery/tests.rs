@@ -33,7 +33,7 @@ struct World {
 
 struct Node {
     service: Service,
-    told: watch::Receiver<Vec<String>>,
+    warnings: watch::Receiver<Vec<String>>,
 }
 
 impl World {
@@ -75,8 +75,8 @@ impl World {
             ..
         } = &self.cluster;
         let originals = Fetcher::alone(blobs.clone(), catalog.clone());
-        let (service, told) = Service::new(options, catalog.clone(), origin.clone(), originals);
-        Node { service, told }
+        let (service, warnings) = Service::new(options, catalog.clone(), origin.clone(), originals);
+        Node { service, warnings }
     }
 
     /// All visible files with their content, and folders that are empty.
@@ -122,8 +122,8 @@ impl Node {
         steps
     }
 
-    fn told(&self) -> Vec<String> {
-        self.told.borrow().clone()
+    fn warnings(&self) -> Vec<String> {
+        self.warnings.borrow().clone()
     }
 }
 
@@ -132,7 +132,12 @@ async fn files_appear_beside_their_originals_and_go_with_them() {
     let world = World::new().await;
     let cluster = &world.cluster;
     let all = |options: &mut Options| {
-        options.files = [FileKind::Proxies, FileKind::Subclips, FileKind::HashLists].into();
+        options.files = [
+            FileKind::Proxies,
+            FileKind::Subclips,
+            FileKind::ChecksumFiles,
+        ]
+        .into();
     };
     let mut node = world.start(all);
     let video = cluster.video(CARD, "PRIVATE/C0001.MXF").await;
@@ -155,7 +160,7 @@ async fn files_appear_beside_their_originals_and_go_with_them() {
     let listed = media::checksum::mhl::parse(&list).unwrap();
     assert_eq!(listed.len(), 1);
     assert_eq!(listed[0].path, "PRIVATE/C0001.MXF");
-    assert!(node.told().is_empty(), "{:?}", node.told());
+    assert!(node.warnings().is_empty(), "{:?}", node.warnings());
 
     // After a restart, no file is written again.
     let mut node = world.start(all);
@@ -219,13 +224,16 @@ async fn files_of_others_are_never_touched() {
     fs::write(world.path("A001/Proxy/taken.mov"), "mine").unwrap();
     fs::write(world.path("A001/Proxy/same.mov"), "2").unwrap();
     node.run(0).await;
-    let told = node.told();
-    assert_eq!(told.len(), 1, "{told:?}");
+    let warnings = node.warnings();
+    assert_eq!(warnings.len(), 1, "{warnings:?}");
     assert!(
-        told[0].contains("A001/Proxy/taken can't be delivered"),
-        "{told:?}"
+        warnings[0].contains("A001/Proxy/taken can't be delivered"),
+        "{warnings:?}"
     );
-    assert!(told[0].contains("already has the same name"), "{told:?}");
+    assert!(
+        warnings[0].contains("already has the same name"),
+        "{warnings:?}"
+    );
     fs::write(world.path("A001/Proxy/changed.mov"), "graded").unwrap();
     // Simulate a restore from a backup: a different modification time, but the same content.
     let plain = fs::File::options()
@@ -242,11 +250,11 @@ async fn files_of_others_are_never_touched() {
         ("A001/Proxy/same.mov", "2"),
         ("A001/Proxy/taken.mov", "mine"),
     ]);
-    assert!(node.told().is_empty());
+    assert!(node.warnings().is_empty());
 }
 
 #[tokio::test]
-async fn a_file_that_was_in_the_way_is_looked_at_again() {
+async fn a_file_that_was_in_the_way_is_checked_again() {
     let world = World::new().await;
     let mut node = world.start(|_| {});
     let video = world.cluster.video(None, "a.mov").await;
@@ -258,7 +266,7 @@ async fn a_file_that_was_in_the_way_is_looked_at_again() {
     assert_eq!(node.run(14).await, 0);
     assert_eq!(node.run(15).await, 1);
     world.check(&[("Proxy/a.mov", "proxy"), ("Proxy/b.mov", "mine")]);
-    assert!(node.told().is_empty());
+    assert!(node.warnings().is_empty());
 }
 
 #[tokio::test]
@@ -276,14 +284,14 @@ async fn a_folder_that_is_not_mounted_is_waited_for() {
     assert_eq!(node.run(0).await, 0);
     assert!(!root.exists());
     assert!(
-        node.told()[0].contains("does not exist"),
+        node.warnings()[0].contains("does not exist"),
         "{:?}",
-        node.told()
+        node.warnings()
     );
     mount();
     node.run(60).await;
     world.check(&[("A001/Proxy/a.mov", "proxy")]);
-    assert!(node.told().is_empty());
+    assert!(node.warnings().is_empty());
 
     // This time, unmounting leaves an empty mount point.
     unmount();
@@ -295,9 +303,9 @@ async fn a_folder_that_is_not_mounted_is_waited_for() {
         node.run(200).await;
         assert_eq!(fs::read_dir(&root).unwrap().count(), 0);
         assert!(
-            node.told()[0].contains("may not be mounted"),
+            node.warnings()[0].contains("may not be mounted"),
             "{:?}",
-            node.told()
+            node.warnings()
         );
     }
     fs::remove_dir(&root).unwrap();
@@ -306,11 +314,11 @@ async fn a_folder_that_is_not_mounted_is_waited_for() {
     node.run(300).await;
     world.check(&[("Proxy/b.mov", "other")]);
 
-    let mut stranger = world.start(|options| {
+    let mut foreign = world.start(|options| {
         options.location.cluster = ClusterId::from_uuid(uuid::Uuid::from_u128(9));
     });
-    stranger.run(400).await;
-    assert!(stranger.told()[0].contains("another cluster"));
+    foreign.run(400).await;
+    assert!(foreign.warnings()[0].contains("another cluster"));
 }
 
 #[tokio::test]
@@ -329,21 +337,21 @@ async fn a_full_disk_and_a_lost_origin_stop_only_what_they_concern() {
     fs::rename(&folder, &aside).unwrap();
     node.run(0).await;
     world.check(&[("Proxy/small.mov", "small")]);
-    let told = node.told();
+    let warnings = node.warnings();
     assert!(
-        told[0].contains("large") && told[0].contains("is full"),
-        "{told:?}"
+        warnings[0].contains("large") && warnings[0].contains("is full"),
+        "{warnings:?}"
     );
     assert!(
-        told[1].contains("lost") && told[1].contains("origin"),
-        "{told:?}"
+        warnings[1].contains("lost") && warnings[1].contains("origin"),
+        "{warnings:?}"
     );
     fs::rename(&aside, &folder).unwrap();
     let delete = ProxyCommand::Delete { proxy: huge };
     cluster.propose(Command::Proxy(delete)).await;
     node.run(60).await;
     world.check(&[("Proxy/lost.mov", "lost"), ("Proxy/small.mov", "small")]);
-    assert!(node.told().is_empty(), "{:?}", node.told());
+    assert!(node.warnings().is_empty(), "{:?}", node.warnings());
 }
 
 #[tokio::test]
@@ -367,7 +375,11 @@ async fn a_damaged_file_is_not_delivered() {
     }
     node.run(0).await;
     assert!(!world.path("A001").exists(), "{:?}", world.tree());
-    assert!(node.told()[0].contains("damaged"), "{:?}", node.told());
+    assert!(
+        node.warnings()[0].contains("damaged"),
+        "{:?}",
+        node.warnings()
+    );
 }
 
 #[tokio::test]
@@ -416,7 +428,7 @@ async fn nodes_that_write_the_same_file_at_once_do_no_harm() {
     tokio::join!(a.run(0), b.run(0));
     tokio::join!(a.run(60), b.run(60));
     world.check(&[("A001/Proxy/a.mov", "proxy")]);
-    assert!(a.told().is_empty() && b.told().is_empty());
+    assert!(a.warnings().is_empty() && b.warnings().is_empty());
     world.cluster.propose(Command::DeleteVideo { video }).await;
     tokio::join!(a.run(120), b.run(120));
     assert!(!world.path("A001").exists(), "{:?}", world.tree());
@@ -530,7 +542,7 @@ async fn a_missing_project_removes_nothing() {
     let mut node = world.start(|options| options.project = Some("Feature".to_owned()));
     node.run(100).await;
     world.check(&[("Proxy/a.mov", "proxy")]);
-    assert!(node.told()[0].contains("project \"Feature\" doesn't exist"));
+    assert!(node.warnings()[0].contains("project \"Feature\" doesn't exist"));
 }
 
 #[tokio::test]
@@ -584,7 +596,7 @@ async fn a_proxy_in_a_renamed_folder_is_still_updated() {
         world.cluster.proxy(video, "prores-lt", "second").await;
         node.run(20).await;
         world.check(&[("Day 2/Proxy/a.mov", "second")]);
-        assert!(node.told().is_empty(), "{:?}", node.told());
+        assert!(node.warnings().is_empty(), "{:?}", node.warnings());
     }
 }
 
@@ -611,6 +623,6 @@ async fn a_users_copy_or_edit_of_a_moved_proxy_is_not_replaced() {
         world.cluster.proxy(video, "prores-lt", "second").await;
         node.run(10).await;
         assert_eq!(world.tree()["Day 2/Proxy/a.mov"], content);
-        assert!(node.told()[0].contains("already has the same name"));
+        assert!(node.warnings()[0].contains("already has the same name"));
     }
 }

@@ -32,7 +32,7 @@ struct Problem {
 pub(super) struct Problems {
     folder: String,
     standing: BTreeMap<Cause, Problem>,
-    told: watch::Sender<Vec<String>>,
+    warnings: watch::Sender<Vec<String>>,
 }
 
 impl Cause {
@@ -56,35 +56,35 @@ impl Cause {
 
 impl Problems {
     pub(super) fn new(folder: &Path) -> (Self, watch::Receiver<Vec<String>>) {
-        let (told, receiver) = watch::channel(Vec::new());
+        let (warnings, receiver) = watch::channel(Vec::new());
         let troubles = Self {
             folder: folder.display().to_string(),
             standing: BTreeMap::new(),
-            told,
+            warnings,
         };
         (troubles, receiver)
     }
 
     /// The channel of the warnings, for a task that runs while a step is blocked.
     pub(super) fn sender(&self) -> watch::Sender<Vec<String>> {
-        self.told.clone()
+        self.warnings.clone()
     }
 
     /// Reports a problem with the file at `place`, or with the whole folder if `place` is `None`.
-    pub(super) fn report(&mut self, cause: Cause, why: String, place: Option<&str>) {
+    pub(super) fn report(&mut self, cause: Cause, why: String, stem: Option<&str>) {
         let is_new = !self.standing.contains_key(&cause);
         let trouble = self.standing.entry(cause).or_insert_with(|| Problem {
             why: String::new(),
             files: BTreeSet::new(),
         });
         trouble.why = why;
-        let is_new_file = place.is_some_and(|place| trouble.files.insert(place.to_owned()));
+        let is_new_file = stem.is_some_and(|stem| trouble.files.insert(stem.to_owned()));
         if is_new {
             warn!("{}", sentence(&self.folder, trouble));
         } else if is_new_file {
             info!(
                 folder = self.folder,
-                place,
+                place = stem,
                 why = trouble.why,
                 "cannot deliver another file"
             );
@@ -100,10 +100,10 @@ impl Problems {
         }
     }
 
-    /// Clears the problem with the file at `place`.
-    pub(super) fn done(&mut self, place: &str) {
+    /// Clears the problem with the file at `stem`.
+    pub(super) fn done(&mut self, stem: &str) {
         let mut standing = self.standing.values_mut();
-        if standing.any(|trouble| trouble.files.remove(place)) {
+        if standing.any(|trouble| trouble.files.remove(stem)) {
             self.retain(|_| true);
         }
     }
@@ -112,7 +112,7 @@ impl Problems {
     pub(super) fn retain(&mut self, is_open: impl Fn(&str) -> bool) {
         let before = self.standing.len();
         self.standing.retain(|cause, trouble| {
-            trouble.files.retain(|place| is_open(place));
+            trouble.files.retain(|stem| is_open(stem));
             cause.is_whole() || !trouble.files.is_empty()
         });
         if self.standing.len() < before {
@@ -129,9 +129,9 @@ impl Problems {
         let sentences: Vec<String> = standing
             .map(|trouble| sentence(&self.folder, trouble))
             .collect();
-        self.told.send_if_modified(|told| {
-            let is_changed = *told != sentences;
-            *told = sentences;
+        self.warnings.send_if_modified(|warnings| {
+            let is_changed = *warnings != sentences;
+            *warnings = sentences;
             is_changed
         });
     }

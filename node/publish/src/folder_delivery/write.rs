@@ -138,23 +138,23 @@ impl PartialFile {
     /// The content does not match its hash, a different file has appeared at the path, or the disk
     /// fails.
     pub(super) fn finish(mut self, journals: &mut Journals) -> Result<(), Error> {
-        let finished = self.place(journals);
+        let finished = self.commit(journals);
         if finished.is_err() && !self.is_finished {
             self.abandon(journals);
         }
         finished
     }
 
-    fn place(&mut self, journals: &mut Journals) -> Result<(), Error> {
-        let wanted = &self.claim.file;
-        if BlobHash::from(self.hasher.finalize()) != wanted.blake3 {
+    fn commit(&mut self, journals: &mut Journals) -> Result<(), Error> {
+        let expected = &self.claim.file;
+        if BlobHash::from(self.hasher.finalize()) != expected.blake3 {
             return Err(Error::Damaged);
         }
         self.file.sync_all()?;
         // Drop the cached pages, so that verification reads from the disk. The kernel can ignore
         // this.
         let _is_dropped = fadvise(&self.file, 0, None, Advice::DontNeed);
-        if hash(&mut self.file)? != wanted.blake3 {
+        if hash(&mut self.file)? != expected.blake3 {
             return Err(Error::Unreliable);
         }
         let (folder, claim) = (&self.folder, &self.claim);
@@ -262,7 +262,7 @@ fn standing(
     parent: &Dir,
     journals: &Journals,
     path: &str,
-    wanted: &File,
+    expected: &File,
 ) -> io::Result<TargetState> {
     let name = path.rsplit_once('/').map_or(path, |(_, name)| name);
     let Some(found) = parent.inspect(name)? else {
@@ -281,19 +281,19 @@ fn standing(
             break;
         }
     }
-    if ours.is_some_and(|ours| ours.blake3 == wanted.blake3) {
+    if ours.is_some_and(|ours| ours.blake3 == expected.blake3) {
         return Ok(TargetState::Same { is_ours: true });
     }
     if ours.is_some() {
         return Ok(TargetState::Ours);
     }
     let moved = moved::candidates(&folder.root, journals.delivered(), path, &found);
-    if !found.is_file() || (moved.is_empty() && found.len() != wanted.size_bytes) {
+    if !found.is_file() || (moved.is_empty() && found.len() != expected.size_bytes) {
         return Ok(TargetState::Foreign);
     }
     let content = hash(&mut parent.read(name)?)?;
     let is_ours = moved.contains(&content);
-    Ok(if content == wanted.blake3 {
+    Ok(if content == expected.blake3 {
         TargetState::Same { is_ours }
     } else if is_ours {
         TargetState::Ours

@@ -143,8 +143,8 @@ impl Service {
     }
 
     /// Members of the cluster that publish elsewhere, as far as this node knows.
-    pub fn strangers(&self) -> watch::Receiver<Vec<NodeId>> {
-        self.monitor.strangers()
+    pub fn absent_nodes(&self) -> watch::Receiver<Vec<NodeId>> {
+        self.monitor.absent_nodes()
     }
 
     /// Publishes until `shutdown`. Requests that are stuck then are abandoned.

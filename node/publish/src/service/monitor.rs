@@ -53,8 +53,8 @@ impl Monitor {
         }
     }
 
-    pub(super) fn strangers(&self) -> watch::Receiver<Vec<NodeId>> {
-        self.presence.strangers()
+    pub(super) fn absent_nodes(&self) -> watch::Receiver<Vec<NodeId>> {
+        self.presence.absent_nodes()
     }
 
     pub(super) const fn is_healthy(&self) -> bool {

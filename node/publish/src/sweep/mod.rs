@@ -95,7 +95,7 @@ pub struct Report {
     /// The first of the objects counted in `gone`.
     pub listed: Vec<Listed>,
     /// Warnings, as full sentences, about objects that could not be checked.
-    pub remarks: Vec<String>,
+    pub notices: Vec<String>,
 }
 
 /// Sweeps the whole origin once.
@@ -242,8 +242,8 @@ impl Sweep<'_> {
                 Ok(manifest) => manifests.push(manifest),
                 Err(service::Error::Origin(error)) if error.is_outage() => return Err(error.into()),
                 Err(error) => {
-                    if self.report.remarks.len() < 100 {
-                        self.report.remarks.push(format!(
+                    if self.report.notices.len() < 100 {
+                        self.report.notices.push(format!(
                             "Cannot check the objects of {}: {error}.",
                             names::folder(generation.video, id)
                         ));
@@ -262,7 +262,7 @@ impl Sweep<'_> {
             Ok(UnfinishedList::ByTheStore(_)) => return Ok(()),
             Err(error) => {
                 self.report
-                    .remarks
+                    .notices
                     .push(format!("Cannot list unfinished uploads: {error}."));
                 return Ok(());
             }

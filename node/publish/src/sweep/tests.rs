@@ -94,7 +94,7 @@ async fn nothing_is_removed_if_manifests_cannot_be_read() {
     let report = run(&origin, &catalog, ALL_OLD).await.unwrap();
     assert_eq!(origin.list("hls").await.unwrap(), before);
     assert!(
-        report.gone.is_empty() && report.remarks.len() == 1,
+        report.gone.is_empty() && report.notices.len() == 1,
         "{report:?}"
     );
     // The sweep skips retired generations; the publishing loop removes them, playlists first.

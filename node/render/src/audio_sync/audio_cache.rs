@@ -45,17 +45,17 @@ pub(super) struct AudioCache {
     folder: PathBuf,
     /// The cache entries, most recently used last. The audio is `None` if a video has none that is
     /// usable.
-    known: VecDeque<(GenerationId, Option<Arc<Sound>>)>,
+    known: VecDeque<(GenerationId, Option<Arc<DecodedAudio>>)>,
 }
 
 /// The decoded audio of a video or a recording.
 #[derive(Debug)]
-pub(super) struct Sound {
+pub(super) struct DecodedAudio {
     pub(super) bands: Bands,
     file: PathBuf,
 }
 
-impl Sound {
+impl DecodedAudio {
     /// Reads a range of samples, scaled to between -1 and 1.
     pub(super) fn read(&self, samples: Range<u64>) -> io::Result<Vec<f32>> {
         let mut file = File::open(&self.file)?;
@@ -67,7 +67,7 @@ impl Sound {
     }
 }
 
-impl Drop for Sound {
+impl Drop for DecodedAudio {
     fn drop(&mut self) {
         // Ignore errors: the folder is emptied at the next start anyway.
         drop(fs::remove_file(&self.file));
@@ -90,10 +90,10 @@ impl AudioCache {
     pub(super) async fn of(
         &mut self,
         generation: &Generation,
-    ) -> anyhow::Result<Option<Arc<Sound>>> {
+    ) -> anyhow::Result<Option<Arc<DecodedAudio>>> {
         let mut known = self.known.iter();
-        if let Some(place) = known.position(|(id, _)| *id == generation.id) {
-            let found = self.known.remove(place);
+        if let Some(index) = known.position(|(id, _)| *id == generation.id) {
+            let found = self.known.remove(index);
             self.known.extend(found.clone());
             return Ok(found.and_then(|(_, audio)| audio));
         }
@@ -104,7 +104,7 @@ impl AudioCache {
     }
 
     fn forget_oldest(&mut self) {
-        let size = |(_, audio): &(_, Option<Arc<Sound>>)| {
+        let size = |(_, audio): &(_, Option<Arc<DecodedAudio>>)| {
             let samples = audio.as_ref().map_or(0, |audio| audio.bands.samples());
             samples * SAMPLE as u64
         };
@@ -115,7 +115,7 @@ impl AudioCache {
         }
     }
 
-    async fn decode(&self, generation: &Generation) -> anyhow::Result<Option<Sound>> {
+    async fn decode(&self, generation: &Generation) -> anyhow::Result<Option<DecodedAudio>> {
         let segments = self.segments(generation).await?;
         if segments.is_empty() {
             return Ok(None);
@@ -156,7 +156,7 @@ impl AudioCache {
                 manifests.insert(unit, read);
             }
         }
-        let first = playlist::sound(&manifests).into_iter().next();
+        let first = playlist::audio(&manifests).into_iter().next();
         let segments = first.into_iter().flatten().flat_map(|part| &part.segments);
         Ok(segments
             .map(|segment| segment.object.name.clone())
@@ -171,7 +171,7 @@ impl AudioCache {
             parts: Vec::new(),
             filename: String::new(),
             output: process::path_text(&output)?,
-            task: Task::Sound,
+            task: Task::DecodedAudio,
             gpu: None,
         };
         let (written, folder) = (input.clone(), output.clone());
@@ -190,8 +190,8 @@ impl AudioCache {
             read_up_to(&output.join(PCM_FILE), LONGEST_BYTES)
         });
         match (end, decoded.await) {
-            (End::Done(Output::Sound), Ok(decoded)) => Ok(decoded),
-            (End::Done(Output::Sound), Err(error)) => {
+            (End::Done(Output::DecodedAudio), Ok(decoded)) => Ok(decoded),
+            (End::Done(Output::DecodedAudio), Err(error)) => {
                 Err(error).context("cannot read the decoded audio")
             }
             (End::Failed(failure), _) => bail!("{} {}", failure.message, failure.detail),
@@ -225,8 +225,8 @@ impl Decoded {
         Ok(self)
     }
 
-    fn finish(self) -> Sound {
-        Sound {
+    fn finish(self) -> DecodedAudio {
+        DecodedAudio {
             bands: self.listener.finish(),
             file: self.path,
         }

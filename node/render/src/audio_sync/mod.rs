@@ -29,7 +29,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use self::audio_cache::{AudioCache, Sound};
+use self::audio_cache::{AudioCache, DecodedAudio};
 use super::process;
 
 /// Maximum and minimum interval between polls of the catalogue.
@@ -45,7 +45,7 @@ const CLOCKS_APART_NS: u64 = 5_000_000_000;
 #[derive(Debug)]
 pub struct Service {
     catalog: Handle,
-    sounds: AudioCache,
+    audio_cache: AudioCache,
     /// Why rendering is paused on this node, if it is.
     rest: watch::Receiver<Option<PauseReason>>,
     /// For each recording, the video id up to which all comparisons are done.
@@ -99,7 +99,7 @@ impl Service {
     ) -> Result<Self, process::Error> {
         Ok(Self {
             catalog,
-            sounds: AudioCache::new(options, origin)?,
+            audio_cache: AudioCache::new(options, origin)?,
             rest: options.rest.clone(),
             seen: BTreeMap::new(),
             compared: BTreeSet::new(),
@@ -176,19 +176,19 @@ impl Service {
         let Some(audio) = self.asset(recording) else {
             return Ok(());
         };
-        let mut places = Vec::new();
+        let mut matches = Vec::new();
         for video in &videos {
             let Some(video_side) = self.asset(*video) else {
                 continue;
             };
-            places.extend(self.compare(&audio, &video_side).await?);
+            matches.extend(self.compare(&audio, &video_side).await?);
         }
         if !videos.is_empty() {
             let (found, sure) = (
-                places.len(),
-                places.iter().filter(|place| place.is_sure).count(),
+                matches.len(),
+                matches.iter().filter(|it| it.is_sure).count(),
             );
-            self.report_matches(recording, until, places).await?;
+            self.report_matches(recording, until, matches).await?;
             info!(%recording, compared = videos.len(), found, sure, "finished matching an audio recording to videos");
         }
         self.compared
@@ -204,21 +204,21 @@ impl Service {
         &self,
         recording: VideoId,
         until: VideoId,
-        places: Vec<AudioMatch>,
+        matches: Vec<AudioMatch>,
     ) -> anyhow::Result<()> {
-        let mut parts = places.chunks(AT_ONCE).peekable();
+        let mut parts = matches.chunks(AT_ONCE).peekable();
         loop {
-            let places = parts.next().unwrap_or_default().to_vec();
+            let matches = parts.next().unwrap_or_default().to_vec();
             let is_last = parts.peek().is_none();
             let found = AudioSyncCommand::Found(AudioMatches {
                 recording,
                 // Only the last batch advances the cursor, so if this leader fails partway, the
                 // next one resumes the search.
                 until: if is_last { until } else { VideoId::LEAST },
-                places,
+                matches,
             });
             self.catalog
-                .propose(Caller::Node, Command::SyncedSound(found))
+                .propose(Caller::Node, Command::SyncedAudio(found))
                 .await?;
             if is_last {
                 return Ok(());
@@ -245,8 +245,8 @@ impl Service {
         video: &Asset,
     ) -> anyhow::Result<Option<AudioMatch>> {
         let by_timecode = timecode::start(&recording.probe, &video.probe);
-        let heard = match self.sounds.of(&recording.generation).await? {
-            Some(audio) => match self.sounds.of(&video.generation).await? {
+        let heard = match self.audio_cache.of(&recording.generation).await? {
+            Some(audio) => match self.audio_cache.of(&video.generation).await? {
                 Some(video_side) => match_waveforms(audio, video_side).await?,
                 None => None,
             },
@@ -272,12 +272,12 @@ impl Service {
 
 /// Finds the offset between a recording and a video by comparing their waveforms.
 async fn match_waveforms(
-    recording: std::sync::Arc<Sound>,
-    video: std::sync::Arc<Sound>,
+    recording: std::sync::Arc<DecodedAudio>,
+    video: std::sync::Arc<DecodedAudio>,
 ) -> std::io::Result<Option<Alignment>> {
     let compare = move || {
         let mut best: Option<Alignment> = None;
-        for candidate in audio_sync::places(&recording.bands, &video.bands) {
+        for candidate in audio_sync::find_candidates(&recording.bands, &video.bands) {
             let excerpts = audio_sync::excerpts(&recording.bands, &video.bands, &candidate);
             let heard = excerpts.into_iter().map(|excerpt| {
                 Ok(ExcerptSamples {
@@ -287,11 +287,14 @@ async fn match_waveforms(
                 })
             });
             let heard: Vec<ExcerptSamples> = heard.collect::<std::io::Result<_>>()?;
-            let place = audio_sync::check(&candidate, &heard);
-            if place.as_ref().is_some_and(|place| place.is_sure) {
-                return Ok(place);
+            let alignment = audio_sync::check(&candidate, &heard);
+            if alignment
+                .as_ref()
+                .is_some_and(|alignment| alignment.is_sure)
+            {
+                return Ok(alignment);
             }
-            best = best.or(place);
+            best = best.or(alignment);
         }
         Ok(best)
     };
@@ -314,7 +317,7 @@ fn combine_matches(
     by_timecode: Option<i64>,
     heard: Option<&Alignment>,
 ) -> Option<(i64, FoundBy, Certainty)> {
-    let heard = heard.map(|place| (start_ns(place), place.is_sure));
+    let heard = heard.map(|alignment| (start_ns(alignment), alignment.is_sure));
     let certainty = match (by_timecode, heard) {
         (Some(clock), Some((start, _))) if clock.abs_diff(start) > CLOCKS_APART_NS => {
             Certainty::Contradicted
@@ -326,7 +329,7 @@ fn combine_matches(
     };
     match (by_timecode, heard) {
         (_, Some((start, true))) | (None, Some((start, false))) => {
-            Some((start, FoundBy::Listening, certainty))
+            Some((start, FoundBy::Waveform, certainty))
         }
         (Some(clock), _) => Some((clock, FoundBy::Timecode, certainty)),
         (None, None) => None,
@@ -334,8 +337,8 @@ fn combine_matches(
 }
 
 /// Where the recording begins on the timeline of the video.
-fn start_ns(place: &Alignment) -> i64 {
-    let ns = -i128::from(place.start) * 1_000_000_000 / i128::from(audio_sync::RATE);
+fn start_ns(alignment: &Alignment) -> i64 {
+    let ns = -i128::from(alignment.start) * 1_000_000_000 / i128::from(audio_sync::RATE);
     i64::try_from(ns).unwrap_or(0)
 }
 

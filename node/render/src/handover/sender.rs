@@ -278,8 +278,8 @@ struct Writer<'a> {
 impl Writer<'_> {
     async fn write(&mut self, mut block: &[u8]) -> Result<(), stream::Error> {
         while !block.is_empty() {
-            let wanted = block.len() as u64;
-            let credit = self.meter.credit(Direction::Out, self.class, wanted).await;
+            let needed = block.len() as u64;
+            let credit = self.meter.credit(Direction::Out, self.class, needed).await;
             let (part, rest) = block.split_at(block_len(credit));
             let written = timeout(self.within, self.send.write_all(part)).await;
             written.map_err(|_| stream::Error::Deadline)??;

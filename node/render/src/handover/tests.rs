@@ -107,11 +107,11 @@ async fn world(disk_reserve_bytes: u64) -> World {
 }
 
 impl World {
-    /// Assigns the job of `wanted` to `node`.
-    async fn assign(&self, wanted: Unit, node: NodeId) -> (JobId, GenerationId) {
+    /// Assigns the job of `target` to `node`.
+    async fn assign(&self, target: Unit, node: NodeId) -> (JobId, GenerationId) {
         let find = |catalog: &Catalog| {
             catalog.jobs().find_map(|job| match job.kind {
-                Kind::Unit { generation, unit } if unit == wanted => Some((job.id, generation)),
+                Kind::Unit { generation, unit } if unit == target => Some((job.id, generation)),
                 _ => None,
             })
         };

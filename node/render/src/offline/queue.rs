@@ -128,7 +128,7 @@ fn ordered_units(generation: &Generation) -> Vec<(Phase, Unit)> {
     let mut units: Vec<((Phase, u64), bool, Unit)> = (generation.units.keys())
         .map(|&unit| match unit {
             Unit::Stills => ((Phase::Poster, 0), false, unit),
-            Unit::Audio(number) => (position(&generation.sound, number), false, unit),
+            Unit::Audio(number) => (position(&generation.audio, number), false, unit),
             Unit::Piece(number) => (position(&generation.pieces, number), true, unit),
             Unit::Subtitles | Unit::Clip | Unit::Proxy => ((Phase::Rest, 0), false, unit),
         })

@@ -79,7 +79,7 @@ impl Handle {
     }
 
     /// Records that `generation` can be played from `found`.
-    pub fn note(&self, generation: GenerationId, found: Folders) {
+    pub fn record(&self, generation: GenerationId, found: Folders) {
         self.folders.send_modify(|folders| {
             let folders = Arc::make_mut(folders);
             folders.insert(generation, found);

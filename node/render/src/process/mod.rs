@@ -213,8 +213,8 @@ impl Launcher {
         self.start_spares(RESERVE).await
     }
 
-    async fn start_spares(&self, wanted: usize) -> Result<(), Error> {
-        for _ in self.spares.count()..wanted {
+    async fn start_spares(&self, target: usize) -> Result<(), Error> {
+        for _ in self.spares.count()..target {
             let mut command = command::confined(&self.options);
             command.arg(SPARE_FLAG);
             self.spares.add(self.spawn(command).await?);
@@ -327,13 +327,13 @@ impl Launcher {
 
         // Sending the request blocks if the child does not read its input, but the time limits
         // still apply.
-        let (wanted, mut asked) = mpsc::unbounded_channel::<Vec<Item>>();
+        let (request_sender, mut requests) = mpsc::unbounded_channel::<Vec<Item>>();
         let arrived = Notify::new();
         let send = async {
             if let Some(mut stdin) = stdin {
                 drop(stdin.write_all(&input).await);
                 if let Some(supplier) = supplier {
-                    parts::serve(supplier, &mut asked, &mut stdin, &arrived).await;
+                    parts::serve(supplier, &mut requests, &mut stdin, &arrived).await;
                     return;
                 }
             }
@@ -390,11 +390,11 @@ impl Launcher {
                     on_progress(progress);
                 }
                 Ok(Some(Event::Progress(_))) => {}
-                Ok(Some(Event::Wanted(chunks))) => {
-                    drop(wanted.send(chunks.into_iter().map(Item::Chunk).collect()));
+                Ok(Some(Event::NeedChunks(chunks))) => {
+                    drop(request_sender.send(chunks.into_iter().map(Item::Chunk).collect()));
                 }
-                Ok(Some(Event::WantedFrame(number))) => {
-                    drop(wanted.send(vec![Item::Frame(number)]));
+                Ok(Some(Event::NeedFrame(number))) => {
+                    drop(request_sender.send(vec![Item::Frame(number)]));
                 }
                 Ok(Some(Event::Done(output))) => break ExitReason::Done(output),
                 Ok(Some(Event::Failed(failure))) => break ExitReason::Failed(failure),

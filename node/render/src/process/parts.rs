@@ -89,15 +89,15 @@ impl Supplier<'_> {
     }
 }
 
-/// Fetches the items that a worker has `asked` for, and answers on its standard input. Returns when
+/// Fetches the items that a worker has `requests` for, and answers on its standard input. Returns when
 /// one cannot be fetched.
 pub(super) async fn serve(
     supplier: Supplier<'_>,
-    asked: &mut mpsc::UnboundedReceiver<Vec<Item>>,
+    requests: &mut mpsc::UnboundedReceiver<Vec<Item>>,
     stdin: &mut ChildStdin,
     arrived: &Notify,
 ) {
-    let wanted = stream::poll_fn(|context| asked.poll_recv(context)).flat_map(stream::iter);
+    let items = stream::poll_fn(|context| requests.poll_recv(context)).flat_map(stream::iter);
     let under_way = AtomicUsize::new(0);
     let bring = |item: Item| {
         let under_way = &under_way;
@@ -109,11 +109,11 @@ pub(super) async fn serve(
         }
     };
     let brought = match supplier {
-        Supplier::Parts(_) => wanted.map(bring).buffer_unordered(AT_ONCE).left_stream(),
+        Supplier::Parts(_) => items.map(bring).buffer_unordered(AT_ONCE).left_stream(),
         Supplier::Frames(_) => {
             // If the kernel refuses, the smaller pipe only costs more context switches.
             let _capacity = rustix::pipe::fcntl_setpipe_size(&*stdin, PIPE_BYTES);
-            wanted.map(bring).buffered(AT_ONCE).right_stream()
+            items.map(bring).buffered(AT_ONCE).right_stream()
         }
     };
     tokio::pin!(brought);

@@ -51,7 +51,7 @@ impl TimeLimits {
                 return Self { wall, stall: wall };
             }
             // These decode part of a small rendition and report no progress.
-            Task::Signatures | Task::Sound => {
+            Task::Signatures | Task::DecodedAudio => {
                 let wall = Duration::from_mins(10);
                 return Self { wall, stall: wall };
             }
@@ -91,7 +91,7 @@ pub(super) fn urgency(task: &Task) -> Urgency {
         | Task::StringoutPiece(_)
         | Task::StringoutAudio(_)
         | Task::Signatures
-        | Task::Sound => Urgency::Background,
+        | Task::DecodedAudio => Urgency::Background,
     }
 }
 

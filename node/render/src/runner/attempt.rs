@@ -215,7 +215,7 @@ impl AttemptContext {
                     scratch: folder.clone(),
                     outbox: outbox.unit(generation, unit),
                 };
-                so_far.note(generation, folders);
+                so_far.record(generation, folders);
             }
             on_progress(progress);
         }
@@ -520,14 +520,14 @@ impl AttemptContext {
 
     fn check_space(&self, needed_bytes: u64) -> Result<(), Failure> {
         let free_bytes = self.outbox.free_bytes().map_err(|error| disk(&error))?;
-        let wanted_bytes = self.disk_reserve_bytes.saturating_add(needed_bytes);
-        if free_bytes >= wanted_bytes {
+        let required_bytes = self.disk_reserve_bytes.saturating_add(needed_bytes);
+        if free_bytes >= required_bytes {
             return Ok(());
         }
         let message = format!(
             "The node does not have enough disk space to render: {} MiB free, {} MiB needed.",
             free_bytes >> 20,
-            wanted_bytes >> 20,
+            required_bytes >> 20,
         );
         Err(resource("disk_full", &message, ""))
     }

@@ -66,7 +66,7 @@ pub(super) async fn write(
         };
         let end = inputs.get(index + 1).map_or(samples, |it| it.start_sample);
         let file = Arc::clone(&file);
-        blocking(move || place(&file, &pcm, input.start_sample, end)).await?;
+        blocking(move || write_piece(&file, &pcm, input.start_sample, end)).await?;
     }
     Ok(())
 }
@@ -89,7 +89,7 @@ async fn read(origin: &Origin, input: AudioInput) -> Result<Bytes, Error> {
 
 /// Writes `pcm` from sample `start`, up to where the next piece starts. Rounding can make a piece one
 /// sample too long or too short. A missing sample repeats the last one, because silence would click.
-fn place(file: &File, pcm: &[u8], start: u64, end: u64) -> io::Result<()> {
+fn write_piece(file: &File, pcm: &[u8], start: u64, end: u64) -> io::Result<()> {
     let room = end.saturating_sub(start) * SAMPLE_BYTES;
     let kept = usize::try_from(room).map_or(pcm.len(), |room| room.min(pcm.len()));
     file.write_all_at(&pcm[..kept], start * SAMPLE_BYTES)?;
@@ -135,10 +135,10 @@ mod tests {
     fn the_odd_sample_is_cut_or_repeated_and_gaps_stay_silent() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let pcm = |values: &[u8]| -> Vec<u8> { values.iter().flat_map(|it| [*it; 4]).collect() };
-        place(file.as_file(), &pcm(&[7]), 8, 9).unwrap();
-        place(file.as_file(), &pcm(&[6]), 5, 8).unwrap();
-        place(file.as_file(), &pcm(&[4, 5]), 2, 5).unwrap();
-        place(file.as_file(), &pcm(&[1, 2, 3]), 0, 2).unwrap();
+        write_piece(file.as_file(), &pcm(&[7]), 8, 9).unwrap();
+        write_piece(file.as_file(), &pcm(&[6]), 5, 8).unwrap();
+        write_piece(file.as_file(), &pcm(&[4, 5]), 2, 5).unwrap();
+        write_piece(file.as_file(), &pcm(&[1, 2, 3]), 0, 2).unwrap();
         let joined = std::fs::read(file.path()).unwrap();
         assert_eq!(joined, pcm(&[1, 2, 4, 5, 5, 6, 0, 0, 7]));
     }

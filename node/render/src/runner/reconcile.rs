@@ -78,7 +78,7 @@ impl Rules {
             _ if on_gpu => GPU_ATTEMPTS_MAX,
             Class::Requested | Class::Prefetch => ON_DEMAND_ATTEMPTS_MAX,
             Class::Bulk => self.slots,
-            Class::Sound | Class::Interactive => self.slots * 2 + 2,
+            Class::Audio | Class::Interactive => self.slots * 2 + 2,
         }
     }
 }
@@ -118,12 +118,12 @@ pub(super) fn decide(
     for attempt in running.values() {
         *taken.entry((attempt.class, attempt.on_gpu)).or_default() += 1;
     }
-    for (&job, wanted) in assigned {
+    for (&job, assignment) in assigned {
         let Assigned {
             epoch,
             class,
             on_gpu,
-        } = *wanted;
+        } = *assignment;
         if running.contains_key(&job) || ended.get(&job) == Some(&epoch) {
             continue;
         }
@@ -180,7 +180,7 @@ mod tests {
 
     fn decide_one(
         now_ms: u64,
-        wanted: &[(u64, u32, Class)],
+        assignments: &[(u64, u32, Class)],
         running: Option<Attempt>,
         ended: Option<u32>,
     ) -> Vec<Action> {
@@ -189,7 +189,7 @@ mod tests {
             .into_iter()
             .collect();
         let ended = ended.map(|epoch| (job(1), epoch)).into_iter().collect();
-        decide(now_ms, RULES, &assigned(wanted), &running, &ended)
+        decide(now_ms, RULES, &assigned(assignments), &running, &ended)
     }
 
     #[test]
@@ -214,7 +214,7 @@ mod tests {
             tried_ms: 5_900,
             ..attempt(7, 0)
         };
-        for (what, now_ms, wanted, running, ended, expected) in [
+        for (what, now_ms, assignments, running, ended, expected) in [
             ("new", 0, ours, None, None, start(7)),
             ("ended here", 0, ours, None, Some(7), vec![]),
             ("given to us again", 0, newer, None, Some(7), start(8)),
@@ -272,7 +272,7 @@ mod tests {
             ("nothing", 0, &[], None, Some(7), vec![]),
         ] {
             assert_eq!(
-                decide_one(now_ms, wanted, running, ended),
+                decide_one(now_ms, assignments, running, ended),
                 expected,
                 "{what}"
             );
@@ -281,9 +281,9 @@ mod tests {
 
     #[test]
     fn renders_on_a_gpu_take_no_cpu_slot() {
-        let mut wanted = assigned(&[1, 2, 3].map(|index| (index, 1, Class::Bulk)));
-        wanted.get_mut(&job(1)).unwrap().on_gpu = true;
-        let started = decide(0, RULES, &wanted, &BTreeMap::new(), &BTreeMap::new());
+        let mut assignments = assigned(&[1, 2, 3].map(|index| (index, 1, Class::Bulk)));
+        assignments.get_mut(&job(1)).unwrap().on_gpu = true;
+        let started = decide(0, RULES, &assignments, &BTreeMap::new(), &BTreeMap::new());
         let start = |index| Action::Start {
             job: job(index),
             epoch: 1,
@@ -293,14 +293,14 @@ mod tests {
 
     #[test]
     fn renders_wait_for_a_slot_and_short_work_does_not() {
-        let wanted = assigned(&[
+        let assignments = assigned(&[
             (1, 1, Class::Bulk),
             (2, 1, Class::Bulk),
             (3, 1, Class::Interactive),
-            (4, 1, Class::Sound),
+            (4, 1, Class::Audio),
         ]);
         let none = BTreeMap::new();
-        let started: Vec<Action> = decide(0, RULES, &wanted, &none, &BTreeMap::new());
+        let started: Vec<Action> = decide(0, RULES, &assignments, &none, &BTreeMap::new());
         let start = |index| Action::Start {
             job: job(index),
             epoch: 1,
@@ -312,19 +312,19 @@ mod tests {
             ..attempt(1, 0)
         };
         let running = BTreeMap::from([(job(9), stopping)]);
-        let started = decide(0, RULES, &wanted, &running, &BTreeMap::new());
+        let started = decide(0, RULES, &assignments, &running, &BTreeMap::new());
         assert_eq!(started, [start(3), start(4)]);
     }
 
     #[test]
     fn on_demand_renders_neither_wait_for_a_slot_nor_take_one() {
-        let wanted = assigned(&[
+        let assignments = assigned(&[
             (1, 1, Class::Prefetch),
             (2, 1, Class::Bulk),
             (3, 1, Class::Bulk),
             (4, 1, Class::Requested),
         ]);
-        let started = decide(0, RULES, &wanted, &BTreeMap::new(), &BTreeMap::new());
+        let started = decide(0, RULES, &assignments, &BTreeMap::new(), &BTreeMap::new());
         let start = |index| Action::Start {
             job: job(index),
             epoch: 1,

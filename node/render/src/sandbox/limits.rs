@@ -86,7 +86,8 @@ fn set(what: &'static str, resource: Resource, current: u64, maximum: u64) -> Re
     // Keep an existing hard limit that is lower than ours: only a privileged process could raise
     // it.
     let standing = rustix::process::getrlimit(resource).maximum;
-    let below = |wanted: u64| Some(standing.map_or(wanted, |standing| standing.min(wanted)));
+    let below =
+        |requested: u64| Some(standing.map_or(requested, |standing| standing.min(requested)));
     let limit = Rlimit {
         current: below(current),
         maximum: below(maximum),

@@ -274,7 +274,7 @@ fn on_demand_task(
         .probe_of(parent)
         .ok_or_else(|| missing("its probe result"))?;
     let Stream::Video(position) = source.stream else {
-        let frames = render.sound.first();
+        let frames = render.audio.first();
         let frames = frames.ok_or_else(|| missing("its audio piece"))?;
         return audio_range(probe, parent, *frames, true, urgency).map(Task::Audio);
     };
@@ -358,7 +358,7 @@ fn proxy(
     let mut preset = proxy.preset.clone();
     let lut = match preset.lut {
         Some(lut) => Some(catalog.lut(lut).ok_or_else(|| missing("its LUT"))?.as_ref()),
-        None if preset.look => colour_transform::of_video(catalog, video),
+        None if preset.colour_transform => colour_transform::of_video(catalog, video),
         None => None,
     };
     preset.lut = lut.map(Lut::hash);
@@ -368,7 +368,7 @@ fn proxy(
         let png = catalog.logo(hash).ok_or_else(|| missing("its logo"))?;
         task.logo = Some(png.to_vec());
     }
-    if preset.synced_sound {
+    if preset.synced_audio {
         task.recording = recording(catalog, video).map(|(_, recording)| Box::new(recording));
     }
     Ok(Task::Proxy(Box::new(task)))
@@ -459,7 +459,7 @@ pub(super) fn audio(
 ) -> Result<AudioTask, Failure> {
     let range = usize::try_from(number)
         .ok()
-        .and_then(|number| generation.sound.get(number))
+        .and_then(|number| generation.audio.get(number))
         .ok_or_else(|| missing("its audio piece"))?;
     let is_independent = has_independent_audio(generation, probe);
     let urgency = match number {

@@ -94,7 +94,7 @@ pub(crate) async fn examine(
             timed("delivery_folder", began, seen);
         }
     }
-    for each in config.places.iter().filter(|each| each.is_on(node)) {
+    for each in config.in_place.iter().filter(|each| each.is_on(node)) {
         let began = Instant::now();
         if let Some(seen) = storage(each, &node.data_dir, environment).await {
             timed("in_place", began, seen);
@@ -331,7 +331,7 @@ fn delivery(path: &Path) -> CheckResult {
     }
 }
 
-fn place(path: &Path) -> CheckResult {
+fn check_readable(path: &Path) -> CheckResult {
     let name = path.display();
     match node_base::listing::has_entries(path) {
         Ok(true) => ok(format!("the files in {name} can be read")),
@@ -353,7 +353,7 @@ async fn storage(
     environment: node_storage::origin::Environment<'_>,
 ) -> Option<CheckResult> {
     if let Some(path) = &section.path {
-        return Some(check_mount(path, place).await);
+        return Some(check_mount(path, check_readable).await);
     }
     // The patterns were checked when the configuration was loaded.
     let filter = section.filter().unwrap_or_default();
@@ -420,8 +420,8 @@ fn disk(data_dir: &Path, config: &Config) -> CheckResult {
             );
         }
     };
-    let (free_mb, wanted) = (free >> 20, config.limits.disk_reserve.as_bytes());
-    if free < wanted {
+    let (free_mb, reserve) = (free >> 20, config.limits.disk_reserve.as_bytes());
+    if free < reserve {
         return failed(
             format!("{free_mb} MiB free"),
             format!(
@@ -430,7 +430,7 @@ fn disk(data_dir: &Path, config: &Config) -> CheckResult {
             ),
         );
     }
-    if free < wanted.saturating_mul(4) {
+    if free < reserve.saturating_mul(4) {
         return warning(format!("{free_mb} MiB free"), "free up disk space soon");
     }
     ok(format!("{free_mb} MiB free"))
@@ -528,10 +528,10 @@ mod tests {
     #[test]
     fn a_folder_in_place_has_to_have_files() {
         let dir = tempfile::tempdir().unwrap();
-        assert_eq!(place(dir.path()).0, Outcome::Warning);
+        assert_eq!(check_readable(dir.path()).0, Outcome::Warning);
         std::fs::write(dir.path().join("a.mov"), "a").unwrap();
-        assert_eq!(place(dir.path()).0, Outcome::Ok);
-        assert_eq!(place(&dir.path().join("away")).0, Outcome::Failed);
+        assert_eq!(check_readable(dir.path()).0, Outcome::Ok);
+        assert_eq!(check_readable(&dir.path().join("away")).0, Outcome::Failed);
     }
 
     #[test]

@@ -84,7 +84,7 @@ pub(crate) fn run(runtime: Runtime, options: &Options) -> anyhow::Result<()> {
     let cleanup = runtime.spawn_blocking(move || scratch::remove_abandoned(&parent));
 
     let share = allocation::share(Share::of_process(), environment);
-    let wanted = options.slots.map_or(Slots::Auto, |n| Slots::Count(n.get()));
+    let requested = options.slots.map_or(Slots::Auto, |n| Slots::Count(n.get()));
     let mut worker = Worker {
         options,
         node: config::Node {
@@ -92,7 +92,7 @@ pub(crate) fn run(runtime: Runtime, options: &Options) -> anyhow::Result<()> {
             role: config::Role::Worker,
             catalogue: config::Catalogue::OwnWork,
             peer: config::Peer::Address(String::new()),
-            slots: slots::bounded(wanted, share.cores, share.total_memory_bytes()),
+            slots: slots::bounded(requested, share.cores, share.total_memory_bytes()),
             yields: YieldPolicy::GivenBack,
             ..config::Node::default()
         },

@@ -183,7 +183,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         trouble: core.refusal.clone(),
         file: cluster.file,
         unannounced: cluster.unannounced,
-        strangers: publish.strangers,
+        absent_nodes: publish.absent_nodes,
         warnings: [
             ingest.warnings,
             publish.warnings,

@@ -43,7 +43,7 @@ impl Damage {
     }
 
     /// Records whether `hash` is damaged; returns whether that changed.
-    pub(super) fn note(&self, hash: &BlobHash, is_damaged: bool) -> bool {
+    pub(super) fn record(&self, hash: &BlobHash, is_damaged: bool) -> bool {
         self.found.send_if_modified(|found| {
             let is_news = if is_damaged {
                 found.insert(*hash)
@@ -76,8 +76,10 @@ mod tests {
         let open = || Damage::open(dir.path().join("damaged")).unwrap();
         let (one, two) = (BlobHash::of(b"1"), BlobHash::of(b"2"));
         let damage = open();
-        assert!(damage.note(&one, true) && damage.note(&two, true) && !damage.note(&one, true));
-        assert!(damage.note(&one, false));
+        assert!(
+            damage.record(&one, true) && damage.record(&two, true) && !damage.record(&one, true)
+        );
+        assert!(damage.record(&one, false));
         let again = open();
         assert!(again.contains(&two) && !again.contains(&one));
     }

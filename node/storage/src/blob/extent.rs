@@ -73,8 +73,8 @@ impl Fetcher {
         let verified = blocking(move || {
             let only = (parts.len() == 1).then(|| parts.remove(0));
             let bytes = only.unwrap_or_else(|| parts.concat().into());
-            let is_right = extent.hash.is_none_or(|hash| hash == BlobHash::of(&bytes));
-            is_right.then_some(bytes)
+            let is_correct = extent.hash.is_none_or(|hash| hash == BlobHash::of(&bytes));
+            is_correct.then_some(bytes)
         });
         verified.await.ok_or_else(|| {
             if extent.in_place.is_some() {

@@ -216,7 +216,7 @@ mod tests {
                     let (store, from) = (&store, &from);
                     scope.spawn(move || {
                         store.adopt(from, &hash).unwrap();
-                        let _told = done.send(());
+                        let _sent = done.send(());
                     });
                     let _waited = adopted.recv_timeout(Duration::from_millis(200));
                     LocalStatus::Unknown

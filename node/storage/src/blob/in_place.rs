@@ -24,20 +24,20 @@ impl InPlace {
     /// Path of the original with this hash, if its file is there and unchanged. Blocks on the disk,
     /// but skips the folders whose entry in `mounts` is hung.
     pub fn find(&self, hash: &BlobHash, mounts: &[Mount]) -> Option<PathBuf> {
-        let places: Vec<(PathBuf, FileState)> = self.catalog.read(|catalog| {
+        let locations: Vec<(PathBuf, FileState)> = self.catalog.read(|catalog| {
             let videos = catalog.originals_of_blob(hash);
-            let places = videos.filter_map(|video| {
-                let place = video.in_place.as_deref()?;
-                let folder = self.folders.get(&place.folder)?;
+            let locations = videos.filter_map(|video| {
+                let location = video.in_place.as_deref()?;
+                let folder = self.folders.get(&location.folder)?;
                 if mounts.iter().any(|it| it.path() == folder && it.is_hung()) {
                     return None;
                 }
-                Some((folder.join(&place.path), video.state_in_place()?))
+                Some((folder.join(&location.path), video.state_in_place()?))
             });
-            places.collect()
+            locations.collect()
         });
-        let mut places = places.into_iter();
-        places.find_map(|(path, expected)| {
+        let mut locations = locations.into_iter();
+        locations.find_map(|(path, expected)| {
             let found = path.metadata().ok()?;
             (found.is_file() && state(&found).matches(expected)).then_some(path)
         })
@@ -51,10 +51,10 @@ impl InPlace {
         self.catalog.read(|catalog| {
             let mut videos = catalog.originals_of_blob(hash);
             videos.find_map(|video| {
-                let place = video.in_place.as_deref()?;
+                let location = video.in_place.as_deref()?;
                 Some(Object {
-                    bucket: self.buckets.get(&place.folder)?.clone(),
-                    key: place.path.clone(),
+                    bucket: self.buckets.get(&location.folder)?.clone(),
+                    key: location.path.clone(),
                     state: video.state_in_place()?,
                 })
             })
@@ -64,5 +64,5 @@ impl InPlace {
 
 /// The size and modification time, used to detect that a file has changed.
 pub fn state(metadata: &Metadata) -> FileState {
-    node_base::listing::look(metadata).state()
+    node_base::listing::stamp(metadata).state()
 }

@@ -4,6 +4,7 @@
 //! refers to it. Disks corrupt data silently, so every chunk is verified before it is sent.
 
 pub mod bucket;
+mod chunk_hashes;
 mod create;
 mod damage;
 mod digest;
@@ -12,7 +13,6 @@ pub(crate) mod extent;
 pub mod file_hash;
 pub(crate) mod frame_lists;
 pub mod gc;
-mod hash_lists;
 pub mod in_place;
 pub mod labels;
 mod link_speed;

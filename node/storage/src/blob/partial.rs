@@ -281,14 +281,14 @@ impl Parts {
         self.fetcher.check_space(length)?;
         let verify_chunk = move |bytes: &[u8]| hashes.verify_chunk(index, bytes).then_some(());
         let (store, copying) = (self.fetcher.store().clone(), self.fetcher.incoming(hash));
-        let prove_local = verify_chunk.clone();
+        let verify_local = verify_chunk.clone();
         // The whole file may arrive meanwhile, because this node is to keep a copy.
         let local = blocking(move || {
             let path = store.readable(&hash).unwrap_or(copying);
             let mut bytes = vec![0; usize::try_from(length).ok()?];
             let file = File::open(path).ok()?;
             file.read_exact_at(&mut bytes, offset).ok()?;
-            prove_local(&bytes)?;
+            verify_local(&bytes)?;
             Some(bytes.into())
         });
         let bytes = if let Some(bytes) = local.await {

@@ -168,10 +168,10 @@ impl Chunks {
                     }
                 }
                 let within = |at: u64| usize::try_from(at - offset).unwrap_or(usize::MAX);
-                let mut wanted =
+                let mut requested =
                     bytes.slice(within(range.start.max(offset))..within(range.end.min(end)));
-                while !wanted.is_empty() {
-                    yield wanted.split_to(wanted.len().min(PART_BYTES));
+                while !requested.is_empty() {
+                    yield requested.split_to(requested.len().min(PART_BYTES));
                 }
                 offset = end;
             }
@@ -183,10 +183,10 @@ impl Chunks {
         let (layout, hashes) = (self.layout, self.hashes.clone());
         let verify_chunk = move |bytes: &[u8]| {
             let found = ChunkHash::of(layout, index, bytes);
-            let is_right = hashes
+            let is_correct = hashes
                 .as_ref()
                 .is_none_or(|hashes| hashes.is(index, &found));
-            is_right.then_some(found)
+            is_correct.then_some(found)
         };
         if let Some(file) = self.file {
             let verify_chunk = verify_chunk.clone();
@@ -272,9 +272,9 @@ pub(super) fn part(
     }
     let begin = offset.min(size_bytes);
     let end = begin.saturating_add(length).min(size_bytes);
-    let place = |at: u64| usize::try_from(at).ok();
+    let index = |at: u64| usize::try_from(at).ok();
     let Some(hashes) = store.chunk_hashes(hash, size_bytes).filter(|_| begin < end) else {
-        let mut bytes = vec![0; place(end - begin)?];
+        let mut bytes = vec![0; index(end - begin)?];
         file.read_exact_at(&mut bytes, begin).ok()?;
         return Some((size_bytes, bytes.into()));
     };
@@ -293,7 +293,7 @@ pub(super) fn part(
             }
         }
     }
-    let skipped = place(begin % chunk)?;
-    let wanted = skipped..skipped + place(end - begin)?;
-    Some((size_bytes, Bytes::from(bytes).slice(wanted)))
+    let skipped = index(begin % chunk)?;
+    let requested = skipped..skipped + index(end - begin)?;
+    Some((size_bytes, Bytes::from(bytes).slice(requested)))
 }

@@ -51,12 +51,12 @@ pub async fn run(
             let reports = statuses.borrow().clone();
             let online = reachable_nodes(catalog.node(), &reports, now());
             let is_reachable = |node: NodeId| !has_reports || online.contains(&node);
-            let wanted = catalog.read(|catalog| unavailable(catalog, &is_reachable));
-            let is_due = wanted != searched || Instant::now() >= due_at;
-            if wanted.is_empty()
+            let needed = catalog.read(|catalog| unavailable(catalog, &is_reachable));
+            let is_due = needed != searched || Instant::now() >= due_at;
+            if needed.is_empty()
                 || (is_due && register_once(&catalog, &store, &is_reachable, &mut damaged).await)
             {
-                (searched, due_at) = (wanted, Instant::now() + SEARCH_EVERY);
+                (searched, due_at) = (needed, Instant::now() + SEARCH_EVERY);
             }
         }
     };
@@ -104,10 +104,10 @@ async fn register_once(
     for hash in held {
         let videos: Vec<VideoId> = catalog.read(|catalog| {
             let videos = catalog.originals_of_blob(&hash);
-            let is_wanted = |video: &&Video| {
+            let is_needed = |video: &&Video| {
                 Holding::of(video).is_some_and(|holding| is_unavailable(&holding, is_reachable))
             };
-            videos.filter(is_wanted).map(|video| video.id).collect()
+            videos.filter(is_needed).map(|video| video.id).collect()
         });
         if videos.is_empty() || damaged.contains(&hash) || store.is_damaged(&hash) {
             continue;

@@ -129,10 +129,10 @@ async fn check(store: &Store, hash: BlobHash) {
 /// each one for as long as it took, to leave the disk to other work.
 async fn backfill_chunk_hashes(store: &Store) {
     for hash in list(store).await {
-        let look = store.clone();
+        let blobs = store.clone();
         let is_new = move || {
-            let size_bytes = look.size(&hash).unwrap_or_default();
-            size_bytes > 0 && look.chunk_hashes(&hash, size_bytes).is_none()
+            let size_bytes = blobs.size(&hash).unwrap_or_default();
+            size_bytes > 0 && blobs.chunk_hashes(&hash, size_bytes).is_none()
         };
         if !tokio::task::spawn_blocking(is_new).await.unwrap_or(false) || store.is_damaged(&hash) {
             continue;
@@ -148,15 +148,15 @@ async fn backfill_chunk_hashes(store: &Store) {
 async fn repair(catalog: &Handle, originals: &Fetcher) {
     let store = originals.store();
     let mut damaged = store.damaged();
-    let mut told = BTreeSet::new();
+    let mut reported = BTreeSet::new();
     loop {
         let found = damaged.borrow_and_update().clone();
-        told.retain(|hash| found.contains(hash));
+        reported.retain(|hash| found.contains(hash));
         for hash in found {
             let Err(error) = originals.ensure(hash).await else {
                 continue;
             };
-            if told.insert(hash) {
+            if reported.insert(hash) {
                 let videos = catalog.read(|catalog| {
                     let videos = catalog.originals_of_blob(&hash);
                     let names: Vec<_> = videos.map(|video| video.filename.clone()).collect();
@@ -214,10 +214,10 @@ mod tests {
         for number in 0..50_u8 {
             let hash = BlobHash::of(&[number]);
             // The polls are unevenly spaced, because real ones are sometimes late.
-            let looks: Vec<i64> = (0..=100)
-                .map(|look| start + round * look * look / 10_000)
+            let polls: Vec<i64> = (0..=100)
+                .map(|poll| start + round * poll * poll / 10_000)
                 .collect();
-            let due = looks.windows(2).filter(|times| {
+            let due = polls.windows(2).filter(|times| {
                 let [from, until] = [times[0], times[1]].map(Timestamp::from_millis);
                 is_due(&hash, from, until)
             });

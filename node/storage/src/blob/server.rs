@@ -72,10 +72,10 @@ impl Handler for Server {
 }
 
 /// Reads a range of an original from a bucket, if this node has access to it.
-async fn of_bucket(store: &Store, want: &ReadRange, length: u64) -> Option<(u64, Bytes)> {
-    let object = store.object(&want.blob)?;
+async fn of_bucket(store: &Store, request: &ReadRange, length: u64) -> Option<(u64, Bytes)> {
+    let object = store.object(&request.blob)?;
     let size_bytes = object.state.size_bytes;
-    let begin = want.offset.min(size_bytes);
+    let begin = request.offset.min(size_bytes);
     let end = begin.saturating_add(length).min(size_bytes);
     let read = object.read(begin..end).await;
     let read =
@@ -110,15 +110,15 @@ async fn read_original(
     store: &Store,
     catalog: &Handle,
     node: NodeId,
-    want: ReadRange,
+    request: ReadRange,
 ) -> Option<(u64, Bytes)> {
-    if !can_read(catalog, node, &want.blob).await {
-        debug!(%node, blob = %want.blob, "refused an original that the worker's jobs don't read");
+    if !can_read(catalog, node, &request.blob).await {
+        debug!(%node, blob = %request.blob, "refused an original that the worker's jobs don't read");
         return None;
     }
-    let (own, length) = (store.clone(), want.length.min(PART_BYTES));
-    match blocking(move || reading::part(&own, &want.blob, want.offset, length)).await {
-        None => of_bucket(store, &want, length).await,
+    let (own, length) = (store.clone(), request.length.min(PART_BYTES));
+    match blocking(move || reading::part(&own, &request.blob, request.offset, length)).await {
+        None => of_bucket(store, &request, length).await,
         found => found,
     }
 }
@@ -129,14 +129,14 @@ async fn read_frame(
     catalog: &Handle,
     node: NodeId,
     frame: InPlaceFrame,
-    want: &ReadRange,
+    request: &ReadRange,
 ) -> Result<(u64, Bytes), RangeResponse> {
     if !is_permitted(catalog, node, |all| all.can_read_frames(node, frame.video)).await {
         debug!(%node, video = %frame.video, "refused a frame that the worker's jobs don't read");
         return Err(RangeResponse::Missing);
     }
-    let begin = want.offset.min(frame.size_bytes);
-    let end = begin.saturating_add(want.length.min(PART_BYTES));
+    let begin = request.offset.min(frame.size_bytes);
+    let end = begin.saturating_add(request.length.min(PART_BYTES));
     let range = begin..end.min(frame.size_bytes);
     match sequence::in_place::read(store, catalog, frame, range).await {
         Some(Ok(bytes)) => Ok((frame.size_bytes, bytes)),
@@ -154,16 +154,16 @@ async fn send_range(
     mut send: SendStream,
     mut receive: RecvStream,
 ) -> Result<(), frames::Error> {
-    let want: ReadRange = frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await?;
-    let found = match want.frame {
-        Some(frame) => read_frame(&store, catalog, node, frame, &want).await,
-        None => (read_original(&store, catalog, node, want).await).ok_or(RangeResponse::Missing),
+    let request: ReadRange = frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await?;
+    let found = match request.frame {
+        Some(frame) => read_frame(&store, catalog, node, frame, &request).await,
+        None => (read_original(&store, catalog, node, request).await).ok_or(RangeResponse::Missing),
     };
     let (size_bytes, bytes) = match found {
         Ok(found) => found,
         Err(response) => {
             // Only a node at format level 3 requests frames.
-            let level = (want.frame).map_or(FormatLevel::FIRST, |_| FormatLevel::THIRD);
+            let level = (request.frame).map_or(FormatLevel::FIRST, |_| FormatLevel::THIRD);
             frames::write_frame_at(level, &mut send, &response, FRAME_TIMEOUT).await?;
             drop(send.finish());
             return Ok(());
@@ -175,7 +175,7 @@ async fn send_range(
     // Stop waiting for credit as soon as the peer cancels the range.
     let stopped = send.stopped();
     tokio::select! {
-        sent = send_data(meter, want.pacing, bytes, &mut send, &mut receive) => sent?,
+        sent = send_data(meter, request.pacing, bytes, &mut send, &mut receive) => sent?,
         _ = stopped => {}
     }
     drop(send.finish());
@@ -197,8 +197,8 @@ async fn send_data(
             let credit: Credit = frames::read_frame(receive, MESSAGE_MAX, Duration::MAX).await?;
             peer_credit = credit.bytes;
         }
-        let wanted = peer_credit.min(WRITE_BYTES).min(bytes.len() as u64);
-        let length = meter.credit(Direction::Out, pacing.class, wanted).await;
+        let size = peer_credit.min(WRITE_BYTES).min(bytes.len() as u64);
+        let length = meter.credit(Direction::Out, pacing.class, size).await;
         peer_credit -= length;
         let next = bytes.split_to(usize::try_from(length).expect("at most one write"));
         tokio::time::timeout(STALL_TIMEOUT, send.write_chunk(next))

@@ -156,19 +156,19 @@ async fn an_original_is_fetched_whole_and_read_in_parts() {
 async fn an_extent_across_chunks_is_read_without_the_rest_and_verified() {
     let bytes = original();
     let world = world(&bytes, &bytes).await;
-    let wanted = &bytes[4_000_000..8_500_000];
+    let expected = &bytes[4_000_000..8_500_000];
     let read = |hash| {
         let extent = super::extent::Extent {
             blob: world.hash,
             in_place: None,
             offset: 4_000_000,
-            length: wanted.len() as u64,
+            length: expected.len() as u64,
             hash: Some(hash),
         };
         let (_, holders) = world.fetcher.holders(world.hash).unwrap();
         world.fetcher.read_extent(extent, holders)
     };
-    assert!(read(BlobHash::of(wanted)).await.unwrap() == wanted);
+    assert!(read(BlobHash::of(expected)).await.unwrap() == expected);
     assert!(!world.fetcher.store().contains(&world.hash));
     let wrong = read(BlobHash::of(b"other")).await.unwrap_err();
     assert_eq!(wrong.reasons, ["node 1: sent corrupt data"]);
@@ -300,8 +300,8 @@ async fn a_node_sends_no_damaged_bytes_to_others() {
     let lost = world.fetcher.read(world.hash, 5_000_000, 1).await;
     assert!(matches!(lost, Err(Error::NoHolder(_))), "{lost:?}");
     assert!(world.holder.is_damaged(&world.hash));
-    let right = world.fetcher.read(world.hash, 0, 1).await.unwrap();
-    assert_eq!(right, bytes[..1]);
+    let correct = world.fetcher.read(world.hash, 0, 1).await.unwrap();
+    assert_eq!(correct, bytes[..1]);
     world.end().await;
 }
 

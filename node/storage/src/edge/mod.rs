@@ -416,8 +416,8 @@ impl Inner {
 
 /// Number of shards for a cache of `bytes`: a power of two.
 fn shards(bytes: u64) -> usize {
-    let wanted = (bytes / SHARD_BYTES).clamp(1, 16);
-    1 << wanted.ilog2()
+    let target = (bytes / SHARD_BYTES).clamp(1, 16);
+    1 << target.ilog2()
 }
 
 /// A poisoned lock is still usable: no call that changes the map can panic half-way.

@@ -95,7 +95,7 @@ mod tests {
     use catalog::upload::offline::EmptyFile;
     use protocol::id::{BlobHash, CardId, NodeId};
     use protocol::time::Timestamp;
-    use protocol::upload::card::Place;
+    use protocol::upload::card::CardLocation;
     use testkit::samples;
 
     use super::super::feed::Feed;
@@ -103,9 +103,9 @@ mod tests {
 
     fn item(name: u8, version: u8) -> Arc<Item> {
         Arc::new(Item::EmptyFile(EmptyFile {
-            place: Place {
+            location: CardLocation {
                 files: Some(version.into()),
-                ..samples::place(CardId::of_key("A001"), name.to_string())
+                ..samples::location(CardId::of_key("A001"), name.to_string())
             },
             by: None,
             at: Timestamp::default(),

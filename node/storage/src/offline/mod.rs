@@ -92,8 +92,8 @@ impl Exchange {
             let applied = self.applied();
             let peers = self.peers();
             for (&node, &is_near) in &peers {
-                let is_wanted = is_near || self.catalog().is_disconnected();
-                if is_wanted && !items.is_empty() && !busy.contains(&node) {
+                let is_needed = is_near || self.catalog().is_disconnected();
+                if is_needed && !items.is_empty() && !busy.contains(&node) {
                     idle.entry(node)
                         .or_insert_with(|| (Feed::default(), Instant::now()));
                 }

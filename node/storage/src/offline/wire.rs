@@ -52,6 +52,7 @@ pub enum Response {
 
 #[cfg(test)]
 mod tests {
+    use protocol::record::{Decode, Encode};
     use std::fmt::Debug;
 
     use protocol::codec;

@@ -104,11 +104,11 @@ mod tests {
 
     #[test]
     fn a_linked_file_replaces_an_older_object() {
-        let place = tempfile::tempdir().expect("a folder");
-        let (folder, object) = (place.path().join("origin"), "hls/a/clip.mp4");
+        let dir = tempfile::tempdir().expect("a folder");
+        let (folder, object) = (dir.path().join("origin"), "hls/a/clip.mp4");
         fs::create_dir(&folder).expect("made");
         for text in ["first", "second", "second"] {
-            let source = place.path().join(text);
+            let source = dir.path().join(text);
             fs::write(&source, text).expect("written");
             // Simulate a temporary link that was left by a crash.
             fs::create_dir_all(folder.join("hls/a")).expect("made");
@@ -124,13 +124,13 @@ mod tests {
 
     #[test]
     fn names_outside_the_folder_are_rejected() {
-        let place = tempfile::tempdir().expect("a folder");
-        let source = place.path().join("a");
+        let dir = tempfile::tempdir().expect("a folder");
+        let source = dir.path().join("a");
         fs::write(&source, "a").expect("written");
         for key in ["../b", "a/../../b", "", "a//b", "%41", "a/.b"] {
-            let linked = adopt(&place.path().join("origin"), key.split('/'), &source);
+            let linked = adopt(&dir.path().join("origin"), key.split('/'), &source);
             assert!(linked.is_err(), "{key}");
         }
-        assert!(!place.path().join("b").exists());
+        assert!(!dir.path().join("b").exists());
     }
 }

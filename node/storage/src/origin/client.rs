@@ -226,14 +226,14 @@ impl Client {
                 return None;
             }
             // Probe without credentials: even a rejection shows that the store is responding.
-            let asked = self
+            let response = self
                 .http
                 .head(url.clone())
                 .timeout(self.stall_timeout)
                 .send();
             tokio::select! {
                 answer = call.as_mut() => return Some(answer),
-                asked = asked => if asked.is_err() {
+                response = response => if response.is_err() {
                     return None;
                 },
             }

@@ -59,19 +59,19 @@ impl Profile {
             "default" => profile.clone(),
             _ => format!("profile {profile}"),
         };
-        let places = [
+        let sources = [
             (file("AWS_SHARED_CREDENTIALS_FILE", "credentials"), &profile),
             (file("AWS_CONFIG_FILE", "config"), &section),
         ];
-        let places = places
+        let sources = sources
             .iter()
             .filter_map(|(path, section)| Some((path.as_ref()?, *section)));
-        for (path, section) in places.clone() {
+        for (path, section) in sources.clone() {
             if let Some(keys) = SharedFile::open(path, section) {
                 return Self::Keys(keys);
             }
         }
-        for (path, section) in places {
+        for (path, section) in sources {
             let text = text(path).unwrap_or_default();
             let mut keys = pairs(&text, section).map(|(key, _)| key);
             if let Some(way) = keys.find(|key| OTHER_WAYS.contains(key)) {

@@ -38,7 +38,7 @@ pub enum Error {
         size_bytes: u64,
         max_bytes: u64,
     },
-    /// The store failed. Its message (`said`) and the suggested fix (`mend`) are shown to users and
+    /// The store failed. Its message (`said`) and the suggested fix (`remedy`) are shown to users and
     /// contain no secrets. The source error may contain secrets.
     #[error("cannot {action} {key} in the origin: {said}{}", hint(*remedy))]
     Store {

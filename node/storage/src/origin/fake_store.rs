@@ -43,7 +43,7 @@ struct Contents {
     objects: BTreeMap<String, Vec<u8>>,
     versions: Vec<String>,
     /// Method, path and query of each request.
-    asked: Vec<String>,
+    requests: Vec<String>,
 }
 
 /// The server; it stops with the runtime of its test.
@@ -115,8 +115,8 @@ impl FakeStore {
     }
 
     /// All requests so far, as `METHOD /path?query`.
-    pub fn asked(&self) -> Vec<String> {
-        self.contents.lock().unwrap().asked.clone()
+    pub fn requests(&self) -> Vec<String> {
+        self.contents.lock().unwrap().requests.clone()
     }
 
     pub fn keys(&self) -> Vec<String> {
@@ -161,7 +161,7 @@ async fn answer(State(store): State<FakeStore>, request: Request) -> Response {
         .contents
         .lock()
         .unwrap()
-        .asked
+        .requests
         .push(format!("{} {}", parts.method, parts.uri));
     let Some(bytes) = store.receive(body).await else {
         return StatusCode::BAD_REQUEST.into_response();

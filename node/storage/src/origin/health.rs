@@ -112,7 +112,7 @@ impl Origin {
     }
 
     /// Remembers the size of a write if it failed because the store is full.
-    pub(super) fn note_failed_write(&self, error: &Error, size_bytes: usize) {
+    pub(super) fn record_failed_write(&self, error: &Error, size_bytes: usize) {
         if error.is_full() {
             let rejected_bytes = &self.inner.health.rejected_bytes;
             rejected_bytes.fetch_max(size_bytes, Ordering::Relaxed);

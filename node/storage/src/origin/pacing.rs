@@ -138,7 +138,7 @@ impl Origin {
         let written = self.write_paced(mount, key, source).await;
         let written = written.map_err(|error| Error::of("write", key)(generic(error)));
         let size_bytes = usize::try_from(size_bytes).unwrap_or(usize::MAX);
-        let written = written.inspect_err(|error| self.note_failed_write(error, size_bytes));
+        let written = written.inspect_err(|error| self.record_failed_write(error, size_bytes));
         self.record("write", began, written)?;
         let version = UpdateVersion {
             e_tag: None,

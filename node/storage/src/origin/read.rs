@@ -128,9 +128,9 @@ impl Origin {
     /// The store fails.
     pub async fn head(&self, key: &str) -> Result<Option<ObjectInfo>, Error> {
         let path = self.path(key)?;
-        let looked =
+        let request =
             self.read_request("read the metadata of", key, || self.inner.store.head(&path));
-        match looked.await {
+        match request.await {
             Ok(meta) => Ok(Some(ObjectInfo {
                 size_bytes: meta.size,
                 version: UpdateVersion {

@@ -89,9 +89,13 @@ async fn a_store_without_bulk_deletion_gets_single_requests() {
         origin.delete("a").await.unwrap();
         assert!(store.keys().is_empty(), "{:?}", store.keys());
     }
-    let asked = store.asked();
-    let at_once = asked.iter().filter(|line| line.contains("?delete"));
-    assert_eq!(at_once.count(), 1, "bulk deletion is tried once: {asked:?}");
+    let requests = store.requests();
+    let at_once = requests.iter().filter(|line| line.contains("?delete"));
+    assert_eq!(
+        at_once.count(),
+        1,
+        "bulk deletion is tried once: {requests:?}"
+    );
 }
 
 #[tokio::test]
@@ -127,7 +131,7 @@ async fn only_large_files_are_uploaded_in_parts() {
         cache_control: "public",
     };
     origin.put_file("film", file.path(), headers).await.unwrap();
-    assert_eq!(store.asked(), ["PUT /films/film"]);
+    assert_eq!(store.requests(), ["PUT /films/film"]);
 }
 
 #[tokio::test]
@@ -168,6 +172,6 @@ async fn the_environment_sets_the_address_of_the_metadata_service() {
     };
     let origin = Origin::from_section(&store.section(), home.path(), &environment).unwrap();
     let error = origin.size("a").await.unwrap_err().to_string();
-    assert_eq!(store.asked()[0], "PUT /latest/api/token");
+    assert_eq!(store.requests()[0], "PUT /latest/api/token");
     assert!(error.contains("role_arn"), "the profile was meant: {error}");
 }

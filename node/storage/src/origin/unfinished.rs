@@ -65,8 +65,8 @@ impl Origin {
         let prefix = inner.prefix.to_string();
         let (mut found, mut after) = (Vec::new(), None);
         for _ in 0..PAGES_MAX {
-            let asked = self.bucket_request(query(&prefix, after)).await;
-            let body = asked.map_err(|said| Error::Store {
+            let response = self.bucket_request(query(&prefix, after)).await;
+            let body = response.map_err(|said| Error::Store {
                 action: "list unfinished uploads in",
                 key: inner.url.clone(),
                 said,

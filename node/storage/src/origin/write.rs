@@ -126,7 +126,7 @@ impl Origin {
             }
         });
         let written = written.await;
-        written.inspect_err(|error| self.note_failed_write(error, size_bytes))
+        written.inspect_err(|error| self.record_failed_write(error, size_bytes))
     }
 
     async fn overwrite(
@@ -149,7 +149,7 @@ impl Origin {
             self.inner.store.put_opts(&path, payload, options).await
         });
         let put = put.await;
-        let put = put.inspect_err(|error| self.note_failed_write(error, size_bytes));
+        let put = put.inspect_err(|error| self.record_failed_write(error, size_bytes));
         put.map(|put| PutReceipt {
             version: put.into(),
         })
@@ -235,12 +235,12 @@ impl Origin {
             // The partial upload is useless. Ignore a failure to abort it, because the first error
             // is more informative.
             drop(writer.abort().await);
-            self.note_failed_write(&error, part_bytes);
+            self.record_failed_write(&error, part_bytes);
             return self.record("write", began, Err(error));
         }
         let finished = writer.finish().await;
         let finished = finished.map_err(Error::of("complete the multipart upload of", key));
-        let finished = finished.inspect_err(|error| self.note_failed_write(error, part_bytes));
+        let finished = finished.inspect_err(|error| self.record_failed_write(error, part_bytes));
         let finished = self.record("write", began, finished)?;
         Ok(PutReceipt {
             version: finished.into(),

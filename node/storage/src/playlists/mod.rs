@@ -63,12 +63,12 @@ pub fn is_finished(catalog: &Catalog, generation: &Generation) -> bool {
 /// The audio units that are published without a gap from the first frame, and the frame at which
 /// they end.
 pub fn published_audio(generation: &Generation) -> (Vec<Unit>, u64) {
-    let pieces = (0..).zip(&generation.sound);
+    let pieces = (0..).zip(&generation.audio);
     let pieces = pieces.map(|(number, range)| (Unit::Audio(number), range.end));
     let pieces = pieces.take_while(|(unit, _)| is_published(generation, *unit));
     let (units, ends): (Vec<Unit>, Vec<u64>) = pieces.unzip();
     // Without audio, only the video limits playback.
-    let silent = if generation.sound.is_empty() {
+    let silent = if generation.audio.is_empty() {
         u64::MAX
     } else {
         0
@@ -84,7 +84,7 @@ pub fn is_published(generation: &Generation, unit: Unit) -> bool {
 
 /// Whether the waveform is available; it needs all audio pieces.
 pub fn has_waveform(generation: &Generation) -> bool {
-    !generation.sound.is_empty() && published_audio(generation).0.len() == generation.sound.len()
+    !generation.audio.is_empty() && published_audio(generation).0.len() == generation.audio.len()
 }
 
 /// Names and texts of all playlists, the multivariant playlist last, from the manifests of all
@@ -137,7 +137,7 @@ impl Building {
         };
         Planned {
             videos: generation.renditions.iter().enumerate().map(kbps).collect(),
-            sound: u64::from(generation.audio_kbps) * 1000,
+            audio: u64::from(generation.audio_kbps) * 1000,
             awaited: pending.map(awaited).collect(),
         }
     }
@@ -173,7 +173,7 @@ pub fn target_duration(generation: &Generation, rate: FrameRate) -> u64 {
         }
     };
     let mut longest_ns = rate.frame_to_ns(longest);
-    if !generation.sound.is_empty() {
+    if !generation.audio.is_empty() {
         longest_ns += AUDIO_OVERHANG_NS;
     }
     if generation.has_subtitles {
@@ -222,7 +222,7 @@ fn write(
         }
         videos.push(Rendition::join(parts)?);
     }
-    let audio = playlist::sound(manifests)
+    let audio = playlist::audio(manifests)
         .into_iter()
         .map(Rendition::join)
         .collect::<Result<Vec<_>, _>>()?;
@@ -265,7 +265,7 @@ fn write(
         .map(|(building, rate)| building.planned(generation, pending, rate));
     let master = playlist::multivariant(&Variants {
         videos: &videos,
-        sound: &audio,
+        audio: &audio,
         texts: texted,
         captions: match building {
             Some(_) => Captions::Unknown,

@@ -42,7 +42,7 @@ fn generation(frames: u64, segment: u32) -> Generation {
         gop_frames: 60,
         segment_frames: segment,
         audio_kbps: 128,
-        sound: vec![FrameRange {
+        audio: vec![FrameRange {
             start: 0,
             end: frames,
         }],
@@ -111,7 +111,7 @@ fn manifests(generation: &Generation, count: usize) -> BTreeMap<Unit, Manifest> 
         let length = (coded(frames.end) - coded(frames.start)) * 1024;
         (number, u32::try_from(length).unwrap())
     });
-    let sound = Manifest {
+    let audio = Manifest {
         tracks: vec![track("audio", kind, 48_000, lengths)],
         ..Manifest::default()
     };
@@ -129,7 +129,7 @@ fn manifests(generation: &Generation, count: usize) -> BTreeMap<Unit, Manifest> 
         ..Manifest::default()
     };
     pieces
-        .chain([(Unit::Audio(0), sound), (Unit::Subtitles, texts)])
+        .chain([(Unit::Audio(0), audio), (Unit::Subtitles, texts)])
         .collect()
 }
 

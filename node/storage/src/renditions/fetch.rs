@@ -91,8 +91,8 @@ impl Fetch<'_> {
     }
 
     async fn object(&self, object: &Object) -> Result<(), Error> {
-        let (folder, wanted) = (self.folder(), object.clone());
-        if blocking(move || folder.has(&wanted)).await {
+        let (folder, requested) = (self.folder(), object.clone());
+        if blocking(move || folder.has(&requested)).await {
             return Ok(());
         }
         let key = self.key(&object.name);

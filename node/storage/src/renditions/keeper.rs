@@ -97,7 +97,7 @@ impl Service {
         let mut effects = self.catalog.effects();
         loop {
             sleep(PAUSE).await;
-            self.note_changes(&mut effects);
+            self.record_changes(&mut effects);
             if let Err(error) = self.check().await {
                 warn!(%error, "cannot read the folder of local renditions");
             }
@@ -107,7 +107,7 @@ impl Service {
         }
     }
 
-    fn note_changes(&self, effects: &mut broadcast::Receiver<Effect>) {
+    fn record_changes(&self, effects: &mut broadcast::Receiver<Effect>) {
         loop {
             match effects.try_recv() {
                 Ok(Effect::VideoChanged(video) | Effect::VideoDeleted { video, .. }) => {
@@ -185,8 +185,8 @@ impl Service {
         });
         let mut state = self.state();
         state.scan = (batch.last()).map_or(Scan::Done, |(last, _)| Scan::After(Some(*last)));
-        let wanted = batch.into_iter().filter(|(_, is_wanted)| *is_wanted);
-        state.unchecked.extend(wanted.map(|(video, _)| video));
+        let needed = batch.into_iter().filter(|(_, is_needed)| *is_needed);
+        state.unchecked.extend(needed.map(|(video, _)| video));
         Ok(())
     }
 
@@ -199,17 +199,17 @@ impl Service {
     /// Removes the unneeded generations among `stored`, and queues the video if it is missing.
     async fn check_video(&self, rule: &Rule, video: VideoId, stored: &[GenerationId]) {
         let me = self.catalog.node();
-        let (unneeded, wanted, is_trashed) = self.catalog.read(|catalog| {
+        let (unneeded, needed, is_trashed) = self.catalog.read(|catalog| {
             let mut unneeded = stored.to_vec();
             unneeded.retain(|id| !is_needed(catalog, me, *id));
-            let wanted = wanted(catalog, me, video);
-            (unneeded, wanted, catalog.video(video).is_none())
+            let needed = generation_to_keep(catalog, me, video);
+            (unneeded, needed, catalog.video(video).is_none())
         });
         for generation in unneeded {
             self.remove(video, generation).await;
         }
         let mut missing_bytes = None;
-        if let Some(generation) = wanted {
+        if let Some(generation) = needed {
             let has_files = stored.contains(&generation.id);
             if self.settle_copies(rule, &generation, has_files).await && !is_trashed {
                 missing_bytes = Some(size_bytes(&generation));
@@ -299,10 +299,13 @@ impl Service {
     /// Fetches the published generation of a queued video, and takes the video off the queue.
     async fn fetch(&self, video: VideoId) -> Result<(), fetch::Error> {
         let me = self.catalog.node();
-        let current = || self.catalog.read(|catalog| wanted(catalog, me, video));
+        let current = || {
+            self.catalog
+                .read(|catalog| generation_to_keep(catalog, me, video))
+        };
         if let Some(generation) = current() {
-            let is_wanted = || current().is_some_and(|current| current.id == generation.id);
-            self.fetch_while(&generation, is_wanted).await?;
+            let is_needed = || current().is_some_and(|current| current.id == generation.id);
+            self.fetch_while(&generation, is_needed).await?;
         }
         let mut state = self.state();
         state.queue.remove(&video);
@@ -314,7 +317,7 @@ impl Service {
     async fn fetch_while(
         &self,
         generation: &Arc<Generation>,
-        is_wanted: impl Fn() -> bool,
+        is_needed: impl Fn() -> bool,
     ) -> Result<(), fetch::Error> {
         let fetch = Fetch {
             renditions: &self.renditions,
@@ -327,7 +330,7 @@ impl Service {
             let totals = placement::totals(*state).unwrap_or_default();
             Box::pin(fetch.unit(*unit, totals)).await?;
             left_bytes -= totals.size_bytes;
-            if !(is_wanted() && self.set_left(video, left_bytes)) {
+            if !(is_needed() && self.set_left(video, left_bytes)) {
                 return Ok(());
             }
         }
@@ -361,7 +364,7 @@ fn is_needed(catalog: &Catalog, me: NodeId, id: GenerationId) -> bool {
 }
 
 /// The published generation of `video`, if the site of `me` should have it.
-fn wanted(catalog: &Catalog, me: NodeId, video: VideoId) -> Option<Arc<Generation>> {
+fn generation_to_keep(catalog: &Catalog, me: NodeId, video: VideoId) -> Option<Arc<Generation>> {
     let id = catalog.original(video)?.published?;
     let generation = catalog.generation(id).cloned();
     generation.filter(|_| placement::can_keep(catalog, me, id))

@@ -13,7 +13,7 @@ use catalog::render::generation::{Generation, Stage, UnitState};
 use protocol::id::{BlobHash, NodeId};
 use protocol::job::Unit;
 
-use super::placement::{fingerprint, is_wanted_at, storage_nodes};
+use super::placement::{fingerprint, is_needed_at, storage_nodes};
 use super::store::Key;
 
 /// The order in which the local renditions and the origin are tried.
@@ -46,7 +46,7 @@ impl Lookup {
         let is_in_origin = !is_offline_render(catalog, generation);
         let mut nodes: Vec<NodeId> = Vec::new();
         let order = if is_in_origin {
-            if !is_wanted_at(catalog, generation, site) {
+            if !is_needed_at(catalog, generation, site) {
                 return None;
             }
             // Hard-linked units of an unfinished generation may yet be replaced.

@@ -193,8 +193,8 @@ fn chunks(
         if left == 0 {
             return Ok(None);
         }
-        let wanted = usize::try_from(left.min(CHUNK_BYTES)).expect("a chunk is small");
-        let mut chunk = vec![0; wanted];
+        let size = usize::try_from(left.min(CHUNK_BYTES)).expect("a chunk is small");
+        let mut chunk = vec![0; size];
         let read = tokio::time::timeout(STALL_TIMEOUT, reader.read(&mut chunk)).await??;
         if read == 0 {
             return Err(io::Error::from(io::ErrorKind::UnexpectedEof));

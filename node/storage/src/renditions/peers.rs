@@ -38,12 +38,12 @@ impl Peers {
         nodes: &[NodeId],
         request: &ReadFile,
     ) -> Result<Option<OpenFile>, rpc::Error> {
-        let mut asked = FuturesUnordered::new();
+        let mut requests = FuturesUnordered::new();
         for &node in nodes {
-            asked.push(self.open_on(node, request));
+            requests.push(self.open_on(node, request));
         }
         let mut result = Ok(None);
-        while let Some(response) = asked.next().await {
+        while let Some(response) = requests.next().await {
             match response {
                 Ok(Some(file)) => return Ok(Some(file)),
                 Ok(None) => {}

@@ -103,7 +103,7 @@ pub(super) fn storage_nodes<'a>(
 }
 
 /// Whether the project of `generation` wants it at `site`.
-pub(super) fn is_wanted_at(catalog: &Catalog, generation: &Generation, site: &str) -> bool {
+pub(super) fn is_needed_at(catalog: &Catalog, generation: &Generation, site: &str) -> bool {
     let video = catalog.original(generation.video);
     video.is_some_and(|video| (catalog.site_rules(video.project).renditions).contains(site))
         && generation.stage != Stage::Retired
@@ -114,7 +114,7 @@ pub(super) fn is_wanted_at(catalog: &Catalog, generation: &Generation, site: &st
 pub(super) fn can_keep(catalog: &Catalog, me: NodeId, generation: GenerationId) -> bool {
     let found = catalog.node(me).zip(catalog.generation(generation));
     found.is_some_and(|(node, generation)| {
-        node.role != Role::Worker && is_wanted_at(catalog, generation, &node.site)
+        node.role != Role::Worker && is_needed_at(catalog, generation, &node.site)
     })
 }
 

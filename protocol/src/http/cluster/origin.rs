@@ -49,7 +49,8 @@ pub struct Sweep {
     /// The first of these objects, up to `limit`.
     pub objects: Vec<Orphan>,
     /// Full sentences about anything that couldn't be checked.
-    pub remarks: Vec<String>,
+    #[serde(rename = "remarks")]
+    pub notices: Vec<String>,
 }
 
 /// Number and total size of objects.

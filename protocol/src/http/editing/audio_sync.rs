@@ -6,8 +6,8 @@ use crate::id::VideoId;
 
 /// An audio recording that matches, or might match, a video.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct SyncedSound {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = SyncedSound))]
+pub struct SyncedAudio {
     pub video: NamedVideo,
     pub recording: NamedVideo,
     /// Where the recording starts on the video's timeline, in nanoseconds. Negative if it started
@@ -45,7 +45,8 @@ pub struct NamedVideo {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub enum FoundBy {
     Timecode,
-    Listening,
+    #[serde(rename = "listening")]
+    Waveform,
     #[serde(rename = "person")]
     User,
 }
@@ -53,8 +54,8 @@ pub enum FoundBy {
 /// Confirms that an audio recording belongs to a video.
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct SoundChoice {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = SoundChoice))]
+pub struct AudioChoice {
     /// Where the recording starts on the video's timeline, in nanoseconds. Defaults to the detected
     /// offset.
     #[serde(default)]

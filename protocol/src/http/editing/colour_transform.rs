@@ -4,10 +4,11 @@ use serde::{Deserialize, Serialize};
 
 /// The colour transform with which a video is displayed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Look {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Look))]
+pub struct ColourTransform {
     /// `off`, the name of a log curve such as `s-log3`, or the hash of a LUT.
-    pub look: String,
+    #[serde(rename = "look")]
+    pub colour_transform: String,
     /// The scope for which a user chose the transform; `null` if it comes from the log curve in the
     /// file's metadata.
     pub chosen_for: Option<ChosenFor>,
@@ -28,10 +29,11 @@ pub enum ChosenFor {
 /// Sets a colour transform.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct LookChange {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = LookChange))]
+pub struct ColourTransformChange {
     /// Takes the same values as in `Look`; `null` clears the setting.
-    pub look: Option<String>,
+    #[serde(rename = "look")]
+    pub colour_transform: Option<String>,
     #[serde(default)]
     pub chosen_for: ChosenFor,
 }

@@ -12,7 +12,8 @@ pub struct MarkerList {
     /// refer to the video itself.
     pub start: Option<String>,
     /// Warnings about the list as a whole, in full sentences.
-    pub remarks: Vec<String>,
+    #[serde(rename = "remarks")]
+    pub warnings: Vec<String>,
     /// In the order of the list.
     pub markers: Vec<ListedMarker>,
 }

@@ -91,10 +91,12 @@ pub struct Preset {
     pub burn_in: BurnIn,
     /// Whether the video's colour transform is applied.
     #[serde(default)]
-    pub look: bool,
+    #[serde(rename = "look")]
+    pub colour_transform: bool,
     /// Whether the video's synced audio is included.
     #[serde(default)]
-    pub synced_sound: bool,
+    #[serde(rename = "synced_sound")]
+    pub synced_audio: bool,
     #[serde(default)]
     pub overlays: Overlays,
     /// The logo's PNG file in Base64; `null` without a logo.
@@ -126,10 +128,12 @@ pub struct PresetChange {
     pub burn_in: BurnIn,
     /// Whether to apply the video's colour transform. Ignored if `lut` is set.
     #[serde(default)]
-    pub look: bool,
+    #[serde(rename = "look")]
+    pub colour_transform: bool,
     /// Whether to include the video's synced audio, after the camera's audio tracks.
     #[serde(default)]
-    pub synced_sound: bool,
+    #[serde(rename = "synced_sound")]
+    pub synced_audio: bool,
     /// Replaces the text burn-ins, mask, logo and slate; `{}` removes them all. They stay as they
     /// are if this is `null` or left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]

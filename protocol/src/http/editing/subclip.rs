@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::http::editing::colour_transform::Look;
+use crate::http::editing::colour_transform::ColourTransform;
 use crate::http::library::video::VideoError;
 use crate::id::{ClipId, ProjectId, VideoId};
 use crate::media::FrameRate;
@@ -74,7 +74,8 @@ pub struct ListedClip {
     pub start_timecode: Option<String>,
     /// Whether the source is an audio-only file.
     pub is_audio: bool,
-    pub look: Option<Look>,
+    #[serde(rename = "look")]
+    pub colour_transform: Option<ColourTransform>,
     pub sprites_url: Option<String>,
     pub private: bool,
 }
@@ -140,8 +141,8 @@ pub struct ClipChange {
 
 /// The result of a timeline import from an NLE.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct CutList {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = CutList))]
+pub struct SubclipImport {
     /// Number of new subclips.
     pub new_clips: u64,
     /// Number of new markers.

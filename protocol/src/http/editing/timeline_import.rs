@@ -17,7 +17,8 @@ pub struct Import {
     /// The events in timeline order. The video and audio of one cut are merged into one event.
     pub lines: Vec<ImportLine>,
     /// Full sentences about other content of the timeline, such as titles without media.
-    pub remarks: Vec<String>,
+    #[serde(rename = "remarks")]
+    pub warnings: Vec<String>,
 }
 
 /// One event of a timeline.

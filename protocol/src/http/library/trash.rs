@@ -71,8 +71,8 @@ pub struct TrashedClip {
 
 /// An entry of the audit log.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct HistoryEntry {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = HistoryEntry))]
+pub struct AuditEntry {
     /// Sequence number, starting at 1, without gaps.
     pub number: u64,
     pub at: Timestamp,

@@ -10,7 +10,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::http::editing::colour_transform::Look;
+use crate::http::editing::colour_transform::ColourTransform;
 use crate::http::editing::proxy::ProxyStatus;
 use crate::http::editing::subclip::Clip;
 use crate::http::library::original::OriginalSafety;
@@ -81,7 +81,8 @@ pub struct Video {
     /// The colour transform used for display. `null` for HDR, and if none was chosen and the file's
     /// metadata has no log curve.
     #[serde(default)]
-    pub look: Option<Look>,
+    #[serde(rename = "look")]
+    pub colour_transform: Option<ColourTransform>,
     /// Name of the reel, tape or card, if the file's metadata has it.
     #[serde(default)]
     pub reel: Option<String>,
@@ -181,7 +182,8 @@ pub struct Video {
     #[serde(default)]
     pub waiting_because: Vec<String>,
     /// Unusual properties of the source that were corrected for, in full sentences.
-    pub remarks: Vec<String>,
+    #[serde(rename = "remarks")]
+    pub notices: Vec<String>,
     /// The `remarks` that users should see prominently, because something is missing or may look
     /// or sound wrong.
     #[serde(default)]
@@ -209,10 +211,10 @@ pub struct Video {
     pub upload: Option<VideoUpload>,
     /// The video's locations on camera cards.
     #[serde(default)]
-    pub cards: Vec<CardPlace>,
+    pub cards: Vec<CardLocation>,
     /// Location of the original, if it is in-place media on external storage.
     #[serde(default)]
-    pub in_place: Option<VideoPlace>,
+    pub in_place: Option<StorageLocation>,
     /// The number of this version, starting at 1.
     #[serde(default)]
     pub version: u64,
@@ -268,8 +270,8 @@ pub struct VideoPart {
 
 /// The location of a file on a camera card.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct CardPlace {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = CardPlace))]
+pub struct CardLocation {
     pub card: CardId,
     /// Name of the card.
     pub name: String,
@@ -279,13 +281,13 @@ pub struct CardPlace {
 
 /// The location of an original on external storage.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct VideoPlace {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = VideoPlace))]
+pub struct StorageLocation {
     /// Name of the storage.
     pub folder: String,
     /// Relative to the storage's folder, separated by `/`.
     pub path: String,
-    pub state: PlaceState,
+    pub state: InPlaceState,
     /// When the file went missing; `null` if it isn't missing.
     pub missing_since: Option<Timestamp>,
 }
@@ -296,8 +298,8 @@ pub struct VideoPlace {
 /// file is at its path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub enum PlaceState {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = PlaceState))]
+pub enum InPlaceState {
     There,
     Listed,
     Away,
@@ -401,7 +403,8 @@ pub struct FrameMap {
     /// The constant frame rate of the output.
     pub frame_rate: FrameRate,
     /// For each output frame the number of its source frame, counted from 0 in display order.
-    pub pictures: Vec<u32>,
+    #[serde(rename = "pictures")]
+    pub source_frames: Vec<u32>,
 }
 
 /// Changes to a video; fields that are left out keep their value.

@@ -61,8 +61,8 @@ impl fmt::Debug for SigningKey {
 /// The frame that a viewer is waiting for while the video is still rendering.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Want {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = Want))]
+pub struct FrameHint {
     /// Counted from 0 at the start of the source.
     pub frame: u64,
 }

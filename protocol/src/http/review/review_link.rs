@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Deserializer, Serialize};
 
-use crate::http::editing::colour_transform::Look;
+use crate::http::editing::colour_transform::ColourTransform;
 use crate::http::library::sequence::Sequence;
 use crate::http::library::video::{Thumbnail, VideoStatus};
 use crate::id::{
@@ -230,10 +230,12 @@ pub struct Version {
     /// Whether the previous version's open comments are still to be carried over. That happens once
     /// both versions are rendered.
     #[serde(default)]
-    pub awaits_notes: bool,
+    #[serde(rename = "awaits_notes")]
+    pub awaits_comments: bool,
     /// The previous version's open comments whose frames aren't in this version.
     #[serde(default)]
-    pub gone_notes: Vec<MarkerId>,
+    #[serde(rename = "gone_notes")]
+    pub gone_comments: Vec<MarkerId>,
 }
 
 /// The video that becomes the next version.
@@ -387,7 +389,8 @@ pub struct ReviewVideo {
     pub log: Option<String>,
     /// The colour transform, as in `Video`.
     #[serde(default)]
-    pub look: Option<Look>,
+    #[serde(rename = "look")]
+    pub colour_transform: Option<ColourTransform>,
     /// Set for an image sequence, as in `Video`. Its `folder` is empty.
     #[serde(default)]
     pub sequence: Option<Sequence>,
@@ -408,7 +411,8 @@ pub struct ReviewVideo {
     /// The number of this version, starting at 1. `versions` is the total.
     pub version: u64,
     pub versions: u64,
-    pub notes: Vec<ReviewNote>,
+    #[serde(rename = "notes")]
+    pub comments: Vec<SharedComment>,
     #[serde(rename = "verdicts")]
     pub approvals: Vec<ReviewApproval>,
     pub files: Vec<ReviewFile>,
@@ -466,8 +470,8 @@ pub struct ReviewFile {
 
 /// A comment on a frame or a range of frames, as guests see it.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct ReviewNote {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ReviewNote))]
+pub struct SharedComment {
     pub id: MarkerId,
     pub in_frame: u64,
     pub out_frame: u64,
@@ -536,8 +540,8 @@ pub struct Leading {
 /// The comment to add.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct NewNote {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewNote))]
+pub struct NewGuestComment {
     /// First frame, counted from 0. Required unless `in_frame_number` is given.
     #[serde(default)]
     pub in_frame: Option<u64>,
@@ -565,8 +569,8 @@ pub struct NewNote {
 /// The new text of your own comment or reply.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct NoteChange {
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NoteChange))]
+pub struct GuestCommentChange {
     pub text: String,
 }
 

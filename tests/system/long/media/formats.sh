@@ -9,10 +9,10 @@ set -euo pipefail
 
 media_test() { tests/support/rust-test.sh --package worker --test media --run-ignored all "$1"; }
 
-media_test all_films_are_rendered_as_ffmpeg_reads_them
+media_test all_videos_are_rendered_as_ffmpeg_reads_them
 if [ -n "${SEEDS:-}" ]; then
-  REELMESH_SEEDS=$SEEDS media_test random_films_are_rendered_as_ffmpeg_reads_them
+  REELMESH_SEEDS=$SEEDS media_test random_videos_are_rendered_as_ffmpeg_reads_them
 fi
 if [ -n "${FOLDER:-}" ]; then
-  REELMESH_FILMS=$(realpath "$FOLDER") media_test films_of_a_folder_are_rendered_as_ffmpeg_reads_them
+  REELMESH_FILMS=$(realpath "$FOLDER") media_test videos_of_a_folder_are_rendered_as_ffmpeg_reads_them
 fi

@@ -22,7 +22,7 @@ use crate::cluster::ca::CaCommand;
 use crate::cluster::membership::ClusterCommand;
 use crate::command::Command;
 use crate::editing::audio_sync::{AudioSyncCommand, Choice, DecideAudioMatch};
-use crate::editing::colour_transform::{SetLook, TransformScope};
+use crate::editing::colour_transform::{SetColourTransform, TransformScope};
 use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
 use crate::library::annotation::Annotate;
@@ -183,29 +183,29 @@ impl Catalog {
         if !self.has_users() {
             return Ok(());
         }
-        let rights = self.rights(&account);
+        let permissions = self.permissions(&account);
         let may = match &authorization.needs {
             Requirement::Nothing | Requirement::Parts => true,
             Requirement::Node => !rules.has_safeguards(),
-            Requirement::Own(user) => rights.is_admin || rights.user == Some(*user),
+            Requirement::Own(user) => permissions.is_admin || permissions.user == Some(*user),
             Requirement::In(act, projects) => {
-                (projects.iter()).all(|project| self.permits(&rights, *act, *project))
+                (projects.iter()).all(|project| self.permits(&permissions, *act, *project))
             }
             Requirement::InEach(acts, project) => {
-                (acts.iter()).all(|act| self.permits(&rights, *act, *project))
+                (acts.iter()).all(|act| self.permits(&permissions, *act, *project))
             }
             Requirement::Author(project, author) => {
-                self.can_edit_comment(&rights, *project, *author)
+                self.can_edit_comment(&permissions, *project, *author)
             }
             Requirement::ManagerOf(project) => {
                 // Below format level 3, administrators can manage any closed project, even a sealed
                 // one. Old logs must still replay that way.
                 let is_closed = self.project(*project).is_some_and(|found| found.is_closed);
-                self.manages(&rights, *project)
-                    || (!rules.has_safeguards() && is_closed && rights.is_admin)
+                self.manages(&permissions, *project)
+                    || (!rules.has_safeguards() && is_closed && permissions.is_admin)
             }
-            Requirement::Held(project) => self.manages_held(&rights, *project),
-            Requirement::Admin => rights.is_admin,
+            Requirement::Held(project) => self.manages_held(&permissions, *project),
+            Requirement::Admin => permissions.is_admin,
         };
         if may {
             return Ok(());
@@ -258,20 +258,20 @@ impl Catalog {
     /// Whether an account can edit a comment or reply that `author` wrote.
     pub fn can_edit_comment(
         &self,
-        rights: &Permissions,
+        permissions: &Permissions,
         project: ProjectId,
         author: Option<AuthorId>,
     ) -> bool {
-        let own = rights
+        let own = permissions
             .account
-            .and_then(|account| self.writer_with(&account));
+            .and_then(|account| self.author_with(&account));
         let is_own = author.is_some() && author == own;
         let act = if is_own {
             Permission::Comment
         } else {
             Permission::Moderate
         };
-        self.permits(rights, act, project)
+        self.permits(permissions, act, project)
     }
 
     /// The required permission and the audit log entry when `by` issues `command`.
@@ -333,12 +333,12 @@ impl Catalog {
             }
             Command::Access(command) => self.on_access(command),
             Command::Users(command) => self.on_users(command),
-            Command::AuditCommand(note) => self.on_audit_command(*note),
+            Command::AuditCommand(audit) => self.on_audit_command(*audit),
             Command::Share(command) => self.on_share(by, command),
             Command::Notify(command) => self.on_notify(command),
             Command::Rule(command) => self.on_rule(command),
-            Command::SetLook(set) => self.on_colour_transform(set),
-            Command::SyncedSound(AudioSyncCommand::Settle(settle)) => {
+            Command::SetColourTransform(set) => self.on_colour_transform(set),
+            Command::SyncedAudio(AudioSyncCommand::Settle(settle)) => {
                 self.on_audio_sync_choice(settle)
             }
             Command::SetSettings { .. } => {
@@ -366,11 +366,11 @@ impl Catalog {
             | Command::ForgetGeneration { .. }
             | Command::Ingest(_)
             | Command::Delivery(
-                DeliveryCommand::WantUnit(_) | DeliveryCommand::RequestSegment(_),
+                DeliveryCommand::RequestUnit(_) | DeliveryCommand::RequestSegment(_),
             )
             | Command::InPlace(_)
             | Command::Card(CardCommand::Rename(..))
-            | Command::SyncedSound(AudioSyncCommand::Found(_))
+            | Command::SyncedAudio(AudioSyncCommand::Found(_))
             | Command::RaiseLevel(_) => Authorization::needing(Requirement::Node),
         }
     }
@@ -402,7 +402,7 @@ impl Catalog {
         }
     }
 
-    fn on_colour_transform(&self, set: &SetLook) -> Authorization {
+    fn on_colour_transform(&self, set: &SetColourTransform) -> Authorization {
         const ACTION: Action = Action::LookSet;
         let (project, subject) = match &set.of {
             TransformScope::Video(video) => return self.on_video(*video, Permission::Edit, ACTION),
@@ -533,7 +533,7 @@ impl Catalog {
     fn on_card_file(&self, by: &Actor, file: &AddFile) -> Authorization {
         let video = file.video.and_then(|id| self.video(id));
         let replaced = self
-            .file_at(&Slot::of(&file.place))
+            .file_at(&Slot::of(&file.location))
             .and_then(|id| self.video(id));
         let action = if replaced.is_some() {
             Some(Action::CardReplace)
@@ -552,7 +552,7 @@ impl Catalog {
                 .map(|own| (own, Action::CardFile))
                 .into_iter()
                 .collect(),
-            subject: format!("{}/{}", file.place.name, file.place.path),
+            subject: format!("{}/{}", file.location.name, file.location.path),
             project,
             video: replaced.or(video).map(|video| video.id),
             ..Authorization::nothing()
@@ -844,8 +844,8 @@ impl Catalog {
         }
     }
 
-    fn on_audit_command(&self, note: AuditCommand) -> Authorization {
-        match note {
+    fn on_audit_command(&self, audit: AuditCommand) -> Authorization {
+        match audit {
             AuditCommand::Original { video } => self.on_video(
                 video,
                 Permission::DownloadOriginal,

@@ -26,7 +26,7 @@ impl Catalog {
         by: Option<Actor>,
         command: &Command,
     ) -> Result<(), Rejection> {
-        let rights = || self.rights_of(by);
+        let permissions = || self.permissions_of(by);
         if self.level.guards_review_links() {
             self.check_guest_frames(by, command)?;
         }
@@ -38,7 +38,7 @@ impl Catalog {
                 let is_empty =
                     self.card(*card).is_some() && self.files_of_card(*card).next().is_none();
                 let library = is_empty.then_some(ProjectId::LIBRARY);
-                self.require(&rights(), Permission::Edit, library)
+                self.require(&permissions(), Permission::Edit, library)
             }
             Command::Users(UserCommand::RemoveProject { project }) => {
                 // Sidecar files of cards also keep a project from being removed. Without it, they
@@ -54,7 +54,7 @@ impl Catalog {
             }
             Command::Review(command) => self.check_review(by, command),
             Command::Share(ShareCommand::Change(change)) => {
-                self.check_share_change(&rights(), change)
+                self.check_share_change(&permissions(), change)
             }
             // From format level 4, `review::link_guard` covers this and every other change.
             Command::Stringout(StringoutCommand::Edit(id, _))
@@ -64,17 +64,19 @@ impl Catalog {
                 let shared = self
                     .stringout(*id)
                     .filter(|_| self.is_stringout_shared(*id));
-                self.require(&rights(), Permission::Share, shared.map(|it| it.project))
-                    .map_err(|_| {
-                        denied("only managers can edit a shared string-out in this project")
-                    })
+                self.require(
+                    &permissions(),
+                    Permission::Share,
+                    shared.map(|it| it.project),
+                )
+                .map_err(|_| denied("only managers can edit a shared string-out in this project"))
             }
             Command::Access(AccessCommand::CreateToken(token)) => {
-                self.check_grant(&rights(), token.scope.as_ref(), None)
+                self.check_grant(&permissions(), token.scope.as_ref(), None)
             }
             Command::Access(AccessCommand::SetScope(set)) => {
                 let before = self.named_token(&set.name)?.scope();
-                self.check_grant(&rights(), set.scope.as_ref(), before)
+                self.check_grant(&permissions(), set.scope.as_ref(), before)
             }
             _ => Ok(()),
         }
@@ -119,36 +121,36 @@ impl Catalog {
 
     /// Returns the project permissions of a caller. A guest has none, because a guest's access
     /// depends only on the review link.
-    pub(crate) fn rights_of(&self, by: Option<Actor>) -> Permissions {
+    pub(crate) fn permissions_of(&self, by: Option<Actor>) -> Permissions {
         match by.map(|by| by.who) {
             None | Some(Principal::Machine(_)) => Permissions::ALL,
-            Some(Principal::Account(account)) => self.rights(&account),
+            Some(Principal::Account(account)) => self.permissions(&account),
             Some(Principal::Guest { .. }) => Permissions::NONE,
         }
     }
 
-    /// Refuses unless `rights` permit `act` in all of `projects`.
+    /// Refuses unless `permissions` permit `act` in all of `projects`.
     pub(crate) fn require(
         &self,
-        rights: &Permissions,
+        permissions: &Permissions,
         act: Permission,
         projects: impl IntoIterator<Item = ProjectId>,
     ) -> Result<(), Rejection> {
         let mut projects = projects.into_iter();
-        if projects.all(|project| self.permits(rights, act, project)) {
+        if projects.all(|project| self.permits(permissions, act, project)) {
             return Ok(());
         }
         Err(denied("you don't have permission to do this"))
     }
 
     fn check_card_file(&self, by: Option<Actor>, file: &AddFile) -> Result<(), Rejection> {
-        let rights = self.rights_of(by);
+        let permissions = self.permissions_of(by);
         let project_of = |id: VideoId| self.video(id).map(|video| video.project);
         let own = file.video.and_then(project_of);
         let own = own.or_else(|| by.map(|by| by.project));
-        let replaced = self.file_at(&Slot::of(&file.place));
+        let replaced = self.file_at(&Slot::of(&file.location));
         let projects = own.into_iter().chain(replaced.and_then(project_of));
-        self.require(&rights, Permission::Edit, projects)?;
+        self.require(&permissions, Permission::Edit, projects)?;
         let video = file.video.and_then(|id| self.video(id));
         if video.is_some_and(|video| video.sequence.is_some() || video.pack.is_some()) {
             return Err(Rejection::WrongState {
@@ -158,11 +160,11 @@ impl Catalog {
         }
         // Refuse if the caller can see none of the card's existing files. Clients choose card ids,
         // so this id may belong to a card in another project.
-        let mut others = self.files_of_card(file.place.card).peekable();
-        if others.peek().is_some() && !others.any(|(_, other)| rights.sees(other.project)) {
+        let mut others = self.files_of_card(file.location.card).peekable();
+        if others.peek().is_some() && !others.any(|(_, other)| permissions.sees(other.project)) {
             return Err(denied("you don't have permission to change this card"));
         }
-        let path = &file.place.path;
+        let path = &file.location.path;
         if file.video.is_none()
             && replaced.is_some()
             && (card::is_video(path) || card::is_raw(path))
@@ -200,7 +202,7 @@ impl Catalog {
     /// can change its text.
     fn check_author(&self, by: Option<Actor>, author: Option<AuthorId>) -> Result<(), Rejection> {
         let is_human = matches!(author, Some(AuthorId::User(_) | AuthorId::Guest(_)));
-        if is_human && author != self.writer_of(by) {
+        if is_human && author != self.author_of(by) {
             return Err(denied("only its author can edit the text of a comment"));
         }
         Ok(())
@@ -213,7 +215,7 @@ impl Catalog {
         bins: impl IntoIterator<Item = BinId>,
     ) -> Result<(), Rejection> {
         let mut bins = bins.into_iter().filter_map(|id| self.bin(id));
-        match bins.find(|bin| !self.rights_of(by).sees(bin.project)) {
+        match bins.find(|bin| !self.permissions_of(by).sees(bin.project)) {
             Some(bin) => Err(Rejection::NotFound {
                 what: format!("bin {}", bin.id),
             }),
@@ -225,7 +227,7 @@ impl Catalog {
     /// download originals, unless the change only disables the link.
     fn check_share_change(
         &self,
-        rights: &Permissions,
+        permissions: &Permissions,
         change: &ChangeShare,
     ) -> Result<(), Rejection> {
         let share = self.share(change.share);
@@ -237,14 +239,14 @@ impl Catalog {
                 ..Default::default()
             };
         let project = share.filter(|_| !only_ends).map(|share| share.project);
-        self.require(rights, Permission::DownloadOriginal, project)
+        self.require(permissions, Permission::DownloadOriginal, project)
     }
 
     /// Checks that the caller manages every project in which a token's role is raised. This keeps
     /// an administrator from using a token to gain access to a sealed project.
     fn check_grant(
         &self,
-        rights: &Permissions,
+        permissions: &Permissions,
         scope: Option<&Scope>,
         before: Option<&Scope>,
     ) -> Result<(), Rejection> {
@@ -252,7 +254,7 @@ impl Catalog {
         let granted = scope.and_then(|scope| scope.projects.as_ref());
         let mut granted = granted.into_iter().flatten();
         match granted
-            .find(|(id, role)| role_before(*id) < Some(*role) && !self.manages(rights, **id))
+            .find(|(id, role)| role_before(*id) < Some(*role) && !self.manages(permissions, **id))
         {
             Some((project, _)) => Err(Rejection::NotFound {
                 what: format!("project {project}"),

@@ -84,7 +84,7 @@ impl Permissions {
 
 impl Catalog {
     /// The permissions of an account.
-    pub fn rights(&self, account: &BlobHash) -> Permissions {
+    pub fn permissions(&self, account: &BlobHash) -> Permissions {
         if !self.has_users() {
             return Permissions {
                 account: Some(*account),
@@ -95,7 +95,7 @@ impl Catalog {
             return Permissions::NONE;
         };
         let Some(user) = found.user().and_then(|id| self.user(id)) else {
-            return self.rights_of_token(found);
+            return self.token_permissions(found);
         };
         if user.is_disabled {
             return Permissions::NONE;
@@ -124,7 +124,7 @@ impl Catalog {
 
     /// The permissions of an API token or an upload link. A token without a scope either predates
     /// user accounts or was made for a client that needs everything, so it keeps its full access.
-    fn rights_of_token(&self, token: &Account) -> Permissions {
+    fn token_permissions(&self, token: &Account) -> Permissions {
         let (elsewhere, mut projects) = match token.scope().and_then(|it| it.projects.as_ref()) {
             None => (Some(AccessLevel::Manager), BTreeMap::new()),
             Some(levels) => {
@@ -157,9 +157,9 @@ impl Catalog {
         }
     }
 
-    /// Whether an account with these `rights` has permission for `act` in `project`.
-    pub fn permits(&self, rights: &Permissions, act: Permission, project: ProjectId) -> bool {
-        let Some(level) = rights.level(project) else {
+    /// Whether an account with these `permissions` has permission for `act` in `project`.
+    pub fn permits(&self, permissions: &Permissions, act: Permission, project: ProjectId) -> bool {
+        let Some(level) = permissions.level(project) else {
             return false;
         };
         let rules = self.project(project);
@@ -187,37 +187,37 @@ impl Catalog {
     }
 
     /// The projects that an account can see; `None` means all.
-    pub fn visible(&self, rights: &Permissions) -> Option<BTreeSet<ProjectId>> {
-        if rights.sees_all() {
+    pub fn visible(&self, permissions: &Permissions) -> Option<BTreeSet<ProjectId>> {
+        if permissions.sees_all() {
             return None;
         }
         let ids = self.projects().map(|project| project.id);
-        Some(ids.filter(|id| rights.sees(*id)).collect())
+        Some(ids.filter(|id| permissions.sees(*id)).collect())
     }
 
     /// Whether an account can manage a project. This includes closed projects, so that they can be
     /// reopened.
-    pub fn manages(&self, rights: &Permissions, project: ProjectId) -> bool {
-        if self.permits(rights, Permission::Manage, project) {
+    pub fn manages(&self, permissions: &Permissions, project: ProjectId) -> bool {
+        if self.permits(permissions, Permission::Manage, project) {
             return true;
         }
         let Some(closed) = self.project(project).filter(|found| found.is_closed) else {
             return false;
         };
-        let own = rights.user.and_then(|id| self.users.levels.get(&id));
+        let own = permissions.user.and_then(|id| self.users.levels.get(&id));
         let own = own.and_then(|levels| levels.get(&project));
         own == Some(&AccessLevel::Manager)
-            || (rights.is_admin && (own.is_some() || !closed.is_sealed))
+            || (permissions.is_admin && (own.is_some() || !closed.is_sealed))
     }
 
     /// The project to use when a request names none. This is the default project if the account can
     /// edit it, and otherwise the first project that it can edit.
-    pub fn home(&self, rights: &Permissions) -> Option<ProjectId> {
-        let may = |id: &ProjectId| self.permits(rights, Permission::Edit, *id);
+    pub fn home(&self, permissions: &Permissions) -> Option<ProjectId> {
+        let may = |id: &ProjectId| self.permits(permissions, Permission::Edit, *id);
         if may(&ProjectId::LIBRARY) {
             return Some(ProjectId::LIBRARY);
         }
-        let mut listed = rights.projects.keys().copied();
+        let mut listed = permissions.projects.keys().copied();
         listed.find(may)
     }
 }

@@ -166,7 +166,7 @@ impl Catalog {
             self.check_project_name(&name, Some(project.id))?;
             project.name = name;
         }
-        let set = |value: &mut bool, wanted: Option<bool>| *value = wanted.unwrap_or(*value);
+        let set = |value: &mut bool, new: Option<bool>| *value = new.unwrap_or(*value);
         set(&mut project.viewers_download, command.viewers_download);
         set(
             &mut project.editors_download_originals,

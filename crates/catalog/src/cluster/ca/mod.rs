@@ -200,15 +200,15 @@ impl Catalog {
     }
 
     /// Whether the peer that connected as `node` with the public key `key` can get a certificate,
-    /// or with `wants_key`, a CA key.
-    pub fn can_request_from_ca(&self, node: NodeId, key: &BlobHash, wants_key: bool) -> bool {
+    /// or with `needs_key`, a CA key.
+    pub fn can_request_from_ca(&self, node: NodeId, key: &BlobHash, needs_key: bool) -> bool {
         let member = self.permanent_member_or_refuse(node);
         let is_genuine = match self.ca.node_keys.get(&node) {
             Some(recorded) => recorded == key,
             // Forging a certificate takes the key of the only CA, so there is nothing to gain.
             None => self.ca.newest.is_none(),
         };
-        is_genuine && member.is_ok_and(|member| !wants_key || member.role == Role::Voter)
+        is_genuine && member.is_ok_and(|member| !needs_key || member.role == Role::Voter)
     }
 
     /// The members that the current stage is waiting for.

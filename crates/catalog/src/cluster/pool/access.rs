@@ -7,7 +7,7 @@ use protocol::job::Unit;
 
 use super::Pool;
 use crate::Catalog;
-use crate::editing::audio_sync::SyncedSound;
+use crate::editing::audio_sync::SyncedAudio;
 use crate::library::video::Video;
 use crate::outcome::Rejection;
 use crate::render::job::{Job, Kind};
@@ -58,14 +58,14 @@ impl Catalog {
 
     /// The synced recording that `job` takes its audio from. Only subclips and some edit proxies
     /// use one.
-    pub(crate) fn recording_of_job(&self, job: &Job) -> Option<&SyncedSound> {
+    pub(crate) fn recording_of_job(&self, job: &Job) -> Option<&SyncedAudio> {
         let Kind::Unit { generation, unit } = job.kind else {
             return None;
         };
         let uses_recording = match unit {
             Unit::Clip => self.reads_original(job),
             Unit::Proxy => (self.proxy_of_generation(generation))
-                .is_some_and(|proxy| proxy.preset.synced_sound),
+                .is_some_and(|proxy| proxy.preset.synced_audio),
             Unit::Piece(_) | Unit::Audio(_) | Unit::Stills | Unit::Subtitles => false,
         };
         uses_recording.then(|| self.active_recording(job.video))?

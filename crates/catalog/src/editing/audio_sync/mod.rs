@@ -31,7 +31,7 @@ const PER_VIDEO_MAX: usize = 64;
 
 /// A confirmed or possible match between an audio recording and a video.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
-pub struct SyncedSound {
+pub struct SyncedAudio {
     pub video: VideoId,
     pub recording: VideoId,
     /// Where the recording begins on the timeline of the video; negative if it began first.
@@ -55,7 +55,7 @@ pub enum FoundBy {
     #[default]
     Timecode = 0,
     /// Synced by waveform: the camera's audio matches the recording.
-    Listening = 1,
+    Waveform = 1,
     User = 2,
 }
 
@@ -66,7 +66,7 @@ pub enum SyncState {
     /// Uncertain, so a user has to confirm it.
     #[default]
     Doubtful = 0,
-    Right = 1,
+    Accepted = 1,
     /// A user has rejected the match.
     Wrong = 2,
 }
@@ -87,7 +87,7 @@ pub struct AudioMatches {
     pub recording: VideoId,
     /// All videos up to this id have been compared with the recording.
     pub until: VideoId,
-    pub places: Vec<AudioMatch>,
+    pub matches: Vec<AudioMatch>,
 }
 
 /// A matching video, and the recording's offset in it.
@@ -126,7 +126,7 @@ pub enum Choice {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum AudioSyncRecord {
-    Pair(SyncedSound) = 0,
+    Pair(SyncedAudio) = 0,
     /// A recording, and the last video that it was compared with.
     Until(VideoId, VideoId) = 1,
 }
@@ -135,7 +135,7 @@ pub enum AudioSyncRecord {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct AudioSyncTables {
     /// Keyed by video and recording.
-    pairs: BTreeMap<(VideoId, VideoId), SyncedSound>,
+    pairs: BTreeMap<(VideoId, VideoId), SyncedAudio>,
     /// The same pairs by recording and video.
     by_recording: BTreeSet<(VideoId, VideoId)>,
     /// For each recording, the last video that it was compared with.
@@ -158,20 +158,20 @@ impl AudioSyncTables {
         }
     }
 
-    fn put(&mut self, pair: SyncedSound) {
+    fn put(&mut self, pair: SyncedAudio) {
         self.by_recording.insert((pair.recording, pair.video));
         self.pairs.insert((pair.video, pair.recording), pair);
     }
 
     /// Pairs in which `id` is the video.
-    fn of_video(&self, id: VideoId) -> impl Iterator<Item = &SyncedSound> {
+    fn of_video(&self, id: VideoId) -> impl Iterator<Item = &SyncedAudio> {
         let pairs = self.pairs.range((id, VideoId::LEAST)..);
         let own = pairs.take_while(move |((video, _), _)| *video == id);
         own.map(|(_, pair)| pair)
     }
 
     /// Pairs in which `id` is the recording.
-    fn of_recording(&self, id: VideoId) -> impl Iterator<Item = &SyncedSound> {
+    fn of_recording(&self, id: VideoId) -> impl Iterator<Item = &SyncedAudio> {
         let pairs = self.by_recording.range((id, VideoId::LEAST)..);
         let own = pairs.take_while(move |(recording, _)| *recording == id);
         own.filter_map(|(recording, video)| self.pairs.get(&(*video, *recording)))
@@ -180,31 +180,31 @@ impl AudioSyncTables {
 
 impl Catalog {
     /// All confirmed and possible matches, with the newest videos last.
-    pub fn audio_matches(&self) -> impl Iterator<Item = &SyncedSound> {
-        let pairs = self.synced_sound.pairs.values();
+    pub fn audio_matches(&self) -> impl Iterator<Item = &SyncedAudio> {
+        let pairs = self.synced_audio.pairs.values();
         pairs.filter(|pair| self.is_offered(pair))
     }
 
     /// The matches in which `id` is the video or the recording.
-    pub fn audio_matches_of(&self, id: VideoId) -> impl Iterator<Item = &SyncedSound> {
-        let as_video = self.synced_sound.of_video(id);
-        let pairs = as_video.chain(self.synced_sound.of_recording(id));
+    pub fn audio_matches_of(&self, id: VideoId) -> impl Iterator<Item = &SyncedAudio> {
+        let as_video = self.synced_audio.of_video(id);
+        let pairs = as_video.chain(self.synced_audio.of_recording(id));
         pairs.filter(|pair| self.is_offered(pair))
     }
 
     /// The recording that a video plays with.
-    pub fn active_recording(&self, video: VideoId) -> Option<&SyncedSound> {
-        let mut pairs = self.synced_sound.of_video(video);
+    pub fn active_recording(&self, video: VideoId) -> Option<&SyncedAudio> {
+        let mut pairs = self.synced_audio.of_video(video);
         pairs.find(|pair| pair.is_used && self.is_offered(pair))
     }
 
-    pub fn synced_sound(&self, video: VideoId, recording: VideoId) -> Option<&SyncedSound> {
-        self.synced_sound.pairs.get(&(video, recording))
+    pub fn synced_audio(&self, video: VideoId, recording: VideoId) -> Option<&SyncedAudio> {
+        self.synced_audio.pairs.get(&(video, recording))
     }
 
     /// Whether a match is visible: it was not rejected, and neither file is in the trash. Restoring
     /// a file brings its matches back.
-    fn is_offered(&self, pair: &SyncedSound) -> bool {
+    fn is_offered(&self, pair: &SyncedAudio) -> bool {
         let is_there = |id| self.video(id).is_some();
         pair.state != SyncState::Wrong && is_there(pair.video) && is_there(pair.recording)
     }
@@ -228,50 +228,50 @@ impl Catalog {
         let AudioMatches {
             recording,
             until,
-            places,
+            matches,
         } = command;
-        limits::at_most("the number of videos", count(places.len()), count(AT_ONCE))?;
+        limits::at_most("the number of videos", count(matches.len()), count(AT_ONCE))?;
         self.recording_or_refuse(recording)?;
-        for place in places {
+        for found in matches {
             let is_settled = self
-                .synced_sound(place.video, recording)
+                .synced_audio(found.video, recording)
                 .is_some_and(|pair| {
                     pair.found_by == FoundBy::User || pair.state == SyncState::Wrong
                 });
             if is_settled
                 || self
-                    .check_offset(place.video, recording, place.start_ns)
+                    .check_offset(found.video, recording, found.start_ns)
                     .is_err()
             {
                 continue;
             }
             if self.level().ranks_audio_matches() {
-                self.rank_audio_match(context, recording, place);
+                self.rank_audio_match(context, recording, found);
                 continue;
             }
-            let state = if place.is_sure {
-                SyncState::Right
+            let state = if found.is_sure {
+                SyncState::Accepted
             } else {
                 SyncState::Doubtful
             };
-            let before = self.active_recording(place.video).copied();
-            let has_other = |pair: &SyncedSound| pair.is_used && pair.recording != recording;
-            let is_free = !self.synced_sound.of_video(place.video).any(has_other);
+            let before = self.active_recording(found.video).copied();
+            let has_other = |pair: &SyncedAudio| pair.is_used && pair.recording != recording;
+            let is_free = !self.synced_audio.of_video(found.video).any(has_other);
             self.put_audio_match(
                 context,
-                SyncedSound {
-                    video: place.video,
+                SyncedAudio {
+                    video: found.video,
                     recording,
-                    start_ns: place.start_ns,
-                    found_by: place.found_by,
+                    start_ns: found.start_ns,
+                    found_by: found.found_by,
                     state,
-                    is_used: place.is_sure && is_free,
+                    is_used: found.is_sure && is_free,
                     ..Default::default()
                 },
                 before,
             );
         }
-        let newest = self.synced_sound.until.entry(recording).or_insert(until);
+        let newest = self.synced_audio.until.entry(recording).or_insert(until);
         *newest = until.max(*newest);
         Ok(Reply::Done)
     }
@@ -287,7 +287,7 @@ impl Catalog {
             start_ns,
             choice,
         } = command;
-        let known = self.synced_sound(video, recording).copied();
+        let known = self.synced_audio(video, recording).copied();
         let Some(start) = start_ns.or_else(|| Some(known?.start_ns)) else {
             let audio = self.video_or_refuse(recording)?.filename;
             let footage = self.video_or_refuse(video)?.filename;
@@ -297,7 +297,7 @@ impl Catalog {
         };
         self.check_offset(video, recording, start)?;
         let is_moved = known.is_none_or(|pair| pair.start_ns != start);
-        let pair = SyncedSound {
+        let pair = SyncedAudio {
             video,
             recording,
             start_ns: start,
@@ -306,7 +306,7 @@ impl Catalog {
                 _ => FoundBy::User,
             },
             state: match choice {
-                Choice::Use | Choice::Keep => SyncState::Right,
+                Choice::Use | Choice::Keep => SyncState::Accepted,
                 Choice::Wrong => SyncState::Wrong,
             },
             is_used: choice == Choice::Use,
@@ -317,10 +317,10 @@ impl Catalog {
         }
         let before = self.active_recording(video).copied();
         if pair.is_used {
-            let others = self.synced_sound.of_video(video);
-            let others: Vec<SyncedSound> = others.filter(|pair| pair.is_used).copied().collect();
+            let others = self.synced_audio.of_video(video);
+            let others: Vec<SyncedAudio> = others.filter(|pair| pair.is_used).copied().collect();
             for other in others {
-                self.synced_sound.put(SyncedSound {
+                self.synced_audio.put(SyncedAudio {
                     is_used: false,
                     ..other
                 });
@@ -331,13 +331,13 @@ impl Catalog {
     }
 
     /// If `pair` needs a user's approval, only suggests it, and returns `true`.
-    fn hold_for_approval(&mut self, context: &mut Context, pair: SyncedSound) -> bool {
+    fn hold_for_approval(&mut self, context: &mut Context, pair: SyncedAudio) -> bool {
         if !self.needs_approval(pair.recording, pair.video) {
             return false;
         }
         let before = self.active_recording(pair.video).copied();
         if before.is_none_or(|it| it.recording != pair.recording) {
-            let suggestion = SyncedSound {
+            let suggestion = SyncedAudio {
                 state: SyncState::Doubtful,
                 is_used: false,
                 conflict: pair.conflict.or(Some(Conflict::Uploader)),
@@ -352,15 +352,15 @@ impl Catalog {
     fn put_audio_match(
         &mut self,
         context: &mut Context,
-        pair: SyncedSound,
-        before: Option<SyncedSound>,
+        pair: SyncedAudio,
+        before: Option<SyncedAudio>,
     ) {
-        self.synced_sound.put(pair);
+        self.synced_audio.put(pair);
         // Report both files as changed, because the match can change the video's playback URL.
         context.wake(Effect::VideoChanged(pair.video));
         context.wake(Effect::VideoChanged(pair.recording));
-        let place = |pair: &SyncedSound| (pair.recording, pair.start_ns);
-        if self.active_recording(pair.video).map(place) != before.as_ref().map(place) {
+        let key = |pair: &SyncedAudio| (pair.recording, pair.start_ns);
+        if self.active_recording(pair.video).map(key) != before.as_ref().map(key) {
             self.rerender_synced_proxies(context, pair.video);
         }
     }
@@ -392,7 +392,7 @@ impl Catalog {
                 "over before the video begins, or begins after its end",
             ));
         }
-        let pairs = self.synced_sound.of_video(video);
+        let pairs = self.synced_audio.of_video(video);
         let others = pairs.filter(|pair| pair.recording != recording).count();
         limits::at_most(
             "the number of recordings for a video",
@@ -415,14 +415,14 @@ impl Catalog {
     /// Reports a recording's videos as changed, so that viewers see that it was deleted or
     /// restored.
     pub(crate) fn wake_videos_of_recording(&self, context: &mut Context, recording: VideoId) {
-        for pair in self.synced_sound.of_recording(recording) {
+        for pair in self.synced_audio.of_recording(recording) {
             context.wake(Effect::VideoChanged(pair.video));
         }
     }
 
     /// Removes the matches of a permanently deleted video or recording.
     pub(crate) fn forget_audio_matches(&mut self, id: VideoId) {
-        let tables = &mut self.synced_sound;
+        let tables = &mut self.synced_audio;
         let pairs = tables.of_video(id).chain(tables.of_recording(id));
         let pairs: Vec<_> = pairs.map(|pair| (pair.video, pair.recording)).collect();
         for (video, recording) in pairs {

@@ -3,11 +3,11 @@
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
 
-use super::{FoundBy, SyncState, SyncedSound};
+use super::{FoundBy, SyncState, SyncedAudio};
 use crate::Catalog;
 use crate::context::Context;
 
-impl SyncedSound {
+impl SyncedAudio {
     /// Whether the recording was paired by its name, and no user has decided on it.
     pub fn is_by_name(&self) -> bool {
         self.found_by == FoundBy::User && self.is_automatic
@@ -22,20 +22,20 @@ impl Catalog {
         video: VideoId,
         recording: VideoId,
     ) {
-        let others: Vec<SyncedSound> = self.synced_sound.of_video(video).copied().collect();
-        let is_decided = |pair: &SyncedSound| {
-            !pair.is_automatic && (pair.state == SyncState::Right || pair.recording == recording)
+        let others: Vec<SyncedAudio> = self.synced_audio.of_video(video).copied().collect();
+        let is_decided = |pair: &SyncedAudio| {
+            !pair.is_automatic && (pair.state == SyncState::Accepted || pair.recording == recording)
         };
         if others.iter().any(is_decided) || self.check_offset(video, recording, 0).is_err() {
             return;
         }
-        let pair = SyncedSound {
+        let pair = SyncedAudio {
             video,
             recording,
             start_ns: 0,
             // Like an offset that a user has set, this one is never replaced by a search.
             found_by: FoundBy::User,
-            state: SyncState::Right,
+            state: SyncState::Accepted,
             is_used: true,
             is_automatic: true,
             ..Default::default()
@@ -45,7 +45,7 @@ impl Catalog {
         }
         let before = self.active_recording(video).copied();
         for other in others {
-            self.synced_sound.put(SyncedSound {
+            self.synced_audio.put(SyncedAudio {
                 is_used: false,
                 ..other
             });
@@ -59,7 +59,7 @@ impl Catalog {
         if offset == 0 && old == new {
             return;
         }
-        let pairs = self.synced_sound.of_video(video);
+        let pairs = self.synced_audio.of_video(video);
         let pairs: Vec<_> = pairs.filter(|pair| !pair.is_by_name()).copied().collect();
         for mut pair in pairs {
             let nanoframes = i128::from(pair.start_ns) * i128::from(old.num())
@@ -67,7 +67,7 @@ impl Catalog {
                 + i128::from(offset) * 1_000_000_000;
             let start_ns = nanoframes * i128::from(new.den()) / i128::from(new.num());
             pair.start_ns = i64::try_from(start_ns).unwrap_or(pair.start_ns);
-            self.synced_sound.put(pair);
+            self.synced_audio.put(pair);
         }
     }
 }

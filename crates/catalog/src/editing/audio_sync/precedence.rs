@@ -3,7 +3,7 @@
 use protocol::id::VideoId;
 
 use super::conflict::Conflict;
-use super::{AudioMatch, FoundBy, SyncState, SyncedSound};
+use super::{AudioMatch, FoundBy, SyncState, SyncedAudio};
 use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::Effect;
@@ -18,21 +18,21 @@ impl Catalog {
         found: AudioMatch,
     ) {
         let video = found.video;
-        let known = self.synced_sound(video, recording).copied();
+        let known = self.synced_audio(video, recording).copied();
         if known.as_ref().is_some_and(is_confirmed) {
             return;
         }
         let before = self.active_recording(video).copied();
-        let others = self.synced_sound.of_video(video);
+        let others = self.synced_audio.of_video(video);
         let others = others.filter(|pair| pair.recording != recording);
-        let mut others: Vec<SyncedSound> = others.copied().collect();
-        let mut new = SyncedSound {
+        let mut others: Vec<SyncedAudio> = others.copied().collect();
+        let mut new = SyncedAudio {
             video,
             recording,
             start_ns: found.start_ns,
             found_by: found.found_by,
             state: if found.is_sure {
-                SyncState::Right
+                SyncState::Accepted
             } else {
                 SyncState::Doubtful
             },
@@ -61,16 +61,16 @@ impl Catalog {
         let is_taken = others
             .iter()
             .any(|other| other.is_used || is_confirmed(other));
-        new.is_used = new.state == SyncState::Right && !is_taken;
+        new.is_used = new.state == SyncState::Accepted && !is_taken;
         for other in changed {
-            self.synced_sound.put(other);
+            self.synced_audio.put(other);
             context.wake(Effect::VideoChanged(other.recording));
         }
         self.put_audio_match(context, new, before);
     }
 
     /// Whether `one` matches by waveform, and `other` is another take that matches only by timecode.
-    fn outranks(&self, one: &SyncedSound, other: &SyncedSound) -> bool {
+    fn outranks(&self, one: &SyncedAudio, other: &SyncedAudio) -> bool {
         is_more_exact(one, other)
             && self.is_offered(one)
             && !self.are_one_take(one.recording, other.recording)
@@ -78,18 +78,18 @@ impl Catalog {
 }
 
 /// Whether `one` is a sure waveform match, and `other` a sure, automatic timecode match.
-fn is_more_exact(one: &SyncedSound, other: &SyncedSound) -> bool {
-    let is_sure = |pair: &SyncedSound, by| pair.state == SyncState::Right && pair.found_by == by;
-    is_sure(one, FoundBy::Listening) && is_sure(other, FoundBy::Timecode) && other.is_automatic
+fn is_more_exact(one: &SyncedAudio, other: &SyncedAudio) -> bool {
+    let is_sure = |pair: &SyncedAudio, by| pair.state == SyncState::Accepted && pair.found_by == by;
+    is_sure(one, FoundBy::Waveform) && is_sure(other, FoundBy::Timecode) && other.is_automatic
 }
 
 /// Whether a user has confirmed the match, or may have done so before format level 3.
-fn is_confirmed(pair: &SyncedSound) -> bool {
-    pair.state == SyncState::Right && !pair.is_automatic
+fn is_confirmed(pair: &SyncedAudio) -> bool {
+    pair.state == SyncState::Accepted && !pair.is_automatic
 }
 
-fn outranked(pair: SyncedSound) -> SyncedSound {
-    SyncedSound {
+fn outranked(pair: SyncedAudio) -> SyncedAudio {
+    SyncedAudio {
         state: SyncState::Doubtful,
         is_used: false,
         conflict: Some(Conflict::OtherRecording),

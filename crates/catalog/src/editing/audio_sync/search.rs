@@ -60,7 +60,7 @@ impl Catalog {
             let videos: Vec<VideoId> = (videos.into_iter())
                 .filter(|video| is_candidate(recording, video))
                 .map(|video| video.id)
-                .filter(|video| self.synced_sound(*video, recording.id).is_none())
+                .filter(|video| self.synced_audio(*video, recording.id).is_none())
                 .collect();
             (!videos.is_empty()).then_some(Search {
                 recording: recording.id,
@@ -89,7 +89,7 @@ impl Catalog {
 
     fn audio_search(&self, recording: &Video, seen: Option<&VideoId>) -> Option<Search> {
         let earliest = recording.created_at - ARRIVED_APART_MAX;
-        let compared = self.synced_sound.until.get(&recording.id);
+        let compared = self.synced_audio.until.get(&recording.id);
         let until = compared.max(seen).copied();
         let until = until.max(Some(VideoId::derived(earliest, 0, 0)));
         let (mut videos, mut last, mut is_complete) = (Vec::new(), until, true);

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use protocol::id::VideoId;
 
-use super::{SyncState, SyncedSound};
+use super::{SyncState, SyncedAudio};
 use crate::Catalog;
 use crate::library::video::Video;
 
@@ -14,7 +14,7 @@ const NEIGHBOURS: usize = 128;
 impl Catalog {
     /// The files of the take that `pair.recording` belongs to, including itself, in track order.
     /// Files that a user has rejected for the video are left out.
-    pub fn take_files(&self, pair: &SyncedSound) -> Vec<&Video> {
+    pub fn take_files(&self, pair: &SyncedAudio) -> Vec<&Video> {
         let Some(own) = self.video(pair.recording) else {
             return Vec::new();
         };
@@ -22,7 +22,7 @@ impl Catalog {
         let recordings = &self.index.videos.recordings;
         let earlier = recordings.range(..own.id).rev().take(NEIGHBOURS);
         let later = recordings.range(own.id..).take(NEIGHBOURS);
-        let matched = self.synced_sound.of_video(pair.video);
+        let matched = self.synced_audio.of_video(pair.video);
         let ids: BTreeSet<VideoId> = (earlier.chain(later).copied())
             .chain(matched.map(|pair| pair.recording))
             .collect();
@@ -30,7 +30,7 @@ impl Catalog {
         for file in ids.into_iter().filter_map(|id| self.video(id)) {
             let is_copy =
                 |known: &&Video| known.blob == file.blob || known.filename == file.filename;
-            let decided = self.synced_sound(pair.video, file.id);
+            let decided = self.synced_audio(pair.video, file.id);
             if is_same_take(own, file)
                 && !files.iter().any(is_copy)
                 && decided.is_none_or(|pair| pair.state != SyncState::Wrong)

@@ -114,9 +114,9 @@ mod tests {
     #[test]
     fn a_recording_belongs_to_what_was_shot_beside_it() {
         let recording = recorder(36_000 * 48_000, (25, 1), 60);
-        let check = |timecode, wanted: Option<i64>| {
+        let check = |timecode, expected: Option<i64>| {
             let found = start(&recording, &camera(timecode, (25, 1), 20));
-            assert_eq!(found, wanted, "{timecode}");
+            assert_eq!(found, expected, "{timecode}");
         };
         check("10:00:10:00", Some(-10 * SECOND));
         check("09:59:50:05", Some(10 * SECOND - SECOND / 5));

@@ -64,12 +64,12 @@ impl Catalog {
         let Some(frames) = probe.map(|probe| probe.video.frames) else {
             return;
         };
-        let with_sound = self.proxies_of_video(video);
-        let with_sound: Vec<Proxy> = with_sound
-            .filter(|proxy| proxy.preset.synced_sound)
+        let with_audio = self.proxies_of_video(video);
+        let with_audio: Vec<Proxy> = with_audio
+            .filter(|proxy| proxy.preset.synced_audio)
             .map(|proxy| (**proxy).clone())
             .collect();
-        for mut proxy in with_sound {
+        for mut proxy in with_audio {
             if let Some(unfinished) = proxy.rendering.take() {
                 self.retire_generation(context, unfinished);
             }

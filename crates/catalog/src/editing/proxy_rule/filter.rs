@@ -180,7 +180,10 @@ impl Catalog {
             // The files of one folder are adjacent, so cache the result for the last folder.
             let mut last: Option<(&str, bool)> = None;
             videos.filter(move |video| {
-                let path = video.in_place.as_deref().map_or("", |place| &place.path);
+                let path = video
+                    .in_place
+                    .as_deref()
+                    .map_or("", |location| &location.path);
                 let above = path.rsplit_once('/').map_or("", |(above, _)| above);
                 if let Some((_, is_meant)) = last.filter(|(folder, _)| *folder == above) {
                     return is_meant;

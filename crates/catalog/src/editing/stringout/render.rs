@@ -170,7 +170,7 @@ impl Catalog {
     }
 
     /// The timelines that a user has requested, or that an open review link shows.
-    pub fn wanted_timelines(&self, now: Timestamp) -> BTreeSet<TimelineId> {
+    pub fn needed_timelines(&self, now: Timestamp) -> BTreeSet<TimelineId> {
         let requested = self.stringouts().filter(|it| it.is_requested);
         let links = self.shares().filter(|share| share.options.has_timelines());
         let links = links.filter_map(|share| self.open_share(share.id, now));
@@ -322,7 +322,7 @@ impl Catalog {
         let video = self.video(id)?;
         let originals: Vec<_> = self.sources(video).map(|file| file.blob).collect();
         let view = video.sequence().and(video.published);
-        let lut = self.look(video).map(|(lut, _)| lut);
+        let lut = self.colour_transform(video).map(|(lut, _)| lut);
         let audio = (self.active_recording(id)).map(|it| (it.recording, it.start_ns));
         Some(hash(&(originals, view, lut, audio)))
     }

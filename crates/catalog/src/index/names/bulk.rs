@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use protocol::name::without_accents;
 use roaring::RoaringBitmap;
 
-use super::{NameEntry, Order, Slot, Sort, index, place};
+use super::{NameEntry, Order, Slot, Sort, bigram_key, index};
 
 /// Batch size: the number of names whose slots are collected before they are added to their sets.
 const BATCH_SIZE: usize = if cfg!(test) { 7 } else { 1 << 16 };
@@ -61,7 +61,7 @@ pub(super) fn by_byte(named: &[Option<NameEntry>]) -> BTreeMap<u8, RoaringBitmap
         .collect()
 }
 
-/// For each positional bigram ([`place`]), the slots of the names that contain it.
+/// For each positional bigram ([`bigram_key`]), the slots of the names that contain it.
 pub(super) fn by_bigram(named: &[Option<NameEntry>]) -> BTreeMap<u64, RoaringBitmap> {
     // Maps offset, first byte and second byte to an index into `sets` plus one. Zero means no set
     // yet.
@@ -78,8 +78,8 @@ pub(super) fn by_bigram(named: &[Option<NameEntry>]) -> BTreeMap<u64, RoaringBit
                 let seconds = seconds.get_or_insert_with(|| Box::new([0; 256]));
                 let number = &mut seconds[usize::from(pair[1])];
                 if *number == 0 {
-                    let place = place([pair[0], pair[1]], at);
-                    sets.push((place, Vec::new(), RoaringBitmap::new()));
+                    let key = bigram_key([pair[0], pair[1]], at);
+                    sets.push((key, Vec::new(), RoaringBitmap::new()));
                     *number = sets.len();
                 }
                 sets[*number - 1].1.push(slot);
@@ -91,7 +91,7 @@ pub(super) fn by_bigram(named: &[Option<NameEntry>]) -> BTreeMap<u64, RoaringBit
         }
     }
     let sets = sets.into_iter();
-    sets.map(|(place, _, set)| (place, set)).collect()
+    sets.map(|(key, _, set)| (key, set)).collect()
 }
 
 /// The occupied slots with their videos. Slot numbers start at `first`.

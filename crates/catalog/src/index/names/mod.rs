@@ -60,7 +60,7 @@ pub(crate) struct NameIndex {
     by_status: BTreeMap<Status, RoaringBitmap>,
     by_byte: BTreeMap<u8, RoaringBitmap>,
     /// For each bigram and offset, the slots of the names that have the bigram at that offset.
-    /// [`place`] builds the key.
+    /// [`bigram_key`] builds the key.
     by_bigram: BTreeMap<u64, RoaringBitmap>,
     by_facet: BTreeMap<Facet, RoaringBitmap>,
     /// Videos that have a newer version.
@@ -131,8 +131,8 @@ impl NameIndex {
         for byte in bytes {
             link(&mut self.by_byte, byte, slot);
         }
-        for place in places(&text) {
-            link(&mut self.by_bigram, place, slot);
+        for bigram in bigram_keys(&text) {
+            link(&mut self.by_bigram, bigram, slot);
         }
         for sort in Sort::ALL {
             let (order, all) = self.order_mut(sort);
@@ -184,8 +184,8 @@ impl NameIndex {
             order.remove(slot, |other| is_before(all, other, sort, key));
         }
         let text = without_accents(&named.name);
-        for place in places(&text) {
-            unlink(&mut self.by_bigram, &place, slot);
+        for bigram in bigram_keys(&text) {
+            unlink(&mut self.by_bigram, &bigram, slot);
         }
         for byte in text.bytes() {
             unlink(&mut self.by_byte, &byte, slot);
@@ -394,11 +394,13 @@ impl NameIndex {
             .collect();
         let mut found = RoaringBitmap::new();
         let mut sets = Vec::with_capacity(1 + rest.len());
-        for (here, set) in (self.by_bigram).range(place(first, 0)..=place(first, OFFSET_MAX)) {
+        for (here, set) in
+            (self.by_bigram).range(bigram_key(first, 0)..=bigram_key(first, OFFSET_MAX))
+        {
             sets.clear();
             sets.push(set);
             sets.extend((rest.iter()).map_while(|(at, pair)| {
-                let there = place(*pair, (here & OFFSET_MAX) + at);
+                let there = bigram_key(*pair, (here & OFFSET_MAX) + at);
                 self.by_bigram.get(&there)
             }));
             if sets.len() <= rest.len() {
@@ -474,11 +476,11 @@ impl NameIndex {
         };
         let statuses = (self.by_status.iter()).map(|(key, set)| (*key as u64, set));
         let bytes = (self.by_byte.iter()).map(|(key, set)| (u64::from(*key), set));
-        let places = (self.by_bigram.iter()).map(|(key, set)| (*key, set));
+        let bigrams = (self.by_bigram.iter()).map(|(key, set)| (*key, set));
         named
             .chain(orders)
             .chain(
-                (statuses.chain(bytes).chain(places))
+                (statuses.chain(bytes).chain(bigrams))
                     .map(|(key, set)| Content::Set(key, ranked(set)))
                     .collect::<Vec<_>>(),
             )
@@ -514,14 +516,14 @@ const OFFSET_MAX: u64 = u32::MAX as u64;
 
 /// Encodes a bigram and its offset as one key. The bigram comes first, so that all of its offsets
 /// are adjacent.
-fn place(pair: [u8; 2], at: u64) -> u64 {
+fn bigram_key(pair: [u8; 2], at: u64) -> u64 {
     u64::from(u16::from_be_bytes(pair)) << 32 | at.min(OFFSET_MAX)
 }
 
-fn places(name: &str) -> impl Iterator<Item = u64> {
+fn bigram_keys(name: &str) -> impl Iterator<Item = u64> {
     (0..)
         .zip(name.as_bytes().windows(2))
-        .map(|(at, pair)| place([pair[0], pair[1]], at))
+        .map(|(at, pair)| bigram_key([pair[0], pair[1]], at))
 }
 
 fn is_before(named: &[Option<NameEntry>], slot: Slot, sort: Sort, key: Key<'_>) -> bool {
@@ -684,14 +686,14 @@ mod tests {
         fn search_matches_a_linear_scan(
             steps in steps(),
             text in text(0..5),
-            wanted in proptest::option::of(any::<u8>().prop_map(status)),
+            filter in proptest::option::of(any::<u8>().prop_map(status)),
             is_descending in any::<bool>(),
             sort in proptest::sample::select(&Sort::ALL[..]),
             most in 1_usize..9,
         ) {
             let (index, videos) = play(steps);
-            let expected = linear_scan(&videos, &text, wanted, sort, is_descending);
-            let found = index.find(&without_accents(&text)) & index.with_status(wanted);
+            let expected = linear_scan(&videos, &text, filter, sort, is_descending);
+            let found = index.find(&without_accents(&text)) & index.with_status(filter);
             prop_assert_eq!(found.len(), expected.len() as u64);
             let all = index.first_of(&found, sort, is_descending, None, usize::MAX);
             prop_assert_eq!(all, expected.iter().collect::<Vec<_>>());

@@ -25,7 +25,7 @@ impl Order {
 
     /// Inserts `slot` after all slots for which `before` is true.
     pub(super) fn insert(&mut self, slot: Slot, before: impl Fn(Slot) -> bool) {
-        let (block, place) = self.position(before);
+        let (block, index) = self.position(before);
         let Some(there) = self.blocks.get_mut(block) else {
             match self.blocks.last_mut() {
                 Some(last) if last.len() < BLOCK => last.push(slot),
@@ -33,7 +33,7 @@ impl Order {
             }
             return;
         };
-        there.insert(place, slot);
+        there.insert(index, slot);
         if there.len() > BLOCK {
             let upper = there.split_off(BLOCK / 2);
             self.blocks.insert(block + 1, upper);
@@ -42,11 +42,11 @@ impl Order {
 
     /// Removes `slot`, which follows all slots for which `before` is true.
     pub(super) fn remove(&mut self, slot: Slot, before: impl Fn(Slot) -> bool) {
-        let (block, place) = self.position(before);
+        let (block, index) = self.position(before);
         if let Some(there) = self.blocks.get_mut(block)
-            && there.get(place) == Some(&slot)
+            && there.get(index) == Some(&slot)
         {
-            there.remove(place);
+            there.remove(index);
             if there.is_empty() {
                 self.blocks.remove(block);
             }
@@ -55,9 +55,9 @@ impl Order {
 
     /// Iterates forwards from the first slot for which `before` is false.
     pub(super) fn forward_from(&self, before: impl Fn(Slot) -> bool) -> impl Iterator<Item = Slot> {
-        let (block, place) = self.position(before);
+        let (block, index) = self.position(before);
         let (_, blocks) = self.blocks.split_at(block);
-        let part = blocks.first().map_or(&[][..], |block| &block[place..]);
+        let part = blocks.first().map_or(&[][..], |block| &block[index..]);
         let whole = blocks.iter().skip(1).flatten();
         part.iter().chain(whole).copied()
     }
@@ -67,9 +67,9 @@ impl Order {
         &self,
         before: impl Fn(Slot) -> bool,
     ) -> impl Iterator<Item = Slot> {
-        let (block, place) = self.position(before);
+        let (block, index) = self.position(before);
         let (blocks, rest) = self.blocks.split_at(block);
-        let part = rest.first().map_or(&[][..], |block| &block[..place]);
+        let part = rest.first().map_or(&[][..], |block| &block[..index]);
         let whole = blocks.iter().rev().flat_map(|block| block.iter().rev());
         part.iter().rev().chain(whole).copied()
     }
@@ -79,7 +79,7 @@ impl Order {
     fn position(&self, before: impl Fn(Slot) -> bool) -> (usize, usize) {
         let is_before = |slot: &Slot| before(*slot);
         let block = (self.blocks).partition_point(|block| block.last().is_some_and(is_before));
-        let place = (self.blocks.get(block)).map_or(0, |block| block.partition_point(is_before));
-        (block, place)
+        let index = (self.blocks.get(block)).map_or(0, |block| block.partition_point(is_before));
+        (block, index)
     }
 }

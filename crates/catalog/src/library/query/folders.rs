@@ -12,8 +12,8 @@ use crate::library::video::Video;
 impl Catalog {
     /// The videos whose originals are in a folder or its subfolders.
     pub fn videos_below<'a>(&'a self, folder: &str) -> impl Iterator<Item = &'a Video> {
-        let place = self.split_folder(folder);
-        let ids = place.map(|(storage, path)| self.index.places.below(storage, path));
+        let location = self.split_folder(folder);
+        let ids = location.map(|(storage, path)| self.index.in_place.below(storage, path));
         let ids = ids.into_iter().flatten();
         ids.filter_map(|id| self.video(id).map(AsRef::as_ref))
     }
@@ -40,7 +40,10 @@ impl Catalog {
         let skipped = if above.is_empty() { 0 } else { above.len() + 1 };
         let mut last: Option<(&str, u64)> = None;
         for video in self.videos_below(folder).filter(is_seen) {
-            let path = video.in_place.as_deref().map_or("", |place| &place.path);
+            let path = video
+                .in_place
+                .as_deref()
+                .map_or("", |location| &location.path);
             let inner = path.get(skipped..).and_then(|rest| rest.split_once('/'));
             let Some((name, _)) = inner else { continue };
             match &mut last {
@@ -63,7 +66,7 @@ impl Catalog {
             return Some((folder, ""));
         }
         let ends = folder.match_indices('/').map(|(at, _)| at);
-        let mut places = ends.map(|at| (&folder[..at], &folder[at + 1..]));
-        places.find(|(storage, _)| self.folder(storage).is_some())
+        let mut splits = ends.map(|at| (&folder[..at], &folder[at + 1..]));
+        splits.find(|(storage, _)| self.folder(storage).is_some())
     }
 }

@@ -318,7 +318,7 @@ impl Catalog {
         }
         let has_word = |text: &str| fold_for_search(text).contains(word);
         for (facet, set) in index.facets().chain(index.fields()) {
-            let is_wanted = match facet {
+            let is_match = match facet {
                 Facet::Field(field) => without_accents(&field.1).contains(word),
                 Facet::Tag(tag) => without_accents(tag).contains(word),
                 Facet::Camera(name)
@@ -338,7 +338,7 @@ impl Catalog {
                 | Facet::Rating(_)
                 | Facet::Rule(..) => false,
             };
-            if is_wanted {
+            if is_match {
                 found |= set;
             }
         }
@@ -447,30 +447,30 @@ impl Catalog {
             .collect()
     }
 
-    /// Builds a page from `places`, which must be sorted and start after the cursor.
+    /// Builds a page from `entries`, which must be sorted and start after the cursor.
     fn page_of<'a>(
         &self,
         query: &VideoQuery,
         total: usize,
-        places: impl Iterator<Item = &'a NameEntry>,
+        entries: impl Iterator<Item = &'a NameEntry>,
     ) -> Page<Arc<Video>, VideoCursor> {
-        let mut places = places.skip(query.offset);
+        let mut entries = entries.skip(query.offset);
         let limit = query.limit.clamp(1, PAGE_MAX);
         let mut items = Vec::with_capacity(limit.min(total));
         let mut last = None;
-        for place in places.by_ref().take(limit) {
-            items.extend(self.videos.get(&place.id).map(Arc::clone));
-            last = Some(place);
+        for entry in entries.by_ref().take(limit) {
+            items.extend(self.videos.get(&entry.id).map(Arc::clone));
+            last = Some(entry);
         }
-        let next = places.next().and(last).map(|place| VideoCursor {
+        let next = entries.next().and(last).map(|entry| VideoCursor {
             key: match query.order.sort() {
-                Sort::Created => place.created_at.as_millis().to_string(),
-                Sort::Length => place.length_ms.to_string(),
-                Sort::Name => place.name.to_string(),
-                Sort::Timecode => place.timecode_ms.to_string(),
-                Sort::Shot => place.shot_at.as_millis().to_string(),
+                Sort::Created => entry.created_at.as_millis().to_string(),
+                Sort::Length => entry.length_ms.to_string(),
+                Sort::Name => entry.name.to_string(),
+                Sort::Timecode => entry.timecode_ms.to_string(),
+                Sort::Shot => entry.shot_at.as_millis().to_string(),
             },
-            id: place.id,
+            id: entry.id,
         });
         Page {
             items,

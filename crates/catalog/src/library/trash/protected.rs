@@ -51,7 +51,7 @@ impl Catalog {
             self.index.videos.updated(Some(&old), None);
             self.index_span(id, Some(&old), None);
             self.index.sequences.updated(Some(&old), None);
-            self.index.places.updated(Some(&old), None);
+            self.index.in_place.updated(Some(&old), None);
             self.index.texts.remove(id, TextSource::Path);
             self.index.texts.remove(id, TextSource::Description);
             self.ignore_file(&old);

@@ -72,13 +72,13 @@ impl Catalog {
         if is_early && by.is_none() && self.has_users() && self.level().trashes_everything() {
             return Err(Reason::NotExpired.into());
         }
-        let (rights, act) = (self.rights_of(by), Permission::Manage);
+        let (permissions, act) = (self.permissions_of(by), Permission::Manage);
         let (id, item) = match target {
             Target::Video(id) => (id, None),
             Target::Item(id, item) => (id, Some(item)),
             Target::Stringout(id) => {
                 let it = self.trashed_stringout_or_refuse(id)?;
-                self.require(&rights, act, [it.project])?;
+                self.require(&permissions, act, [it.project])?;
                 self.check_project_lock(it.project, at)?;
                 let action = Action::StringoutPurge;
                 return Ok(Authorization::in_project(it.project, act, action, &it.name));
@@ -87,7 +87,7 @@ impl Catalog {
         let video = self.original(id).ok_or_else(|| Rejection::NotFound {
             what: format!("video {id}"),
         })?;
-        self.require(&rights, act, [video.project])?;
+        self.require(&permissions, act, [video.project])?;
         self.check_lock(video, at)?;
         self.check_not_a_part(video)?;
         let action = match (item, by) {

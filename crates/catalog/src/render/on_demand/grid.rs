@@ -72,7 +72,7 @@ impl Grid {
                 let gop = u64::from(parent.gop_frames.max(1));
                 (regular_count(frames, gop, shortest), Starts::Every(gop))
             }
-            Stream::Audio if parent.sound.is_empty() => listed(Vec::new()),
+            Stream::Audio if parent.audio.is_empty() => listed(Vec::new()),
             Stream::Audio if parent.keeps_top() => listed(parent.cuts.clone()),
             Stream::Audio => {
                 // The worker measures audio in nanoseconds, which can round differently.

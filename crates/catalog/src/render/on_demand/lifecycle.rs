@@ -35,7 +35,7 @@ impl Catalog {
         request: &RequestSegment,
         new: NewRender,
     ) {
-        let (unit, renditions, pieces, sound) = match request.stream {
+        let (unit, renditions, pieces, audio) = match request.stream {
             Stream::Video(position) => {
                 let own = parent.renditions.get(usize::from(position));
                 // A copy isn't decoded, so the smallest rendition is encoded to check the source.
@@ -70,7 +70,7 @@ impl Catalog {
             gop_frames: parent.gop_frames,
             segment_frames: parent.segment_frames,
             audio_kbps: parent.audio_kbps,
-            sound,
+            audio,
             pieces,
             units: [(unit, UnitState::Pending)].into(),
             stage: Stage::Building,

@@ -236,7 +236,7 @@ impl<'a> Planner<'a> {
             let is_of_kind = it.source.parent == request.generation
                 && (it.source.stream == Stream::Audio) == (request.stream == Stream::Audio);
             let is_of_stream = is_of_kind && it.source.stream == request.stream;
-            let is_wanted = is_of_stream && start < window.end && window.start < end;
+            let is_needed = is_of_stream && start < window.end && window.start < end;
             let reach = if it.is_prefetch() { PREFETCH_MAX } else { 0 };
             let mut abandoned = request.abandoned.iter().take(PER_VIEWER_MAX);
             let is_abandoned = is_of_kind
@@ -245,7 +245,7 @@ impl<'a> Planner<'a> {
                 && abandoned.any(|at| *at < end && start <= at.saturating_add(reach.into()));
             let is_stale =
                 it.job.state == State::Waiting && it.render.created_at + STALE_AFTER <= now;
-            let is_kept = is_wanted || !(is_abandoned || is_stale);
+            let is_kept = is_needed || !(is_abandoned || is_stale);
             if !is_kept {
                 retired.insert(it.render.id);
             }
@@ -375,7 +375,7 @@ impl<'a> Planner<'a> {
     fn own_unit(&self, segment: u32) -> Option<Unit> {
         let (parent, frame) = (self.parent, self.grid.start(segment));
         let (pieces, unit): (_, fn(u32) -> Unit) = match self.request.stream {
-            Stream::Audio => (&parent.sound, Unit::Audio),
+            Stream::Audio => (&parent.audio, Unit::Audio),
             Stream::Video(position) => {
                 let rendition = parent.renditions.get(usize::from(position))?;
                 if !parent.up_front().contains(rendition) {
@@ -397,6 +397,6 @@ impl<'a> Planner<'a> {
         let (unit, job) = units
             .filter_map(|unit| Some((unit, self.catalog.job_of_unit(self.parent.id, unit)?)))
             .find(|(_, job)| job.state == State::Waiting)?;
-        (!self.catalog.is_wanted(job, self.now)).then_some(unit)
+        (!self.catalog.is_awaited(job, self.now)).then_some(unit)
     }
 }

@@ -20,7 +20,7 @@ const PIECE_MS: u64 = 60_000;
 /// Videos up to this length get cumulative pieces, which need fewer jobs.
 const SHORT_VIDEO_MS: u64 = 180_000;
 /// Videos that would have more independent pieces than about this number get longer ones.
-const PIECES_WANTED: u64 = 256;
+const TARGET_PIECES: u64 = 256;
 
 /// The frames of the video whose audio the piece `number` has to read and encode, without the few
 /// seconds of pre-roll. Empty if there is no such piece. An on-demand render reads all earlier audio
@@ -32,7 +32,7 @@ pub fn audio_encoded_frames(
     number: u32,
 ) -> FrameRange {
     let number = usize::try_from(number).unwrap_or(usize::MAX);
-    match generation.sound.get(number) {
+    match generation.audio.get(number) {
         Some(piece) if has_independent_audio(generation, probe) && is_seekable(probe) => *piece,
         piece => FrameRange {
             start: 0,
@@ -47,7 +47,7 @@ pub fn audio_encoded_frames(
 /// node, and does not change if the format level is raised during a render.
 pub fn has_independent_audio(generation: &Generation, probe: &Probe) -> bool {
     generation.is_on_demand()
-        || (is_seekable(probe) && generation.sound.len() > cumulative(generation, probe).len())
+        || (is_seekable(probe) && generation.audio.len() > cumulative(generation, probe).len())
 }
 
 /// Plans independent pieces if they suit the source, and cumulative pieces otherwise.
@@ -57,7 +57,7 @@ pub(super) fn pieces(generation: &Generation, probe: &Probe) -> Vec<FrameRange> 
     if !is_seekable(probe) || frames <= rate.frames_in_ms(SHORT_VIDEO_MS) {
         return cumulative;
     }
-    let length = rate.frames_in_ms(PIECE_MS).max(frames / PIECES_WANTED);
+    let length = rate.frames_in_ms(PIECE_MS).max(frames / TARGET_PIECES);
     let mut starts = vec![0];
     let mut previous = 0;
     for segment in 1..segments(generation, probe) {
@@ -150,7 +150,7 @@ mod tests {
     }
 
     fn ends_s(seconds: u64, format: (&str, &str), level: FormatLevel) -> Vec<u64> {
-        let pieces = plan(seconds, format, level).0.sound;
+        let pieces = plan(seconds, format, level).0.audio;
         assert_eq!(pieces[0].start, 0);
         assert!(pieces.windows(2).all(|pair| pair[0].end == pair[1].start));
         pieces.iter().map(|piece| piece.end / 30).collect()
@@ -183,7 +183,7 @@ mod tests {
         let (_, mut probe) = plan(3600, ("mpegts", "ac3"), FormatLevel::THIRD);
         probe.found.seeking.audio = true;
         let generation = planned(&probe, Renderers::default(), FormatLevel::THIRD);
-        assert_eq!(generation.sound.len(), 61);
+        assert_eq!(generation.audio.len(), 61);
         assert!(has_independent_audio(&generation, &probe));
     }
 

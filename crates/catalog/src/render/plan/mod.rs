@@ -160,7 +160,7 @@ fn generation(
         stage: Stage::Building,
         ..Default::default()
     };
-    generation.sound = if probe.audio.is_empty() {
+    generation.audio = if probe.audio.is_empty() {
         Vec::new()
     } else if has_one_audio_piece {
         let end = track.frames;
@@ -280,10 +280,10 @@ impl Catalog {
 /// The units of `generation` in the order in which they are needed: poster first.
 pub(crate) fn units_in_order(generation: &Generation) -> Vec<Unit> {
     let pieces = (0..).zip(&generation.pieces).map(|(n, _)| Unit::Piece(n));
-    let sound = (0..).zip(&generation.sound).map(|(n, _)| Unit::Audio(n));
+    let audio = (0..).zip(&generation.audio).map(|(n, _)| Unit::Audio(n));
     std::iter::once(Unit::Stills)
         .chain(pieces)
-        .chain(sound)
+        .chain(audio)
         .chain(generation.has_subtitles.then_some(Unit::Subtitles))
         .collect()
 }

@@ -26,8 +26,8 @@ pub(super) fn gop_and_segment(ladder: &Ladder, rate: FrameRate) -> (u32, u32) {
     const GOPS_MAX: u64 = 1 << 10;
 
     let gop = rate.frames_in_ms(ladder.gop_ms.into()).min(GOP_FRAMES_MAX);
-    let wanted = rate.frames_in_ms(ladder.segment_ms.into());
-    let gops = ((wanted + gop / 2) / gop).clamp(1, GOPS_MAX);
+    let target = rate.frames_in_ms(ladder.segment_ms.into());
+    let gops = ((target + gop / 2) / gop).clamp(1, GOPS_MAX);
     (narrow(gop), narrow(gop * gops))
 }
 
@@ -39,8 +39,8 @@ pub(super) fn shared_segment(frames: u64, gop: u32, segment: u32, nodes: u64) ->
     }
     let gop = gop.max(1);
     let gops = frames.div_ceil(gop.into());
-    let wanted = gops.div_ceil(nodes.saturating_mul(PIECES_PER_NODE));
-    narrow(wanted.saturating_mul(gop.into())).clamp(gop, segment.max(gop))
+    let target = gops.div_ceil(nodes.saturating_mul(PIECES_PER_NODE));
+    narrow(target.saturating_mul(gop.into())).clamp(gop, segment.max(gop))
 }
 
 /// Returns the number of segments per piece for a video with `segments` segments that `nodes` nodes

@@ -62,10 +62,10 @@ pub fn of_pools(
         let backlog = Backlog::of(catalog, rules, &mut samples, position, pool);
         // Permanent nodes are the only ones that can take the renders that this pool can't.
         let spare = permanent_slots.saturating_sub(renders.saturating_sub(backlog.renders));
-        let wanted = workers_for(rules, position, backlog.startable.saturating_sub(spare));
+        let needed = workers_for(rules, position, backlog.startable.saturating_sub(spare));
         let demand = Demand {
             jobs_queued: narrow(backlog.allowed),
-            workers_wanted: narrow(wanted).min(pool.workers_max.unwrap_or(u32::MAX)),
+            workers_wanted: narrow(needed).min(pool.workers_max.unwrap_or(u32::MAX)),
         };
         (pool.name.clone(), demand)
     });
@@ -81,7 +81,7 @@ impl Backlog {
         pool: &Pool,
     ) -> Self {
         let mut backlog = Self::default();
-        for class in [Class::Interactive, Class::Sound, Class::Bulk] {
+        for class in [Class::Interactive, Class::Audio, Class::Bulk] {
             for queue in pool::queues(catalog, pool, class) {
                 let (mut allowed, mut startable) = (0, 0);
                 for job in &queue.head {
@@ -120,11 +120,11 @@ fn workers_for(rules: Rules<'_>, pool: usize, jobs: u64) -> u64 {
         .sum();
     let slots_each = slots.checked_div(announced().count() as u64);
     let more = (jobs.saturating_sub(free)).div_ceil(slots_each.unwrap_or(ASSUMED_SLOTS));
-    let wanted = busy().count() as u64 + more;
+    let needed = busy().count() as u64 + more;
     if rules.view.pools_without_token.contains(&pool) {
-        return wanted.min(workers().count() as u64);
+        return needed.min(workers().count() as u64);
     }
-    wanted
+    needed
 }
 
 /// The number of renders that `node` could start now.

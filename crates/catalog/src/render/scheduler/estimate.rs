@@ -203,7 +203,7 @@ fn unit_of<'a>(catalog: &'a Catalog, job: &Job) -> Option<(&'a Generation, Unit)
 fn frames_of(generation: &Generation, unit: Unit) -> u64 {
     let range = match unit {
         Unit::Piece(number) => range(&generation.pieces, number),
-        Unit::Audio(number) => range(&generation.sound, number),
+        Unit::Audio(number) => range(&generation.audio, number),
         _ => generation.pieces.first(),
     };
     range.map_or(0, |range| range.len())

@@ -326,8 +326,8 @@ pub(super) fn busy_obstacle(
     // whether that limit applies to the new job.
     let limits = [
         (load.bulk, slots, class >= Class::Bulk),
-        (load.sound, slots.div_ceil(2), class == Class::Sound),
-        (load.bulk + load.sound, slots + 1, class >= Class::Sound),
+        (load.audio, slots.div_ceil(2), class == Class::Audio),
+        (load.bulk + load.audio, slots + 1, class >= Class::Audio),
         (load.total(), slots + 2, true),
     ];
     limits

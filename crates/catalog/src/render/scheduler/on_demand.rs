@@ -229,8 +229,10 @@ pub fn on_demand_obstacle(
             .filter(|node| !is_excluded(excluded, &node.site, online_holders()))
             .map(|node| standing_obstacle(node, now))
     };
-    let place = footage.in_place.as_deref();
-    let sentence = if holders.is_empty() && place.is_some_and(|place| place.missing.is_some()) {
+    let location = footage.in_place.as_deref();
+    let sentence = if holders.is_empty()
+        && location.is_some_and(|location| location.missing.is_some())
+    {
         "The original is missing from its external storage."
     } else if online_holders().next().is_none() {
         "No node that can read the original is online."

@@ -75,7 +75,7 @@ pub(super) fn assign(rules: Rules<'_>, loads: BTreeMap<NodeId, Load>) -> Planned
         )
     });
 
-    for class in [Class::Interactive, Class::Sound, Class::Bulk] {
+    for class in [Class::Interactive, Class::Audio, Class::Bulk] {
         let mut jobs = waiting.clone();
         jobs.retain(|job| job.class == class);
         loop {
@@ -262,7 +262,7 @@ impl Running {
         let of_project = self.of_project.get(&job.project).copied().unwrap_or(0);
         (
             // Jobs that a viewer is waiting for go first. There are few of them.
-            !job.wanted,
+            !job.is_awaited,
             Reverse(job.priority),
             job.suspect,
             view.load_per_share(job.project, of_project),

@@ -121,7 +121,7 @@ pub struct WaitingJob {
     /// The sites that its project excludes.
     pub excluded_sites: BTreeSet<String>,
     /// Whether a viewer is waiting for the result.
-    pub wanted: bool,
+    pub is_awaited: bool,
     pub priority: Priority,
     pub project: Project,
 }
@@ -277,7 +277,7 @@ impl Gpus {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Load {
     pub interactive: u32,
-    pub sound: u32,
+    pub audio: u32,
     pub bulk: u32,
     /// Jobs in GPU slots. They are not counted in their class.
     pub gpu: u32,
@@ -307,7 +307,7 @@ pub struct UploadView {
 impl Load {
     /// Jobs in the node's own slots.
     pub const fn total(self) -> u32 {
-        self.interactive + self.sound + self.bulk
+        self.interactive + self.audio + self.bulk
     }
 
     pub(super) const fn on(self, processor: Processor) -> u32 {
@@ -334,7 +334,7 @@ impl Load {
             Class::Prefetch => &mut self.prefetch,
             _ if processor == Processor::Gpu => &mut self.gpu,
             Class::Interactive => &mut self.interactive,
-            Class::Sound => &mut self.sound,
+            Class::Audio => &mut self.audio,
             Class::Bulk => &mut self.bulk,
         }
     }
@@ -452,12 +452,12 @@ impl View {
         let mut view = Self::of_nodes(catalog, vitals, now);
         let suspects = suspects(catalog, now);
         let describe = |job: &Job| WaitingJob::of(catalog, job, &suspects, now);
-        view.waiting = [Class::Interactive, Class::Sound, Class::Bulk]
+        view.waiting = [Class::Interactive, Class::Audio, Class::Bulk]
             .into_iter()
             .flat_map(|class| catalog.waiting_jobs(class, WAITING_MAX))
             // Always include the pieces that viewers have requested, even if they are beyond the
             // `WAITING_MAX` limit.
-            .chain(catalog.wanted_jobs(now))
+            .chain(catalog.awaited_jobs(now))
             .chain(queued_on_demand(catalog))
             .map(|job| (job.id, describe(job)))
             .collect();
@@ -738,7 +738,7 @@ impl WaitingJob {
                 .map(|(position, _)| position)
                 .collect(),
             excluded_sites: rules.map_or_else(BTreeSet::new, |rules| rules.excluded.clone()),
-            wanted: catalog.is_wanted(job, now),
+            is_awaited: catalog.is_awaited(job, now),
             project: Project::of(catalog, job.video),
             priority: job.priority,
         }

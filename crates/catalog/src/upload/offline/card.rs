@@ -3,7 +3,7 @@
 use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, CardId, ProjectId, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::card::{self, Place};
+use protocol::upload::card::{self, CardLocation};
 
 use crate::Catalog;
 use crate::access::caller::Actor;
@@ -24,48 +24,51 @@ impl Catalog {
         ids.filter(|id| self.card(*id).is_some())
     }
 
-    /// Records the file count of `place`, and that the client's folder has the content `expected`
+    /// Records the file count of `location`, and that the client's folder has the content `expected`
     /// there. The stored file isn't outdated if that content is on a second card.
-    pub(super) fn apply_report(&mut self, place: &Place, expected: Option<BlobHash>) {
-        self.raise_file_count(place.card, place.files);
+    pub(super) fn apply_report(&mut self, location: &CardLocation, expected: Option<BlobHash>) {
+        self.raise_file_count(location.card, location.files);
         let Some(hash) = expected else { return };
-        let slot = Slot::of(place);
+        let slot = Slot::of(location);
         let blob_on = |card: CardId| {
-            let path = place.path.clone();
+            let path = location.path.clone();
             self.video(self.file_at(&Slot { card, path })?)?.blob
         };
-        let stored = blob_on(place.card);
+        let stored = blob_on(location.card);
         let is_displaced =
-            (self.overflow_cards(place.card)).any(|card| blob_on(card) == Some(hash));
+            (self.overflow_cards(location.card)).any(|card| blob_on(card) == Some(hash));
         if !is_displaced {
             self.expect_content(&slot, expected);
-        } else if self.expected_at(place) == expected {
+        } else if self.expected_at(location) == expected {
             self.expect_content(&slot, stored);
         }
     }
 
-    /// The content that a client has reported for `place`, if the card has other content.
-    pub(super) fn expected_at(&self, place: &Place) -> Option<BlobHash> {
-        self.card(place.card)?.expected.get(&place.path).copied()
+    /// The content that a client has reported for `location`, if the card has other content.
+    pub(super) fn expected_at(&self, location: &CardLocation) -> Option<BlobHash> {
+        self.card(location.card)?
+            .expected
+            .get(&location.path)
+            .copied()
     }
 
     /// Finds the file in `project` that has the content `blob` at the path that [`Self::put_on_card`]
-    /// would use, or at one that it would skip. The file count of `place` then applies to its card.
+    /// would use, or at one that it would skip. The file count of `location` then applies to its card.
     pub(super) fn match_on_card(
         &mut self,
-        place: &Place,
+        location: &CardLocation,
         blob: BlobHash,
         project: ProjectId,
         uploaded_at: Timestamp,
     ) -> Option<VideoId> {
         for number in 1..=CARDS_TRIED {
-            let tried = on_numbered_card(place, number);
+            let tried = on_numbered_card(location, number);
             let stored = self.file_at(&Slot::of(&tried)).filter(|id| {
                 (self.video(*id)).is_some_and(|it| it.blob == Some(blob) && it.project == project)
             });
             if stored.is_some() {
-                self.raise_file_count(place.card, place.files);
-                self.raise_file_count(tried.card, place.files);
+                self.raise_file_count(location.card, location.files);
+                self.raise_file_count(tried.card, location.files);
                 return stored;
             }
             if self.is_path_free(&tried, Some(uploaded_at)) {
@@ -85,22 +88,22 @@ impl Catalog {
         context: &mut Context,
         by: Option<Actor>,
         video: Option<VideoId>,
-        place: &Place,
+        location: &CardLocation,
         uploaded_at: Option<Timestamp>,
     ) {
         // The count applies even if the card already has this path.
-        self.raise_file_count(place.card, place.files);
+        self.raise_file_count(location.card, location.files);
         let known = video.and_then(|id| self.video(id));
-        if known.is_some_and(|video| video.slots.iter().any(|slot| slot.path == place.path)) {
+        if known.is_some_and(|video| video.slots.iter().any(|slot| slot.path == location.path)) {
             return;
         }
         let cards = if video.is_some() { CARDS_TRIED } else { 1 };
         for number in 1..=cards {
-            let place = on_numbered_card(place, number);
-            if !self.is_path_free(&place, uploaded_at) {
+            let location = on_numbered_card(location, number);
+            if !self.is_path_free(&location, uploaded_at) {
                 continue;
             }
-            let add = CardCommand::File(AddFile { video, place });
+            let add = CardCommand::File(AddFile { video, location });
             let command = Command::Card(add.clone());
             let Ok(authorization) = self.authorize(by, &command, FormatLevel::THIRD) else {
                 continue;
@@ -117,13 +120,15 @@ impl Catalog {
         }
     }
 
-    fn is_path_free(&self, place: &Place, uploaded_at: Option<Timestamp>) -> bool {
-        let other = self.file_at(&Slot::of(place)).and_then(|id| self.video(id));
+    fn is_path_free(&self, location: &CardLocation, uploaded_at: Option<Timestamp>) -> bool {
+        let other = self
+            .file_at(&Slot::of(location))
+            .and_then(|id| self.video(id));
         other.is_none_or(|other| {
             let is_recording = !other.is_sidecar()
                 || other.size_bytes > METADATA_BYTES
-                || card::is_raw(&place.path)
-                || card::is_audio(&place.path);
+                || card::is_raw(&location.path)
+                || card::is_audio(&location.path);
             Some(other.created_at) <= uploaded_at && (other.blob.is_none() || !is_recording)
         })
     }
@@ -133,15 +138,18 @@ fn numbered_id(card: CardId, number: u32) -> CardId {
     CardId::of_key(&format!("{card} ({number})"))
 }
 
-fn on_numbered_card(place: &Place, number: u32) -> Place {
+fn on_numbered_card(location: &CardLocation, number: u32) -> CardLocation {
     if number == 1 {
-        return place.clone();
+        return location.clone();
     }
     let suffix = format!(" ({number})");
-    let name = place.name.chars().take(CARD_NAME_MAX_CHARS - suffix.len());
-    Place {
-        card: numbered_id(place.card, number),
+    let name = location
+        .name
+        .chars()
+        .take(CARD_NAME_MAX_CHARS - suffix.len());
+    CardLocation {
+        card: numbered_id(location.card, number),
         name: name.chain(suffix.chars()).collect(),
-        ..place.clone()
+        ..location.clone()
     }
 }

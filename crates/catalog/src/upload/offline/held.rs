@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use protocol::Record;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 
 use super::{EmptyFile, File};
 use crate::Catalog;
@@ -25,7 +25,7 @@ const EMPTY_FILES_PER_UPLOAD: usize = 500;
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Held {
     pub reason: HoldReason,
-    pub place: Option<Place>,
+    pub location: Option<CardLocation>,
     /// Paths of empty files on the same card.
     empty_files: BTreeSet<String>,
 }
@@ -43,10 +43,10 @@ pub enum HoldReason {
 }
 
 impl Held {
-    pub(super) const fn new(reason: HoldReason, place: Option<Place>) -> Self {
+    pub(super) const fn new(reason: HoldReason, location: Option<CardLocation>) -> Self {
         Self {
             reason,
-            place,
+            location,
             empty_files: BTreeSet::new(),
         }
     }
@@ -77,11 +77,11 @@ impl Catalog {
 
     /// Whether an account can see, restore and delete the held uploads of a project. If the project
     /// was restricted and has been removed, only the CLI on a node's machine can.
-    pub fn manages_held(&self, rights: &Permissions, project: ProjectId) -> bool {
+    pub fn manages_held(&self, permissions: &Permissions, project: ProjectId) -> bool {
         if self.was_sealed(project) {
-            return rights.account.is_none() && rights.is_admin;
+            return permissions.account.is_none() && permissions.is_admin;
         }
-        self.manages(rights, project)
+        self.manages(permissions, project)
     }
 
     pub(super) fn reason_to_hold(&self, file: &File) -> Option<HoldReason> {
@@ -121,7 +121,8 @@ impl Catalog {
         let Some(account) = account.filter(|account| !account.has_expired(self.at)) else {
             return Some(HoldReason::Revoked);
         };
-        let is_permitted = self.permits(&self.rights(&account.hash), Permission::Edit, project);
+        let is_permitted =
+            self.permits(&self.permissions(&account.hash), Permission::Edit, project);
         (!is_permitted).then_some(HoldReason::NoPermission)
     }
 
@@ -134,7 +135,7 @@ impl Catalog {
     /// such an upload it is skipped, because it has no content.
     pub(super) fn hold_empty_file(&mut self, empty: &EmptyFile) {
         let has_room = |held: &Held| {
-            (held.place.as_ref()).is_some_and(|place| place.card == empty.place.card)
+            (held.location.as_ref()).is_some_and(|location| location.card == empty.location.card)
                 && held.empty_files.len() < EMPTY_FILES_PER_UPLOAD
         };
         let carrier = self.trash().find(|one| {
@@ -142,7 +143,7 @@ impl Catalog {
         });
         let carrier = carrier.map(|one| one.video.id);
         if let Some(held) = carrier.and_then(|id| self.held_mut(id)) {
-            held.empty_files.insert(empty.place.path.clone());
+            held.empty_files.insert(empty.location.path.clone());
         }
     }
 
@@ -155,24 +156,24 @@ impl Catalog {
         video.project = project;
         let (blob, uploaded_at) = (video.blob, video.created_at);
         self.put_video(context, video);
-        let Some((place, blob)) = held.place.zip(blob) else {
+        let Some((location, blob)) = held.location.zip(blob) else {
             return;
         };
         if self
-            .match_on_card(&place, blob, project, uploaded_at)
+            .match_on_card(&location, blob, project, uploaded_at)
             .is_none()
         {
             // A newer version of the file may still be held.
-            let expected = self.expected_at(&place);
-            self.put_on_card(context, None, Some(id), &place, Some(uploaded_at));
-            self.apply_report(&place, expected);
+            let expected = self.expected_at(&location);
+            self.put_on_card(context, None, Some(id), &location, Some(uploaded_at));
+            self.apply_report(&location, expected);
         }
         for path in held.empty_files {
-            let place = Place {
+            let location = CardLocation {
                 path,
-                ..place.clone()
+                ..location.clone()
             };
-            self.put_on_card(context, None, None, &place, None);
+            self.put_on_card(context, None, None, &location, None);
         }
     }
 }

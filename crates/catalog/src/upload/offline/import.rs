@@ -60,9 +60,9 @@ impl Catalog {
         blob: BlobHash,
         copy: Option<NodeId>,
     ) -> VideoId {
-        let place = file.place.as_ref();
-        let stored =
-            place.and_then(|place| self.match_on_card(place, blob, file.project(), file.at));
+        let location = file.location.as_ref();
+        let stored = location
+            .and_then(|location| self.match_on_card(location, blob, file.project(), file.at));
         // An upload that the catalogue already has keeps its video, because users may have worked on it.
         if let Some(video) = stored.filter(|_| self.original(file.video).is_none()) {
             self.offline
@@ -82,12 +82,12 @@ impl Catalog {
             }
             id
         };
-        if let Some(place) = place.filter(|_| stored.is_none()) {
+        if let Some(location) = location.filter(|_| stored.is_none()) {
             if reason.is_none() {
-                self.put_on_card(context, by, Some(id), place, Some(file.at));
+                self.put_on_card(context, by, Some(id), location, Some(file.at));
             } else {
                 // A held upload gets its path when it is restored. Until then, the card lacks it.
-                self.apply_report(place, Some(blob));
+                self.apply_report(location, Some(blob));
             }
         }
         let can_edit = reason.is_none();
@@ -98,7 +98,7 @@ impl Catalog {
             self.store_original(context, video, blob, copy.into_iter().collect());
         }
         if let Some(reason) = reason {
-            self.hold_in_trash(context, id, Held::new(reason, file.place.clone()));
+            self.hold_in_trash(context, id, Held::new(reason, file.location.clone()));
         }
         id
     }
@@ -161,9 +161,9 @@ impl Catalog {
         }
         if self.permits_empty_file(empty) {
             let by = self.with_current_secret(empty.by);
-            self.put_on_card(context, by, None, &empty.place, None);
+            self.put_on_card(context, by, None, &empty.location, None);
         } else {
-            self.apply_report(&empty.place, None);
+            self.apply_report(&empty.location, None);
             self.hold_empty_file(empty);
         }
         true
@@ -174,7 +174,7 @@ impl Catalog {
         if (self.offline.receipts.insert(report.receipt_key(), None)).is_some() {
             return false;
         }
-        self.apply_report(&report.place, report.place.expected);
+        self.apply_report(&report.location, report.location.expected);
         true
     }
 

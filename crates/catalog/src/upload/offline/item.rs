@@ -7,7 +7,7 @@ use protocol::failure::Failure;
 use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 
 use super::Render;
 use crate::access::caller::Actor;
@@ -51,7 +51,7 @@ pub struct File {
     /// The API token or user account that the file is charged to.
     pub token: Option<BlobHash>,
     pub key: Option<FileKey>,
-    pub place: Option<Place>,
+    pub location: Option<CardLocation>,
     /// When the upload started.
     pub at: Timestamp,
     /// The node that received it.
@@ -67,7 +67,7 @@ pub struct File {
 /// An empty file on a card.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct EmptyFile {
-    pub place: Place,
+    pub location: CardLocation,
     pub by: Option<Actor>,
     pub at: Timestamp,
     /// The node that received it.
@@ -78,7 +78,7 @@ pub struct EmptyFile {
 /// adds a path or a card.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CardReport {
-    pub place: Place,
+    pub location: CardLocation,
     pub at: Timestamp,
     /// The node that received it.
     pub node: NodeId,
@@ -97,12 +97,13 @@ pub struct SignIn {
 
 impl Item {
     pub fn id(&self) -> ItemId {
-        let hash =
-            |place: &Place| BlobHash::of(format!("{}/{}", place.card, place.path).as_bytes());
+        let hash = |location: &CardLocation| {
+            BlobHash::of(format!("{}/{}", location.card, location.path).as_bytes())
+        };
         match self {
             Self::File(file) => ItemId::File(file.video),
-            Self::EmptyFile(empty) => ItemId::EmptyFile(hash(&empty.place)),
-            Self::CardReport(report) => ItemId::CardReport(hash(&report.place)),
+            Self::EmptyFile(empty) => ItemId::EmptyFile(hash(&empty.location)),
+            Self::CardReport(report) => ItemId::CardReport(hash(&report.location)),
             Self::SignIn(sign_in) => ItemId::SignIn(sign_in.session.credential),
         }
     }
@@ -168,7 +169,7 @@ impl EmptyFile {
 
     /// Includes the time, because a card can be deleted and uploaded again.
     pub(super) fn receipt_key(&self) -> BlobHash {
-        let Place { card, path, .. } = &self.place;
+        let CardLocation { card, path, .. } = &self.location;
         let at = self.at.as_millis();
         BlobHash::of(format!("empty file {at} {card}/{path}").as_bytes())
     }
@@ -176,7 +177,7 @@ impl EmptyFile {
 
 impl CardReport {
     pub(super) fn receipt_key(&self) -> BlobHash {
-        let Place { card, path, .. } = &self.place;
+        let CardLocation { card, path, .. } = &self.location;
         let at = self.at.as_millis();
         BlobHash::of(format!("report {at} {card}/{path}").as_bytes())
     }

@@ -32,7 +32,7 @@ impl Item {
         (new.upload, &new.filename, new.size_bytes, new.at)
             == (old.upload, &old.filename, old.size_bytes, old.at)
             && (new.by, new.token, new.key) == (old.by, old.token, old.key)
-            && (old.place.is_none() || new.place == old.place)
+            && (old.location.is_none() || new.location == old.location)
             && (old.blob.is_none() || new.blob == old.blob)
             && (old.render.is_none() || generation(new) == generation(old))
     }
@@ -95,8 +95,10 @@ impl Catalog {
         let context = &mut Context::new(at, stamp, None);
         match item {
             Item::File(file) => self.show_file(context, file),
-            Item::EmptyFile(empty) => self.put_on_card(context, None, None, &empty.place, None),
-            Item::CardReport(report) => self.apply_report(&report.place, report.place.expected),
+            Item::EmptyFile(empty) => self.put_on_card(context, None, None, &empty.location, None),
+            Item::CardReport(report) => {
+                self.apply_report(&report.location, report.location.expected)
+            }
             Item::SignIn(sign_in) => self.add_session(context, sign_in),
         }
     }
@@ -106,8 +108,8 @@ impl Catalog {
         if self.original(id).is_none() {
             self.open_file(context, file, file.key.filter(|_| file.blob.is_none()));
         }
-        if let Some(place) = &file.place {
-            self.put_on_card(context, None, Some(id), place, Some(file.at));
+        if let Some(location) = &file.location {
+            self.put_on_card(context, None, Some(id), location, Some(file.at));
         }
         let Some(blob) = file.blob else { return };
         if let Ok(video) = self.video_or_refuse(id)

@@ -52,8 +52,8 @@ impl Catalog {
         let targets = [Some(id), target(video)];
         let files = (video.slots.iter()).flat_map(|slot| self.files_of_card(slot.card));
         let files = files.map(|(_, file)| file).filter(|file| {
-            let wanted = target(file);
-            file.project == video.project && wanted.is_some() && targets.contains(&wanted)
+            let expected = target(file);
+            file.project == video.project && expected.is_some() && targets.contains(&expected)
         });
         files.map(|file| file.id).collect()
     }

@@ -3,7 +3,7 @@
 use catalog::Command;
 use catalog::editing::audio_sync::{
     AudioMatch, AudioMatches, AudioSyncCommand, AudioSyncRecord, Choice, DecideAudioMatch, FoundBy,
-    SyncState, SyncedSound,
+    SyncState, SyncedAudio,
 };
 use catalog::snapshot::Record;
 use testkit::world::video_id;
@@ -12,10 +12,10 @@ pub(super) fn commands() -> Vec<Command> {
     let found = AudioSyncCommand::Found(AudioMatches {
         recording: video_id(4),
         until: video_id(5),
-        places: vec![AudioMatch {
+        matches: vec![AudioMatch {
             video: video_id(3),
             start_ns: -1_500_000_000,
-            found_by: FoundBy::Listening,
+            found_by: FoundBy::Waveform,
             is_sure: true,
             conflict: None,
         }],
@@ -28,7 +28,7 @@ pub(super) fn commands() -> Vec<Command> {
     });
     let commands = [found, settle].into_iter();
     commands
-        .map(|command| Command::SyncedSound(command))
+        .map(|command| Command::SyncedAudio(command))
         .collect()
 }
 
@@ -40,7 +40,7 @@ pub(super) const fn name_of(command: &AudioSyncCommand) -> &'static str {
 }
 
 pub(super) fn records() -> Vec<(&'static str, Record)> {
-    let pair = AudioSyncRecord::Pair(SyncedSound {
+    let pair = AudioSyncRecord::Pair(SyncedAudio {
         video: video_id(3),
         recording: video_id(4),
         start_ns: -1_500_000_000,
@@ -50,7 +50,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     });
     let until = AudioSyncRecord::Until(video_id(4), video_id(5));
     vec![
-        ("synced_sound", Record::SyncedSound(pair)),
-        ("synced_sound_until", Record::SyncedSound(until)),
+        ("synced_sound", Record::SyncedAudio(pair)),
+        ("synced_sound_until", Record::SyncedAudio(until)),
     ]
 }

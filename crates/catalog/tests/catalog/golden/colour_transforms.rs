@@ -1,7 +1,9 @@
 //! Samples of colour transforms for log footage.
 
 use catalog::Command;
-use catalog::editing::colour_transform::{Camera, Look, SetLook, TransformScope};
+use catalog::editing::colour_transform::{
+    Camera, ColourTransform, SetColourTransform, TransformScope,
+};
 use catalog::snapshot::Record;
 use testkit::world::{blob, video_id};
 
@@ -16,26 +18,29 @@ fn camera() -> TransformScope {
 }
 
 pub(super) fn command() -> Command {
-    Command::SetLook(SetLook {
+    Command::SetColourTransform(SetColourTransform {
         of: camera(),
-        look: Some(Look::Lut(blob(1))),
+        colour_transform: Some(ColourTransform::Lut(blob(1))),
     })
 }
 
 pub(super) fn records() -> Vec<(&'static str, Record)> {
-    let record = |of, look| Record::Look(of, look);
+    let record = |of, transform| Record::ColourTransform(of, transform);
     vec![
         (
             "look_of_camera",
-            record(camera(), Look::Curve("s-log3-cine".to_owned())),
+            record(camera(), ColourTransform::Curve("s-log3-cine".to_owned())),
         ),
         (
             "look_of_project",
-            record(TransformScope::Project(project_id()), Look::Lut(blob(2))),
+            record(
+                TransformScope::Project(project_id()),
+                ColourTransform::Lut(blob(2)),
+            ),
         ),
         (
             "look_of_video",
-            record(TransformScope::Video(video_id(3)), Look::Off),
+            record(TransformScope::Video(video_id(3)), ColourTransform::Off),
         ),
     ]
 }

@@ -92,7 +92,7 @@ pub(super) const fn name_of(command: &InPlaceCommand) -> &'static str {
 pub(super) fn records() -> Vec<(&'static str, Record)> {
     let nodes = [NodeId(1), NodeId(3)].into();
     let name = folder();
-    let place = InPlace {
+    let location = InPlace {
         folder: folder(),
         path: PATH.to_owned(),
         modified_ns: state().modified_ns,
@@ -104,7 +104,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ..Default::default()
     };
     let video = Video {
-        in_place: Some(Box::new(place)),
+        in_place: Some(Box::new(location)),
         shown_from: None,
         damaged_copies: Vec::new(),
         spanned: None,

@@ -19,8 +19,8 @@ use catalog::access::users::{
 };
 use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::membership::{
-    AddCopy, AdmitNode, ClusterCommand, CreateToken, DrainNode, DropCopy, PlaceNode, Token,
-    TokenUse,
+    AddCopy, AdmitNode, ClusterCommand, CreateToken, DrainNode, DropCopy, Token, TokenUse,
+    UpdateNode,
 };
 use catalog::cluster::node::Role;
 use catalog::cluster::settings::Settings;
@@ -34,7 +34,7 @@ use catalog::library::tags::{Labels, SetLabels};
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::{Status, Video};
 use catalog::notify::NotifyCommand;
-use catalog::playback::{AddKey, DeliveryCommand, PieceRequest, Secret, SigningKey, WantUnit};
+use catalog::playback::{AddKey, DeliveryCommand, PieceRequest, RequestUnit, Secret, SigningKey};
 use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::render::job::{Job, Kind, State, Work};
 use catalog::render::priority::{PriorityCommand, SetPriority};
@@ -65,7 +65,7 @@ use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::preset::{BurnIn, EditCodec, Lut, Preset};
 use protocol::role::AccessLevel;
 use protocol::subclip::Mode;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::golden::Golden;
 use testkit::world::{
     at_ms, bin_id, blob, card_id, comment_id, failure, file_key, marker_id, node, probe, proxy_id,
@@ -169,7 +169,7 @@ fn full_probe() -> protocol::media::probe::Probe {
         drop_frame: true,
         source: "tmcd".to_owned(),
     });
-    probe.remarks = vec!["The frame rate varies.".to_owned()];
+    probe.notices = vec!["The frame rate varies.".to_owned()];
     probe
 }
 
@@ -239,7 +239,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::Review(command) => name_of_review_command(command),
         Command::Delivery(command) => match command {
             DeliveryCommand::AddKey(_) => "delivery_add_key",
-            DeliveryCommand::WantUnit(_) => "delivery_want_unit",
+            DeliveryCommand::RequestUnit(_) => "delivery_want_unit",
             DeliveryCommand::LoseGeneration { .. } => "delivery_lose_generation",
             DeliveryCommand::RequestSegment(_) => "delivery_request_segment",
             DeliveryCommand::RenderAllRenditions(_) => "delivery_render_all_renditions",
@@ -261,7 +261,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             TrashCommand::RestoreClip(..) => "trash_restore_clip",
             TrashCommand::DeleteClip(..) => "trash_delete_clip",
         },
-        Command::AuditCommand(note) => name_of_note(*note),
+        Command::AuditCommand(audit) => name_of_audit(*audit),
         Command::Share(command) => match command {
             ShareCommand::Create(_) => "share_create",
             ShareCommand::Change(_) => "share_change",
@@ -272,8 +272,8 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::Notify(command) => name_of_notify_command(command),
         Command::Rule(command) => rules::name_of(command),
         Command::InPlace(command) => in_place::name_of(command),
-        Command::SyncedSound(command) => audio_sync::name_of(command),
-        Command::SetLook(_) => "set_look",
+        Command::SyncedAudio(command) => audio_sync::name_of(command),
+        Command::SetColourTransform(_) => "set_look",
         Command::Access(command) => match command {
             AccessCommand::CreateToken(_) => "access_create_token",
             AccessCommand::RevokeToken { .. } => "access_revoke_token",
@@ -291,7 +291,7 @@ const fn name_of_cluster_command(command: &ClusterCommand) -> &'static str {
     match command {
         ClusterCommand::CreateToken(_) => "cluster_create_token",
         ClusterCommand::AdmitNode(_) => "cluster_admit_node",
-        ClusterCommand::PlaceNode(_) => "cluster_place_node",
+        ClusterCommand::UpdateNode(_) => "cluster_place_node",
         ClusterCommand::DrainNode(_) => "cluster_drain_node",
         ClusterCommand::RemoveNode { .. } => "cluster_remove_node",
         ClusterCommand::AddCopy(_) => "cluster_add_copy",
@@ -333,8 +333,8 @@ const fn name_of_review_command(command: &ReviewCommand) -> &'static str {
     }
 }
 
-const fn name_of_note(note: AuditCommand) -> &'static str {
-    match note {
+const fn name_of_audit(audit: AuditCommand) -> &'static str {
+    match audit {
         AuditCommand::Original { .. } => "note_original",
         AuditCommand::Backup => "note_backup",
         AuditCommand::Keys => "note_keys",
@@ -542,7 +542,7 @@ fn user_records() -> Vec<(&'static str, Record)> {
             Record::Users(UserRecord::Credential(_)) => "credential",
             Record::Trash(_) if found.contains_key("trash_video") => "trash_part",
             Record::Trash(_) => "trash_video",
-            Record::History(_) => "history",
+            Record::AuditEntry(_) => "history",
             Record::Search(_) => "search",
             _ => continue,
         };
@@ -669,14 +669,14 @@ fn commands_of_users(video: VideoId) -> impl Iterator<Item = Command> {
         TrashCommand::Delete { video },
     ];
     let trash = trash.map(|command| Command::Trash(command));
-    let notes = [
+    let audits = [
         AuditCommand::Original { video },
         AuditCommand::Backup,
         AuditCommand::Keys,
         AuditCommand::Archived { last: 300 },
     ];
-    let notes = notes.map(|note| Command::AuditCommand(note));
-    users.into_iter().chain(trash).chain(notes)
+    let audits = audits.map(|audit| Command::AuditCommand(audit));
+    users.into_iter().chain(trash).chain(audits)
 }
 
 fn card_commands() -> [CardCommand; 2] {
@@ -684,7 +684,7 @@ fn card_commands() -> [CardCommand; 2] {
     [
         CardCommand::File(AddFile {
             video: Some(video_id(3)),
-            place: Place {
+            location: CardLocation {
                 files: None,
                 expected: Default::default(),
                 card,
@@ -763,7 +763,7 @@ fn cluster_commands() -> [ClusterCommand; 7] {
             address: "10.0.0.2:7443".to_owned(),
             levels: Default::default(),
         }),
-        ClusterCommand::PlaceNode(PlaceNode {
+        ClusterCommand::UpdateNode(UpdateNode {
             node,
             site: "berlin".to_owned(),
             role: Role::Voter,
@@ -829,8 +829,8 @@ fn preset() -> Preset {
             timecode: true,
             name: false,
         },
-        look: false,
-        synced_sound: false,
+        colour_transform: false,
+        synced_audio: false,
         overlays: None,
     }
 }
@@ -978,7 +978,7 @@ fn delivery_commands() -> [DeliveryCommand; 3] {
             after: 1,
             secret: Secret([7; 32]),
         }),
-        DeliveryCommand::WantUnit(WantUnit {
+        DeliveryCommand::RequestUnit(RequestUnit {
             generation: generation_id(),
             unit: Unit::Piece(300),
         }),
@@ -1096,7 +1096,7 @@ fn generation() -> Generation {
         cuts: vec![0, 180],
         encoded_because: "its key pictures lie up to 10.0 s apart".to_owned(),
         audio_kbps: 128,
-        sound: vec![FrameRange {
+        audio: vec![FrameRange {
             start: 0,
             end: 1500,
         }],
@@ -1228,7 +1228,7 @@ fn clip() -> Clip {
     }
 }
 
-fn notes() -> [(&'static str, Record); 4] {
+fn extra_records() -> [(&'static str, Record); 4] {
     [
         (
             "card",
@@ -1338,11 +1338,11 @@ fn stored_bytes_never_change() {
         who: Principal::Account(blob(1)),
         project: project_id(),
     };
-    let asked = Request {
+    let request = Request {
         by: Some(by),
         ..request
     };
-    golden.check("request_by_somebody", &asked);
+    golden.check("request_by_somebody", &request);
     let records = records().into_iter().chain(proxy_records());
     let records = records.chain(user_records()).chain(reviews::records());
     let records = records.chain(webhooks::records()).chain(rules::records());
@@ -1359,7 +1359,7 @@ fn stored_bytes_never_change() {
         .chain(stringouts::records())
         .chain(transactions::records())
         .chain(on_demand::records());
-    for (name, record) in records.chain(notes()) {
+    for (name, record) in records.chain(extra_records()) {
         golden.check(&format!("record_{name}"), &record);
     }
     rejections::check(&mut golden);

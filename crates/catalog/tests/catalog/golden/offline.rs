@@ -8,7 +8,7 @@ use catalog::{Catalog, Command};
 use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::job::Unit;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::world::{
     World, at_ms, blob, card_id, file_key, offline_file, probe, totals, video_id,
 };
@@ -17,7 +17,7 @@ use crate::users::user;
 
 /// One command with every kind of step. Its upload is held, because its project doesn't exist.
 pub(super) fn command() -> Command {
-    let place = Place {
+    let location = CardLocation {
         card: card_id(1),
         name: "A001 名".to_owned(),
         path: "CLIP/1.MP4".to_owned(),
@@ -39,12 +39,12 @@ pub(super) fn command() -> Command {
         by,
         token: Some(blob(2)),
         key: Some(file_key(1)),
-        place: Some(place.clone()),
+        location: Some(location.clone()),
         render: Some(render),
         ..offline_file(3)
     };
     let empty = EmptyFile {
-        place,
+        location,
         by,
         at,
         node,

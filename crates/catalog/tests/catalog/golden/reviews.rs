@@ -65,12 +65,12 @@ fn visit() -> Visit {
     }
 }
 
-fn asked() -> RequestApproval {
+fn approval_request() -> RequestApproval {
     RequestApproval {
         video: video_id(3),
         reviewer: Reviewer::User(user_id()),
         name: String::new(),
-        is_asked: true,
+        is_requested: true,
     }
 }
 
@@ -102,14 +102,14 @@ pub(super) fn commands() -> Vec<Command> {
         ReviewCommand::CarryComments(CarryComments {
             from: video_id(4),
             to: video,
-            notes: vec![CarriedComment {
+            comments: vec![CarriedComment {
                 from: marker,
                 marker: marker_id(3),
                 frames: Some(FrameRange { start: 3, end: 400 }),
                 is_sure: true,
             }],
         }),
-        ReviewCommand::RequestApproval(asked()),
+        ReviewCommand::RequestApproval(approval_request()),
         ReviewCommand::Annotate(Annotate {
             videos: vec![video_id(3)],
             rating: Some(4),
@@ -238,7 +238,10 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 gone: vec![marker_id(2)],
             }),
         ),
-        ("ask_for_verdict", ReviewRecord::Asked(asked())),
+        (
+            "ask_for_verdict",
+            ReviewRecord::ApprovalRequest(approval_request()),
+        ),
         (
             "inbox",
             ReviewRecord::Inbox(

@@ -120,6 +120,6 @@ pub(super) fn records() -> [(&'static str, Record); 7] {
             "was_sealed",
             Record::Users(UserRecord::WasSealed(project_id())),
         ),
-        ("entry_of_project", Record::History(entry)),
+        ("entry_of_project", Record::AuditEntry(entry)),
     ]
 }

@@ -79,7 +79,7 @@ pub(super) fn commands() -> Vec<Command> {
         .collect()
 }
 
-fn notice(reason: Concern, remark: NoticeSubject) -> NotifyRecord {
+fn notice(reason: Concern, subject: NoticeSubject) -> NotifyRecord {
     NotifyRecord::Notice(Box::new(Notice {
         id: message_id(),
         user: user_id(),
@@ -87,7 +87,7 @@ fn notice(reason: Concern, remark: NoticeSubject) -> NotifyRecord {
         reason,
         video: video_id(3),
         author: "Ruth".to_owned(),
-        remark,
+        subject,
     }))
 }
 
@@ -169,7 +169,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ),
         (
             "notice_note",
-            notice(Concern::Mentioned, NoticeSubject::Note(marker_id(1))),
+            notice(Concern::Mentioned, NoticeSubject::Comment(marker_id(1))),
         ),
         (
             "notice_reply",
@@ -179,7 +179,10 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
             "notice_verdict",
             notice(Concern::Guest, NoticeSubject::Approval(Decision::Approved)),
         ),
-        ("notice_asked", notice(Concern::Asked, NoticeSubject::Asked)),
+        (
+            "notice_asked",
+            notice(Concern::ApprovalRequest, NoticeSubject::ApprovalRequest),
+        ),
     ];
     records
         .into_iter()

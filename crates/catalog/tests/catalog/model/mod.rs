@@ -47,13 +47,13 @@ fn run(
     for seed in 0..seeds {
         studio.rng.state = seed;
         let mut run = Run::new(studio.clone(), &samples, report);
-        let mut wanted = Vec::new();
+        let mut targets = Vec::new();
         for step in 0..STEPS {
             if step % 20 == 0 && level == FormatLevel::NEWEST {
-                wanted = uncovered(&samples, &run.report);
+                targets = uncovered(&samples, &run.report);
             }
             run.position = (seed, step);
-            run.step(&wanted);
+            run.step(&targets);
             if step % 50 == 49 {
                 let violations = invariant::check(&run.studio.catalog);
                 assert_eq!(violations, [], "seed {seed}, step {step}");
@@ -73,12 +73,12 @@ fn uncovered<'a>(samples: &'a [Command], report: &Report) -> Vec<&'a Command> {
     let situations = Situation::ALL.into_iter();
     let unreached = situations.filter(|(it, _)| !report.reached.contains(it));
     let kinds: Vec<_> = unreached.map(|(_, kind)| kind).collect();
-    let is_wanted = |kind| {
+    let is_match = |kind| {
         kinds.contains(&kind)
             || !report.generated.contains(kind)
             || !(report.accepted.contains(kind) || NEVER_ACCEPTED.contains(&kind))
     };
-    (samples.iter().filter(|it| is_wanted(name_of_command(it)))).collect()
+    (samples.iter().filter(|it| is_match(name_of_command(it)))).collect()
 }
 
 /// Asserts that an older format level breaks no rules but those that need a newer one.

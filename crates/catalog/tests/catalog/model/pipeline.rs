@@ -62,9 +62,9 @@ impl Studio {
         }
     }
 
-    fn assign_jobs(&mut self, is_wanted: impl Fn(&Job) -> bool) {
+    fn assign_jobs(&mut self, is_match: impl Fn(&Job) -> bool) {
         let jobs = self.catalog.jobs();
-        let jobs = jobs.filter(|job| job.state == State::Waiting && is_wanted(job));
+        let jobs = jobs.filter(|job| job.state == State::Waiting && is_match(job));
         for job in jobs.map(|job| job.id).collect::<Vec<_>>() {
             let lease_until = self.now + Span::from_secs(60);
             self.attempt(Command::AssignJob(AssignJob::new(job, NODE, lease_until)));

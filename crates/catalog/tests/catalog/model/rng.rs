@@ -35,8 +35,8 @@ impl Rng {
 
     pub(super) fn pick<T>(&mut self, items: impl IntoIterator<Item = T>) -> Option<T> {
         let mut items: Vec<T> = items.into_iter().collect();
-        let place = self.below(items.len().max(1) as u64);
-        (!items.is_empty()).then(|| items.swap_remove(usize::try_from(place).expect("small")))
+        let index = self.below(items.len().max(1) as u64);
+        (!items.is_empty()).then(|| items.swap_remove(usize::try_from(index).expect("small")))
     }
 
     pub(super) fn maybe<T>(&mut self, one_in: u64, make: impl FnOnce(&mut Self) -> T) -> Option<T> {

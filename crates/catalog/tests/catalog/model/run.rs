@@ -6,7 +6,7 @@ use std::mem::discriminant;
 use catalog::access::api_token::AccessCommand;
 use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{UserCommand, account_of};
-use catalog::editing::audio_sync::SyncedSound;
+use catalog::editing::audio_sync::SyncedAudio;
 use catalog::expectation::{Expectation, Subject};
 use catalog::library::trash::TrashCommand;
 use catalog::rejection::Reason;
@@ -89,8 +89,8 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Runs one command or transaction. Half of the steps add one of the `wanted` kinds.
-    pub(super) fn step(&mut self, wanted: &[&Command]) {
+    /// Runs one command or transaction. Half of the steps add one of the `targets` kinds.
+    pub(super) fn step(&mut self, targets: &[&Command]) {
         self.pass_time();
         let caller = self.caller();
         let is_link = matches!(caller.who, Principal::Account(it) if is_link_account(&it));
@@ -101,7 +101,7 @@ impl<'a> Run<'a> {
             self.propose(caller, &command);
         }
         if self.studio.rng.one_in(2)
-            && let Some(command) = (0..4).find_map(|_| self.pursue(caller, wanted))
+            && let Some(command) = (0..4).find_map(|_| self.pursue(caller, targets))
         {
             self.propose(caller, &command);
         }
@@ -157,10 +157,10 @@ impl<'a> Run<'a> {
         self.studio.generator(caller).like(sample)
     }
 
-    /// Generates one of the `wanted` kinds, or a related one that can create the object it needs.
-    fn pursue(&mut self, caller: Actor, wanted: &[&Command]) -> Option<Command> {
+    /// Generates one of the `targets` kinds, or a related one that can create the object it needs.
+    fn pursue(&mut self, caller: Actor, targets: &[&Command]) -> Option<Command> {
         let rng = &mut self.studio.rng;
-        let mut sample = *rng.pick(wanted)?;
+        let mut sample = *rng.pick(targets)?;
         if rng.one_in(6) {
             let samples = self.samples.iter();
             sample = rng.pick(samples.filter(|it| discriminant(*it) == discriminant(sample)))?;
@@ -239,7 +239,7 @@ impl<'a> Run<'a> {
                 && (reply.is_err() || self.studio.catalog == twin.studio.catalog));
         if !is_equal {
             let example = format!("{parts:?} by {by:?}: {reply:?}, not {expected:?}");
-            self.note(Broken::TransactionDiffersFromParts, &example);
+            self.record(Broken::TransactionDiffersFromParts, &example);
         }
         twin.report.broken.append(&mut self.report.broken);
         self.report.broken = twin.report.broken;
@@ -251,7 +251,7 @@ impl<'a> Run<'a> {
         self.check(&before, by, Some(command), &reply);
         let choice = self.studio.rng.below(16);
         if choice < 2 && !is_retry_harmless(before, by, command, choice == 0) {
-            self.note(Broken::RetryChangedSomething, &format!("{command:?}"));
+            self.record(Broken::RetryChangedSomething, &format!("{command:?}"));
         }
         reply
     }
@@ -278,11 +278,11 @@ impl<'a> Run<'a> {
             self.ledger.record(before, after, step.author());
         }
         for rule in broken {
-            self.note(rule, &format!("{command:?} by {by:?}: {reply:?}"));
+            self.record(rule, &format!("{command:?} by {by:?}: {reply:?}"));
         }
     }
 
-    fn note(&mut self, rule: Broken, example: &str) {
+    fn record(&mut self, rule: Broken, example: &str) {
         let (seed, step) = self.position;
         let example = format!("seed {seed}, step {step}: {example:.1500}");
         self.report.broken.entry(rule).or_insert(example);
@@ -326,7 +326,7 @@ fn situations(step: &Step<'_>) -> Vec<Situation> {
     vec![situation]
 }
 
-fn is_held(pair: &SyncedSound) -> bool {
+fn is_held(pair: &SyncedAudio) -> bool {
     !pair.is_used && pair.conflict.is_some()
 }
 

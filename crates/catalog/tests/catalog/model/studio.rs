@@ -21,7 +21,7 @@ use protocol::media::FrameRange;
 use protocol::review_link::Download;
 use protocol::role::AccessLevel;
 use protocol::time::{Span, Timestamp};
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::world::{at_ms, bin_id, card_id, clip_id, node};
 use testkit::{commands, samples};
 
@@ -141,10 +141,10 @@ impl Studio {
         let video = open.video;
         self.must(Some(by), Command::OpenUpload(open));
         if let Some(path) = path {
-            let (video, place) = (Some(video), place(number, path));
+            let (video, location) = (Some(video), location(number, path));
             self.must(
                 Some(by),
-                Command::Card(CardCommand::File(AddFile { video, place })),
+                Command::Card(CardCommand::File(AddFile { video, location })),
             );
         }
         self.ingest();
@@ -323,9 +323,9 @@ fn machine(in_project: u64) -> Actor {
 }
 
 /// A path on the card of the project `number`.
-pub(super) fn place(number: u64, path: &str) -> Place {
-    Place {
+pub(super) fn location(number: u64, path: &str) -> CardLocation {
+    CardLocation {
         name: "card".to_owned(),
-        ..samples::place(card_id(number), path)
+        ..samples::location(card_id(number), path)
     }
 }

@@ -59,7 +59,7 @@ fn segments_agree_with_the_pieces_for_every_length() {
                 _ => (0..last).step_by(interval).collect(),
             };
             let (parent, probe) = planned(frames, &entries);
-            for (stream, pieces) in [(TOP, &parent.pieces), (Stream::Audio, &parent.sound)] {
+            for (stream, pieces) in [(TOP, &parent.pieces), (Stream::Audio, &parent.audio)] {
                 let all = segments(&parent, &probe, stream);
                 assert_eq!((all[0].start, all[all.len() - 1].end), (0, frames));
                 assert!(all.windows(2).all(|pair| pair[0].end == pair[1].start));

@@ -59,7 +59,7 @@ fn the_background_render_continues_behind_the_prefetched_segments() {
     let piece = farm.parent().pieces[number as usize];
     assert!((piece.start..piece.end).contains(&(109 * 50)));
     let job = farm.catalog().job_of_unit(farm.parent, request.unit);
-    assert!(farm.catalog().is_wanted(job.unwrap(), at_ms(farm.now_ms)));
+    assert!(farm.catalog().is_awaited(job.unwrap(), at_ms(farm.now_ms)));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use catalog::cluster::node::Node;
 use catalog::cluster::pool::Departure;
 use catalog::command::CreateClip;
-use catalog::editing::audio_sync::{AudioSyncRecord, FoundBy, SyncState, SyncedSound};
+use catalog::editing::audio_sync::{AudioSyncRecord, FoundBy, SyncState, SyncedAudio};
 use catalog::library::video::Video;
 use catalog::render::job::Work;
 use catalog::snapshot::Record;
@@ -22,9 +22,9 @@ use crate::users::project;
 impl Farm {
     /// The catalogue that `worker` builds from the records that it is sent.
     fn view_of(&self, worker: NodeId) -> Catalog {
-        let told = self.catalog.own_work(worker);
-        let view = Catalog::from_records(told.records());
-        assert_eq!(view.own_work(worker), told);
+        let work = self.catalog.own_work(worker);
+        let view = Catalog::from_records(work.records());
+        assert_eq!(view.own_work(worker), work);
         view
     }
 
@@ -108,12 +108,12 @@ fn a_synced_recording_needs_its_own_project_to_allow_the_pool() {
     let (piece, worker, video) = (farm.piece(1, 1), farm.admit(1), video_id(1));
     farm.piece(2, 2);
     farm.must(seal(2, &[]));
-    farm.insert(Record::SyncedSound(AudioSyncRecord::Pair(SyncedSound {
+    farm.insert(Record::SyncedAudio(AudioSyncRecord::Pair(SyncedAudio {
         video,
         recording: video_id(2),
         start_ns: 0,
         found_by: FoundBy::Timecode,
-        state: SyncState::Right,
+        state: SyncState::Accepted,
         is_used: true,
         ..Default::default()
     })));
@@ -197,8 +197,8 @@ fn a_pool_worker_proposes_only_for_its_own_attempts() {
             assert!(!catalog.can_propose(worker, &request(other, 0, command)));
         }
         for command in &forbidden {
-            let asked = request(worker, 0, command.clone());
-            assert!(!catalog.can_propose(worker, &asked), "{command:?}");
+            let request = request(worker, 0, command.clone());
+            assert!(!catalog.can_propose(worker, &request), "{command:?}");
         }
     }
 }

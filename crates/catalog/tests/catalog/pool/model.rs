@@ -39,8 +39,8 @@ impl Model {
         }
     }
 
-    fn step(&mut self, verb: u8, which: usize, place: usize) {
-        let (job, node) = (self.jobs[which], self.nodes[place]);
+    fn step(&mut self, verb: u8, which: usize, node_index: usize) {
+        let (job, node) = (self.jobs[which], self.nodes[node_index]);
         let (farm, attempts) = (&mut self.farm, &mut self.attempts[which]);
         let has_access = self.is_allowed[which] || !node.is_pool_worker();
         let runs = attempts.contains(&node);
@@ -66,7 +66,7 @@ impl Model {
                 attempts.retain(|other| *other != node);
             }
             6 => {
-                let only = (place > 0).then_some(node);
+                let only = (node_index > 0).then_some(node);
                 drop(farm.apply(farm.release(job, only)));
                 attempts.retain(|other| only.is_some_and(|only| *other != only));
             }
@@ -77,7 +77,7 @@ impl Model {
             }
             8 if node.is_pool_worker() => {
                 farm.must(remove(node, [Departure::Left, Departure::Lost][which]));
-                self.nodes[place] = farm.admit(node.0);
+                self.nodes[node_index] = farm.admit(node.0);
                 for attempts in &mut self.attempts {
                     attempts.retain(|other| *other != node);
                 }
@@ -140,8 +140,8 @@ proptest! {
         steps in proptest::collection::vec((0..9_u8, 0..2_usize, 0..4_usize), 0..80),
     ) {
         let mut model = Model::new();
-        for (verb, which, place) in steps {
-            model.step(verb, which, place);
+        for (verb, which, node_index) in steps {
+            model.step(verb, which, node_index);
             model.check();
         }
     }

@@ -1,6 +1,6 @@
 //! Tests which LUT or colour transform applies to a video shot in log.
 
-use catalog::editing::colour_transform::{Look, SetLook, TransformScope};
+use catalog::editing::colour_transform::{ColourTransform, SetColourTransform, TransformScope};
 use catalog::{Command, Rejection, Reply};
 use protocol::id::ProjectId;
 use protocol::media::probe::Probe;
@@ -25,21 +25,31 @@ impl Library {
         finish_probe(&mut self.0, number, found);
     }
 
-    fn set(&mut self, of: TransformScope, look: Option<Look>) -> Result<Reply, Rejection> {
-        let command = Command::SetLook(SetLook { of, look });
+    fn set(
+        &mut self,
+        of: TransformScope,
+        transform: Option<ColourTransform>,
+    ) -> Result<Reply, Rejection> {
+        let command = Command::SetColourTransform(SetColourTransform {
+            of,
+            colour_transform: transform,
+        });
         let reply = self.0.apply(at_ms(2000), command).reply;
         self.0.assert_invariants();
         reply
     }
 
-    fn look(&self, number: u64) -> Option<Look> {
+    fn colour_transform(&self, number: u64) -> Option<ColourTransform> {
         let video = self.0.catalog.video(video_id(number)).expect("there");
-        self.0.catalog.look(video).map(|(look, _)| look)
+        self.0
+            .catalog
+            .colour_transform(video)
+            .map(|(transform, _)| transform)
     }
 }
 
-fn curve(name: &str) -> Look {
-    Look::Curve(name.to_owned())
+fn curve(name: &str) -> ColourTransform {
+    ColourTransform::Curve(name.to_owned())
 }
 
 #[test]
@@ -56,15 +66,19 @@ fn the_choice_for_one_clip_counts_before_those_for_its_camera_and_project() {
     library.add(2, sony(None));
     library.add(3, |_| {});
     library.add(4, |found| found.video.hdr = true);
-    let looks = |library: &Library| [1, 2, 3, 4].map(|number| library.look(number));
-    assert_eq!(looks(&library), [Some(curve("s-log3")), None, None, None]);
+    let transforms =
+        |library: &Library| [1, 2, 3, 4].map(|number| library.colour_transform(number));
+    assert_eq!(
+        transforms(&library),
+        [Some(curve("s-log3")), None, None, None]
+    );
 
     let project = TransformScope::Project(ProjectId::LIBRARY);
     let done = library.set(project.clone(), Some(curve("logc3")));
     assert_eq!(done, Ok(Reply::Done));
     let logc3 = Some(curve("logc3"));
     let all = [logc3.clone(), logc3.clone(), logc3.clone(), None];
-    assert_eq!(looks(&library), all);
+    assert_eq!(transforms(&library), all);
 
     // A camera setting is per log curve, so videos without a curve in their metadata have a
     // separate setting.
@@ -73,14 +87,25 @@ fn the_choice_for_one_clip_counts_before_those_for_its_camera_and_project() {
     library
         .set(camera, Some(curve("s-log2")))
         .expect("a camera");
-    let off = library.set(TransformScope::Video(video_id(3)), Some(Look::Off));
+    let off = library.set(
+        TransformScope::Video(video_id(3)),
+        Some(ColourTransform::Off),
+    );
     assert_eq!(off, Ok(Reply::Done));
-    let all = [logc3, Some(curve("s-log2")), Some(Look::Off), None];
-    assert_eq!(looks(&library), all);
+    let all = [
+        logc3,
+        Some(curve("s-log2")),
+        Some(ColourTransform::Off),
+        None,
+    ];
+    assert_eq!(transforms(&library), all);
 
     library.set(project, None).expect("chosen");
-    assert_eq!(library.look(1), Some(curve("s-log3")));
-    let unknown = library.set(TransformScope::Video(video_id(1)), Some(Look::Lut(blob(1))));
+    assert_eq!(library.colour_transform(1), Some(curve("s-log3")));
+    let unknown = library.set(
+        TransformScope::Video(video_id(1)),
+        Some(ColourTransform::Lut(blob(1))),
+    );
     assert!(unknown.is_err());
     let of_hdr = library.set(TransformScope::Video(video_id(4)), Some(curve("logc3")));
     assert!(matches!(of_hdr, Err(Rejection::WrongState { .. })));

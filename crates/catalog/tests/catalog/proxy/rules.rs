@@ -170,13 +170,16 @@ fn a_retroactive_rule_forecasts_its_proxies() {
         filter: &BTreeMap::new(),
         since: None,
     };
-    let told = library.world.catalog.forecast(&all, &lt).unwrap();
-    assert_eq!((told.proxies, told.duration_ms), (250, 250 * 60_000));
+    let forecast = library.world.catalog.forecast(&all, &lt).unwrap();
+    assert_eq!(
+        (forecast.proxies, forecast.duration_ms),
+        (250, 250 * 60_000)
+    );
     library.put(rule(1, &[], "prores-lt", true));
     // One command covers at most a hundred videos.
     assert_eq!(library.settle(), 3);
-    let told = library.world.catalog.forecast(&all, &lt).unwrap();
-    assert_eq!(told.proxies, 0);
+    let forecast = library.world.catalog.forecast(&all, &lt).unwrap();
+    assert_eq!(forecast.proxies, 0);
     let made = library.world.catalog.proxy_counts_by_rule();
     assert_eq!(made[&rule_id(1)].waiting, 250);
 }

@@ -6,8 +6,8 @@ use protocol::id::{CommentId, MarkerId};
 
 use super::*;
 
-fn carried(from: u64, to: u64, notes: &[(u64, u64, Option<u64>)]) -> Command {
-    let note = |(from, marker, frame): &(u64, u64, Option<u64>)| CarriedComment {
+fn carried(from: u64, to: u64, comments: &[(u64, u64, Option<u64>)]) -> Command {
+    let comment = |(from, marker, frame): &(u64, u64, Option<u64>)| CarriedComment {
         from: marker_id(*from),
         marker: marker_id(*marker),
         frames: frame.map(|start| FrameRange {
@@ -19,7 +19,7 @@ fn carried(from: u64, to: u64, notes: &[(u64, u64, Option<u64>)]) -> Command {
     Command::Review(ReviewCommand::CarryComments(CarryComments {
         from: video_id(from),
         to: video_id(to),
-        notes: notes.iter().map(note).collect(),
+        comments: comments.iter().map(comment).collect(),
     }))
 }
 
@@ -85,9 +85,9 @@ impl World {
         waiting.map(|carry| (carry.from, carry.to)).collect()
     }
 
-    fn notes(&self, video: u64) -> Vec<MarkerId> {
-        let notes = self.catalog.markers_of_video(video_id(video));
-        notes.map(|note| note.id).collect()
+    fn comments(&self, video: u64) -> Vec<MarkerId> {
+        let comments = self.catalog.markers_of_video(video_id(video));
+        comments.map(|comment| comment.id).collect()
     }
 }
 
@@ -98,7 +98,11 @@ fn open_comments_are_carried_over_once() {
     let carry = carried(1, 3, &[(1, 11, Some(7)), (2, 12, None), (4, 14, Some(9))]);
     world.apply_as_editor(carry.clone());
     assert_eq!(world.waiting(), []);
-    assert_eq!(world.notes(3), [marker_id(11)], "neither gone nor resolved");
+    assert_eq!(
+        world.comments(3),
+        [marker_id(11)],
+        "neither gone nor resolved"
+    );
     let catalog = &world.catalog;
     let (old, new) = (catalog.marker(marker_id(1)), catalog.marker(marker_id(11)));
     let (old, new) = (old.expect("it stays"), new.expect("it came"));
@@ -114,19 +118,19 @@ fn open_comments_are_carried_over_once() {
     assert_eq!(world.editor(carry), Ok(Reply::Already));
     let again = carried(1, 3, &[(1, 21, Some(7))]);
     assert_eq!(world.editor(again), Ok(Reply::Already));
-    assert_eq!(world.notes(3).len(), 1);
+    assert_eq!(world.comments(3).len(), 1);
 }
 
 #[test]
 fn a_version_taken_apart_keeps_only_what_was_worked_on() {
     let mut world = World::two_versions();
-    let places = [(1, 11, Some(7)), (2, 12, Some(8)), (3, 13, Some(9))];
-    world.apply_as_editor(carried(1, 3, &places));
+    let positions = [(1, 11, Some(7)), (2, 12, Some(8)), (3, 13, Some(9))];
+    world.apply_as_editor(carried(1, 3, &positions));
     world.apply_as_editor(pin(20, 3, "Its own"));
     world.apply_as_editor(reply(2, 12));
     world.apply_as_editor(apart(3));
-    assert_eq!(world.notes(3), [marker_id(20), marker_id(12)]);
-    assert_eq!(world.notes(1).len(), 4);
+    assert_eq!(world.comments(3), [marker_id(20), marker_id(12)]);
+    assert_eq!(world.comments(1).len(), 4);
     assert_eq!(world.waiting(), []);
     // If the stack is split before the comments are carried over, they never are.
     world.apply_as_editor(stacked(4, 1));
@@ -146,14 +150,14 @@ fn comments_skip_a_version_that_is_unstacked() {
     world.apply_as_editor(carried(3, 4, &[(11, 21, Some(5)), (12, 22, Some(6))]));
     world.apply_as_editor(resolved(22));
     world.apply_as_editor(apart(3));
-    assert_eq!(world.notes(3), []);
-    assert_eq!(world.notes(4), [marker_id(22)]);
+    assert_eq!(world.comments(3), []);
+    assert_eq!(world.comments(4), [marker_id(22)]);
     assert_eq!(world.waiting(), [(video_id(1), video_id(4))]);
     // The comment that was resolved on video 4 is not carried over a second time.
     let carry = world.catalog.carry(video_id(4)).expect("waiting");
-    let notes = world.catalog.comments_to_carry(carry);
-    let notes: Vec<MarkerId> = notes.map(|note| note.id).collect();
-    assert_eq!(notes, [marker_id(1), marker_id(3)]);
+    let comments = world.catalog.comments_to_carry(carry);
+    let comments: Vec<MarkerId> = comments.map(|comment| comment.id).collect();
+    assert_eq!(comments, [marker_id(1), marker_id(3)]);
 }
 
 #[test]

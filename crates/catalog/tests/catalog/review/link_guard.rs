@@ -288,7 +288,7 @@ fn audio_from_an_upload_link_waits_for_confirmation() {
     let guest = world.upload_link();
     world.add_wav(guest, 12, "sh020_comp_v002.wav");
     assert_eq!(world.audio(10), Some(video_id(11)));
-    let suggested = world.catalog.synced_sound(video_id(10), video_id(12));
+    let suggested = world.catalog.synced_audio(video_id(10), video_id(12));
     assert_eq!(suggested.unwrap().state, SyncState::Doubtful);
 
     let confirm = AudioSyncCommand::Settle(DecideAudioMatch {
@@ -297,7 +297,7 @@ fn audio_from_an_upload_link_waits_for_confirmation() {
         start_ns: None,
         choice: Choice::Use,
     });
-    world.must(Some(editor()), Command::SyncedSound(confirm));
+    world.must(Some(editor()), Command::SyncedAudio(confirm));
     assert_eq!(world.audio(10), Some(video_id(12)));
 }
 
@@ -306,19 +306,19 @@ fn a_waveform_match_waits_only_if_it_would_change_a_link() {
     let mut world = studio(FormatLevel::FOURTH);
     world.must(Some(actor(MANAGER)), share(1, vec![video(1)]));
     world.add_wav(editor(), 11, "take.wav");
-    let places = [1, 3].map(|number| AudioMatch {
+    let matches = [1, 3].map(|number| AudioMatch {
         video: video_id(number),
         start_ns: 0,
-        found_by: FoundBy::Listening,
+        found_by: FoundBy::Waveform,
         is_sure: true,
         conflict: None,
     });
     let found = AudioSyncCommand::Found(AudioMatches {
         recording: video_id(11),
         until: video_id(11),
-        places: places.to_vec(),
+        matches: matches.to_vec(),
     });
-    world.must(None, Command::SyncedSound(found));
+    world.must(None, Command::SyncedAudio(found));
     assert_eq!([1, 3].map(|it| world.audio(it)), [None, Some(video_id(11))]);
 }
 

@@ -11,12 +11,12 @@ use testkit::commands;
 use super::*;
 use crate::users::user;
 
-fn ask(video: u64, who: UserId, is_asked: bool) -> Command {
+fn ask(video: u64, who: UserId, is_requested: bool) -> Command {
     Command::Review(ReviewCommand::RequestApproval(RequestApproval {
         video: video_id(video),
         reviewer: Reviewer::User(who),
         name: String::new(),
-        is_asked,
+        is_requested,
     }))
 }
 
@@ -74,8 +74,8 @@ fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
         ..VideoQuery::default()
     };
     assert_eq!(world.listed(waits_for(ReviewerFilter::User(editor))), [3]);
-    let nobody = ReviewerFilter::Name("nobody".to_owned());
-    assert!(world.listed(waits_for(nobody)).is_empty());
+    let unknown = ReviewerFilter::Name("nobody".to_owned());
+    assert!(world.listed(waits_for(unknown)).is_empty());
     let newest = || VideoQuery {
         is_newest: true,
         projects: Some([project(1)].into()),

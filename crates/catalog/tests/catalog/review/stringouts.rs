@@ -189,7 +189,7 @@ fn only_changed_pieces_and_the_audio_are_rendered_again() {
     };
     world.editor(edit(reorder)).unwrap();
     assert_eq!(videos(&world), [4, 1, 3]);
-    assert!(world.catalog.wanted_timelines(at_ms(0)).is_empty());
+    assert!(world.catalog.needed_timelines(at_ms(0)).is_empty());
     assert_eq!(render(&mut world), 1);
     trash(&mut world, |video| TrashCommand::Put { video }, 3);
     assert!(world.catalog.rendered(&timeline(&world)).is_none());
@@ -252,7 +252,7 @@ fn a_link_lets_guests_comment_without_sharing_the_sources() {
     link.options.stringouts = Some(vec![ID]);
     world.editor(changed(link)).unwrap();
     assert_eq!(world.shows(1), []);
-    assert_eq!(world.catalog.wanted_timelines(at_ms(0)), [TIMELINE].into());
+    assert_eq!(world.catalog.needed_timelines(at_ms(0)), [TIMELINE].into());
     assert_eq!(world.guest(1, 1, pin(1, 1, "Good")), Ok(Reply::Done));
     assert!(is_denied(&world.guest(1, 1, pin(2, 5, "Not included"))));
     assert!(is_denied(&world.guest(1, 1, edit(Edit::Remove(vec![1])))));

@@ -124,7 +124,7 @@ fn unstacking_a_version_moves_its_carried_comments_to_the_trash() {
     let mut studio = at(FormatLevel::FOURTH);
     let (onto, video) = (studio.reviewed(OPEN), studio.upload(OPEN, None));
     let stack = StackId::derived(at_ms(0), 1, 1);
-    let notes = vec![CarriedComment {
+    let comments = vec![CarriedComment {
         from: marker_id(1),
         marker: marker_id(2),
         frames: Some(FRAMES),
@@ -133,7 +133,7 @@ fn unstacking_a_version_moves_its_carried_comments_to_the_trash() {
     let (from, to) = (onto, video);
     for command in [
         ReviewCommand::AddVersion(AddVersion { video, onto, stack }),
-        ReviewCommand::CarryComments(CarryComments { from, to, notes }),
+        ReviewCommand::CarryComments(CarryComments { from, to, comments }),
         ReviewCommand::RemoveVersion { video },
     ] {
         studio.wait(protocol::time::Span::from_secs(1));

@@ -256,30 +256,30 @@ fn demand_follows_the_queue_the_slots_and_the_limit() {
     let of = |world: &World, reports: &Reports| {
         demand::of_pools(&world.catalog, reports, at_ms(0))["night"]
     };
-    let wanted = |world: &World| of(world, &reports(world)).workers_wanted;
+    let workers = |world: &World| of(world, &reports(world)).workers_wanted;
     let pieces = world.catalog.waiting_jobs(Class::Bulk, usize::MAX).count();
     let pieces = u32::try_from(pieces).unwrap();
     assert!(pieces > 50);
     assert_eq!(of(&world, &reports(&world)).jobs_queued, pieces + 1);
     // The voter is about to take the thumbnails and two pieces.
-    assert_eq!(wanted(&world), (pieces - 2).div_ceil(5));
+    assert_eq!(workers(&world), (pieces - 2).div_ceil(5));
     assert_eq!(
         of(&world, &with_problem(reports(&world), 1)).workers_wanted,
         0
     );
     add_worker(&mut world, 10);
-    assert_eq!(wanted(&world), (pieces - 2).div_ceil(10));
+    assert_eq!(workers(&world), (pieces - 2).div_ceil(10));
     schedule(&mut world);
     assert_eq!(
-        wanted(&world),
+        workers(&world),
         (pieces - 2).div_ceil(10),
         "busy workers count"
     );
     apply(&mut world, Command::Pool(PoolCommand::ChangePool(limit(3))));
-    assert_eq!(wanted(&world), 3);
+    assert_eq!(workers(&world), 3);
 
     let small = cluster(2, 50);
-    assert_eq!(wanted(&small), 0);
+    assert_eq!(workers(&small), 0);
 }
 
 #[test]
@@ -295,16 +295,16 @@ fn nodes_without_slots_are_one_sentence_if_nothing_else_can_render() {
 #[test]
 fn a_pool_without_a_token_says_so_and_wants_no_workers() {
     let mut world = cluster(0, 20_001);
-    let wanted = |world: &World| {
+    let workers = |world: &World| {
         demand::of_pools(&world.catalog, &reports(world), at_ms(0))["night"].workers_wanted
     };
-    assert!(wanted(&world) > 0);
+    assert!(workers(&world) > 0);
     let revoke = PoolCommand::RevokeToken {
         pool: "night".to_owned(),
         token: BlobHash::of(b"token"),
     };
     apply(&mut world, Command::Pool(revoke));
-    assert_eq!(wanted(&world), 0);
+    assert_eq!(workers(&world), 0);
     assert_eq!(
         last_sentence(&View::of(&world.catalog, &reports(&world), at_ms(0))),
         "Pool night has no workers and no valid token; create one with `reelmesh tokens create --pool night`."

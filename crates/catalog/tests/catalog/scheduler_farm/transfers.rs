@@ -30,7 +30,7 @@ fn two_sites(jobs: Vec<WaitingJob>) -> View {
 /// Regression: the audio of a 2 s video went over a slow, unmeasured link and took a minute.
 #[test]
 fn audio_stays_at_its_site_unless_the_link_is_known_to_be_fast() {
-    let mut view = two_sites(vec![waiting(1, 1, Class::Sound)]);
+    let mut view = two_sites(vec![waiting(1, 1, Class::Audio)]);
     node_mut(&mut view, 1).load.interactive = 1;
     assert_eq!(assigned(&view, at_ms(0)), [(1, 1)]);
     node_mut(&mut view, 2).links = [(NodeId(1), 200_000)].into();
@@ -54,7 +54,7 @@ fn only_a_long_queue_overflows_to_another_site() {
 fn light_jobs_leave_the_holder_only_if_they_read_a_small_part() {
     let placed = |source_bytes| {
         let job = WaitingJob {
-            class: Class::Sound,
+            class: Class::Audio,
             megapixels: 260,
             source_bytes,
             original_bytes: 6 << 30,
@@ -62,7 +62,7 @@ fn light_jobs_leave_the_holder_only_if_they_read_a_small_part() {
         };
         let mut view = pool_view(1, vec![job]);
         let holder = node_mut(&mut view, 1);
-        (holder.slots, holder.load.sound) = (1, 1);
+        (holder.slots, holder.load.audio) = (1, 1);
         assigned(&view, at_ms(0))
     };
     assert_eq!(placed(6 << 30), []);
@@ -76,7 +76,7 @@ fn a_light_job_that_failed_on_the_only_holder_moves_to_another_node() {
         copies: vec![NodeId(1)],
         source_bytes: 6 << 30,
         failed: Some((Some(NodeId(1)), failure(FailureClass::Crashed))),
-        ..waiting(1, 1, Class::Sound)
+        ..waiting(1, 1, Class::Audio)
     };
     let view = view(vec![node_view(1, 1), node_view(2, 1)], vec![job]);
     assert_eq!(assigned(&view, at_ms(0)), [(1, 2)]);
@@ -129,11 +129,11 @@ fn the_bandwidth_limit_of_either_site_caps_a_fast_link() {
 
 #[test]
 fn a_light_job_waits_at_its_site_if_the_holder_does_not_render() {
-    let mut view = two_sites(vec![waiting(1, 1, Class::Sound)]);
+    let mut view = two_sites(vec![waiting(1, 1, Class::Audio)]);
     node_mut(&mut view, 1).slots = 0;
     assert_eq!(assigned(&view, at_ms(0)), [(1, 2)]);
     view.nodes.insert(NodeId(3), node_view(3, 1));
-    node_mut(&mut view, 3).load.sound = 1;
+    node_mut(&mut view, 3).load.audio = 1;
     assert_eq!(assigned(&view, at_ms(0)), []);
 }
 

@@ -243,9 +243,9 @@ mod tests {
     fn a_chain_grows_by_a_list() {
         let first = chain(None, 1, "0001_A001.mhl", "c4one").unwrap();
         let second = chain(Some(&first), 2, "0002_A001.mhl", "c4two").unwrap();
-        let place = |text: &str| second.find(text).unwrap();
-        assert!(place("sequencenr=\"1\"") < place("c4one"));
-        assert!(place("c4one") < place("sequencenr=\"2\""));
+        let offset = |text: &str| second.find(text).unwrap();
+        assert!(offset("sequencenr=\"1\"") < offset("c4one"));
+        assert!(offset("c4one") < offset("sequencenr=\"2\""));
         assert!(second.trim_end().ends_with("</ascmhldirectory>"));
         let other = first.replace("UTF-8", "UTF-16");
         let other = chain(Some(&other), 2, "0002_A001.mhl", "c4two");

@@ -175,7 +175,7 @@ impl<'a> Rendition<'a> {
 
 /// The tracks of each audio rendition, in order of presentation; every audio piece contains all of
 /// them.
-pub fn sound(manifests: &BTreeMap<Unit, Manifest>) -> Vec<Vec<&Track>> {
+pub fn audio(manifests: &BTreeMap<Unit, Manifest>) -> Vec<Vec<&Track>> {
     // The map is sorted by unit number, so the pieces come in order of presentation.
     let pieces = manifests.iter();
     let pieces = pieces.filter(|(unit, _)| matches!(unit, Unit::Audio(_)));
@@ -385,7 +385,7 @@ pub struct Variants<'a> {
     /// players start with the first entry.
     pub videos: &'a [Rendition<'a>],
     /// The audio renditions. The first is the default.
-    pub sound: &'a [Rendition<'a>],
+    pub audio: &'a [Rendition<'a>],
     pub texts: &'a [Subtitles],
     /// Closed captions embedded in the video.
     pub captions: Captions<'a>,
@@ -412,7 +412,7 @@ pub enum Captions<'a> {
 pub struct Planned {
     /// Target bit rate of the encoder for each rendition, by its name.
     pub videos: BTreeMap<String, u64>,
-    pub sound: u64,
+    pub audio: u64,
     /// Renditions that have no segments yet, highest first.
     pub awaited: Vec<PendingRendition>,
 }
@@ -434,7 +434,7 @@ pub fn multivariant(variants: &Variants<'_>) -> Result<String, Error> {
     let Variants { videos, texts, .. } = variants;
     let mut text = String::from(HEAD);
     text.push_str("#EXT-X-INDEPENDENT-SEGMENTS\n");
-    write_audio(&mut text, variants.sound);
+    write_audio(&mut text, variants.audio);
     subtitles::write(&mut text, texts);
     write_captions(&mut text, variants.captions);
     // Players without their own selection logic start with the first variant, so it must be H.264.
@@ -477,10 +477,10 @@ fn write_captions(text: &mut String, captions: Captions<'_>) {
     }
 }
 
-pub(super) fn write_audio(text: &mut String, sound: &[Rendition<'_>]) {
+pub(super) fn write_audio(text: &mut String, audio: &[Rendition<'_>]) {
     let mut names = Vec::new();
     let mut languages = Vec::new();
-    for (position, track) in sound.iter().enumerate() {
+    for (position, track) in audio.iter().enumerate() {
         let TrackKind::Audio {
             channels,
             language,
@@ -591,7 +591,7 @@ impl<'a> Variant<'a> {
 
 fn write_variant(text: &mut String, variants: &Variants<'_>, video: &Variant<'_>) {
     let Variants {
-        sound,
+        audio,
         texts,
         captions,
         target_s,
@@ -600,13 +600,13 @@ fn write_variant(text: &mut String, variants: &Variants<'_>, video: &Variant<'_>
     } = *variants;
     let Resolution { width, height } = video.resolution;
     // Only one audio track plays at a time, so the highest bit rate counts.
-    let heard = |loudest: Option<u64>| loudest.map_or(0, |rate| rate.max(planned.sound));
-    let peaks = sound.iter().map(|track| track.peak_bandwidth(target_s));
-    let averages = sound.iter().map(Rendition::average_bandwidth);
+    let heard = |loudest: Option<u64>| loudest.map_or(0, |rate| rate.max(planned.audio));
+    let peaks = audio.iter().map(|track| track.peak_bandwidth(target_s));
+    let averages = audio.iter().map(Rendition::average_bandwidth);
     let peak = video.peak + heard(peaks.max());
     let average = video.average + heard(averages.max());
     let mut codecs: Vec<&str> = video.codecs.iter().map(String::as_str).collect();
-    for codec in sound.iter().flat_map(Rendition::codecs) {
+    for codec in audio.iter().flat_map(Rendition::codecs) {
         if !codecs.contains(&codec) {
             codecs.push(codec);
         }
@@ -625,7 +625,7 @@ fn write_variant(text: &mut String, variants: &Variants<'_>, video: &Variant<'_>
         }
         Captions::Known(_) | Captions::Unknown => {}
     }
-    if !sound.is_empty() {
+    if !audio.is_empty() {
         let _ = write!(text, ",AUDIO=\"{AUDIO_GROUP}\"");
     }
     if !texts.is_empty() {

@@ -74,12 +74,12 @@ fn whole(target_s: u64) -> Lists {
 
 fn master(
     videos: &[Rendition<'_>],
-    sound: &[Rendition<'_>],
+    audio: &[Rendition<'_>],
     target_s: u64,
 ) -> Result<String, Error> {
     multivariant(&Variants {
         videos,
-        sound,
+        audio,
         texts: &[],
         captions: Captions::Known(&BTreeMap::new()),
         target_s,
@@ -225,9 +225,9 @@ fn multivariant_playlist_is_measured_and_begins_in_the_middle() {
         0,
         &[(180, 750_750), (180, 600_600)],
     );
-    let sound = audio(&[(375, 128_000), (188, 64_171)]);
+    let audio = audio(&[(375, 128_000), (188, 64_171)]);
     let join = |track| Rendition::join(vec![track]).unwrap();
-    let text = master(&[join(&high), join(&mid), join(&low)], &[join(&sound)], 6).unwrap();
+    let text = master(&[join(&high), join(&mid), join(&low)], &[join(&audio)], 6).unwrap();
     let expected = "\
 #EXTM3U
 #EXT-X-VERSION:7
@@ -385,7 +385,7 @@ fn a_segment_without_keyframe_index_prevents_the_iframe_playlist() {
 
 #[test]
 fn audio_tracks_have_unique_names_and_the_first_is_the_default() {
-    let picture = video("360p", (640, 360), "i", 0, &[(180, 600_600)]);
+    let rung = video("360p", (640, 360), "i", 0, &[(180, 600_600)]);
     let mut tracks = Vec::new();
     for (name, code) in [
         ("audio", "eng"),
@@ -412,11 +412,11 @@ fn audio_tracks_have_unique_names_and_the_first_is_the_default() {
     // Only the audio track with the highest bit rate counts towards the peak; the rates are not
     // added.
     tracks[1].segments[0].object.size_bytes = 192_000;
-    let sound: Vec<_> = tracks
+    let audio: Vec<_> = tracks
         .iter()
         .map(|track| Rendition::join(vec![track]).unwrap())
         .collect();
-    let text = master(&[Rendition::join(vec![&picture]).unwrap()], &sound, 6).unwrap();
+    let text = master(&[Rendition::join(vec![&rung]).unwrap()], &audio, 6).unwrap();
     for line in [
         "NAME=\"English\",LANGUAGE=\"en\",DEFAULT=YES,AUTOSELECT=YES,CHANNELS=\"2\",URI=\"audio/media.m3u8\"",
         "NAME=\"Deutsch\",LANGUAGE=\"de\",DEFAULT=NO,AUTOSELECT=YES,CHANNELS=\"2\",URI=\"audio-2/media.m3u8\"",
@@ -437,18 +437,18 @@ fn audio_tracks_have_unique_names_and_the_first_is_the_default() {
 fn a_black_opening_does_not_lower_the_declared_bandwidth() {
     let high = video("720p", (1280, 720), "i", 0, &[(60, 3_000)]);
     let low = video("360p", (640, 360), "i", 0, &[(60, 900_000)]);
-    let sound = audio(&[(94, 400)]);
+    let audio = audio(&[(94, 400)]);
     let join = |track| Rendition::join(vec![track]).unwrap();
     let planned = Planned {
         videos: [("720p", 2_500_000), ("360p", 800_000)]
             .map(|(name, rate)| (name.to_owned(), rate))
             .into(),
-        sound: 128_000,
+        audio: 128_000,
         awaited: Vec::new(),
     };
     let variants = Variants {
         videos: &[join(&high), join(&low)],
-        sound: &[join(&sound)],
+        audio: &[join(&audio)],
         texts: &[],
         captions: Captions::Unknown,
         target_s: 6,
@@ -476,7 +476,7 @@ fn captions_in_a_rung_are_named_and_not_denied() {
         .collect();
     let text = multivariant(&Variants {
         videos: &videos,
-        sound: &[],
+        audio: &[],
         texts: &[],
         captions: Captions::Known(&[("720p", ["CC1", "CC3"].into())].into()),
         target_s: 2,

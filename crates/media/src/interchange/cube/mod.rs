@@ -31,8 +31,8 @@ pub enum Error {
     Numbers(usize),
     #[error("line {0} is not a valid input range")]
     Range(usize),
-    #[error("it has {found} data rows instead of {wanted}")]
-    Rows { wanted: usize, found: usize },
+    #[error("it has {found} data rows instead of {expected}")]
+    Rows { expected: usize, found: usize },
     #[error(transparent)]
     Lut(#[from] protocol::preset::Error),
 }
@@ -149,14 +149,14 @@ fn read(text: &str) -> Result<(Option<String>, Table), Error> {
         rows.push(colour(row).ok_or(Error::Numbers(number))?);
     }
     let curve_rows = head.curve_size.unwrap_or(0);
-    let wanted = match head.grid_size {
+    let expected = match head.grid_size {
         Some(size) => curve_rows + size.pow(3),
         None if curve_rows > 0 => curve_rows,
         None => return Err(Error::NoSize),
     };
-    if rows.len() != wanted {
+    if rows.len() != expected {
         let found = rows.len();
-        return Err(Error::Rows { wanted, found });
+        return Err(Error::Rows { expected, found });
     }
     if !(head.curve_domain.is_valid() && head.grid_domain.is_valid()) {
         let line = text.lines().position(|line| line.contains("DOMAIN_"));

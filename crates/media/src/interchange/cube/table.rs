@@ -56,12 +56,12 @@ impl Domain {
         clippy::cast_sign_loss,
         reason = "an axis has far fewer than 2^24 points, and the place is clamped to them"
     )]
-    fn place(&self, value: f32, channel: usize, points: usize) -> (usize, f32) {
+    fn locate(&self, value: f32, channel: usize, points: usize) -> (usize, f32) {
         let (least, most) = (self.least[channel], self.most[channel]);
         let last = (points - 1) as f32;
-        let place = ((value - least) / (most - least) * last).clamp(0.0, last);
-        let before = (place as usize).min(points - 2);
-        (before, place - before as f32)
+        let position = ((value - least) / (most - least) * last).clamp(0.0, last);
+        let before = (position as usize).min(points - 2);
+        (before, position - before as f32)
     }
 }
 
@@ -69,7 +69,7 @@ impl Curves {
     fn at(&self, colour: Colour) -> Colour {
         let mut result = colour;
         for (channel, value) in result.iter_mut().enumerate() {
-            let (before, part) = self.domain.place(*value, channel, self.rows.len());
+            let (before, part) = self.domain.locate(*value, channel, self.rows.len());
             let [from, to] = [before, before + 1].map(|at| self.rows[at][channel]);
             *value = from + (to - from) * part;
         }
@@ -80,12 +80,12 @@ impl Curves {
 impl Grid {
     /// Trilinear interpolation.
     fn at(&self, colour: Colour) -> Colour {
-        let places: [(usize, f32); 3] =
-            std::array::from_fn(|axis| self.domain.place(colour[axis], axis, self.size));
+        let positions: [(usize, f32); 3] =
+            std::array::from_fn(|axis| self.domain.locate(colour[axis], axis, self.size));
         let mut result = [0.0; 3];
         for corner in 0..8 {
             let (mut at, mut weight) = (0, 1.0);
-            for (axis, (before, part)) in places.into_iter().enumerate().rev() {
+            for (axis, (before, part)) in positions.into_iter().enumerate().rev() {
                 let is_after = corner >> axis & 1;
                 at = at * self.size + before + is_after;
                 weight *= if is_after == 1 { part } else { 1.0 - part };

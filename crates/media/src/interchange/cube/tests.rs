@@ -25,8 +25,8 @@ fn check(file: &str, expected: &[([usize; 3], [u16; 3])]) {
     assert_eq!(size, SIZE);
     for (input, output) in expected {
         let [red, green, blue] = input;
-        let place = 3 * (red + SIZE * (green + SIZE * blue));
-        let found = &table[place..place + 3];
+        let index = 3 * (red + SIZE * (green + SIZE * blue));
+        let found = &table[index..index + 3];
         let near = (found.iter().zip(output)).all(|(found, output)| found.abs_diff(*output) <= 1);
         assert!(near, "{input:?}: {found:?} instead of {output:?}");
     }
@@ -128,8 +128,8 @@ fn a_grid_that_does_not_fit_is_interpolated() {
         let last = largest - 1;
         for step in 0..=last {
             let exact = u16::try_from((65_535 * step + last / 2) / last).unwrap();
-            let place = 3 * step * (1 + largest + largest.pow(2));
-            for found in &table[place..place + 3] {
+            let index = 3 * step * (1 + largest + largest.pow(2));
+            for found in &table[index..index + 3] {
                 assert!(found.abs_diff(exact) <= 1, "{size}: {found} for {exact}");
             }
         }
@@ -145,7 +145,7 @@ fn invalid_files_are_refused_with_a_reason() {
         least: 2,
         most,
     };
-    let rows = |wanted, found| Error::Rows { wanted, found };
+    let rows = |expected, found| Error::Rows { expected, found };
     check("", Error::NoSize);
     check("TITLE \"only\"", Error::NoSize);
     check("0 0 0", Error::NoSize);

@@ -85,7 +85,7 @@ fn contains<'a>(names: impl IntoIterator<Item = &'a String>, name: &str) -> bool
     names.into_iter().any(|name| key_of_reel(name) == key)
 }
 
-fn places(video: &Candidate) -> impl Iterator<Item = &String> {
+fn locations(video: &Candidate) -> impl Iterator<Item = &String> {
     video.card.iter().chain(&video.origin.folders)
 }
 
@@ -115,7 +115,7 @@ fn is_own(name: &str, video: &Candidate) -> bool {
     names.push(stem(&video.filename));
     names.extend(video.card.clone());
     let mut names = names.iter().map(|own| key_of_reel(own));
-    names.any(|own| starts(&own, &key) || starts(&key, &own)) || contains(places(video), name)
+    names.any(|own| starts(&own, &key) || starts(&key, &own)) || contains(locations(video), name)
 }
 
 fn reel(cut: &Cut, video: &Candidate) -> Option<(String, String)> {
@@ -126,7 +126,7 @@ fn reel(cut: &Cut, video: &Candidate) -> Option<(String, String)> {
     }
     // A file without a reel name gets one in the NLE, which can be anything. It is a contradiction
     // only if it looks like the name of another card.
-    let card = || places(video).find(|own| is_sibling(own, reel));
+    let card = || locations(video).find(|own| is_sibling(own, reel));
     let own = video.reel.of_file();
     Some(quoted(reel, own.or_else(|| card().map(String::as_str))?))
 }
@@ -142,8 +142,8 @@ fn folder(cut: &Cut, video: &Candidate) -> Option<(String, String)> {
     let mut others = cut.folders.iter();
     others.find_map(|other| {
         let own =
-            places(video).find(|own| is_sibling(own, other) && !contains(&cut.folders, own))?;
-        (!contains(places(video), other)).then(|| quoted(other, own))
+            locations(video).find(|own| is_sibling(own, other) && !contains(&cut.folders, own))?;
+        (!contains(locations(video), other)).then(|| quoted(other, own))
     })
 }
 

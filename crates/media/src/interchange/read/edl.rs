@@ -86,7 +86,7 @@ pub(super) fn read(text: &str) -> List {
             is_readable = false;
             list.left_out.unreadable += 1;
         } else if let Some(edit) = edits.last_mut().filter(|_| is_readable) {
-            edit.remark(line);
+            edit.read_comment(line);
         }
     }
     let per_second = infer_rate(edits.iter().flat_map(|edit| &edit.events));
@@ -105,9 +105,9 @@ pub(super) fn read(text: &str) -> List {
 /// The text after the prefix `key`, ignoring case and the kind of each space.
 fn after(line: &str, key: &str) -> Option<String> {
     let mut rest = line.chars();
-    for wanted in key.chars() {
+    for expected in key.chars() {
         let found = rest.next()?;
-        if !(found.eq_ignore_ascii_case(&wanted) || (wanted == ' ' && found.is_whitespace())) {
+        if !(found.eq_ignore_ascii_case(&expected) || (expected == ' ' && found.is_whitespace())) {
             return None;
         }
     }
@@ -208,7 +208,7 @@ impl Event {
         let native = self.native.filter(|_| self.speed.is_none());
         if let Some((from, to)) = per_second.zip(native.as_ref().and_then(|it| it.per_second)) {
             for marker in &mut self.markers {
-                convert_locator(&mut marker.place, from, to);
+                convert_locator(&mut marker.position, from, to);
             }
         }
         Some(Cut {
@@ -280,7 +280,7 @@ impl Edit {
             })
     }
 
-    fn remark(&mut self, line: &str) {
+    fn read_comment(&mut self, line: &str) {
         if line.contains("|M:") {
             self.is_marker = true;
             return;
@@ -421,7 +421,7 @@ fn locator(text: &str, start: &str) -> Option<ClipMarker> {
         text: words.next().unwrap_or_default().trim().to_owned(),
         author: String::new(),
         colour: colour(name),
-        place: MarkerPosition::After {
+        position: MarkerPosition::After {
             start: start.to_owned(),
             marker: at.to_owned(),
         },
@@ -429,8 +429,8 @@ fn locator(text: &str, start: &str) -> Option<ClipMarker> {
 }
 
 /// Converts a locator's timecodes from the timeline's rate to that of its video.
-fn convert_locator(place: &mut MarkerPosition, from: u32, to: u32) {
-    let MarkerPosition::After { start, marker } = place else {
+fn convert_locator(position: &mut MarkerPosition, from: u32, to: u32) {
+    let MarkerPosition::After { start, marker } = position else {
         return;
     };
     for text in [start, marker] {

@@ -228,7 +228,7 @@ fn cut(
             text: comment.unwrap_or_default().to_owned(),
             author: String::new(),
             colour: Colour::default(),
-            place: MarkerPosition::In(placed(start, end)),
+            position: MarkerPosition::In(placed(start, end)),
         })
     });
     let name = text(item, "name").map(str::to_owned);

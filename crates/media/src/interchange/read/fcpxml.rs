@@ -257,10 +257,10 @@ fn angles<'a, 'input>(clip: Node<'a, 'input>, multicam: Node<'a, 'input>) -> Vec
     let sources = clip
         .children()
         .filter(|node| node.has_tag_name("mc-source"));
-    let enabled = |wanted: [&str; 2]| {
+    let enabled = |values: [&str; 2]| {
         let sources = sources.clone().filter(move |source| {
             let enabled = source.attribute("srcEnable").unwrap_or("all");
-            wanted.contains(&enabled)
+            values.contains(&enabled)
         });
         sources
             .filter_map(|source| source.attribute("angleID"))
@@ -309,7 +309,7 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
             text: attribute(marker, "value").unwrap_or_default(),
             author: attribute(marker, "note").unwrap_or_default(),
             colour: Colour::default(),
-            place: MarkerPosition::In(placed(start, end)),
+            position: MarkerPosition::In(placed(start, end)),
         })
     });
     let markers: Vec<ClipMarker> = markers.collect();

@@ -390,7 +390,7 @@ impl Library {
         let most = lines_of(first);
         if most > lines_of(second) {
             let candidate = &self.candidates[first.index];
-            let place = match &candidate.card {
+            let location = match &candidate.card {
                 Some(card) => format!("on card {card:?}"),
                 None => format!("in project {:?}", candidate.project),
             };
@@ -400,7 +400,7 @@ impl Library {
                 format!("{most} other events come")
             };
             *likelier =
-                format!(", and the one {place} is the most likely because {others} from there");
+                format!(", and the one {location} is the most likely because {others} from there");
         }
     }
 }

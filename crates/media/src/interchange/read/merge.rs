@@ -14,7 +14,7 @@ pub(super) fn merged(mut list: List, duplicates: Duplicates) -> Result<List, Err
     let count = list.cuts.len();
     list.cuts
         .retain(|cut| !cut.files.first().is_some_and(|file| is_audio(file)));
-    list.left_out.sounds += count - list.cuts.len();
+    list.left_out.audio_only += count - list.cuts.len();
     let count = list.cuts.len();
     list.cuts.retain(|cut| {
         let is_generated = !cut.files.is_empty() && cut.files.iter().all(|file| is_generated(file));
@@ -22,26 +22,26 @@ pub(super) fn merged(mut list: List, duplicates: Duplicates) -> Result<List, Err
     });
     list.left_out.titles += count - list.cuts.len();
     let is_video = |cut: &Cut| !cut.is_audio && !cut.is_marker;
-    let mut places: BTreeMap<_, usize> = BTreeMap::new();
+    let mut indices: BTreeMap<_, usize> = BTreeMap::new();
     let mut each: Vec<Cut> = Vec::new();
     for mut cut in list.cuts {
         let mut known = BTreeSet::new();
         cut.files.retain(|name| known.insert(name.clone()));
         let range = format!("{:?}", cut.range);
-        match places.entry((names(&cut), range)) {
-            Entry::Vacant(place) => {
-                place.insert(each.len());
+        match indices.entry((names(&cut), range)) {
+            Entry::Vacant(entry) => {
+                entry.insert(each.len());
                 each.push(cut);
             }
-            Entry::Occupied(place)
+            Entry::Occupied(entry)
                 if duplicates == Duplicates::Keep
                     && is_video(&cut)
-                    && is_video(&each[*place.get()]) =>
+                    && is_video(&each[*entry.get()]) =>
             {
                 each.push(cut);
             }
-            Entry::Occupied(place) => {
-                let known = &mut each[*place.get()];
+            Entry::Occupied(entry) => {
+                let known = &mut each[*entry.get()];
                 known.is_audio &= cut.is_audio;
                 if known.is_marker && !cut.is_marker {
                     known.is_marker = false;

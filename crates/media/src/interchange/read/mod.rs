@@ -61,7 +61,7 @@ pub struct LeftOut {
     pub titles: usize,
     pub disabled: usize,
     /// Events from audio-only files.
-    pub sounds: usize,
+    pub audio_only: usize,
     /// Timeline markers, as in a marker EDL.
     pub markers: usize,
     /// Table rows with totals, units or a repeated header.
@@ -108,7 +108,7 @@ pub struct ClipMarker {
     pub text: String,
     pub author: String,
     pub colour: Colour,
-    pub place: MarkerPosition,
+    pub position: MarkerPosition,
 }
 
 /// The position of a marker.
@@ -318,30 +318,30 @@ impl List {
     }
 
     /// Warnings about the skipped items, as full sentences.
-    pub fn remarks(&self) -> Vec<String> {
+    pub fn warnings(&self) -> Vec<String> {
         let LeftOut {
             titles,
             disabled,
-            sounds,
+            audio_only,
             markers,
             rows,
             unreadable,
         } = self.left_out;
-        let told = |count: usize, one: &str, several: &str| match count {
+        let describe = |count: usize, one: &str, several: &str| match count {
             0 => None,
             1 => Some(format!("Skipped 1 {one}.")),
             _ => Some(format!("Skipped {count} {several}.")),
         };
-        let mut remarks: Vec<String> = [
-            told(titles, "title or generator", "titles or generators"),
-            told(disabled, "disabled clip", "disabled clips"),
-            told(sounds, "audio-only clip", "audio-only clips"),
-            told(
+        let mut warnings: Vec<String> = [
+            describe(titles, "title or generator", "titles or generators"),
+            describe(disabled, "disabled clip", "disabled clips"),
+            describe(audio_only, "audio-only clip", "audio-only clips"),
+            describe(
                 rows,
                 "row with totals, units or headings",
                 "rows with totals, units or headings",
             ),
-            told(
+            describe(
                 unreadable,
                 "event that is not valid EDL",
                 "events that are not valid EDL",
@@ -351,17 +351,17 @@ impl List {
         .flatten()
         .collect();
         if markers > 0 {
-            remarks.push(format!(
+            warnings.push(format!(
                 "Timeline markers ({markers}) were skipped. To keep them, import them as comments on the video exported from this timeline."
             ));
         }
         if self.cuts.is_empty() {
-            remarks.insert(
+            warnings.insert(
                 0,
                 "The file has no events that refer to media files.".to_owned(),
             );
         }
-        remarks
+        warnings
     }
 }
 
@@ -382,7 +382,7 @@ impl Cut {
 impl ClipMarker {
     /// The marker's frames in a video in which the event starts at frame `start`.
     pub fn on(&self, clock: &Clock, start: u64, length: u64) -> Option<FrameRange> {
-        let range = match &self.place {
+        let range = match &self.position {
             MarkerPosition::In(range) => {
                 return range.on(clock, length).map(|placed| placed.frames);
             }

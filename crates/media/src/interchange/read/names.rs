@@ -46,21 +46,21 @@ pub struct NameFilter {
 
 impl NameFilter {
     pub fn of(cuts: &[Cut]) -> Self {
-        let mut wanted = Self {
+        let mut filter = Self {
             names: BTreeSet::new(),
             reels: BTreeSet::new(),
             lengths: BTreeSet::new(),
         };
         for names in cuts.iter().map(Names::of) {
-            wanted.names.extend(names.keys().cloned());
+            filter.names.extend(names.keys().cloned());
             for reel in names.reels {
                 if reel.is_cut {
-                    wanted.lengths.insert(reel.key.len());
+                    filter.lengths.insert(reel.key.len());
                 }
-                wanted.reels.insert(reel.key);
+                filter.reels.insert(reel.key);
             }
         }
-        wanted
+        filter
     }
 
     /// Whether the imported timeline mentions this file name.

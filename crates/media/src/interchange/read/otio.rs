@@ -197,7 +197,7 @@ fn cut(clip: &Value, window: Option<Used>, is_audio: bool, list: &mut List) {
                     .or_else(|| named["name"].as_str())
                     .unwrap_or_default(),
             ),
-            place: MarkerPosition::In(placed(frames)),
+            position: MarkerPosition::In(placed(frames)),
         })
     });
     let metadata = [&clip["metadata"], &media["metadata"]].into_iter();

@@ -139,14 +139,15 @@ impl Range {
     }
 
     /// Returns the in and out points as they are written in the imported file.
-    pub fn told(&self) -> [String; 2] {
+    pub fn describe(&self) -> [String; 2] {
         match self {
             Self::Points(points) => {
-                let told =
-                    |point: &Option<Point>| point.as_ref().map_or_else(String::new, Point::told);
-                let end = told(&points.end);
+                let text_of = |point: &Option<Point>| {
+                    point.as_ref().map_or_else(String::new, Point::describe)
+                };
+                let end = text_of(&points.end);
                 let sign = if points.is_length { "+" } else { "" };
-                [told(&points.start), format!("{sign}{end}")]
+                [text_of(&points.start), format!("{sign}{end}")]
             }
             Self::Frames { frames, rate, .. } => [frames.start, frames.end].map(|frame| {
                 if rate.num() == FLICKS {
@@ -372,7 +373,7 @@ impl Points {
 }
 
 impl Point {
-    fn told(&self) -> String {
+    fn describe(&self) -> String {
         match self {
             Self::Timecode(text) | Self::Time { text, .. } | Self::Unreadable(text) => text.clone(),
             Self::Number(number) | Self::Frame(number) => number.to_string(),
@@ -424,14 +425,14 @@ impl Fields {
         let own = counting.per_second();
         let [hours, minutes, seconds, mut frames] = self.numbers;
         let mut doubt = None;
-        if let Some(told) = per_second.filter(|told| *told != own && *told > 0) {
-            if frames >= told {
+        if let Some(given) = per_second.filter(|given| *given != own && *given > 0) {
+            if frames >= given {
                 return None;
             }
-            frames = frames * own / told;
-            let is_exact = own.is_multiple_of(told) || told.is_multiple_of(own);
+            frames = frames * own / given;
+            let is_exact = own.is_multiple_of(given) || given.is_multiple_of(own);
             let rate = Doubt::Rate {
-                list: told,
+                list: given,
                 video: own,
             };
             doubt = (!is_exact).then_some(rate);

@@ -108,8 +108,8 @@ fn without_apostrophe(cell: &str) -> &str {
 /// Detects the separator, and strips Excel's `sep=` line if there is one.
 fn separated(text: &str) -> (char, &str) {
     let (first, rest) = text.split_once('\n').unwrap_or((text, ""));
-    if let Some(told) = first.trim().strip_prefix("sep=")
-        && let Some(separator) = told.chars().next()
+    if let Some(given) = first.trim().strip_prefix("sep=")
+        && let Some(separator) = given.chars().next()
     {
         return (separator, rest);
     }

@@ -273,7 +273,7 @@ impl Head {
             text: own("marker").unwrap_or_default().to_owned(),
             author: own("author").unwrap_or_default().to_owned(),
             colour: colour(own("colour").unwrap_or_default()),
-            place: MarkerPosition::In(range.clone()),
+            position: MarkerPosition::In(range.clone()),
         });
         Some(Cut {
             name: name.map(|(name, _)| name.to_owned()),

@@ -42,7 +42,7 @@ impl Stringout {
         }
         let mut document = write_track(format, &title, &track)?;
         document
-            .remarks
+            .warnings
             .extend(match self.items.len() - track.events.len() {
                 0 => None,
                 1 => Some("1 item is unavailable and leaves a gap.".to_owned()),
@@ -65,7 +65,7 @@ impl Stringout {
         };
         Some(Track {
             clock: Clock::starting(rate, start).expect("a string-out's rate has a timecode"),
-            picture: FrameFormat {
+            frame_format: FrameFormat {
                 size,
                 pixel_aspect: (1, 1),
                 display: size,
@@ -102,7 +102,7 @@ fn write_markers(format: Format, title: &str, track: Track<'_>) -> Result<Docume
     if format == Format::PremiereMarkers && !markers.is_empty() {
         return Ok(Document {
             text: fcp7xml::with_sequence_markers(title, track, markers.iter()),
-            remarks: Vec::new(),
+            warnings: Vec::new(),
         });
     }
     // The other lists name no media, so the timeline can stand in for a video.

@@ -96,7 +96,7 @@ fn every_timeline_is_imported_again_with_its_repeated_item() {
 
 #[test]
 fn an_edl_has_black_gaps_and_one_frame_rate() {
-    let Document { text, remarks } = export(Format::Edl);
+    let Document { text, warnings } = export(Format::Edl);
     let lines = [
         "001  BL       V     C        00:00:00:00 00:00:00:05 01:00:00:00 01:00:00:05\r\n\r\n",
         "002  A001R1AB AA/V  C        23:59:58:05 23:59:58:15 01:00:00:05 01:00:00:15",
@@ -106,7 +106,7 @@ fn an_edl_has_black_gaps_and_one_frame_rate() {
         "007  BL       V     C        00:00:00:00 00:00:00:02 01:00:02:23 01:00:03:00",
     ];
     check(&text, &lines);
-    check(&remarks.join(" "), &["converted to 25 fps", "3 items"]);
+    check(&warnings.join(" "), &["converted to 25 fps", "3 items"]);
 }
 
 #[test]
@@ -153,7 +153,10 @@ fn an_edited_event_overrides_its_native_timecodes() {
     for format in [Format::Ale, Format::Edl] {
         let text = export(format).text;
         let list = read::parse(text.replacen("23:59:58:05", "23:59:58:06", 1)).unwrap();
-        assert_eq!(list.cuts[0].range.told(), ["23:59:58:06", "23:59:58:15"]);
+        assert_eq!(
+            list.cuts[0].range.describe(),
+            ["23:59:58:06", "23:59:58:15"]
+        );
     }
 }
 

@@ -92,8 +92,8 @@ fn addition(mapping: &[u8]) -> Option<Feature> {
     }
 }
 
-fn child(parent: &[u8], wanted: u32) -> Option<&[u8]> {
-    Children(parent).find_map(|(id, content)| (id == wanted).then_some(content))
+fn child(parent: &[u8], target: u32) -> Option<&[u8]> {
+    Children(parent).find_map(|(id, content)| (id == target).then_some(content))
 }
 
 fn integer(parent: &[u8], id: u32) -> Option<u32> {

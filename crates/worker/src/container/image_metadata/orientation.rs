@@ -71,9 +71,9 @@ impl Matrix {
 
     pub fn to_bytes(self) -> [u8; 36] {
         let mut bytes = [0; 36];
-        let places = [0, 4, 12, 16, 24, 28].into_iter().zip(self.0);
-        for (place, value) in places.chain([(32, 0x4000_0000)]) {
-            bytes[place..place + 4].copy_from_slice(&value.to_be_bytes());
+        let offsets = [0, 4, 12, 16, 24, 28].into_iter().zip(self.0);
+        for (offset, value) in offsets.chain([(32, 0x4000_0000)]) {
+            bytes[offset..offset + 4].copy_from_slice(&value.to_be_bytes());
         }
         bytes
     }

@@ -100,7 +100,7 @@ fn cut<'a>(movies: &'a [Movie<'a>]) -> Result<Cut<'a>, Error> {
         main_video: 0,
         begins_with_key: true,
     };
-    let count = |movie: &Movie<'_>| movie.of_kind(Kind::Sound).count();
+    let count = |movie: &Movie<'_>| movie.of_kind(Kind::Audio).count();
     let is_same = movies.iter().all(|movie| count(movie) == count(first));
     require(is_same, DIFFERENT_FORMATS)?;
     for (position, track) in first.tracks.iter().enumerate() {
@@ -112,7 +112,7 @@ fn cut<'a>(movies: &'a [Movie<'a>]) -> Result<Cut<'a>, Error> {
                 chunks,
                 ..video.clone()
             });
-        } else if track.kind == Kind::Sound || is_text {
+        } else if track.kind == Kind::Audio || is_text {
             cut.tracks
                 .push(join_track(&parts, position, cut.timescale)?);
         } else if track.kind != Kind::Other || matches!(&track.codec, b"rtmd" | b"gpmd") {
@@ -199,7 +199,7 @@ fn join_track<'a>(
             base = from;
         } else {
             let due = base + ticks(part.start_ns) - from;
-            if track.kind == Kind::Sound {
+            if track.kind == Kind::Audio {
                 align_audio(&mut all, &mut spans, due, from, track)?;
             } else {
                 let missing = due - duration(&all);
@@ -334,7 +334,7 @@ const fn pcm_span(file: usize, offset: u64, count: u32, size: u32) -> Span {
 /// Bytes per sample of all channels, if `track` is PCM.
 fn pcm_bytes(track: &Track<'_>) -> Option<u32> {
     let first = track.samples.iter().next();
-    first.filter(|sample| track.kind == Kind::Sound && sample.duration == 1)?;
+    first.filter(|sample| track.kind == Kind::Audio && sample.duration == 1)?;
     track.samples.fixed_size()
 }
 
@@ -382,7 +382,7 @@ fn is_same_format(a: &Track<'_>, b: &Track<'_>) -> bool {
     general(a) == general(b)
         && a.entries() == 1
         && match a.kind {
-            Kind::Sound => audio(a) == audio(b) && decoder_config(a) == decoder_config(b),
+            Kind::Audio => audio(a) == audio(b) && decoder_config(a) == decoder_config(b),
             Kind::Video => {
                 (a.coded, a.orientation) == (b.coded, b.orientation)
                     && records.into_iter().all(is_same_record)

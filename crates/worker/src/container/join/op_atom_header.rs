@@ -40,8 +40,8 @@ pub(super) struct Pcm {
 impl Pcm {
     /// Reads the sound descriptor in `head`, the start of a file.
     pub(super) fn of(head: &[u8]) -> Option<Self> {
-        let number = |wanted: u16| {
-            let found = mxf::properties(head, |tag| tag == wanted);
+        let number = |target: u16| {
+            let found = mxf::properties(head, |tag| tag == target);
             Some(u32::from_be_bytes(*found.first()?.1.first_chunk()?))
         };
         let pcm = Self {

@@ -181,8 +181,8 @@ mod tests {
 
     #[test]
     fn all_three_forms_of_a_layout_are_read() {
-        let check = |found: Option<String>, wanted: Option<&str>| {
-            assert_eq!(found.as_deref(), wanted);
+        let check = |found: Option<String>, expected: Option<&str>| {
+            assert_eq!(found.as_deref(), expected);
         };
         check(chan(121 << 16 | 6, 0, &[]), Some("5.1"));
         check(chan(122 << 16 | 6, 0, &[]), Some("L R Ls Rs C LFE"));

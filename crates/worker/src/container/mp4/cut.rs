@@ -133,7 +133,7 @@ struct CutRange {
     start: i64,
     end: i64,
     /// Number of frames in the range, if known.
-    pictures: Option<u64>,
+    video_frames: Option<u64>,
     late: LateFrame,
 }
 
@@ -143,7 +143,7 @@ struct CutRange {
 struct LateFrame(Option<(i64, i64)>);
 
 impl LateFrame {
-    fn place(self, sample: Sample) -> Sample {
+    fn retime(self, sample: Sample) -> Sample {
         match self.0 {
             Some((own, time)) if own == sample.time => Sample { time, ..sample },
             _ => sample,
@@ -187,7 +187,7 @@ impl<'a> Cut<'a> {
         let CutRange {
             start,
             end,
-            pictures,
+            video_frames,
             late,
         } = stretch(&DisplayedFrames::of(video, window)?)?;
         let duration = u64::try_from(end.saturating_sub(start)).map_err(|_| Error::Damaged)?;
@@ -201,16 +201,16 @@ impl<'a> Cut<'a> {
         // Leave out still images, such as a thumbnail track before the video.
         let kept = |track: &&Track<'_>| match track.kind {
             Kind::Video => std::ptr::eq(*track, video) || track.samples.count() > 1,
-            Kind::Sound => true,
+            Kind::Audio => true,
             _ => false,
         };
         for track in movie.tracks.iter().filter(kept) {
             if std::ptr::eq(track, video) {
                 main_video = tracks.len();
                 let alone = indices(track, 0, (start, end), late, false)?;
-                let exact = pictures == Some((alone.1 - alone.0) as u64);
+                let exact = video_frames == Some((alone.1 - alone.0) as u64);
                 let copied = track.samples.iter().take(alone.1).skip(alone.0);
-                let mut copied = copied.map(|sample| late.place(sample));
+                let mut copied = copied.map(|sample| late.retime(sample));
                 begins_with_key = copied.next().is_some_and(|first| first.time == start)
                     && copied.all(|sample| sample.time > start);
                 // If the frame count is not exact, also copy the frame after the last, because it
@@ -257,8 +257,8 @@ impl<'a> Cut<'a> {
             let hidden = pairs.take_while(|pair| edges.is_over(pair[0], pair[1], window.from));
             hidden.count()
         };
-        let place = |frame: u64| usize::try_from(frame).ok()?.checked_add(hidden);
-        let (Some(start), Some(end)) = (place(frames.start), place(frames.end)) else {
+        let rank = |frame: u64| usize::try_from(frame).ok()?.checked_add(hidden);
+        let (Some(start), Some(end)) = (rank(frames.start), rank(frames.end)) else {
             return Ok(None);
         };
         // Give up if an edit trims part of the first frame, because a shortened frame does not fit
@@ -302,7 +302,7 @@ impl<'a> Cut<'a> {
     /// The duration is extended because GStreamer 1.22 outputs nothing if an edit's media time
     /// exceeds the duration of the movie.
     #[must_use]
-    pub fn pictures(&self) -> Self {
+    pub fn video_frames(&self) -> Self {
         let mut track = self.tracks[self.main_video].clone();
         track.shown = self.duration.saturating_add(track.media_time);
         Self {
@@ -328,7 +328,7 @@ impl<'a> TrackCut<'a> {
         let mut origin = None;
         let mut lowest = 0;
         for sample in track.samples.iter().take(last).skip(first) {
-            let sample = late.place(sample);
+            let sample = late.retime(sample);
             let origin = *origin.get_or_insert(sample.decode_time);
             let at = u64::try_from(sample.decode_time.saturating_sub(origin))
                 .map_err(|_| Error::Damaged)?;
@@ -506,8 +506,8 @@ impl DisplayedFrames {
         let at = |frame: u64| self.starts.get(usize::try_from(frame).ok()?).copied();
         let start = at(frames.start).ok_or(Error::Damaged)?.max(self.from);
         let end = at(frames.end).unwrap_or(self.over);
-        let pictures = Some(frames.len());
-        CutRange::new(start, end, pictures, LateFrame::default())
+        let video_frames = Some(frames.len());
+        CutRange::new(start, end, video_frames, LateFrame::default())
     }
 
     fn conformed(
@@ -545,14 +545,19 @@ impl DisplayedFrames {
 }
 
 impl CutRange {
-    fn new(start: i64, end: i64, pictures: Option<u64>, late: LateFrame) -> Result<Self, Error> {
+    fn new(
+        start: i64,
+        end: i64,
+        video_frames: Option<u64>,
+        late: LateFrame,
+    ) -> Result<Self, Error> {
         if end <= start {
             return Err(Error::Damaged);
         }
         Ok(Self {
             start,
             end,
-            pictures,
+            video_frames,
             late,
         })
     }
@@ -571,7 +576,7 @@ fn indices(
     let mut first = None;
     let mut last = 0;
     for (index, sample) in track.samples.iter().enumerate() {
-        let sample = late.place(sample);
+        let sample = late.retime(sample);
         if sample.sync && (sample.time <= settled || first.is_none()) {
             first = Some(index);
         }
@@ -610,7 +615,7 @@ fn cut_secondary_track<'a>(
     if let Some(limit) = window.to {
         end = end.min(limit);
     }
-    let is_audio = track.kind == Kind::Sound;
+    let is_audio = track.kind == Kind::Audio;
     // IMA4 packets are independent, and FFmpeg skips too much if an edit hides several of them.
     let needs_preroll = !is_uncompressed(track) && &track.codec != b"ima4";
     let settle = if is_audio && track.samples.is_all_sync() && needs_preroll {

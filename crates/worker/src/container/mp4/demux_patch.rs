@@ -29,9 +29,9 @@ const SAMPLES_MAX: u32 = 1 << 20;
 const SHORTENED_SAMPLES: u32 = 1 << 10;
 
 /// Computes the patches for a `moov` box whose content `moov` starts at `moov_offset` in the file.
-/// `wanted` lists the ids of the tracks to keep; `None` keeps all.
-pub fn patches(moov: &[u8], moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Patch> {
-    let place =
+/// `track_ids` lists the ids of the tracks to keep; `None` keeps all.
+pub fn patches(moov: &[u8], moov_offset: u64, track_ids: Option<&[u32]>) -> Vec<Patch> {
+    let offset_of =
         |part: &[u8]| moov_offset + (part.as_ptr() as usize - moov.as_ptr() as usize) as u64;
     let mut patches = Vec::new();
     let mut hide = |kind: [u8; 4], content: &[u8]| {
@@ -55,8 +55,9 @@ pub fn patches(moov: &[u8], moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Pat
             b"mvhd" => headers.push(content),
             b"trak" => {
                 let id = Boxes::new(content).find(*b"tkhd").and_then(track_id);
-                let is_wanted = wanted.is_none_or(|ids| id.is_some_and(|id| ids.contains(&id)));
-                if !is_wanted {
+                let is_selected =
+                    track_ids.is_none_or(|ids| id.is_some_and(|id| ids.contains(&id)));
+                if !is_selected {
                     hide(kind, content);
                     continue;
                 }
@@ -79,13 +80,13 @@ pub fn patches(moov: &[u8], moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Pat
             _ => (4 + 4 + 4 + 4, 4),
         };
         header.get(at..at + length).map(|duration| Patch {
-            offset: place(duration),
+            offset: offset_of(duration),
             bytes: vec![0; length],
         })
     }));
     patches.extend(media.into_iter().filter_map(|minf| {
         Some(Patch {
-            offset: place(minf),
+            offset: offset_of(minf),
             bytes: with_padded_stts(minf)?,
         })
     }));
@@ -106,7 +107,7 @@ pub fn is_too_long(track: &Track<'_>) -> bool {
 
 /// Like [`patches`], for a demuxer that reads only the caps. Tracks that are [`is_too_long`] are
 /// shortened.
-pub fn for_caps(movie: &Movie<'_>, moov_offset: u64, wanted: Option<&[u32]>) -> Vec<Patch> {
+pub fn for_caps(movie: &Movie<'_>, moov_offset: u64, track_ids: Option<&[u32]>) -> Vec<Patch> {
     let original = movie.bytes();
     let mut moov = Cow::Borrowed(original);
     let mut counts = Vec::new();
@@ -128,7 +129,7 @@ pub fn for_caps(movie: &Movie<'_>, moov_offset: u64, wanted: Option<&[u32]>) -> 
         }
     }
     // Later patches replace earlier ones, and the padded table moves the count.
-    counts.extend(patches(&moov, moov_offset, wanted));
+    counts.extend(patches(&moov, moov_offset, track_ids));
     counts
 }
 
@@ -183,8 +184,8 @@ fn track_id(tkhd: &[u8]) -> Option<u32> {
 /// Applies `patches` to `bytes`, which were read at `offset`.
 pub fn apply(patches: &[Patch], offset: u64, bytes: &mut [u8]) {
     for patch in patches {
-        for (place, byte) in (patch.offset..).zip(&patch.bytes) {
-            let target = place.checked_sub(offset);
+        for (position, byte) in (patch.offset..).zip(&patch.bytes) {
+            let target = position.checked_sub(offset);
             let target = target.and_then(|at| bytes.get_mut(usize::try_from(at).ok()?));
             if let Some(target) = target {
                 *target = *byte;

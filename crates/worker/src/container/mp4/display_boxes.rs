@@ -72,12 +72,12 @@ pub(crate) fn with_projection(moov: &[u8], source: &Track<'_>) -> Option<Vec<u8>
 
 /// Returns `boxes` with `extra` added to the content of the box at `path`.
 fn append(boxes: &[u8], path: &[[u8; 4]], extra: &[u8]) -> Option<Vec<u8>> {
-    let Some((wanted, path)) = path.split_first() else {
+    let Some((target, path)) = path.split_first() else {
         return Some([boxes, extra].concat());
     };
     let mut result = Vec::new();
     for (kind, content) in Boxes::new(boxes) {
-        if kind == *wanted {
+        if kind == *target {
             // The entries of `stsd` follow its version and their count.
             let fields = if &kind == b"stsd" { 8 } else { 0 };
             let (fields, children) = content.split_at_checked(fields)?;

@@ -57,7 +57,7 @@ pub struct Track<'a> {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Kind {
     Other,
-    Sound,
+    Audio,
     Timecode,
     Video,
 }
@@ -426,7 +426,7 @@ impl<'a> Track<'a> {
         let stsd = Boxes::new(stbl).find(*b"stsd").unwrap_or_default();
         let kind = match isobmff::handler(Boxes::new(mdia).find(*b"hdlr")?)? {
             [b'v', b'i', b'd', b'e'] => Kind::Video,
-            [b's', b'o', b'u', b'n'] => Kind::Sound,
+            [b's', b'o', b'u', b'n'] => Kind::Audio,
             [b't', b'm', b'c', b'd'] => Kind::Timecode,
             _ => Kind::Other,
         };
@@ -452,7 +452,7 @@ impl<'a> Track<'a> {
                 .then(|| timecode_entry(entry))
                 .flatten(),
             samples: match kind {
-                Kind::Sound => Table::parse(stbl).in_packets(codec, entry),
+                Kind::Audio => Table::parse(stbl).in_packets(codec, entry),
                 _ => Table::parse(stbl),
             },
             trak,

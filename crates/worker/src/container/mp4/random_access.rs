@@ -24,7 +24,7 @@ pub struct FrameIndex {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Span {
     /// The samples in decoding order, starting with a sync sample.
-    pub pictures: Vec<RankedSample>,
+    pub samples: Vec<RankedSample>,
 }
 
 /// One sample to decode.
@@ -67,8 +67,8 @@ impl FrameIndex {
         shown.sort_by_key(|index| at(&samples, *index).map(|sample| sample.time));
         let mut ranks = vec![0; samples.len()];
         for (rank, index) in (0..).zip(&shown) {
-            if let Some(place) = ranks.get_mut(*index as usize) {
-                *place = rank;
+            if let Some(slot) = ranks.get_mut(*index as usize) {
+                *slot = rank;
             }
         }
         Self {
@@ -91,8 +91,8 @@ impl FrameIndex {
         let mut needed: Vec<(u32, u32)> = Vec::new();
         for ranks in self.runs.ranks(frames)? {
             let from = ranks.start;
-            let wanted = self.shown.get(ranks)?;
-            let (earliest, last) = (*wanted.iter().min()?, *wanted.iter().max()?);
+            let requested = self.shown.get(ranks)?;
+            let (earliest, last) = (*requested.iter().min()?, *requested.iter().max()?);
             // A frame that follows a sync sample in both decoding and presentation order needs no
             // earlier samples (ISO/IEC 14496-12, 8.6.2). Leading frames, which are displayed before
             // the sync sample, can need earlier ones.
@@ -115,7 +115,7 @@ impl FrameIndex {
         if needed.is_empty() {
             return None;
         }
-        let pictures = needed
+        let samples = needed
             .into_iter()
             .flat_map(|(first, last)| first..=last)
             .map(|index| {
@@ -128,7 +128,7 @@ impl FrameIndex {
                 })
             })
             .collect::<Option<Vec<_>>>()?;
-        Some(Span { pictures })
+        Some(Span { samples })
     }
 
     /// The longest distance between two sync samples, in samples. This is the whole track if only
@@ -170,9 +170,9 @@ impl FrameIndex {
         }
         let mut splits = Vec::new();
         let mut latest = None;
-        for (sample, (rank, place)) in self.samples.iter().zip(self.ranks.iter().zip(0_u32..)) {
+        for (sample, (rank, index)) in self.samples.iter().zip(self.ranks.iter().zip(0_u32..)) {
             // The frames decoded before this one are exactly the frames displayed before it.
-            if sample.sync && *rank == place && latest.is_none_or(|latest| latest < *rank) {
+            if sample.sync && *rank == index && latest.is_none_or(|latest| latest < *rank) {
                 splits.push(RankedSample {
                     offset: sample.offset,
                     size: sample.size,
@@ -252,8 +252,8 @@ mod tests {
     fn check(access: &FrameIndex, start: u64, end: u64, expected: Option<&[u64]>) {
         let span = access.span(FrameRange { start, end }, 0);
         let ranks = span.map(|span| {
-            assert!(span.pictures[0].sync);
-            span.pictures
+            assert!(span.samples[0].sync);
+            span.samples
                 .iter()
                 .map(|coded_frame| coded_frame.rank)
                 .collect::<Vec<_>>()
@@ -313,7 +313,7 @@ mod tests {
         let times = [0, 1, 2, 3, 4, 5].map(|time| (time, time % 2 == 0));
         let access = access(&times, 0..6);
         let frames = FrameRange { start: 4, end: 5 };
-        let first = |spare| access.span(frames, spare).map(|span| span.pictures[0].rank);
+        let first = |spare| access.span(frames, spare).map(|span| span.samples[0].rank);
         assert_eq!(
             [0, 1, 2, 3].map(first),
             [Some(4), Some(2), Some(0), Some(0)]

@@ -109,8 +109,8 @@ impl Runs {
             let end = before + run.len() as u64;
             let (from, to) = (frames.start.max(before), frames.end.min(end));
             if from < to {
-                let place = |frame: u64| Some(run.start + usize::try_from(frame - before).ok()?);
-                ranks.push(place(from)?..place(to)?);
+                let index = |frame: u64| Some(run.start + usize::try_from(frame - before).ok()?);
+                ranks.push(index(from)?..index(to)?);
             }
             before = end;
         }
@@ -466,12 +466,12 @@ impl Presentation {
             if shown.starts.len() + frames.len() > MAX_FRAMES {
                 return Err(Error::TooManyFrames);
             }
-            let place = |time: i64| time.saturating_sub(from).saturating_add(base);
+            let rebase = |time: i64| time.saturating_sub(from).saturating_add(base);
             let starts = frames.iter().map(|time| edges.start(*time, from));
-            shown.starts.extend(starts.map(place));
+            shown.starts.extend(starts.map(rebase));
             if beyond > first {
                 let last_end = times.get(beyond).copied().unwrap_or(end);
-                shown.end = place(last_end.min(to));
+                shown.end = rebase(last_end.min(to));
             }
             used += frames.len() as u64;
             runs = runs.filter(|runs| {

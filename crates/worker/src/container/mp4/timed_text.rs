@@ -59,10 +59,10 @@ pub fn marked_up(sample: &[u8]) -> String {
         let style = styles
             .iter()
             .find(|(from, to, _)| (*from..*to).contains(&at));
-        let wanted = style.map_or(0, |(_, _, face)| *face);
-        if wanted != current_style {
-            switch_style(current_style, wanted, &mut out);
-            current_style = wanted;
+        let next_face = style.map_or(0, |(_, _, face)| *face);
+        if next_face != current_style {
+            switch_style(current_style, next_face, &mut out);
+            current_style = next_face;
         }
         match letter {
             '&' => out.push_str("&amp;"),

@@ -127,8 +127,8 @@ fn section_packet(pid: u16, table_id: u8, body: &[u8]) -> Option<[u8; PACKET_BYT
     let mut packet = [0xff; PACKET_BYTES];
     packet[..5].copy_from_slice(&[0x47, 0x40, 0, 0x10, 0]);
     set_pid(&mut packet, pid);
-    let place = packet.get_mut(5..5 + section.len())?;
-    place.copy_from_slice(&section);
+    let slot = packet.get_mut(5..5 + section.len())?;
+    slot.copy_from_slice(&section);
     Some(packet)
 }
 

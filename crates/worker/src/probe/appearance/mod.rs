@@ -14,7 +14,7 @@ use self::geometry::ReportedAspect;
 use super::codec::Container;
 use super::first_frame::FirstFrame;
 use super::index::Index;
-use super::remarks::Remarks;
+use super::notices::Notices;
 use super::scan::{Scan, Stream};
 use super::video_format::field_fraction;
 use crate::codec::VideoCodec;
@@ -41,7 +41,7 @@ impl Source<'_> {
     pub(super) fn apply(
         self,
         mut video: VideoTrack,
-        remarks: &mut Remarks,
+        notices: &mut Notices,
     ) -> Result<VideoTrack, Failure> {
         let mut metadata = self.metadata()?;
         let ignored = geometry::decide(&mut video, &metadata, self.reported_aspect());
@@ -68,7 +68,7 @@ impl Source<'_> {
                 Alpha::Straight
             };
         }
-        unsupported::warnings(metadata.features).for_each(|text| remarks.warn(text));
+        unsupported::warnings(metadata.features).for_each(|text| notices.warn(text));
         Ok(video)
     }
 

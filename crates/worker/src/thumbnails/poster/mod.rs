@@ -134,18 +134,18 @@ fn choose_by_index(
     description: &Pipeline,
     keys: &[u32],
 ) -> Result<gst::Sample, Failure> {
-    let frames = input.probe.pictures();
+    let frames = input.probe.source_frames();
     let mut best = None;
-    let mut looked_at = Vec::new();
+    let mut tried = Vec::new();
     for position in POSITIONS_PERMILLE {
-        let wanted = frames * position / 1000;
-        let before = keys.partition_point(|key| u64::from(*key) <= wanted);
+        let target = frames * position / 1000;
+        let before = keys.partition_point(|key| u64::from(*key) <= target);
         let key = before.checked_sub(1).and_then(|index| keys.get(index));
         let start = key.map_or(0, |key| u64::from(*key));
-        if looked_at.contains(&start) {
+        if tried.contains(&start) {
             continue;
         }
-        looked_at.push(start);
+        tried.push(start);
         let range = FrameRange {
             start,
             end: start + 1,

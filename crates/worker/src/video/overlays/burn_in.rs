@@ -55,7 +55,7 @@ fn font_size(view: &Viewport) -> usize {
 
 /// The rectangle of something `width` by `height` pixels at `position`. `inset` moves it away from
 /// the top or bottom edge.
-pub(super) fn place(
+pub(super) fn rect_at(
     view: &Viewport,
     position: Position,
     (width, height): (usize, usize),
@@ -190,7 +190,7 @@ impl BurnIns {
         let padding = self.font.size / 2;
         for label in &self.labels {
             let size = (label.width() + 2 * padding, self.font.line_height());
-            let plate = place(&canvas.viewport, label.position, size, 0);
+            let plate = rect_at(&canvas.viewport, label.position, size, 0);
             canvas.fill(plate, BLACK, PLATE_ALPHA);
             let mut x = plate.x + padding;
             for part in &label.parts {

@@ -259,8 +259,11 @@ mod tests {
             let same = lut(size, |rgb| rgb);
             for value in (0..=u16::MAX).step_by(257) {
                 let result = interpolate(&same, [value, 65_535 - value, 12_345]);
-                for (result, wanted) in result.into_iter().zip([value, 65_535 - value, 12_345]) {
-                    assert!(result.abs_diff(wanted) <= 4, "{result} instead of {wanted}");
+                for (result, expected) in result.into_iter().zip([value, 65_535 - value, 12_345]) {
+                    assert!(
+                        result.abs_diff(expected) <= 4,
+                        "{result} instead of {expected}"
+                    );
                 }
             }
         }

@@ -4,7 +4,7 @@ use protocol::failure::Failure;
 use protocol::preset::overlays::{self, Mask};
 
 use super::TextArea;
-use super::burn_in::{BurnIns, place};
+use super::burn_in::{BurnIns, rect_at};
 use super::canvas::{BLACK, Canvas, Rect, Viewport, scaled};
 use super::logo::Logo;
 use super::placeholders::{self, Counters};
@@ -36,7 +36,7 @@ impl Painter {
             let matrix = colour_codes(&task.format, task.preset.codec).matrix;
             let logo = Logo::new(png, matrix, &view)?;
             let (position, size) = (settings.position, (logo.width, logo.height));
-            let rect = place(&view, position, size, text.height_at(position));
+            let rect = rect_at(&view, position, size, text.height_at(position));
             Ok::<_, Failure>((logo, rect, settings.opacity_percent))
         });
         let logo = logo.transpose()?;

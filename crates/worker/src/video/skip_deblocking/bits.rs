@@ -80,8 +80,8 @@ impl<'a> Reader<'a> {
 /// The Exp-Golomb code of `value`.
 pub(super) fn golomb(value: u8) -> Vec<bool> {
     let code = u32::from(value) + 1;
-    let places = (0..=2 * code.ilog2()).rev();
-    places.map(|place| code >> place & 1 == 1).collect()
+    let shifts = (0..=2 * code.ilog2()).rev();
+    shifts.map(|shift| code >> shift & 1 == 1).collect()
 }
 
 /// Packs `bits` and a `byte_alignment()` into bytes, with emulation prevention.

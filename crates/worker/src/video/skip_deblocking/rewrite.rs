@@ -28,7 +28,7 @@ const PROFILES: [u32; 4] = [1, 2, 3, 4];
 #[derive(Debug, Default)]
 pub(super) struct Rewriter {
     sequences: BTreeMap<u32, Option<Sps>>,
-    pictures: BTreeMap<u32, Option<Pps>>,
+    pps_by_id: BTreeMap<u32, Option<Pps>>,
     /// Whether the decoder's parameter sets may differ from these, so that no frame is rewritten.
     is_disabled: bool,
 }
@@ -57,7 +57,7 @@ impl Rewriter {
         }
         // The decoder may discard a truncated frame together with its parameter sets.
         self.is_disabled |= !frame.is_empty();
-        if self.is_disabled || self.pictures.contains_key(&SPARE_PPS_ID.into()) {
+        if self.is_disabled || self.pps_by_id.contains_key(&SPARE_PPS_ID.into()) {
             return None;
         }
         let mut rewritten = Vec::new();
@@ -82,7 +82,7 @@ impl Rewriter {
             if first_pps_id.replace(pps_id) != (!is_first).then_some(pps_id) {
                 return None;
             }
-            let pps = self.pictures.get(&pps_id)?.as_ref()?;
+            let pps = self.pps_by_id.get(&pps_id)?.as_ref()?;
             let sps = self.sequences.get(&pps.sps_id)?.as_ref()?;
             // Higher temporal layers can refer to a non-reference frame of a lower one.
             if temporal_id != sps.highest_temporal_id {
@@ -109,7 +109,7 @@ impl Rewriter {
                 self.sequences.insert(id, sps);
             }
             (PPS, 0, _) => {
-                self.pictures.insert(reader.golomb(63)?, Pps::read(reader));
+                self.pps_by_id.insert(reader.golomb(63)?, Pps::read(reader));
             }
             _ => {}
         }

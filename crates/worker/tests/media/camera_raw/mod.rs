@@ -46,15 +46,16 @@ fn clips_are_read_by_an_installed_element() {
     ] {
         rendered(&clip, &folder.path().join(name), &task).expect(name);
     }
-    let sound = folder.path().join("sound");
-    let manifest = rendered(&clip, &sound, &audio(&facts).expect("offered")).expect("rendered");
-    let samples = left_channel(&sound, &manifest.tracks[0]);
+    let audio_track = folder.path().join("sound");
+    let manifest =
+        rendered(&clip, &audio_track, &audio(&facts).expect("offered")).expect("rendered");
+    let samples = left_channel(&audio_track, &manifest.tracks[0]);
     assert!(amplitude(&samples, 440.0) > 0.2);
 
     let presets = Preset::built_in();
     let (_folder, path, _) = proxy(&clip, &facts, &presets[0]).expect("made");
-    let wanted: Vec<u8> = (0..FRAMES).map(level).collect();
-    assert_eq!(levels(&path), wanted);
+    let expected: Vec<u8> = (0..FRAMES).map(level).collect();
+    assert_eq!(levels(&path), expected);
     let whole = FrameRange {
         start: 0,
         end: FRAMES,
@@ -63,6 +64,6 @@ fn clips_are_read_by_an_installed_element() {
         let (_folder, path) = cut(&clip, &facts, frames, Mode::Encode).expect("cut");
         levels(&path)
     });
-    assert_eq!(clips[0].len(), wanted.len());
+    assert_eq!(clips[0].len(), expected.len());
     assert_eq!(clips[0][26..52], clips[1]);
 }

@@ -129,8 +129,8 @@ impl BaseSrcImpl for Source {
     }
 
     fn caps(&self, _filter: Option<&gst::Caps>) -> Option<gst::Caps> {
-        let is_picture = self.0.lock().expect("never poisoned").track == 0;
-        let text = if is_picture {
+        let is_video = self.0.lock().expect("never poisoned").track == 0;
+        let text = if is_video {
             "video/x-raw,format=I420,width=320,height=180,framerate=25/1,pixel-aspect-ratio=1/1,colorimetry=bt709"
         } else {
             "audio/x-raw,format=S16LE,rate=48000,channels=1,layout=interleaved"
@@ -156,7 +156,7 @@ impl PushSrcImpl for Source {
         let frame = state.first + state.given;
         state.given += 1;
         let bytes = if state.track == 0 {
-            picture(frame)
+            image(frame)
         } else {
             tone(frame * SAMPLES)
         };
@@ -168,7 +168,7 @@ impl PushSrcImpl for Source {
     }
 }
 
-fn picture(frame: u64) -> Vec<u8> {
+fn image(frame: u64) -> Vec<u8> {
     let (width, height) = SIDES;
     let mut bytes = vec![level(frame); width * height];
     // Neutral chroma.

@@ -242,8 +242,8 @@ impl Change {
             Self::Matrix([a, b, c, d]) => {
                 // Version 0: the matrix starts 40 bytes after the type.
                 let at = position(&bytes, *b"tkhd") + 4 + 40;
-                for (place, value) in [(0, a), (4, b), (12, c), (16, d)] {
-                    bytes[at + place..at + place + 4].copy_from_slice(&value.to_be_bytes());
+                for (offset, value) in [(0, a), (4, b), (12, c), (16, d)] {
+                    bytes[at + offset..at + offset + 4].copy_from_slice(&value.to_be_bytes());
                 }
             }
         }

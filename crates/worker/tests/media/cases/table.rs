@@ -8,7 +8,7 @@ pub(crate) fn cases() -> Vec<Case> {
         codings(),
         other_codings(),
         shapes(),
-        sounds(),
+        audio_cases(),
         timecodes(),
         variable_rates(),
         derived(),
@@ -347,7 +347,7 @@ fn shapes() -> Vec<Case> {
 }
 
 /// Several audio tracks.
-fn sounds() -> Vec<Case> {
+fn audio_cases() -> Vec<Case> {
     vec![
         good(
             "three-languages.mp4",

@@ -41,8 +41,8 @@ fn number(bytes: &[u8], at: usize) -> i32 {
     i32::from_be_bytes(*bytes[at..].first_chunk().expect("a whole field"))
 }
 
-fn child<'a>(parent: &'a [u8], wanted: &str) -> Option<&'a [u8]> {
-    boxes(parent).find_map(|(kind, content)| (kind == wanted.as_bytes()).then_some(content))
+fn child<'a>(parent: &'a [u8], target: &str) -> Option<&'a [u8]> {
+    boxes(parent).find_map(|(kind, content)| (kind == target.as_bytes()).then_some(content))
 }
 
 /// The type and content of each box.

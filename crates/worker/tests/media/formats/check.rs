@@ -60,7 +60,7 @@ pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
     for (name, part) in [
         ("ladder", video.ladder()),
         ("piece", video.piece()),
-        ("sound", video.sound()),
+        ("sound", video.audio()),
         ("stills", video.stills()),
         ("proxy", video.edit_proxy()),
         ("clip", video.clip()),
@@ -110,22 +110,22 @@ impl<'a> Rendered<'a> {
         let files: Vec<Streams> = std::iter::once(&source).chain(results).cloned().collect();
         let mut decoded = reference::decode(&files, self.found.video.display)?;
         if !images {
-            decoded[0].pictures.clear();
+            decoded[0].frames.clear();
         }
         let (source, results) = decoded
             .split_first_mut()
             .expect("the source is the first file");
         let mut results = &*results;
         let mut complaints = Vec::new();
-        let frames = source.pictures.len() as u64;
+        let frames = source.frames.len() as u64;
         if let Some(truth) = self.truth {
             truth.arrange(source);
-        } else if images && frames != self.found.pictures() {
-            let found = self.found.pictures();
+        } else if images && frames != self.found.source_frames() {
+            let found = self.found.source_frames();
             complaints.push(format!("frames by ffmpeg: {found} instead of {frames}"));
-        } else if let Some(last) = source.pictures.last().cloned() {
+        } else if let Some(last) = source.frames.last().cloned() {
             let held = (0..self.found.video.held_frames).map(|_| last.clone());
-            source.pictures.extend(held);
+            source.frames.extend(held);
         }
         for (name, part) in parts {
             let (own, others) = results.split_at(part.files.len());
@@ -164,10 +164,10 @@ impl<'a> Rendered<'a> {
         Ok(Some(Part {
             files: vec![Streams::of_result(file, true, 0)],
             compare: Box::new(move |source, results| {
-                let shown = &results[0].pictures;
+                let shown = &results[0].frames;
                 counts(shown.len(), self.found.video.frames)?;
                 let source_frame = shows(self.map(&manifest));
-                let frames = &source.pictures;
+                let frames = &source.frames;
                 same_frames(self.found, frames, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
@@ -191,13 +191,13 @@ impl<'a> Rendered<'a> {
         Ok(Some(Part {
             files: vec![Streams::of_result(file, true, 0)],
             compare: Box::new(move |source, results| {
-                let shown = &results[0].pictures;
+                let shown = &results[0].frames;
                 counts(shown.len(), range.len())?;
                 let start = usize::try_from(start).expect("small");
                 let map = self.map(&manifest);
                 let source_frame =
                     |frame: usize| map.map_or(start + frame, |map| map[frame] as usize);
-                let frames = &source.pictures;
+                let frames = &source.frames;
                 same_frames(self.found, frames, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
@@ -240,7 +240,7 @@ impl<'a> Rendered<'a> {
     }
 
     /// Renders the audio, to compare each rendition that contains a single source track.
-    fn sound(self) -> Result<Option<Part<'a>>, String> {
+    fn audio(self) -> Result<Option<Part<'a>>, String> {
         if self.found.audio.is_empty() {
             return Ok(None);
         }
@@ -272,17 +272,17 @@ impl<'a> Rendered<'a> {
         Ok(Some(Part {
             files,
             compare: Box::new(move |source, results| {
-                let heard: Vec<&[f32]> = results.iter().map(|file| &*file.sounds[&0]).collect();
+                let heard: Vec<&[f32]> = results.iter().map(|file| &*file.audio[&0]).collect();
                 for (position, heard) in positions.into_iter().zip(&heard) {
                     let track = &self.found.audio[position];
                     let is_limited = track.codec.contains("pcm") && track.sample_bits >= 32;
                     self.same_track(position, source, heard, is_limited)?;
                 }
                 let sides: String = heard.iter().map(|heard| side(heard)).collect();
-                if let Some(wanted) = option(self.expect, "sides")
-                    && wanted != sides
+                if let Some(expected) = option(self.expect, "sides")
+                    && expected != sides
                 {
-                    return Err(format!("sides: {sides} instead of {wanted}"));
+                    return Err(format!("sides: {sides} instead of {expected}"));
                 }
                 self.same_tones(&heard)
             }),
@@ -303,7 +303,7 @@ impl<'a> Rendered<'a> {
         Ok(self.truth.map(|_| Part {
             files: vec![Streams::of_result(file, true, 0)],
             compare: Box::new(move |source, results| {
-                let (frames, poster) = (&source.pictures, &results[0].pictures);
+                let (frames, poster) = (&source.frames, &results[0].frames);
                 let shows = |frame| {
                     same_frames(self.found, frames, poster, POSTER_DIFFERENCE_MAX, |_| frame)
                 };
@@ -341,14 +341,14 @@ impl<'a> Rendered<'a> {
         Ok(Some(Part {
             files: vec![Streams::of_result(file, true, tracks.len()).cropped()],
             compare: Box::new(move |source, results| {
-                let shown = &results[0].pictures;
+                let shown = &results[0].frames;
                 counts(shown.len(), found.video.frames)?;
                 let source_frame =
                     shows(made.frame_map.as_deref().filter(|_| self.truth.is_none()));
                 let allowed = COARSE_DIFFERENCE_MAX;
-                same_frames(found, &source.pictures, shown, allowed, source_frame)
+                same_frames(found, &source.frames, shown, allowed, source_frame)
                     .map_err(|what| format!("{}: {what}", preset.name))?;
-                let heard: Vec<&[f32]> = results[0].sounds.values().map(Vec::as_slice).collect();
+                let heard: Vec<&[f32]> = results[0].audio.values().map(Vec::as_slice).collect();
                 for (number, heard) in tracks.into_iter().zip(&heard) {
                     self.same_track(number, source, heard, false)?;
                 }
@@ -400,14 +400,14 @@ impl<'a> Rendered<'a> {
         Part {
             files: vec![Streams::of_result(file, true, 0)],
             compare: Box::new(move |source, results| {
-                let shown = &results[0].pictures;
+                let shown = &results[0].frames;
                 counts(shown.len(), range.len())?;
                 if self.found.video.variable_frame_rate && self.truth.is_none() {
                     return Ok(());
                 }
                 let start = usize::try_from(range.start).expect("small");
                 let source_frame = |frame| start + frame;
-                let images = &source.pictures;
+                let images = &source.frames;
                 same_frames(self.found, images, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
@@ -430,12 +430,12 @@ impl<'a> Rendered<'a> {
         heard: &[f32],
         is_limited: bool,
     ) -> Result<(), String> {
-        let Some(wanted) = source.sounds.get(&number) else {
+        let Some(expected) = source.audio.get(&number) else {
             return Ok(());
         };
-        let limited = is_limited.then(|| limited(wanted));
-        let wanted = limited.as_ref().unwrap_or(wanted);
-        same_audio(self.found, wanted, heard).map_err(|what| format!("track {number}: {what}"))
+        let limited = is_limited.then(|| limited(expected));
+        let expected = limited.as_ref().unwrap_or(expected);
+        same_audio(self.found, expected, heard).map_err(|what| format!("track {number}: {what}"))
     }
 
     fn same_tones(self, heard: &[&[f32]]) -> Result<(), String> {
@@ -444,11 +444,11 @@ impl<'a> Rendered<'a> {
     }
 }
 
-fn counts(shown: usize, wanted: u64) -> Result<(), String> {
-    if shown as u64 == wanted {
+fn counts(shown: usize, expected: u64) -> Result<(), String> {
+    if shown as u64 == expected {
         return Ok(());
     }
-    Err(format!("{shown} frames instead of {wanted}"))
+    Err(format!("{shown} frames instead of {expected}"))
 }
 
 /// Returns a function that maps each frame of a rendered file to the source frame that it shows.

@@ -5,7 +5,7 @@
 
 use protocol::media::probe::Probe;
 
-use super::reference::{Picture, SAMPLE_RATE};
+use super::reference::{Frame, SAMPLE_RATE};
 
 /// Maximum mean difference of a frame in one colour channel, in thousandths of an 8-bit step.
 pub(super) const DIFFERENCE_MAX: u64 = 3000;
@@ -20,8 +20,8 @@ const STEP: usize = SAMPLE_RATE / 100;
 /// Compares frame `n` of `found` with the source frame that it has to show.
 pub(super) fn same_frames(
     facts: &Probe,
-    source: &[Picture],
-    found: &[Picture],
+    source: &[Frame],
+    found: &[Frame],
     allowed: u64,
     shows: impl Fn(usize) -> usize,
 ) -> Result<(), String> {
@@ -30,10 +30,10 @@ pub(super) fn same_frames(
     }
     let mut worst = (0, [0; 3]);
     for (frame, image) in found.iter().enumerate() {
-        let Some(wanted) = source.get(shows(frame)) else {
+        let Some(expected) = source.get(shows(frame)) else {
             return Err(format!("ffmpeg has no frame {}", shows(frame)));
         };
-        let differs = difference(wanted, image);
+        let differs = difference(expected, image);
         if differs.iter().max() > worst.1.iter().max() {
             worst = (frame, differs);
         }
@@ -52,17 +52,17 @@ pub(super) fn same_frames(
 }
 
 /// Mean difference of two frames per colour channel, in thousandths of an 8-bit step.
-fn difference(one: &Picture, other: &Picture) -> [u64; 3] {
+fn difference(one: &Frame, other: &Frame) -> [u64; 3] {
     let mut sums = [0_u64; 3];
-    for (place, (one, other)) in one.iter().zip(other).enumerate() {
-        sums[place % 3] += u64::from(one.abs_diff(*other));
+    for (index, (one, other)) in one.iter().zip(other).enumerate() {
+        sums[index % 3] += u64::from(one.abs_diff(*other));
     }
     let fields = one.len() as u64 / 3;
     sums.map(|sum| sum * 1000 / fields)
 }
 
 /// Compares the audio of a result with its source track.
-pub(super) fn same_audio(facts: &Probe, wanted: &[f32], heard: &[f32]) -> Result<(), String> {
+pub(super) fn same_audio(facts: &Probe, expected: &[f32], heard: &[f32]) -> Result<(), String> {
     let length_ns = facts.video.duration_ns.max(1);
     let steps = usize::try_from(length_ns / 10_000_000).expect("short");
     let cut = |samples: &[f32]| {
@@ -70,7 +70,7 @@ pub(super) fn same_audio(facts: &Probe, wanted: &[f32], heard: &[f32]) -> Result
         levels.resize(steps, 0.0);
         levels
     };
-    let (shift, share) = compare_levels(&cut(wanted), &cut(heard));
+    let (shift, share) = compare_levels(&cut(expected), &cut(heard));
     let frame_ms = 1000 * i64::from(facts.video.frame_rate.den())
         / i64::from(facts.video.frame_rate.num()).max(1);
     if shift.abs() * 10 > frame_ms.clamp(30, 42) {
@@ -108,9 +108,9 @@ fn levels(samples: &[f32]) -> Vec<f32> {
     steps.map(level).collect()
 }
 
-/// Returns the delay of `found` relative to `wanted`, in steps, that aligns them best, and the
+/// Returns the delay of `found` relative to `expected`, in steps, that aligns them best, and the
 /// fraction of steps in which the levels still differ.
-fn compare_levels(wanted: &[f32], found: &[f32]) -> (i64, f64) {
+fn compare_levels(expected: &[f32], found: &[f32]) -> (i64, f64) {
     let at = |levels: &[f32], step: i64| {
         usize::try_from(step)
             .ok()
@@ -118,11 +118,11 @@ fn compare_levels(wanted: &[f32], found: &[f32]) -> (i64, f64) {
             .copied()
             .unwrap_or(0.0)
     };
-    let steps = i64::try_from(wanted.len().max(found.len())).unwrap_or(0);
+    let steps = i64::try_from(expected.len().max(found.len())).unwrap_or(0);
     let different = |shift: i64| {
         (0..steps)
             .filter(|step| {
-                let (one, other) = (at(wanted, *step), at(found, *step + shift));
+                let (one, other) = (at(expected, *step), at(found, *step + shift));
                 (one - other).abs() > 0.03 + 0.3 * one.max(other)
             })
             .count()
@@ -135,17 +135,17 @@ fn compare_levels(wanted: &[f32], found: &[f32]) -> (i64, f64) {
 }
 
 /// Compares the frequencies of all tracks, in hertz, with those that an expectation lists.
-pub(super) fn same_tones(wanted: Option<&str>, found: &[usize]) -> Result<(), String> {
-    let Some(wanted) = wanted else {
+pub(super) fn same_tones(expected: Option<&str>, found: &[usize]) -> Result<(), String> {
+    let Some(expected) = expected else {
         return Ok(());
     };
-    let tones = wanted.split(',').map(|tone| tone.parse().expect("hertz"));
+    let tones = expected.split(',').map(|tone| tone.parse().expect("hertz"));
     let tones: Vec<usize> = tones.collect();
     let is_same = |(one, other): (&usize, &usize)| one.abs_diff(*other) <= 2;
     if tones.len() == found.len() && tones.iter().zip(found).all(is_same) {
         return Ok(());
     }
-    Err(format!("tones: {found:?} instead of {wanted}"))
+    Err(format!("tones: {found:?} instead of {expected}"))
 }
 
 /// Frequency of a tone by its zero crossings, in hertz; 0 for silence.

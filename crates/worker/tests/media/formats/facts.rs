@@ -7,9 +7,9 @@ pub(super) fn compare(found: &Probe, expect: &str) -> Vec<String> {
     let pairs = expect.split_whitespace();
     let pairs = pairs.map(|pair| pair.split_once('=').expect("name=value"));
     let facts = pairs.filter(|(name, _)| !OPTIONS.contains(name));
-    let differences = facts.filter_map(|(name, wanted)| {
+    let differences = facts.filter_map(|(name, expected)| {
         let value = fact(found, name);
-        (value != wanted).then(|| format!("{name}: {value} instead of {wanted}"))
+        (value != expected).then(|| format!("{name}: {value} instead of {expected}"))
     });
     differences.collect()
 }
@@ -29,7 +29,7 @@ fn fact(found: &Probe, name: &str) -> String {
         "size" => video.display.to_string(),
         "rotation" => video.rotation.to_string(),
         "frames" => video.frames.to_string(),
-        "pictures" => found.pictures().to_string(),
+        "pictures" => found.source_frames().to_string(),
         "rate" => format!("{}/{}", video.frame_rate.num(), video.frame_rate.den()),
         "variable" => video.variable_frame_rate.to_string(),
         "pieces" => video.random_access.to_string(),

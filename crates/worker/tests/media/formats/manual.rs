@@ -153,10 +153,10 @@ fn the_manual_lists_the_tested_formats() {
     let page = std::fs::read_to_string(&path).expect("the manual");
     let (before, rest) = page.split_once(BEGIN).expect("the place of the tables");
     let (_, after) = rest.split_once(END).expect("their end");
-    let wanted = format!("{before}{tables}{after}");
+    let expected = format!("{before}{tables}{after}");
     if std::env::var_os("REELMESH_BLESS").is_some() {
-        std::fs::write(&path, wanted).expect("the manual can be written");
+        std::fs::write(&path, expected).expect("the manual can be written");
         return;
     }
-    assert!(page == wanted, "run this test with REELMESH_BLESS=1");
+    assert!(page == expected, "run this test with REELMESH_BLESS=1");
 }

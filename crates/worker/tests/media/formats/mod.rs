@@ -25,7 +25,7 @@ use self::subprocess::{Check, check_all, check_file_in_subprocess, check_in_subp
 
 /// Checks the videos that are marked `core`, which run in every `make test`.
 #[test]
-fn films_are_rendered_as_ffmpeg_reads_them() {
+fn videos_are_rendered_as_ffmpeg_reads_them() {
     let videos = table::test_videos().into_iter().filter(|video| video.core);
     run(videos.collect(), check_in_subprocess);
 }
@@ -33,7 +33,7 @@ fn films_are_rendered_as_ffmpeg_reads_them() {
 /// The whole table, and the files in the folder `REELMESH_FILMS`: `make long-test ONLY=formats`.
 #[test]
 #[ignore = "takes minutes: make long-test ONLY=formats"]
-fn all_films_are_rendered_as_ffmpeg_reads_them() {
+fn all_videos_are_rendered_as_ffmpeg_reads_them() {
     let only = std::env::var("REELMESH_CASE").unwrap_or_default();
     let videos = table::test_videos().into_iter();
     let videos = videos.filter(|video| video.name.contains(&only));
@@ -43,7 +43,7 @@ fn all_films_are_rendered_as_ffmpeg_reads_them() {
 /// Random combinations: a few in every `make test`, thousands in `make long-test ONLY=formats SEEDS=0..2000`.
 /// Three in four have the irregularities of real recordings.
 #[test]
-fn random_films_are_rendered_as_ffmpeg_reads_them() {
+fn random_videos_are_rendered_as_ffmpeg_reads_them() {
     let seeds = std::env::var("REELMESH_SEEDS").unwrap_or_else(|_| "0..8".to_owned());
     let (from, to) = seeds.split_once("..").expect("FROM..TO");
     let seeds = from.parse::<u64>().expect("a number")..to.parse().expect("a number");
@@ -70,7 +70,7 @@ fn check_seed(seed: u64) -> Vec<String> {
 /// Checks your own files: `make long-test ONLY=formats FOLDER=path`.
 #[test]
 #[ignore = "needs a folder in REELMESH_FILMS: make long-test ONLY=formats FOLDER=path"]
-fn films_of_a_folder_are_rendered_as_ffmpeg_reads_them() {
+fn videos_of_a_folder_are_rendered_as_ffmpeg_reads_them() {
     let folder = std::env::var_os("REELMESH_FILMS").expect("set");
     let files = std::fs::read_dir(folder).expect("a folder");
     let mut files: Vec<PathBuf> = files.map(|file| file.expect("readable").path()).collect();

@@ -153,7 +153,7 @@ pub(super) fn test_video(seed: u64) -> TestVideo {
         let _ = write!(maps, " -map {}", track + 1);
     }
     let audio = dice.pick(audio);
-    let sound = if tracks > 0 {
+    let audio = if tracks > 0 {
         format!("-c:a {audio}")
     } else {
         String::new()
@@ -165,7 +165,7 @@ pub(super) fn test_video(seed: u64) -> TestVideo {
     } else {
         String::new()
     };
-    let output = format!("{maps} {encoder} {pixels} {name} {sound} {timecode}");
+    let output = format!("{maps} {encoder} {pixels} {name} {audio} {timecode}");
     let is_trimmed = matches!(ending, "mov" | "mp4") && timecode.is_empty() && dice.once_in(3);
     if is_trimmed {
         // Trim the start at a whole frame between keyframes. This gives an edit list like those

@@ -24,7 +24,7 @@ const CELLS_MIN: usize = 4;
 pub(super) const SAMPLE_RATE: usize = 48_000;
 
 /// Mean red, green and blue in each cell of the grid.
-pub(super) type Picture = Vec<u8>;
+pub(super) type Frame = Vec<u8>;
 
 /// The streams of a file to decode.
 #[derive(Debug, Clone)]
@@ -36,7 +36,7 @@ pub(super) struct Streams {
     /// A filter that ends with a comma, or is empty.
     crop: String,
     /// Indices of the audio streams to decode.
-    sounds: Vec<usize>,
+    audio: Vec<usize>,
     /// Indices of the audio streams that have no packets. Mapping one would make ffmpeg decode
     /// nothing at all.
     silent: Vec<usize>,
@@ -48,15 +48,15 @@ pub(super) struct Streams {
 #[derive(Debug, Default)]
 pub(super) struct Decoded {
     /// All frames, upright.
-    pub(super) pictures: Vec<Picture>,
+    pub(super) frames: Vec<Frame>,
     /// Interleaved stereo samples of each audio stream, from the start of the video on.
-    pub(super) sounds: BTreeMap<usize, Vec<f32>>,
+    pub(super) audio: BTreeMap<usize, Vec<f32>>,
 }
 
 impl Streams {
-    /// Selects the video stream that players show, and the audio streams `sounds`. The video is
+    /// Selects the video stream that players show, and the audio streams `audio`. The video is
     /// always decoded, because ffmpeg would otherwise count time from the start of the audio.
-    pub(super) fn of_source(path: &Path, sounds: Vec<usize>) -> Result<Self, String> {
+    pub(super) fn of_source(path: &Path, audio: Vec<usize>) -> Result<Self, String> {
         let probe = Probe::of(path)?;
         let video = probe.video().ok_or("ffprobe finds no video")?;
         let start = probe.start(path, video)?;
@@ -66,14 +66,14 @@ impl Streams {
             clippy::cast_precision_loss
         )]
         let skipped = (start.max(0.0) * SAMPLE_RATE as f64).round() as usize;
-        let (silent, sounds) = sounds
+        let (silent, audio) = audio
             .into_iter()
             .partition(|&number| probe.is_empty(number));
         Ok(Self {
             path: path.to_owned(),
             video: Some((video["index"].to_string(), matrix(path, video)?)),
             crop: String::new(),
-            sounds,
+            audio,
             silent,
             skipped,
         })
@@ -87,7 +87,7 @@ impl Streams {
             path,
             video: frames.then(|| ("v:0".to_owned(), String::new())),
             crop: String::new(),
-            sounds: (0..audio_tracks).collect(),
+            audio: (0..audio_tracks).collect(),
             silent: Vec::new(),
             skipped: 0,
         }
@@ -103,8 +103,9 @@ impl Streams {
 /// Decodes all of `files`, whose source is displayed at `size`.
 pub(super) fn decode(files: &[Streams], size: Resolution) -> Result<Vec<Decoded>, String> {
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
-    let pictures = |file: usize| folder.path().join(format!("{file}.rgb"));
-    let sound = |file: usize, number: usize| folder.path().join(format!("{file}-{number}.f32"));
+    let video_path = |file: usize| folder.path().join(format!("{file}.rgb"));
+    let audio_path =
+        |file: usize, number: usize| folder.path().join(format!("{file}-{number}.f32"));
     let mut command = Command::new("ffmpeg");
     command.args(["-v", "error", "-nostdin", "-vsync", "passthrough"]);
     for file in files {
@@ -125,13 +126,13 @@ pub(super) fn decode(files: &[Streams], size: Resolution) -> Result<Vec<Decoded>
                 format!("{crop}{}", scale(height, matrix))
             };
             command.args(["-map", &format!("{at}:{stream}"), "-vf", &filter]);
-            command.args(["-f", "rawvideo"]).arg(pictures(at));
+            command.args(["-f", "rawvideo"]).arg(video_path(at));
         }
-        for &number in &file.sounds {
+        for &number in &file.audio {
             command.args(["-map", &format!("{at}:a:{number}"), "-ac", "2"]);
             command.args(["-af", "aresample=async=1000:first_pts=0"]);
             command.args(["-ar", &SAMPLE_RATE.to_string(), "-f", "f32le"]);
-            command.arg(sound(at, number));
+            command.arg(audio_path(at, number));
         }
     }
     let output = command
@@ -144,19 +145,19 @@ pub(super) fn decode(files: &[Streams], size: Resolution) -> Result<Vec<Decoded>
     let decoded = files.iter().enumerate().map(|(at, file)| {
         let mut decoded = Decoded::default();
         if file.video.is_some() {
-            let bytes = read(pictures(at))?;
+            let bytes = read(video_path(at))?;
             let frames = bytes.chunks_exact(width * height * 3);
-            decoded.pictures = frames.map(<[u8]>::to_vec).collect();
+            decoded.frames = frames.map(<[u8]>::to_vec).collect();
         }
-        for &number in &file.sounds {
-            let bytes = read(sound(at, number))?;
+        for &number in &file.audio {
+            let bytes = read(audio_path(at, number))?;
             let (samples, _) = bytes.as_chunks();
             let samples = samples.iter().skip(file.skipped * 2);
             let samples = samples.map(|bytes| f32::from_le_bytes(*bytes));
-            decoded.sounds.insert(number, samples.collect());
+            decoded.audio.insert(number, samples.collect());
         }
         let silent = file.silent.iter().map(|&number| (number, Vec::new()));
-        decoded.sounds.extend(silent);
+        decoded.audio.extend(silent);
         Ok(decoded)
     });
     decoded.collect()

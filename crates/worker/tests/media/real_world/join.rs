@@ -196,18 +196,19 @@ impl Card {
         assert_eq!(probe.found.parts as usize, self.files.len() - 1);
         assert_eq!(probe.warnings, Vec::<String>::new());
         let note = format!("recorded in {} files", self.files.len());
-        assert!(probe.remarks.iter().any(|remark| remark.contains(&note)));
+        assert!(probe.notices.iter().any(|notice| notice.contains(&note)));
         let [all, part] = [(0, FRAMES), (17, 44)].map(|(start, end)| FrameRange { start, end });
         let expected = |frames: FrameRange| (frames.start..frames.end).collect::<Vec<_>>();
         let check_clicks = |found: Vec<u64>, frames: FrameRange| {
             let range = frames.start * SAMPLES..frames.end * SAMPLES;
-            let wanted = (4800..range.end).step_by(19_200);
-            let wanted: Vec<u64> = wanted
+            let expected = (4800..range.end).step_by(19_200);
+            let expected: Vec<u64> = expected
                 .filter_map(|at| at.checked_sub(range.start))
                 .collect();
             let is_near = |(a, b): (&u64, &u64)| a.abs_diff(*b) <= tolerance;
-            let is_equal = found.len() == wanted.len() && found.iter().zip(&wanted).all(is_near);
-            assert!(is_equal, "{found:?} instead of {wanted:?}");
+            let is_equal =
+                found.len() == expected.len() && found.iter().zip(&expected).all(is_near);
+            assert!(is_equal, "{found:?} instead of {expected:?}");
         };
         for frames in [all, part] {
             assert_eq!(self.ladder_numbers(&probe, frames), expected(frames));

@@ -122,19 +122,19 @@ fn quarters(path: &Path) -> Vec<Quarters> {
 }
 
 #[track_caller]
-fn assert_colours(found: &[Quarters], wanted: &[Quarters], what: &Path) {
+fn assert_colours(found: &[Quarters], expected: &[Quarters], what: &Path) {
     let samples = |frames: &[Quarters]| frames.as_flattened().as_flattened().to_vec();
-    let mut pairs = samples(found).into_iter().zip(samples(wanted));
+    let mut pairs = samples(found).into_iter().zip(samples(expected));
     assert!(
-        found.len() == wanted.len() && pairs.all(|(one, other)| one.abs_diff(other) <= 6),
-        "{}: {found:?} instead of {wanted:?}",
+        found.len() == expected.len() && pairs.all(|(one, other)| one.abs_diff(other) <= 6),
+        "{}: {found:?} instead of {expected:?}",
         what.display()
     );
 }
 
 /// Probes a file, and checks the frames of its top rendition.
 #[track_caller]
-fn check(input: &Path, wanted: &[Quarters]) -> Probe {
+fn check(input: &Path, expected: &[Quarters]) -> Probe {
     let source = probe(input).unwrap_or_else(|error| panic!("{}: {error}", input.display()));
     media::verify::facts(&source).expect("plausible");
     assert!(source.is_image_file());
@@ -144,7 +144,7 @@ fn check(input: &Path, wanted: &[Quarters]) -> Probe {
     let manifest = rendered(input, output.path(), &task);
     let manifest = manifest.unwrap_or_else(|error| panic!("{}: {error}", input.display()));
     let found = quarters(&joined(output.path(), &manifest.tracks[0]));
-    assert_colours(&found, wanted, input);
+    assert_colours(&found, expected, input);
     source
 }
 
@@ -184,7 +184,7 @@ fn every_sample_format_has_the_right_colours() {
     ] {
         let options = format!("-i {} {options}", source.display());
         let found = check(&made(folder.path(), name, &options), &[QUARTERS]);
-        assert!(found.is_still() && found.remarks.is_empty(), "{found:?}");
+        assert!(found.is_still() && found.notices.is_empty(), "{found:?}");
         assert_eq!(found.video.duration_ns, 1_000_000_000);
     }
     for (name, format) in [("grey.png", "gray16be"), ("grey.tiff", "gray")] {
@@ -207,7 +207,7 @@ fn every_sample_format_has_the_right_colours() {
 #[test]
 fn exif_orientation_is_applied() {
     let folder = folder();
-    for (extension, code, wanted, size) in [
+    for (extension, code, expected, size) in [
         ("jpg", 6, [BLUE, RED, GREY, GREEN], "48x64"),
         ("jpg", 2, [GREEN, RED, GREY, BLUE], "64x48"),
         ("png", 8, [GREEN, GREY, RED, BLUE], "48x64"),
@@ -215,7 +215,7 @@ fn exif_orientation_is_applied() {
     ] {
         let exif = tiff(&[], &[&[(274, 3, 1, code)]]);
         let bytes = encoded(extension, &quartered(64, 48), &exif, &[]);
-        let found = check(&write(&folder, extension, &bytes), &[wanted]);
+        let found = check(&write(&folder, extension, &bytes), &[expected]);
         assert_eq!(found.video.display.to_string(), size);
     }
 }
@@ -243,14 +243,14 @@ fn icc_profiles_are_converted_to_srgb() {
     let red: DynamicImage = RgbImage::from_pixel(32, 32, Rgb([234, 51, 35])).into();
     let deep: DynamicImage = red.to_rgb16().into();
     let grey: DynamicImage = ImageBuffer::from_pixel(32, 32, image::Luma([55_u8])).into();
-    for (extension, image, profile, wanted) in [
+    for (extension, image, profile, expected) in [
         ("webp", &red, &p3, [255, 0, 0]),
         ("png", &deep, &p3, [255, 0, 0]),
         ("jpg", &grey, &linear, GREY),
     ] {
         let bytes = encoded(extension, image, &[], profile);
-        let found = check(&write(&folder, extension, &bytes), &[[wanted; 4]]);
-        assert!(found.remarks.is_empty(), "{:?}", found.remarks);
+        let found = check(&write(&folder, extension, &bytes), &[[expected; 4]]);
+        assert!(found.notices.is_empty(), "{:?}", found.notices);
     }
     let bytes = encoded("jpg", &quartered(64, 48), &[], b"not a profile");
     let found = check(&write(&folder, "invalid", &bytes), &[QUARTERS]);
@@ -274,7 +274,7 @@ fn alpha_is_composited_over_black() {
             &encoded(extension, &image, &[], profile),
         );
         let found = check(&input, &[[[0; 3], GREY, [0; 3], GREY]]);
-        assert_eq!(found.remarks, ["Transparent areas are shown over black."]);
+        assert_eq!(found.notices, ["Transparent areas are shown over black."]);
     }
     for (kind, level) in [(1, 128), (2, 255)] {
         let tags = [(262, 3, 1, 2), (338, 3, 1, kind)];
@@ -328,16 +328,16 @@ fn gif(delays_ms: [u32; 3]) -> Vec<u8> {
 fn an_animation_keeps_its_timing_in_renditions_proxies_and_subclips() {
     let folder = folder();
     let input = write(&folder, "a.gif", &gif([0, 300, 10]));
-    let wanted = [RED, GREEN, GREEN, GREEN, BLUE].map(|colour| [colour; 4]);
-    let source = check(&input, &wanted);
+    let expected = [RED, GREEN, GREEN, GREEN, BLUE].map(|colour| [colour; 4]);
+    let source = check(&input, &expected);
     assert_eq!(source.video.frame_rate.to_string(), "10");
     assert!(!source.is_still());
     let (_folder, path, _) = proxy(&input, &source, &Preset::built_in()[0]).expect("rendered");
-    assert_colours(&quarters(&path), &wanted, &path);
+    assert_colours(&quarters(&path), &expected, &path);
     for mode in [Mode::Smart, Mode::Encode] {
         let frames = FrameRange { start: 3, end: 5 };
         let (_folder, path) = cut(&input, &source, frames, mode).expect("rendered");
-        assert_colours(&quarters(&path), &wanted[3..], &path);
+        assert_colours(&quarters(&path), &expected[3..], &path);
     }
 }
 
@@ -346,12 +346,12 @@ fn gif_apng_and_webp_animations_show_every_frame() {
     let folder = folder();
     // Only a part of each frame changes, so the encoders write partial frames.
     let mut image = quartered(64, 48).into_rgb8();
-    let mut wanted = Vec::new();
+    let mut expected = Vec::new();
     for (number, colour) in [RED, BLUE, GREY, GREEN].into_iter().enumerate() {
         image::imageops::replace(&mut image, &RgbImage::from_pixel(32, 24, Rgb(colour)), 0, 0);
         let bytes = encoded("png", &image.clone().into(), &[], &[]);
         write(&folder, &format!("{number}.png"), &bytes);
-        wanted.push([colour, GREEN, BLUE, GREY]);
+        expected.push([colour, GREEN, BLUE, GREY]);
     }
     for (name, options) in [
         ("a.gif", "-vf split[a][b];[a]palettegen[p];[b][p]paletteuse"),
@@ -359,9 +359,9 @@ fn gif_apng_and_webp_animations_show_every_frame() {
         ("a.webp", "-c:v libwebp_anim -lossless 1 -pix_fmt bgra"),
     ] {
         let options = format!("-r 25 -i {}/%d.png {options}", folder.path().display());
-        let found = check(&made(folder.path(), name, &options), &wanted);
+        let found = check(&made(folder.path(), name, &options), &expected);
         assert_eq!(found.video.frame_rate.to_string(), "25", "{name}");
-        assert!(found.remarks.is_empty(), "{:?}", found.remarks);
+        assert!(found.notices.is_empty(), "{:?}", found.notices);
     }
 }
 
@@ -377,14 +377,14 @@ fn gif_disposal_restores_the_background_or_the_previous_frame() {
         bytes.extend([&[2, 193][..], &codes[..3].repeat(64), &[5, 0]].concat());
     }
     let black = [0; 3];
-    let wanted = [
+    let expected = [
         [RED, black, black, black],
         [RED, GREEN, black, black],
         [RED, black, BLUE, black],
         [RED, black, black, GREY],
         [RED, black, black, GREY],
     ];
-    check(&write(&folder(), "a.gif", &bytes), &wanted);
+    check(&write(&folder(), "a.gif", &bytes), &expected);
 }
 
 #[test]
@@ -465,5 +465,5 @@ fn a_photo_lasts_as_long_as_its_voice_memo() {
     let options =
         "-f lavfi -i color=red:s=64x48:r=10:d=0.1 -f lavfi -i sine=d=5 -c:v mjpeg -c:a pcm_u8";
     let source = probe(&made(folder.path(), "a.mov", options)).expect("readable");
-    assert_eq!((source.pictures(), source.video.frames), (1, 50));
+    assert_eq!((source.source_frames(), source.video.frames), (1, 50));
 }

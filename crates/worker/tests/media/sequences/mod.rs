@@ -52,9 +52,9 @@ fn numbers(path: &Path) -> Vec<FrameNumber> {
 }
 
 #[track_caller]
-fn assert_close(found: [u8; 3], wanted: [u8; 3]) {
-    let is_close = (0..3).all(|at| found[at].abs_diff(wanted[at]) <= 1);
-    assert!(is_close, "{found:?} instead of {wanted:?}");
+fn assert_close(found: [u8; 3], expected: [u8; 3]) {
+    let is_close = (0..3).all(|at| found[at].abs_diff(expected[at]) <= 1);
+    assert!(is_close, "{found:?} instead of {expected:?}");
 }
 
 #[test]
@@ -74,9 +74,9 @@ fn gaps_and_bad_frames_hold_a_neighbour_in_every_piece() {
     assert_eq!(probe.video.frames, 36);
 
     let runs = [(1003, 3), (1004, 6), (1010, 20), (1030, 6), (1036, 1)];
-    let wanted = runs.map(|(number, count)| vec![number; count]).concat();
+    let expected = runs.map(|(number, count)| vec![number; count]).concat();
     let (whole, manifest) = shot.piece(&probe, 0, 36);
-    assert_eq!(numbers(&whole), wanted);
+    assert_eq!(numbers(&whole), expected);
     let reasons = ["not an OpenEXR", "incomplete", "deleted"];
     assert_eq!(manifest.bad_frames.len(), reasons.len());
     for ((bad, number), reason) in manifest
@@ -95,7 +95,7 @@ fn gaps_and_bad_frames_hold_a_neighbour_in_every_piece() {
     // A piece reads each of its frames once, and goes back only as far as the frame that it holds.
     shot.reads.lock().unwrap().clear();
     let (piece, manifest) = shot.piece(&probe, 24, 36);
-    assert_eq!(numbers(&piece), wanted[24..]);
+    assert_eq!(numbers(&piece), expected[24..]);
     assert_eq!(manifest.bad_frames.len(), 1);
     let mut reads = shot.reads.lock().unwrap().clone();
     reads.sort_unstable();
@@ -112,7 +112,7 @@ fn colours_reach_the_rendition_with_srgb_tags() {
     let float = ImageBuffer::from_pixel(64, 48, Rgb([0.18_f32, 0.5, 0.02]));
     let grey = RgbImage::from_pixel(64, 48, Rgb([128; 3]));
     let (linear, srgb) = (ColourSpace::LinearRec709, ColourSpace::Srgb);
-    for (file, format, space, wanted) in [
+    for (file, format, space, expected) in [
         (exr((64, 48), 1.0, [0.18; 3]), Format::Exr, linear, [118; 3]),
         (png(65, 47, [200, 30, 60]), Format::Png, srgb, [200, 30, 60]),
         (
@@ -142,7 +142,7 @@ fn colours_reach_the_rendition_with_srgb_tags() {
             (format, space)
         );
         let (path, _) = shot.piece(&probe, 0, 1);
-        assert_close(colours(&path)[0], wanted);
+        assert_close(colours(&path)[0], expected);
         let entries = "stream=color_range,color_space,color_transfer,color_primaries";
         let mut ffprobe = Command::new("ffprobe");
         ffprobe.args(["-v", "error", "-of", "csv=p=0", "-show_entries", entries]);
@@ -231,9 +231,9 @@ fn a_review_file_has_the_frames_and_colours_of_the_renditions() {
     let (_folder, path, made) = proxy(&shot.input, &probe, &review).unwrap();
     let shown = colours(&path);
     assert_eq!(shown.len(), 6);
-    let wanted = [[6; 3], [12; 3], [12; 3], [24; 3], [200, 30, 60]];
-    for (shown, wanted) in shown[1..].iter().zip(wanted) {
-        assert_close(*shown, wanted);
+    let expected = [[6; 3], [12; 3], [12; 3], [24; 3], [200, 30, 60]];
+    for (shown, expected) in shown[1..].iter().zip(expected) {
+        assert_close(*shown, expected);
     }
     assert_eq!(made.facts.video.colour.transfer, 13);
 }

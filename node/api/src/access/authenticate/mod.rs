@@ -77,9 +77,9 @@ impl Identity {
     }
 
     /// The client's current permissions.
-    pub(crate) fn rights(&self, catalog: &Catalog, now: Timestamp) -> Permissions {
+    pub(crate) fn permissions(&self, catalog: &Catalog, now: Timestamp) -> Permissions {
         match self.account(catalog, now) {
-            Some(account) => catalog.rights(&account),
+            Some(account) => catalog.permissions(&account),
             None if self.is_machine || !catalog.has_users() => Permissions::ALL,
             None => Permissions::NONE,
         }
@@ -140,17 +140,17 @@ pub(crate) async fn authenticate_request(
         return Error::forbidden().into_response();
     };
     let is_public = permission.is_public();
-    let (owner, mut rights, home) = gate.catalog.read(|catalog| {
-        let rights = identity.rights(catalog, now);
-        let home = catalog.home(&rights).unwrap_or_default();
-        (identity.account(catalog, now), rights, home)
+    let (owner, mut permissions, home) = gate.catalog.read(|catalog| {
+        let permissions = identity.permissions(catalog, now);
+        let home = catalog.home(&permissions).unwrap_or_default();
+        (identity.account(catalog, now), permissions, home)
     });
     // Reject users once this node has been out of contact with the cluster for too long, because
     // their permissions may have been revoked.
     if has_users && local.is_none() && !is_public && gate.out_of_contact.read() > gate.stale_for {
         if !is_api && request.extensions().get::<MatchedPath>().is_none() {
             // Serve the web UI without any data, so that it can say why.
-            rights = Permissions::NONE;
+            permissions = Permissions::NONE;
         } else if path != CONNECTION {
             return Error::out_of_contact().into_response();
         }
@@ -166,7 +166,7 @@ pub(crate) async fn authenticate_request(
         return Error::not_local().into_response();
     }
     if has_users {
-        if let Err(error) = gate.permit(permission, &mut request, &rights).await {
+        if let Err(error) = gate.permit(permission, &mut request, &permissions).await {
             return error.into_response();
         }
         if permission == RouteAccess::Admin {
@@ -183,7 +183,7 @@ pub(crate) async fn authenticate_request(
     let known = request.extensions_mut();
     known.insert(identity);
     known.insert(by.map_or(Caller::Node, Caller::Client));
-    known.insert(Access(Arc::new(rights)));
+    known.insert(Access(Arc::new(permissions)));
     if let Some(owner) = owner {
         known.insert(Owner(owner));
     }
@@ -216,10 +216,10 @@ impl AuthPolicy {
         &self,
         permission: RouteAccess,
         request: &mut Request,
-        rights: &Permissions,
+        permissions: &Permissions,
     ) -> Result<(), Error> {
         match permission {
-            RouteAccess::Admin if rights.is_admin => Ok(()),
+            RouteAccess::Admin if permissions.is_admin => Ok(()),
             RouteAccess::Admin => Err(Error::not_allowed("Only administrators can do this.")),
             RouteAccess::On(kind, act) => {
                 // Percent-decoded, so that this is the id that the handler gets.
@@ -228,7 +228,7 @@ impl AuthPolicy {
                 let id = params.iter().find(|(name, _)| *name == "id");
                 let (_, id) = id.ok_or_else(Error::forbidden)?;
                 self.catalog
-                    .read(|catalog| permissions::check(catalog, rights, act, kind, id))
+                    .read(|catalog| permissions::check(catalog, permissions, act, kind, id))
             }
             RouteAccess::Public(_)
             | RouteAccess::ReviewLink
@@ -247,25 +247,25 @@ fn permission(request: &Request) -> Option<RouteAccess> {
     match request.extensions().get::<MatchedPath>() {
         Some(route) => PERMISSIONS.find(request.method(), route.as_str()),
         // Browsers without a token are redirected to the sign-in page.
-        None if wants_page(request) || request.uri().path().starts_with("/api/") => {
+        None if accepts_html(request) || request.uri().path().starts_with("/api/") => {
             Some(RouteAccess::Account)
         }
         None => Some(UI_FILES),
     }
 }
 
-fn wants_page(request: &Request) -> bool {
+fn accepts_html(request: &Request) -> bool {
     request.method() == Method::GET && accepts_pages(request.headers())
 }
 
 /// Redirects browsers to the sign-in page; API clients get the problem document.
 fn refuse(request: &Request, error: Error) -> Response {
-    if wants_page(request) && !request.uri().path().starts_with("/api/v1/") {
-        let wanted = request
+    if accepts_html(request) && !request.uri().path().starts_with("/api/v1/") {
+        let requested = request
             .uri()
             .path_and_query()
             .map_or("/", |path| path.as_str());
-        let next = match return_url::path(wanted).as_str() {
+        let next = match return_url::path(requested).as_str() {
             "/" => String::new(),
             next => format!("?next={}", form_encoded(next)),
         };

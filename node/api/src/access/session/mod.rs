@@ -52,13 +52,13 @@ pub(crate) async fn sign_in(
     State(api): State<Api>,
     headers: HeaderMap,
     extensions: Extensions,
-    Json(wanted): Json<SignIn>,
+    Json(request): Json<SignIn>,
 ) -> Result<Response, Error> {
     let SignIn {
         name,
         password,
         token_name,
-    } = wanted;
+    } = request;
     let user = check(&api, &extensions, &name, password).await?;
     let life = if token_name.is_some() {
         TOKEN_VALID_FOR
@@ -116,14 +116,15 @@ async fn check(
         Some(Peer::Network(address)) => address.ip().to_canonical().to_string(),
         Some(Peer::Socket) | None => String::new(),
     };
-    let is_right = api
+    let is_correct = api
         .passwords
         .verify(name, &address, password, stored)
         .await?;
-    if !is_right {
+    if !is_correct {
         tracing::warn!(address, "sign-in failed");
     }
-    user.filter(|_| is_right).ok_or_else(Error::sign_in_refused)
+    user.filter(|_| is_correct)
+        .ok_or_else(Error::sign_in_refused)
 }
 
 /// Parameters of a new session for a browser, an API client or the CLI.
@@ -270,21 +271,21 @@ pub(crate) async fn me(State(api): State<Api>, access: Access) -> axum::Json<Me>
 
 pub(crate) fn describe(api: &Api, access: &Access) -> Me {
     api.catalog.read(|catalog| {
-        let rights = &access.0;
+        let permissions = &access.0;
         let visible = catalog.projects().filter_map(|project| {
             Some(MyProject {
                 id: project.id,
                 name: project.name.clone(),
-                level: rights.level(project.id)?,
+                level: permissions.level(project.id)?,
             })
         });
         let mut projects: Vec<MyProject> = visible.collect();
         projects.sort_by_cached_key(|project| protocol::name::folded(&project.name));
-        let user = rights.user.and_then(|id| catalog.user(id));
+        let user = permissions.user.and_then(|id| catalog.user(id));
         Me {
             has_users: catalog.has_users(),
             user: user.map(shown),
-            is_admin: rights.is_admin,
+            is_admin: permissions.is_admin,
             has_sso: api.oidc.is_some(),
             mail: user
                 .filter(|user| catalog.has_mail() && node_notify::mail::reaches(&user.name))
@@ -463,11 +464,11 @@ pub(crate) async fn invitation_page(
 }
 
 fn invitation(api: &Api, user: &User, code: &str, message: &str) -> Html<String> {
-    let company = if api.oidc.is_some() { "" } else { "hidden" };
+    let sso_hidden = if api.oidc.is_some() { "" } else { "hidden" };
     let page = include_str!("invitation.html");
     let page = page
         .replace("{message}", message)
-        .replace("{company}", company)
+        .replace("{company}", sso_hidden)
         .replace("{name}", &escaped(&user.name))
         .replace("{code}", &escaped(code));
     Html(account_page("Welcome to Reelmesh", &page))

@@ -104,10 +104,10 @@ fn expected(catalog: &Catalog, delivery: &DeliveryFolder, video: VideoId) -> Opt
         preset: delivery.preset.clone(),
         files: delivery.files.clone(),
     };
-    let (subject, place) = expected_proxy(catalog, &rules, video)?;
+    let (subject, stem) = expected_proxy(catalog, &rules, video)?;
     Some(Delivered {
         folder: None,
-        path: format!("{place}.mov"),
+        path: format!("{stem}.mov"),
         is_on_card: subject.card().is_some(),
     })
 }

@@ -29,11 +29,11 @@ const VIDEOS_MAX: usize = 100;
 const FOLDER_BYTES_MAX: usize = 1000;
 
 /// Header with warnings about data that the format cannot represent, as percent-encoded sentences.
-const REMARKS: HeaderName = HeaderName::from_static("reelmesh-remarks");
+const WARNINGS_HEADER: HeaderName = HeaderName::from_static("reelmesh-remarks");
 
-/// Maximum length of the [`REMARKS`] value. Many clients and proxies limit all headers to 8 KiB in
+/// Maximum length of the [`WARNINGS_HEADER`] value. Many clients and proxies limit all headers to 8 KiB in
 /// total.
-const REMARKS_BYTES_MAX: usize = 4000;
+const WARNINGS_BYTES_MAX: usize = 4000;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -91,9 +91,9 @@ pub(crate) struct MultiExportQuery {
 pub(crate) async fn of_one(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
-    Query(wanted): Query<ExportQuery>,
+    Query(query): Query<ExportQuery>,
 ) -> Result<Response, Error> {
-    export(&api, &wanted, &[id]).await
+    export(&api, &query, &[id]).await
 }
 
 /// Export the subclips and markers of several videos to an NLE
@@ -110,9 +110,9 @@ pub(crate) async fn of_one(
 pub(crate) async fn of_many(
     State(api): State<Api>,
     access: Access,
-    Query(wanted): Query<MultiExportQuery>,
+    Query(query): Query<MultiExportQuery>,
 ) -> Result<Response, Error> {
-    let ids: Vec<&str> = wanted.videos.split(',').collect();
+    let ids: Vec<&str> = query.videos.split(',').collect();
     if ids.len() > VIDEOS_MAX {
         let detail = format!("You can export at most {VIDEOS_MAX} videos at once.");
         return Err(Error::bad_query(detail));
@@ -127,26 +127,26 @@ pub(crate) async fn of_many(
         let mut ids = ids.iter();
         ids.try_for_each(|id| access.check(catalog, Permission::Watch, *id))
     })?;
-    let wanted = ExportQuery {
-        format: wanted.format,
-        media: wanted.media,
-        media_folder: wanted.media_folder,
-        bom: wanted.bom,
+    let query = ExportQuery {
+        format: query.format,
+        media: query.media,
+        media_folder: query.media_folder,
+        bom: query.bom,
     };
-    export(&api, &wanted, &ids).await
+    export(&api, &query, &ids).await
 }
 
-async fn export(api: &Api, wanted: &ExportQuery, ids: &[VideoId]) -> Result<Response, Error> {
-    let format = format(&wanted.format)?;
-    let folder = folder(wanted.media_folder.as_deref())?;
+async fn export(api: &Api, query: &ExportQuery, ids: &[VideoId]) -> Result<Response, Error> {
+    let format = format(&query.format)?;
+    let folder = folder(query.media_folder.as_deref())?;
     let mut exported: Vec<Exported> = api.catalog.read(|catalog| {
-        let exported = |id: &VideoId| model::exported(catalog, wanted.media, folder, *id);
+        let exported = |id: &VideoId| model::exported(catalog, query.media, folder, *id);
         ids.iter().map(exported).collect::<Result<_, _>>()
     })?;
     delivered::locate(api, folder, Fallback::FileName, &mut exported).await;
     let title = model::title(&exported).to_owned();
-    let bom = wanted.bom && format == Format::Csv;
-    document(format, &title, wanted.media, exported, bom)
+    let bom = query.bom && format == Format::Csv;
+    document(format, &title, query.media, exported, bom)
 }
 
 /// Parses the `format` parameter.
@@ -159,8 +159,8 @@ pub(crate) fn format(name: &str) -> Result<Format, Error> {
 }
 
 /// Validates the `media_folder` parameter. Returns an empty string if it is missing.
-pub(crate) fn folder(wanted: Option<&str>) -> Result<&str, Error> {
-    let folder = wanted.unwrap_or_default();
+pub(crate) fn folder(param: Option<&str>) -> Result<&str, Error> {
+    let folder = param.unwrap_or_default();
     if folder.len() > FOLDER_BYTES_MAX || folder.chars().any(char::is_control) {
         return Err(Error::bad_query(
             "`media_folder` must be a valid path. It is too long or contains a control character.",
@@ -182,7 +182,7 @@ pub(crate) fn document(
 }
 
 fn attachment(format: Format, title: &str, document: Document, bom: bool) -> Response {
-    let Document { text, remarks } = document;
+    let Document { text, warnings } = document;
     let filename = format!("{title}.{}", format.ending());
     let disposition = HeaderValue::from_str(&original::attachment(&filename))
         .expect("both names are visible ASCII");
@@ -193,20 +193,22 @@ fn attachment(format: Format, title: &str, document: Document, bom: bool) -> Res
     ];
     let mark = if bom { "\u{feff}" } else { "" };
     let mut response = (headers, format!("{mark}{text}")).into_response();
-    if !remarks.is_empty() {
-        response.headers_mut().insert(REMARKS, encoded(&remarks));
+    if !warnings.is_empty() {
+        response
+            .headers_mut()
+            .insert(WARNINGS_HEADER, encoded(&warnings));
     }
     response
 }
 
-/// Percent-encodes warnings as a header value, truncated to [`REMARKS_BYTES_MAX`].
-fn encoded(remarks: &[String]) -> HeaderValue {
+/// Percent-encodes warnings as a header value, truncated to [`WARNINGS_BYTES_MAX`].
+fn encoded(warnings: &[String]) -> HeaderValue {
     const ENCODED: AsciiSet = CONTROLS.add(b'%');
     let mut text = String::new();
-    for letter in remarks.join(" ").chars() {
+    for letter in warnings.join(" ").chars() {
         let letter = letter.to_string();
         let part = utf8_percent_encode(&letter, &ENCODED).to_string();
-        if text.len() + part.len() > REMARKS_BYTES_MAX {
+        if text.len() + part.len() > WARNINGS_BYTES_MAX {
             text.push_str("...");
             break;
         }

@@ -67,7 +67,7 @@ pub(crate) fn write(
     exported: Vec<Exported>,
     stringout: Option<&Stringout>,
 ) -> Result<Document, interchange::Error> {
-    let spanned = spanned_remark(format, &exported);
+    let spanned = spanned_warning(format, &exported);
     let (sources, without): (Vec<Source>, Vec<Option<String>>) = exported
         .into_iter()
         .map(|one| {
@@ -81,17 +81,17 @@ pub(crate) fn write(
     };
     let without: Vec<String> = without.into_iter().flatten().collect();
     if !without.is_empty() {
-        document.remarks.push(format!(
+        document.warnings.push(format!(
             "These videos have no finished edit proxy, so the export refers to their originals: {}.",
             without.join(", ")
         ));
     }
-    document.remarks.extend(spanned);
+    document.warnings.extend(spanned);
     Ok(document)
 }
 
 /// Says what an NLE needs to play the originals of spanned recordings.
-fn spanned_remark(format: Format, exported: &[Exported]) -> Option<String> {
+fn spanned_warning(format: Format, exported: &[Exported]) -> Option<String> {
     let spanned = exported.iter().filter(|one| one.files > 1 && !one.is_proxy);
     let names: Vec<String> = spanned
         .map(|one| format!("{} ({} files)", one.original, one.files))
@@ -162,7 +162,7 @@ pub(crate) fn exported(
         timecode: timecode_origin(probe, proxy.is_some()),
         frames: probe.video.frames,
         sequence,
-        picture: FrameFormat::of(&probe.video, size.unwrap_or(probe.video.coded)),
+        frame_format: FrameFormat::of(&probe.video, size.unwrap_or(probe.video.coded)),
         audio: probe.audio.iter().map(|track| track.channels).collect(),
         sample_rate: probe.audio.first().map_or(0, |track| track.sample_rate),
         recording: recording(catalog, folder, id),
@@ -182,8 +182,8 @@ pub(crate) fn exported(
 /// The external audio recording that is synced to a video, if any.
 fn recording(catalog: &Catalog, folder: &str, video: VideoId) -> Option<Recording> {
     let pair = catalog.active_recording(video)?;
-    let sound = catalog.video(pair.recording)?;
-    let probe = sound.probe.as_deref()?;
+    let audio = catalog.video(pair.recording)?;
+    let probe = audio.probe.as_deref()?;
     let sample_rate = probe.audio.first()?.sample_rate;
     let samples = u128::from(probe.audio.first()?.duration_ns) * u128::from(sample_rate);
     let files = catalog.take_files(pair).into_iter().filter_map(|file| {
@@ -225,8 +225,9 @@ fn location(catalog: &Catalog, folder: &str, video: &Video, filename: &str) -> L
         return Location::within(folder, None, &beside(&sequence.path()));
     }
     let Some(slot) = video.slots.first() else {
-        let place = video.in_place.as_deref();
-        let inside = place.map_or_else(|| filename.to_owned(), |place| beside(&place.path));
+        let location = video.in_place.as_deref();
+        let inside =
+            location.map_or_else(|| filename.to_owned(), |location| beside(&location.path));
         return Location::within(folder, None, &inside);
     };
     let inside = beside(&slot.path);

@@ -57,7 +57,7 @@ pub(crate) async fn list_stringouts(
     } else {
         Permission::Watch
     };
-    let (ids, wanted) = api.catalog.read(|catalog| {
+    let (ids, needed) = api.catalog.read(|catalog| {
         let videos = BTreeSet::from_iter(query.video);
         let found: Vec<_> = match query.video {
             Some(_) => catalog.stringouts_showing(&videos).collect(),
@@ -69,13 +69,13 @@ pub(crate) async fn list_stringouts(
                 && catalog.permits(&access.0, act, it.project)
         });
         let ids: Vec<_> = listed.map(|it| it.id).collect();
-        (ids, catalog.wanted_timelines(catalog.at()))
+        (ids, catalog.needed_timelines(catalog.at()))
     });
     // Read each one separately, so that a long list doesn't delay changes.
     let summary = |id| {
         api.catalog.read(|catalog| {
             let stringout = catalog.any_stringout(id)?;
-            Some(view::stringout::summary(catalog, stringout, &wanted))
+            Some(view::stringout::summary(catalog, stringout, &needed))
         })
     };
     let mut items: Vec<_> = ids.into_iter().filter_map(summary).collect();

@@ -39,11 +39,11 @@ impl CandidateVideos {
         chosen: Option<VideoId>,
         cuts: &[Cut],
     ) -> Result<Self, EditError> {
-        let wanted = NameFilter::of(cuts);
+        let filter = NameFilter::of(cuts);
         if let Some(id) = chosen {
             let video = catalog.video(id).ok_or(EditError::VideoNotFound(id))?;
             let found = candidate(catalog, video).ok_or(EditError::VideoNotProbed(id))?;
-            let parts = parts(catalog, &wanted, video);
+            let parts = parts(catalog, &filter, video);
             let candidates: Vec<Candidate> = std::iter::once(found).chain(parts).collect();
             return Ok(Self {
                 ids: vec![(id, video.project); candidates.len()],
@@ -54,12 +54,12 @@ impl CandidateVideos {
         let videos = videos.filter(|video| catalog.permits(permissions, act, video.project));
         let (mut ids, mut candidates, mut unprobed) = (Vec::new(), Vec::new(), Vec::new());
         for video in videos {
-            for part in parts(catalog, &wanted, video) {
+            for part in parts(catalog, &filter, video) {
                 ids.push((video.id, video.project));
                 candidates.push(part);
             }
-            let is_named = wanted.has_name(&media_name(video));
-            if !is_named && !has_reel(catalog, &wanted, video) {
+            let is_named = filter.has_name(&media_name(video));
+            if !is_named && !has_reel(catalog, &filter, video) {
                 continue;
             }
             match candidate(catalog, video) {
@@ -79,7 +79,7 @@ impl CandidateVideos {
 }
 
 /// The later files of a spanned `video` that the timeline names, as a file or as a reel.
-fn parts(catalog: &Catalog, wanted: &NameFilter, video: &Video) -> Vec<Candidate> {
+fn parts(catalog: &Catalog, filter: &NameFilter, video: &Video) -> Vec<Candidate> {
     let part = |id: &VideoId| {
         let file = catalog.video(*id)?;
         let timing = file.span().timing.as_ref()?;
@@ -87,7 +87,7 @@ fn parts(catalog: &Catalog, wanted: &NameFilter, video: &Video) -> Vec<Candidate
             filename: file.filename.clone(),
             namesake: String::new(),
         };
-        if !wanted.has_name(&file.filename) && !wanted.has_reel(&file.filename, &unnamed, None) {
+        if !filter.has_name(&file.filename) && !filter.has_reel(&file.filename, &unnamed, None) {
             return None;
         }
         let (frame, is_exact) = catalog.start_of_part(video, *id)?;
@@ -114,7 +114,7 @@ fn parts(catalog: &Catalog, wanted: &NameFilter, video: &Video) -> Vec<Candidate
     video.span().parts.iter().filter_map(part).collect()
 }
 
-fn has_reel(catalog: &Catalog, wanted: &NameFilter, video: &Video) -> bool {
+fn has_reel(catalog: &Catalog, filter: &NameFilter, video: &Video) -> bool {
     let reel = video.probe.as_ref().and_then(|probe| probe.reel.clone());
     let reel = reel.map_or_else(
         || Reel::None {
@@ -123,7 +123,7 @@ fn has_reel(catalog: &Catalog, wanted: &NameFilter, video: &Video) -> bool {
         },
         Reel::OfFile,
     );
-    wanted.has_reel(&video.filename, &reel, card(catalog, video))
+    filter.has_reel(&video.filename, &reel, card(catalog, video))
 }
 
 /// The name that NLEs know. The frames of a sequence keep theirs when the video is renamed.
@@ -152,9 +152,9 @@ fn candidate(catalog: &Catalog, video: &Video) -> Option<Candidate> {
 }
 
 fn origin(catalog: &Catalog, video: &Video, probe: &Probe) -> Origin {
-    let place = video.in_place.as_deref();
+    let location = video.in_place.as_deref();
     let paths = video.slots.iter().map(|slot| slot.path.as_str());
-    let paths = paths.chain(place.map(|place| place.path.as_str()));
+    let paths = paths.chain(location.map(|location| location.path.as_str()));
     // The last part of a path is the file name.
     let folders = paths.flat_map(|path| path.rsplit('/').skip(1));
     let cards = video
@@ -171,7 +171,7 @@ fn origin(catalog: &Catalog, video: &Video, probe: &Probe) -> Origin {
         video_id: video.id.to_string(),
         folders: folders.into_iter().map(str::to_owned).collect(),
         recorded_on: recorded_at.and_then(|at| at.get(..10)).map(str::to_owned),
-        is_missing: place.is_some_and(|place| place.missing.is_some()),
+        is_missing: location.is_some_and(|location| location.missing.is_some()),
         first_file_frames: video.span().timing.as_ref().map(|own| own.frames),
         part: None,
     }

@@ -57,17 +57,17 @@ pub(crate) struct ExportQuery {
 pub(crate) async fn write(
     State(api): State<Api>,
     access: Access,
-    Query(wanted): Query<ExportQuery>,
+    Query(query): Query<ExportQuery>,
     Json(cuts): Json<ImportCuts>,
 ) -> Result<Response, Error> {
-    let format = export::format(&wanted.format)?;
-    let folder = export::folder(wanted.media_folder.as_deref())?;
+    let format = export::format(&query.format)?;
+    let folder = export::folder(query.media_folder.as_deref())?;
     let videos = sequence::by_video(&cuts.cuts)?;
     let mut exported = Vec::with_capacity(videos.len());
     for events in &videos {
         exported.push(api.catalog.read(|catalog| {
             access.check(catalog, Permission::Watch, events.video)?;
-            sequence::exported(catalog, wanted.media, folder, events, cuts.handles)
+            sequence::exported(catalog, query.media, folder, events, cuts.handles)
                 .map_err(Error::from)
         })?);
     }
@@ -75,7 +75,7 @@ pub(crate) async fn write(
     if folder.is_empty() {
         for (id, one) in order.iter().zip(&mut exported) {
             let video = api.catalog.read(|catalog| catalog.video(*id).cloned());
-            let path = video.and_then(|video| api.blobs.place(&video));
+            let path = video.and_then(|video| api.blobs.in_place_path(&video));
             if let Some(path) = path.filter(|_| !one.is_proxy) {
                 one.source.location = Location::Path(path.to_string_lossy().into_owned());
             }
@@ -84,5 +84,5 @@ pub(crate) async fn write(
     delivered::locate(&api, folder, Fallback::LocalPath, &mut exported).await;
     let title = cuts.title.as_deref().map_or("", str::trim);
     let title = if title.is_empty() { TITLE } else { title };
-    export::document(format, title, wanted.media, exported, wanted.bom)
+    export::document(format, title, query.media, exported, query.bom)
 }

@@ -33,7 +33,7 @@ pub(crate) async fn clips(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Json(wanted): Json<ImportCuts>,
+    Json(request): Json<ImportCuts>,
 ) -> Result<axum::Json<ImportedClips>, Error> {
     let mut draft = Draft {
         catalog: api.catalog.without_local_view().read(Catalog::clone),
@@ -43,7 +43,7 @@ pub(crate) async fn clips(
         renders: Vec::new(),
     };
     let (made, commands) = blocking(move || {
-        let made = draft.add_all(&access, &wanted);
+        let made = draft.add_all(&access, &request);
         (made, draft.into_commands())
     })
     .await;
@@ -62,14 +62,14 @@ struct Draft {
 }
 
 impl Draft {
-    fn add_all(&mut self, access: &Access, wanted: &ImportCuts) -> ImportedClips {
+    fn add_all(&mut self, access: &Access, request: &ImportCuts) -> ImportedClips {
         let mut made = ImportedClips {
             new_clips: 0,
             new_markers: 0,
-            clips: Vec::with_capacity(wanted.cuts.len()),
+            clips: Vec::with_capacity(request.cuts.len()),
         };
-        for cut in &wanted.cuts {
-            let clip = match self.add(access, wanted, cut) {
+        for cut in &request.cuts {
+            let clip = match self.add(access, request, cut) {
                 Ok((clip, new_markers)) => {
                     made.new_markers += new_markers;
                     clip
@@ -89,18 +89,18 @@ impl Draft {
     fn add(
         &mut self,
         access: &Access,
-        wanted: &ImportCuts,
+        request: &ImportCuts,
         cut: &ImportCut,
     ) -> Result<(ImportedClip, u64), Error> {
         access.check(&self.catalog, Permission::Edit, cut.video_id)?;
         let source = Source::in_catalog(&self.catalog, cut.video_id)?;
         let mut plan = Plan::new(new_id);
-        let event = plan.add_event(&self.catalog, &source, cut, wanted.handles, wanted.mode)?;
+        let event = plan.add_event(&self.catalog, &source, cut, request.handles, request.mode)?;
         let additions = plan.into_additions();
         self.apply(Command::Add(additions.clone()))?;
         self.additions.extend(additions);
-        let to_render = event.clip.filter(|_| wanted.files);
-        let error = to_render.and_then(|clip| self.render(&source, clip, wanted.mode).err());
+        let to_render = event.clip.filter(|_| request.files);
+        let error = to_render.and_then(|clip| self.render(&source, clip, request.mode).err());
         let clip = ImportedClip {
             clip_id: event.clip,
             outcome: event.outcome,

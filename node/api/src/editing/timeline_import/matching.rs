@@ -60,7 +60,7 @@ impl MatchedTimeline {
             format: list.kind.as_str().to_owned(),
             title: list.title.clone(),
             lines: lines.collect(),
-            remarks: list.remarks(),
+            warnings: list.warnings(),
         }
     }
 
@@ -107,7 +107,7 @@ fn line(
         .offers
         .iter()
         .map(|offer| candidate(catalog, videos, cut, offer));
-    let [start, end] = cut.range.told();
+    let [start, end] = cut.range.describe();
     ImportLine {
         line,
         media: cut.media().to_owned(),

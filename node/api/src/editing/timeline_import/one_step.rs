@@ -7,7 +7,7 @@ use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use media::interchange::read::{self, Match};
-use protocol::http::editing::subclip::{Cut, CutList, CutOutcome};
+use protocol::http::editing::subclip::{Cut, CutOutcome, SubclipImport};
 use protocol::http::editing::timeline_import::ImportOutcome;
 use protocol::http::problem::Problem;
 use protocol::subclip::Mode;
@@ -45,7 +45,7 @@ pub(crate) struct ImportQuery {
 #[utoipa::path(post, path = "/api/v1/clips/import", tag = "clips", params(ImportQuery),
     request_body(content = String, content_type = "application/octet-stream"),
     responses(
-        (status = 200, body = CutList),
+        (status = 200, body = SubclipImport),
         (status = 422, body = Problem, description = "The body is not a timeline in a supported format")))]
 pub(crate) async fn import(
     State(api): State<Api>,
@@ -53,7 +53,7 @@ pub(crate) async fn import(
     access: Access,
     Query(how): Query<ImportQuery>,
     body: axum::body::Bytes,
-) -> Result<axum::Json<CutList>, Error> {
+) -> Result<axum::Json<SubclipImport>, Error> {
     let found = super::find(
         &api,
         &access,
@@ -66,7 +66,7 @@ pub(crate) async fn import(
     if found.list.cuts.is_empty() {
         let detail = format!(
             "The timeline could not be imported: {}",
-            found.list.remarks().join(" ")
+            found.list.warnings().join(" ")
         );
         return Err(Error::bad_request("bad_cut_list", detail));
     }
@@ -82,7 +82,7 @@ pub(crate) async fn import(
         api.catalog.propose(caller, plan.into_command()).await?;
     }
     let new = cuts.iter().filter(|cut| cut.outcome == CutOutcome::New);
-    Ok(axum::Json(CutList {
+    Ok(axum::Json(SubclipImport {
         new_clips: new.count() as u64,
         new_markers: cuts.iter().map(|cut| cut.new_markers).sum(),
         cuts,

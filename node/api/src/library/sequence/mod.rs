@@ -42,27 +42,27 @@ pub(crate) async fn open(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Json(wanted): Json<OpenSequence>,
+    Json(request): Json<OpenSequence>,
 ) -> Result<(StatusCode, axum::Json<OpenedSequence>), Error> {
     require_level(
         &api,
         FormatLevel::has_image_sequences,
         "Uploading an image sequence",
     )?;
-    let project = access.project(&api.catalog, wanted.project)?;
+    let project = access.project(&api.catalog, request.project)?;
     if api.catalog.is_disconnected() {
         let detail = "Image sequences can't be uploaded while this site is disconnected. Try again when it has reconnected.";
         return Err(Error::unavailable("sequence_needs_connection", detail));
     }
-    let selection = wanted.pattern.parse::<Selection>();
+    let selection = request.pattern.parse::<Selection>();
     let selection =
         selection.map_err(|error| Error::bad_request("bad_pattern", sentence(&error)))?;
-    let changes: Changes = (wanted.fields.into_iter())
+    let changes: Changes = (request.fields.into_iter())
         .map(|(name, value)| (name, Some(value)))
         .collect();
     let mut caller = caller.in_project(api.catalog.node(), project);
-    if wanted.project.is_none() {
-        let (folder, pattern) = (&wanted.folder, &selection.pattern);
+    if request.project.is_none() {
+        let (folder, pattern) = (&request.folder, &selection.pattern);
         let project =
             (api.catalog).read(|all| all.project_for_frames(caller, None, folder, pattern));
         caller = caller.in_project(api.catalog.node(), project);
@@ -71,7 +71,7 @@ pub(crate) async fn open(
     // If another request creates the sequence first, changing the fields of `id` fails with 404,
     // and the `consistent` middleware repeats this request.
     let known = api.catalog.read(|all| {
-        let known = all.find_sequence(caller.project(), &wanted.folder, &selection.pattern)?;
+        let known = all.find_sequence(caller.project(), &request.folder, &selection.pattern)?;
         Some((known.id, known.fields.clone()))
     });
     let (video, fields) = known.unwrap_or_else(|| (id, Fields::new()));
@@ -79,10 +79,10 @@ pub(crate) async fn open(
     let open = SequenceCommand::Open(Box::new(command::OpenSequence {
         video: id,
         pattern: selection.pattern,
-        folder: wanted.folder,
+        folder: request.folder,
         origin: Origin::Uploaded,
-        expected: wanted.expected.or(selection.range),
-        settings: wanted.settings,
+        expected: request.expected.or(selection.range),
+        settings: request.settings,
     }));
     let mut commands = vec![Command::from(open)];
     if !changes.is_empty() {

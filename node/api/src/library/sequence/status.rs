@@ -57,7 +57,7 @@ pub(crate) async fn name_bad_frames(api: &Api, video: &mut Video) {
     // The video is still shown while the origin is unavailable.
     for frame in bad.into_iter().flatten().take(NAMED_FRAMES) {
         let text = format!("{}: {}", frame.filename, frame.reason);
-        video.remarks.push(text.clone());
+        video.notices.push(text.clone());
         video.warnings.push(text);
     }
 }
@@ -69,7 +69,7 @@ async fn name_ignored_files(api: &Api, video: &mut Video) {
         && let Ok(Ok(frames)) = tokio::time::timeout(WITHIN, Frames::of(api, video.id)).await
         && let Some(text) = frames.list.ignored.warning()
     {
-        video.remarks.push(text.clone());
+        video.notices.push(text.clone());
         video.warnings.push(text);
     }
 }

@@ -167,17 +167,17 @@ pub(super) fn unavailable(detail: impl Into<String>) -> Error {
 
 /// The complete rendition called `name`, or by default the largest in H.264.
 fn choose<'a>(generation: &'a Generation, name: Option<&str>) -> Result<&'a Rendition, Error> {
-    let is_wanted = |it: &Rendition| match name {
+    let is_match = |it: &Rendition| match name {
         Some(name) => it.name == name,
         None => it.codec == VideoCodec::H264,
     };
     let complete = generation.up_front();
-    if let Some(rendition) = complete.iter().find(|it| is_wanted(it)) {
+    if let Some(rendition) = complete.iter().find(|it| is_match(it)) {
         return Ok(rendition);
     }
     let names: Vec<&str> = complete.iter().map(|it| it.name.as_str()).collect();
     let names = names.join(", ");
-    Err(if generation.renditions.iter().any(is_wanted) {
+    Err(if generation.renditions.iter().any(is_match) {
         unavailable(format!(
             "This rendition is only rendered on demand. Download {names}, or render all renditions of the video first."
         ))
@@ -190,9 +190,9 @@ fn choose<'a>(generation: &'a Generation, name: Option<&str>) -> Result<&'a Rend
 async fn units(
     api: &Api,
     generation: &Generation,
-    is_wanted: fn(&Unit) -> bool,
+    is_match: fn(&Unit) -> bool,
 ) -> Result<Vec<(String, Manifest)>, Error> {
-    let units: Vec<Unit> = generation.units.keys().copied().filter(is_wanted).collect();
+    let units: Vec<Unit> = generation.units.keys().copied().filter(is_match).collect();
     let manifests = hls::manifests(api, generation, &units).await?.into_values();
     let prefix = names::key(generation.video, generation.id, "");
     Ok(manifests.map(|it| (prefix.clone(), it)).collect())

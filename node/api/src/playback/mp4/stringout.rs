@@ -8,7 +8,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::editing::colour_transform::{Look, SetLook, TransformScope};
+use catalog::editing::colour_transform::{ColourTransform, SetColourTransform, TransformScope};
 use catalog::editing::stringout::render::Rendered;
 use catalog::editing::stringout::timeline::Timeline;
 use node_base::runtime::join;
@@ -87,11 +87,11 @@ pub(crate) async fn save_stringout_as_video(
         Ok(match imported.await {
             Ok(id) => {
                 // The sources' LUTs are baked in, so the project's LUT must not be applied again.
-                let no_lut = SetLook {
+                let no_lut = SetColourTransform {
                     of: TransformScope::Video(id),
-                    look: Some(Look::Off),
+                    colour_transform: Some(ColourTransform::Off),
                 };
-                let command = Command::SetLook(no_lut);
+                let command = Command::SetColourTransform(no_lut);
                 if let Err(error) = api.catalog.propose(Caller::Node, command).await {
                     warn!(video = %id, %error, "cannot turn off the LUT of a saved string-out");
                 }

@@ -25,7 +25,7 @@ use crate::error::Error;
 use crate::state::Api;
 pub(crate) use client::Client;
 pub(super) use playlists::{multivariant_cache_control, text};
-pub(super) use request::want;
+pub(super) use request::prioritise_frame;
 
 /// Cached plans and playlists: about as many as are watched at the same time.
 const PLANS_MAX: usize = 64;

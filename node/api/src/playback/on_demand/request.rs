@@ -63,7 +63,7 @@ fn adopted_unit(catalog: &Catalog, request: &RequestSegment) -> Option<Unit> {
     let frame = segments.get(usize::try_from(request.segment).ok()?)?.start;
     let (ranges, unit): (_, fn(u32) -> Unit) = match request.stream {
         Stream::Video(_) => (&generation.pieces, Unit::Piece),
-        Stream::Audio => (&generation.sound, Unit::Audio),
+        Stream::Audio => (&generation.audio, Unit::Audio),
     };
     let (number, _) = (0..).zip(ranges).find(|(_, range)| frame < range.end)?;
     Some(unit(number)).filter(|unit| is_adopted(generation, *unit))
@@ -71,7 +71,12 @@ fn adopted_unit(catalog: &Catalog, request: &RequestSegment) -> Option<Unit> {
 
 /// Records that a viewer is about to play `frame`, and starts rendering its audio. The video has to
 /// wait until the player has chosen a rendition.
-pub(in crate::playback) fn want(api: &Api, generation: &Generation, frame: u64, client: Client) {
+pub(in crate::playback) fn prioritise_frame(
+    api: &Api,
+    generation: &Generation,
+    frame: u64,
+    client: Client,
+) {
     let Ok(plan) = plan::of(api, generation) else {
         return;
     };

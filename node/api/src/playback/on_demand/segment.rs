@@ -7,10 +7,11 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::Response;
 use bytes::Bytes;
 use catalog::access::caller::Caller;
+use catalog::legacy::wording;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::render::on_demand::{RequestSegment, Stream, Viewer};
-use catalog::{Catalog, Command, Rejection, wording};
+use catalog::{Catalog, Command, Rejection};
 use coordinator::raft;
 use media::hls::cut;
 use media::hls::full::{Span, Timeline};
@@ -269,7 +270,7 @@ impl<'a> Fetch<'a> {
     fn source(&self, generation: &Arc<Generation>, frames: Option<FrameRange>) -> Option<Source> {
         let (ranges, unit): (_, fn(u32) -> Unit) = match self.stream {
             Stream::Video(_) => (&generation.pieces, Unit::Piece),
-            Stream::Audio => (&generation.sound, Unit::Audio),
+            Stream::Audio => (&generation.audio, Unit::Audio),
         };
         let (number, range) = (0..).zip(ranges).find(|(number, range)| {
             frames.is_none_or(|frames| range.start <= frames.start && frames.end <= range.end)

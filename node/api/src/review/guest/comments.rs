@@ -7,7 +7,9 @@ use catalog::editing::stringout::timeline::Timeline;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker, Marker};
 use protocol::http::problem::Problem;
-use protocol::http::review::review_link::{NewNote, NewReply, NewStroke, NoteChange, ReviewNote};
+use protocol::http::review::review_link::{
+    GuestCommentChange, NewGuestComment, NewReply, NewStroke, SharedComment,
+};
 use protocol::id::{CommentId, MarkerId, StrokeId, VideoId};
 use protocol::media::FrameRange;
 
@@ -23,17 +25,17 @@ use crate::state::Api;
 
 /// Add a comment to a frame or a range
 #[utoipa::path(post, path = "/r/{link}/videos/{video}/notes", tag = "guests",
-    params(("link" = String, Path), ("video" = VideoId, Path)), request_body = NewNote,
-    responses((status = 201, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
+    params(("link" = String, Path), ("video" = VideoId, Path)), request_body = NewGuestComment,
+    responses((status = 201, body = SharedComment), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn create(
     State(api): State<Api>,
     guest: Guest,
-    Json(mut new): Json<NewNote>,
-) -> Result<(StatusCode, axum::Json<ReviewNote>), Error> {
+    Json(mut new): Json<NewGuestComment>,
+) -> Result<(StatusCode, axum::Json<SharedComment>), Error> {
     let on = guest.timeline(&api);
     let (video, frames) = match &on {
-        Some(on) => (api.catalog).read(|catalog| timeline::place(catalog, on, &mut new))?,
-        None => place(&api, &guest, &new)?,
+        Some(on) => (api.catalog).read(|catalog| timeline::source_range(catalog, on, &mut new))?,
+        None => source_range(&api, &guest, &new)?,
     };
     if new.text.trim().is_empty() && new.strokes.is_empty() {
         let detail = "A comment needs text or a drawing.";
@@ -57,7 +59,11 @@ pub(super) async fn create(
 }
 
 /// The video and the frames of a new comment that isn't on a timeline.
-fn place(api: &Api, guest: &Guest, new: &NewNote) -> Result<(VideoId, FrameRange), Error> {
+fn source_range(
+    api: &Api,
+    guest: &Guest,
+    new: &NewGuestComment,
+) -> Result<(VideoId, FrameRange), Error> {
     let video = guest.video(api)?;
     let source = Source::of(api, video)?;
     let start = source.point(Point::In, new.in_frame, new.in_frame_number, None)?;
@@ -78,14 +84,14 @@ fn place(api: &Api, guest: &Guest, new: &NewNote) -> Result<(VideoId, FrameRange
 
 /// Edit your own comment
 #[utoipa::path(patch, path = "/r/{link}/notes/{note}", tag = "guests",
-    params(("link" = String, Path), ("note" = MarkerId, Path)), request_body = NoteChange,
-    responses((status = 200, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem)))]
+    params(("link" = String, Path), ("note" = MarkerId, Path)), request_body = GuestCommentChange,
+    responses((status = 200, body = SharedComment), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn change(
     State(api): State<Api>,
     guest: Guest,
-    Json(change): Json<NoteChange>,
-) -> Result<axum::Json<ReviewNote>, Error> {
-    let marker = note(&api, &guest)?;
+    Json(change): Json<GuestCommentChange>,
+) -> Result<axum::Json<SharedComment>, Error> {
+    let marker = shared_comment(&api, &guest)?;
     let change = ReviewCommand::ChangeMarker(ChangeMarker {
         marker,
         text: Some(text(&change.text)),
@@ -100,7 +106,7 @@ pub(super) async fn change(
     params(("link" = String, Path), ("note" = MarkerId, Path)),
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn remove(State(api): State<Api>, guest: Guest) -> Result<StatusCode, Error> {
-    let marker = note(&api, &guest)?;
+    let marker = shared_comment(&api, &guest)?;
     let delete = ReviewCommand::DeleteMarker { marker };
     guest.propose(&api, Command::Review(delete)).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -109,13 +115,13 @@ pub(super) async fn remove(State(api): State<Api>, guest: Guest) -> Result<Statu
 /// Reply to a comment
 #[utoipa::path(post, path = "/r/{link}/notes/{note}/comments", tag = "guests",
     params(("link" = String, Path), ("note" = MarkerId, Path)), request_body = NewReply,
-    responses((status = 201, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
+    responses((status = 201, body = SharedComment), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn reply(
     State(api): State<Api>,
     guest: Guest,
     Json(new): Json<NewReply>,
-) -> Result<(StatusCode, axum::Json<ReviewNote>), Error> {
-    let marker = note(&api, &guest)?;
+) -> Result<(StatusCode, axum::Json<SharedComment>), Error> {
+    let marker = shared_comment(&api, &guest)?;
     let create = ReviewCommand::CreateComment(CreateComment {
         comment: CommentId::from_uuid(new_id()),
         marker,
@@ -124,18 +130,18 @@ pub(super) async fn reply(
         is_shared: true,
     });
     guest.propose(&api, Command::Review(create)).await?;
-    shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
+    shown(&api, &guest, marker).map(|comment| (StatusCode::CREATED, axum::Json(comment)))
 }
 
 /// Edit your own reply
 #[utoipa::path(patch, path = "/r/{link}/comments/{comment}", tag = "guests",
-    params(("link" = String, Path), ("comment" = CommentId, Path)), request_body = NoteChange,
-    responses((status = 200, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem)))]
+    params(("link" = String, Path), ("comment" = CommentId, Path)), request_body = GuestCommentChange,
+    responses((status = 200, body = SharedComment), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn reword(
     State(api): State<Api>,
     guest: Guest,
-    Json(change): Json<NoteChange>,
-) -> Result<axum::Json<ReviewNote>, Error> {
+    Json(change): Json<GuestCommentChange>,
+) -> Result<axum::Json<SharedComment>, Error> {
     let (marker, comment) = comment(&api, &guest)?;
     let change = ReviewCommand::ChangeComment(ChangeComment {
         comment,
@@ -160,20 +166,20 @@ pub(super) async fn retract(State(api): State<Api>, guest: Guest) -> Result<Stat
 /// Add a drawing to a comment
 #[utoipa::path(post, path = "/r/{link}/notes/{note}/strokes", tag = "guests",
     params(("link" = String, Path), ("note" = MarkerId, Path)), request_body = NewStroke,
-    responses((status = 201, body = ReviewNote), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
+    responses((status = 201, body = SharedComment), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(super) async fn draw(
     State(api): State<Api>,
     guest: Guest,
     Json(mut new): Json<NewStroke>,
-) -> Result<(StatusCode, axum::Json<ReviewNote>), Error> {
-    let marker = note(&api, &guest)?;
+) -> Result<(StatusCode, axum::Json<SharedComment>), Error> {
+    let marker = shared_comment(&api, &guest)?;
     if let Some((on, video)) = timeline_of(&api, &guest, marker) {
         let letterbox = (api.catalog).read(|catalog| timeline::letterbox(catalog, &on, video));
         letterbox.to_source(&mut new.points);
     }
     let draw = Command::Review(drawing::command(marker, new));
     guest.propose(&api, draw).await?;
-    shown(&api, &guest, marker).map(|note| (StatusCode::CREATED, axum::Json(note)))
+    shown(&api, &guest, marker).map(|comment| (StatusCode::CREATED, axum::Json(comment)))
 }
 
 /// Delete your own drawing
@@ -182,14 +188,14 @@ pub(super) async fn draw(
     responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem)))]
 pub(super) async fn erase(State(api): State<Api>, guest: Guest) -> Result<StatusCode, Error> {
     let stroke: StrokeId = guest.named("stroke")?;
-    let stroke = (note(&api, &guest)?, stroke);
+    let stroke = (shared_comment(&api, &guest)?, stroke);
     let delete = ReviewCommand::DeleteStroke { stroke };
     guest.propose(&api, Command::Review(delete)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// The comment in the request path, if it is visible to guests.
-fn note(api: &Api, guest: &Guest) -> Result<MarkerId, Error> {
+fn shared_comment(api: &Api, guest: &Guest) -> Result<MarkerId, Error> {
     let id = guest.named("note")?;
     shown(api, guest, id).map(|_| id)
 }
@@ -220,7 +226,7 @@ fn timeline_of(api: &Api, guest: &Guest, id: MarkerId) -> Option<(Timeline, Vide
     })
 }
 
-fn shown(api: &Api, guest: &Guest, id: MarkerId) -> Result<ReviewNote, Error> {
+fn shown(api: &Api, guest: &Guest, id: MarkerId) -> Result<SharedComment, Error> {
     let on = timeline_of(api, guest, id).map(|(on, _)| on);
     shown_on(api, guest, id, on.as_ref())
 }
@@ -230,14 +236,14 @@ fn shown_on(
     guest: &Guest,
     id: MarkerId,
     on: Option<&Timeline>,
-) -> Result<ReviewNote, Error> {
+) -> Result<SharedComment, Error> {
     let found = api.catalog.read(|catalog| {
         let marker = catalog.marker(id).filter(|marker| marker.is_shared)?;
         if let Some(on) = on {
             return timeline::comment(catalog, guest, on, marker);
         }
         catalog.shared_frames(&guest.share, marker.video, marker.frames)?;
-        Some(view::note(catalog, guest, marker))
+        Some(view::shared_comment(catalog, guest, marker))
     });
     found.ok_or_else(|| Error::marker_not_found(id))
 }

@@ -26,11 +26,11 @@ use crate::state::Api;
 pub(super) async fn thumbnail(
     State(api): State<Api>,
     guest: Guest,
-    Query(wanted): Query<thumbnail::ThumbnailQuery>,
+    Query(query): Query<thumbnail::ThumbnailQuery>,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
     let video = guest.video(&api)?;
-    thumbnail::send(&api, video, &wanted, &headers, &guest.path).await
+    thumbnail::send(&api, video, &query, &headers, &guest.path).await
 }
 
 /// Get the LUT that is applied to a video
@@ -46,7 +46,7 @@ pub(super) async fn lut(
     let shown = api
         .catalog
         .read(|catalog| colour_transform::shown(catalog, catalog.video(video)?));
-    let shown = shown.map_or_else(String::new, |shown| shown.look);
+    let shown = shown.map_or_else(String::new, |shown| shown.colour_transform);
     colour_transform::send(&api, &shown, size).await
 }
 
@@ -64,9 +64,9 @@ pub(super) async fn original(
     guest.check(&api, video)?;
     guest.check_download(&api, Download::Original, video)?;
     if original::needs_entry(&api, guest.who(), video, &headers) {
-        let note = Command::AuditCommand(AuditCommand::Original { video });
-        let noted = guest.propose(&api, note).await;
-        noted.map_err(|error| error.during(Blocked::Download))?;
+        let audit = Command::AuditCommand(AuditCommand::Original { video });
+        let recorded = guest.propose(&api, audit).await;
+        recorded.map_err(|error| error.during(Blocked::Download))?;
     }
     let sent = original::send(&api, file, &headers).await;
     if is_sequence(&api, file) {

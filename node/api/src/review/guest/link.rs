@@ -269,7 +269,7 @@ pub(super) async fn unlock(
     };
     let LinkPasswordHash(stored) = hash;
     let name = format!("link {}", share.id);
-    let is_right = api
+    let is_correct = api
         .passwords
         .verify(
             &name,
@@ -278,7 +278,7 @@ pub(super) async fn unlock(
             Some(stored.clone()),
         )
         .await?;
-    if !is_right {
+    if !is_correct {
         return Err(Error::link_password_wrong());
     }
     let proof = browser.proof_of(hash);

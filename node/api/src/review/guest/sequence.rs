@@ -48,9 +48,9 @@ pub(super) async fn frame(
     let response = frames::send(&api, video, number, &headers).await;
     let response = response.map_err(without_details)?;
     if !audit_log::has_download(&api, guest.who(), video) {
-        let note = Command::AuditCommand(AuditCommand::Original { video });
-        let noted = guest.propose(&api, note).await;
-        noted.map_err(|error| error.during(Blocked::Download))?;
+        let audit = Command::AuditCommand(AuditCommand::Original { video });
+        let recorded = guest.propose(&api, audit).await;
+        recorded.map_err(|error| error.during(Blocked::Download))?;
     }
     Ok(response)
 }

@@ -13,7 +13,7 @@ use catalog::editing::stringout::timeline::{Timeline, TimelineId};
 use catalog::review::comment::Marker;
 use protocol::http::library::video::{Thumbnail, VideoStatus};
 use protocol::http::problem::Problem;
-use protocol::http::review::review_link::{self as body, NewNote};
+use protocol::http::review::review_link::{self as body, NewGuestComment};
 use protocol::id::VideoId;
 use protocol::media::{FrameRange, Resolution};
 use protocol::review_link::Download;
@@ -104,7 +104,7 @@ pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> bo
         width: Some(size.width),
         height: Some(size.height),
         log: None,
-        look: None,
+        colour_transform: None,
         sequence: None,
         generation: None,
         hls_url: url("master.m3u8"),
@@ -116,7 +116,7 @@ pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> bo
         clip: None,
         version: 1,
         versions: 1,
-        notes: comments,
+        comments: comments,
         approvals: approvals.unwrap_or_default(),
         files: Vec::new(),
         mp4_url: (key.is_some() && guest.can_download(timeline.id)).then(|| guest.mp4_url(id)),
@@ -136,15 +136,15 @@ pub(super) fn comment(
     guest: &Guest,
     timeline: &Timeline,
     marker: &Marker,
-) -> Option<body::ReviewNote> {
+) -> Option<body::SharedComment> {
     let marker = Some(marker).filter(|it| it.is_shared)?;
     let frames = timeline.locate(marker.video, marker.frames)?;
     let letterbox = letterbox(catalog, timeline, marker.video);
-    let mut shown = view::note(catalog, guest, marker);
+    let mut shown = view::shared_comment(catalog, guest, marker);
     for stroke in &mut shown.strokes {
         letterbox.to_frame(&mut stroke.points);
     }
-    Some(body::ReviewNote {
+    Some(body::SharedComment {
         in_frame: frames.start,
         out_frame: frames.end,
         in_frame_number: None,
@@ -156,10 +156,10 @@ pub(super) fn comment(
 }
 
 /// Returns the source frames of a new comment, and moves its drawings onto the source's frame.
-pub(super) fn place(
+pub(super) fn source_range(
     catalog: &Catalog,
     timeline: &Timeline,
-    new: &mut NewNote,
+    new: &mut NewGuestComment,
 ) -> Result<(VideoId, FrameRange), Error> {
     if (new.revision.as_ref()).is_some_and(|it| *it != timeline.revision().to_string()) {
         let detail = "The video was edited while you were writing. Check the frame, and send the comment again.";

@@ -102,7 +102,7 @@ fn video(
             marker.frames.start < clip.frames.end && clip.frames.start < marker.frames.end
         })
     };
-    let notes = catalog
+    let comments = catalog
         .markers_of_video(id)
         .filter(|marker| marker.is_shared)
         .filter(is_within);
@@ -123,7 +123,7 @@ fn video(
         height: probe.map(|probe| probe.video.display.height),
         log: (probe.filter(|probe| !probe.video.hdr))
             .and_then(|probe| probe.found.recording.log.clone()),
-        look: colour_transform::shown(catalog, video),
+        colour_transform: colour_transform::shown(catalog, video),
         sequence: view::sequence(catalog, video).map(|sequence| Sequence {
             folder: String::new(),
             ..sequence
@@ -143,7 +143,9 @@ fn video(
         }),
         version: version.map_or(1, |version| version as u64 + 1),
         versions: versions.len() as u64,
-        notes: notes.map(|marker| note(catalog, guest, marker)).collect(),
+        comments: comments
+            .map(|marker| shared_comment(catalog, guest, marker))
+            .collect(),
         approvals: approvals(catalog, guest, id),
         files: files(catalog, guest, video, clip.map(|clip| clip.id)),
         mp4_url: offers_mp4.then(|| guest.mp4_url(id)),
@@ -168,7 +170,11 @@ fn thumbnails(catalog: &Catalog, guest: &Guest, video: &Video) -> Vec<Thumbnail>
         .collect()
 }
 
-pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::ReviewNote {
+pub(super) fn shared_comment(
+    catalog: &Catalog,
+    guest: &Guest,
+    marker: &Marker,
+) -> body::SharedComment {
     let video = catalog.video(marker.video);
     let probe = video.and_then(|video| video.probe.as_deref());
     let clock = probe.and_then(Clock::of);
@@ -178,7 +184,7 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
     let comments = catalog
         .comments_of_marker(marker.id)
         .filter(|comment| comment.is_shared);
-    body::ReviewNote {
+    body::SharedComment {
         id: marker.id,
         in_frame: marker.frames.start,
         out_frame: marker.frames.end,

@@ -35,21 +35,21 @@ impl Visits {
     }
 
     pub(super) fn opened(&self, guest: &Guest, now: Timestamp) {
-        self.note(guest, now, |_| {});
+        self.record(guest, now, |_| {});
     }
 
     pub(super) fn named(&self, guest: &Guest, name: &str, now: Timestamp) {
-        self.note(guest, now, |visit| name.clone_into(&mut visit.name));
+        self.record(guest, now, |visit| name.clone_into(&mut visit.name));
     }
 
     pub(super) fn watched(&self, guest: &Guest, video: VideoId, permille: u16, now: Timestamp) {
-        self.note(guest, now, |visit| {
+        self.record(guest, now, |visit| {
             let known = visit.watched.entry(video).or_default();
             *known = (*known).max(permille);
         });
     }
 
-    fn note(&self, guest: &Guest, now: Timestamp, change: impl FnOnce(&mut Visit)) {
+    fn record(&self, guest: &Guest, now: Timestamp, change: impl FnOnce(&mut Visit)) {
         let mut visits = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let key = (guest.share.id, guest.id);
         if visits.len() >= WAITING_MAX && !visits.contains_key(&key) {

@@ -2,17 +2,17 @@
 
 use node_publish::audit_archive;
 use protocol::http::Page;
-use protocol::http::library::trash::HistoryEntry;
+use protocol::http::library::trash::AuditEntry;
 
 use crate::tests::*;
 
 /// Reads all pages, as a client that tails the audit log would.
-async fn follow(node: &Node, role: &str, query: &str) -> (Vec<HistoryEntry>, usize) {
+async fn follow(node: &Node, role: &str, query: &str) -> (Vec<AuditEntry>, usize) {
     let (mut entries, mut pages) = (Vec::new(), 0);
     let mut cursor = String::new();
     loop {
         let path = format!("/api/v1/trail?{query}{cursor}");
-        let page: Page<HistoryEntry> = node.by(role, "GET", &path, "").await.json();
+        let page: Page<AuditEntry> = node.by(role, "GET", &path, "").await.json();
         entries.extend(page.items);
         pages += 1;
         match page.next_cursor {
@@ -48,9 +48,8 @@ async fn no_entry_is_skipped_however_many_files_there_are() {
         newest.number
     });
     let all: Vec<u64> = (1..=newest).collect();
-    let numbers = |entries: &[HistoryEntry]| -> Vec<u64> {
-        entries.iter().map(|entry| entry.number).collect()
-    };
+    let numbers =
+        |entries: &[AuditEntry]| -> Vec<u64> { entries.iter().map(|entry| entry.number).collect() };
     for limit in [2, 200] {
         let (entries, _) = follow(&node, "admin", &format!("after=0&limit={limit}")).await;
         assert_eq!(numbers(&entries), all);

@@ -39,7 +39,7 @@ async fn provider() -> Provider {
 }
 
 /// A test studio with single sign-on, and the web UI at `public`.
-async fn company(public: Option<&str>) -> Node {
+async fn node_with_sso(public: Option<&str>) -> Node {
     let (node, _) = Node::studio().await;
     let public = public.map(|public| PublicUrl::try_from(public.to_owned()).unwrap());
     let api = Api {
@@ -70,7 +70,7 @@ fn state(answer: &Answer) -> String {
 /// Regression: while the identity provider was down, the browser never reached the password form.
 #[tokio::test]
 async fn the_password_form_is_reachable_after_automatic_sso() {
-    let node = company(None).await;
+    let node = node_with_sso(None).await;
     let with = [("cookie", "reelmesh_usual=oidc")];
     let sent = node.get_with("/api/v1/sign-in?next=/jobs", &with).await;
     assert_eq!(sent.header("location"), "/api/v1/sign-in/oidc?next=%2Fjobs");
@@ -82,7 +82,7 @@ async fn the_password_form_is_reachable_after_automatic_sso() {
 /// Regression: the last tab overwrote the flow cookie of the others.
 #[tokio::test]
 async fn several_tabs_sign_in_at_once() {
-    let node = company(None).await;
+    let node = node_with_sso(None).await;
     let first = node.get("/api/v1/sign-in/oidc").await;
     let second = node.get("/api/v1/sign-in/oidc").await;
     let cookies = format!("{}; {}", cookie(&first), cookie(&second));
@@ -104,7 +104,7 @@ async fn several_tabs_sign_in_at_once() {
 /// public one.
 #[tokio::test]
 async fn a_sign_in_begins_at_the_public_address() {
-    let node = company(Some("https://reels.example")).await;
+    let node = node_with_sso(Some("https://reels.example")).await;
     let sent = node.get("/api/v1/sign-in/oidc?next=/jobs").await;
     let there = "https://reels.example/api/v1/sign-in/oidc?next=%2Fjobs&is_moved=true";
     assert_eq!(sent.header("location"), there);
@@ -128,7 +128,7 @@ async fn a_sign_in_begins_at_the_public_address() {
 
 #[tokio::test]
 async fn a_sign_in_stays_under_the_base_path() {
-    let node = company(Some("https://studio.example/reels")).await;
+    let node = node_with_sso(Some("https://studio.example/reels")).await;
     let host = [("host", "studio.example")];
     let begun = node.get_with("/reels/api/v1/sign-in/oidc", &host).await;
     let url = reqwest::Url::parse(begun.header("location")).unwrap();
@@ -165,14 +165,14 @@ fn account(subject: &str) -> Account {
 
 #[tokio::test]
 async fn an_identity_is_linked_only_to_the_signed_in_user() {
-    let node = company(None).await;
+    let node = node_with_sso(None).await;
     let provider = node.api.oidc.clone().unwrap();
     let connect = async |role: Option<&str>, subject: &str| {
-        let rights = node.catalog.read(|catalog| match role {
+        let permissions = node.catalog.read(|catalog| match role {
             Some(role) => {
                 let credential = secret(role).hash();
                 let account = catalog.authenticate(&credential, Timestamp::default());
-                catalog.rights(&account.unwrap())
+                catalog.permissions(&account.unwrap())
             }
             None => catalog::access::users::Permissions::NONE,
         });
@@ -180,7 +180,7 @@ async fn an_identity_is_linked_only_to_the_signed_in_user() {
             connects: true,
             ..Flow::begin("/account".to_owned()).unwrap()
         };
-        let access = Access(Arc::new(rights));
+        let access = Access(Arc::new(permissions));
         let headers = HeaderMap::new();
         let account = account(subject);
         let entered = enter(&node.api, &provider, &access, &flow, account, &headers).await;
@@ -205,7 +205,7 @@ async fn an_identity_is_linked_only_to_the_signed_in_user() {
 /// Regression: the CLI stayed signed in for 90 days, even after the single sign-on session ended.
 #[tokio::test]
 async fn a_cli_token_ends_with_its_sso_session() {
-    let node = company(None).await;
+    let node = node_with_sso(None).await;
     tokio::time::pause();
     let identity = Identity {
         issuer: "https://login.example".to_owned(),

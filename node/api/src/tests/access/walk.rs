@@ -113,9 +113,9 @@ impl Walk {
                 () => return None,
             })
         })?;
-        let place = self.below(ids.len().max(1));
+        let index = self.below(ids.len().max(1));
         Some(
-            ids.get(place)
+            ids.get(index)
                 .cloned()
                 .unwrap_or_else(|| uuid::Uuid::max().to_string()),
         )
@@ -195,7 +195,7 @@ impl Walk {
         (path, body.unwrap_or_default())
     }
 
-    fn note_homes(&mut self, c: &Catalog) {
+    fn record_homes(&mut self, c: &Catalog) {
         let of = |video| c.original(video).unwrap().project;
         let names = (c
             .originals_after(None)
@@ -219,7 +219,7 @@ impl Walk {
         let role = ROLES[self.below(ROLES.len())];
         let (path, body) = self.request(route);
         let before = self.node.catalog.read(Catalog::clone);
-        self.note_homes(&before);
+        self.record_homes(&before);
         let answer = self
             .node
             .by(role, route.method.as_str(), &path, &body)
@@ -232,11 +232,11 @@ impl Walk {
         );
 
         assert!(![410, 500].contains(&answer.status.as_u16()), "{step}");
-        let rights = before.rights(&account_of(user(role)));
+        let permissions = before.permissions(&account_of(user(role)));
         for (name, homes) in &self.homes {
             let is_known = homes
                 .iter()
-                .any(|id| rights.sees(*id) || before.manages(&rights, *id));
+                .any(|id| permissions.sees(*id) || before.manages(&permissions, *id));
             assert!(
                 is_known || body.contains(name) || !text.contains(name),
                 "reveals {name}: {step}"

@@ -1,7 +1,7 @@
 //! Tests of audio sync: videos that play with a separate audio recording.
 
 use protocol::http::Page;
-use protocol::http::editing::audio_sync::{FoundBy, SyncedSound};
+use protocol::http::editing::audio_sync::{FoundBy, SyncedAudio};
 use protocol::http::library::video::Video;
 use protocol::http::playback::scrub::Outlines;
 use protocol::media::probe::VideoTrack;
@@ -19,9 +19,9 @@ async fn library() -> (Node, VideoId, VideoId) {
     (node, video, recording)
 }
 
-async fn listed(node: &Node, query: &str) -> Vec<SyncedSound> {
+async fn listed(node: &Node, query: &str) -> Vec<SyncedAudio> {
     let path = format!("/api/v1/synced-sound{query}");
-    node.get(&path).await.json::<Page<SyncedSound>>().items
+    node.get(&path).await.json::<Page<SyncedAudio>>().items
 }
 
 #[tokio::test]
@@ -40,7 +40,7 @@ async fn a_video_plays_with_a_manually_synced_recording() {
         .check_problem(409, "wrong_state");
     let chosen = put(r#"{"start_ns":-500000000}"#).await;
     assert_eq!(chosen.status, StatusCode::OK);
-    let pair: SyncedSound = chosen.json();
+    let pair: SyncedAudio = chosen.json();
     assert_eq!(
         (pair.found_by, pair.is_used, pair.is_doubtful),
         (FoundBy::User, true, false)
@@ -77,7 +77,7 @@ async fn a_video_plays_with_a_manually_synced_recording() {
     let other = master.replace(".-24000/", ".-24001/");
     assert_eq!(node.get(&other).await.status, StatusCode::NOT_FOUND);
 
-    let camera: SyncedSound = put(r#"{"is_used":false}"#).await.json();
+    let camera: SyncedAudio = put(r#"{"is_used":false}"#).await.json();
     assert!(!camera.is_used);
     assert_eq!(url().await, plain);
     assert_eq!(listed(&node, "").await.len(), 1);

@@ -1,6 +1,6 @@
 //! Tests of colour transforms for log footage.
 
-use protocol::http::editing::colour_transform::{ChosenFor, Look};
+use protocol::http::editing::colour_transform::{ChosenFor, ColourTransform};
 use protocol::http::editing::proxy::Lut;
 use protocol::http::library::video::Video;
 
@@ -13,12 +13,12 @@ async fn a_colour_transform_is_set_and_downloaded_as_a_lut() {
     probe.found.recording.log = Some("s-log3".to_owned());
     let (id, _) = fixture::probed_as(&node.catalog, 1, "a.mov", ORIGINAL, probe).await;
     let video = format!("/api/v1/videos/{id}");
-    let look = async || node.get(&video).await.json::<Video>().look;
-    let of_file = Look {
-        look: "s-log3".to_owned(),
+    let transform = async || node.get(&video).await.json::<Video>().colour_transform;
+    let of_file = ColourTransform {
+        colour_transform: "s-log3".to_owned(),
         chosen_for: None,
     };
-    assert_eq!(look().await, Some(of_file.clone()));
+    assert_eq!(transform().await, Some(of_file.clone()));
 
     let path = format!("{video}/look");
     let put = async |body: &str| node.json(Method::PUT, &path, body).await;
@@ -28,7 +28,7 @@ async fn a_colour_transform_is_set_and_downloaded_as_a_lut() {
     put(r#"{"look":"off","chosen_for":"camera"}"#)
         .await
         .check_problem(422, "no_camera");
-    let off: Option<Look> = put(r#"{"look":"off","chosen_for":"project"}"#).await.json();
+    let off: Option<ColourTransform> = put(r#"{"look":"off","chosen_for":"project"}"#).await.json();
     assert_eq!(off.unwrap().chosen_for, Some(ChosenFor::Project));
     let cube = "LUT_3D_SIZE 2\n".to_owned() + &"0 0 0\n".repeat(7) + "1 1 1\n";
     let lut: Lut = node
@@ -37,7 +37,7 @@ async fn a_colour_transform_is_set_and_downloaded_as_a_lut() {
         .json();
     let chosen = put(&format!(r#"{{"look":"{}"}}"#, lut.blake3)).await;
     assert_eq!(chosen.status, StatusCode::OK);
-    assert_eq!(look().await.unwrap().look, lut.blake3);
+    assert_eq!(transform().await.unwrap().colour_transform, lut.blake3);
     let path = format!("/api/v1/luts/{}", lut.blake3);
     let kept = node.json(Method::DELETE, &path, "").await;
     assert_eq!(kept.status, StatusCode::CONFLICT);
@@ -50,7 +50,7 @@ async fn a_colour_transform_is_set_and_downloaded_as_a_lut() {
 
     put(r#"{"look":null}"#).await;
     let back = put(r#"{"look":null,"chosen_for":"project"}"#).await;
-    assert_eq!(back.json::<Option<Look>>(), Some(of_file));
+    assert_eq!(back.json::<Option<ColourTransform>>(), Some(of_file));
     let curve = node.get("/api/v1/luts/s-log3?points=3").await;
     let text = String::from_utf8(curve.body.to_vec()).unwrap();
     assert_eq!(text.lines().count(), 2 + 27);

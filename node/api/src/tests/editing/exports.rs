@@ -3,7 +3,7 @@
 use axum::http::{Method, StatusCode};
 use protocol::http::Page;
 use protocol::http::editing::marker_import::{MarkerList, MarkerOutcome};
-use protocol::http::editing::subclip::{Clip, CutList, CutOutcome};
+use protocol::http::editing::subclip::{Clip, CutOutcome, SubclipImport};
 
 use crate::tests::*;
 
@@ -22,19 +22,19 @@ async fn exports_include_media_paths_and_warnings() {
         let text = String::from_utf8(answer.body.to_vec()).unwrap();
         (answer.header("reelmesh-remarks").to_owned(), text)
     };
-    let (remarks, list) = export("format=edl").await;
-    assert!(remarks.starts_with("1 comment is outside the subclips"));
+    let (warnings, list) = export("format=edl").await;
+    assert!(warnings.starts_with("1 comment is outside the subclips"));
     assert!(list.contains("001  AX  ") && !list.contains("REPLACED BY"));
-    let (remarks, document) = export("format=fcp7xml&media_folder=/Volumes/SAN/%7Bcard%7D").await;
+    let (warnings, document) = export("format=fcp7xml&media_folder=/Volumes/SAN/%7Bcard%7D").await;
     assert!(document.contains("<pathurl>file://localhost/Volumes/SAN/Reel%20%C3%A9.mov</pathurl>"));
-    assert!(!document.contains("<reel>") && !remarks.contains("proxy"));
-    let (remarks, _) = export("format=otio&media=proxies").await;
+    assert!(!document.contains("<reel>") && !warnings.contains("proxy"));
+    let (warnings, _) = export("format=otio&media=proxies").await;
     assert!(
-        remarks.contains("no finished edit proxy") && remarks.contains("Reel %C3%A9.mov"),
-        "{remarks}"
+        warnings.contains("no finished edit proxy") && warnings.contains("Reel %C3%A9.mov"),
+        "{warnings}"
     );
-    let (remarks, table) = export("format=csv&bom=true").await;
-    assert!(remarks.is_empty() && table.starts_with("\u{feff}video,"));
+    let (warnings, table) = export("format=csv&bom=true").await;
+    assert!(warnings.is_empty() && table.starts_with("\u{feff}video,"));
     assert!(export("format=csv").await.1.starts_with("video,"));
     for wrong in ["format=edl&media=all", "format=edl&media_folder=%0a"] {
         let answer = node.get(&format!("{at}/export?{wrong}")).await;
@@ -61,7 +61,7 @@ async fn an_export_identifies_a_video_whose_name_is_not_unique() {
         let answer = node
             .call(Method::POST, "/api/v1/clips/import", &[], list.as_str())
             .await;
-        let import: CutList = answer.json();
+        let import: SubclipImport = answer.json();
         assert_eq!(
             (import.cuts[0].video_id, import.new_clips),
             (Some(video), 0)
@@ -79,7 +79,7 @@ async fn a_timeline_import_is_idempotent() {
         * LOC: 00:00:00;05 GREEN   good\r\n\
         002  AX       V     C        02:00:00;10 02:00:01;10 00:00:01;00 00:00:02;00\r\n\
         * FROM CLIP NAME: Reel é\r\n";
-    let import = async |query: &str| -> CutList {
+    let import = async |query: &str| -> SubclipImport {
         let path = format!("/api/v1/clips/import{query}");
         let answer = node.call(Method::POST, &path, &[], list).await;
         assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);

@@ -98,10 +98,10 @@ async fn presets_and_luts_are_saved_checked_and_removed() {
     bad.check_problem(422, "bad_lut");
     let taken = node.call(Method::POST, "/api/v1/luts", &[], cube).await;
     assert_eq!(taken.status, StatusCode::CREATED);
-    let look: Lut = taken.json();
-    assert_eq!((look.name.as_str(), look.size), ("Day", 2));
-    let path = format!("/api/v1/luts/{}", look.blake3);
-    let body = format!(r#"{{"codec":"prores_lt","lut":"{}"}}"#, look.blake3);
+    let lut: Lut = taken.json();
+    assert_eq!((lut.name.as_str(), lut.size), ("Day", 2));
+    let path = format!("/api/v1/luts/{}", lut.blake3);
+    let body = format!(r#"{{"codec":"prores_lt","lut":"{}"}}"#, lut.blake3);
     assert_eq!(save("graded", &body).await.status, StatusCode::OK);
     node.call(Method::DELETE, &path, &[], "")
         .await
@@ -114,8 +114,8 @@ async fn presets_and_luts_are_saved_checked_and_removed() {
         let removed = node.call(Method::DELETE, path, &[], "").await;
         assert_eq!(removed.status, StatusCode::NO_CONTENT, "{path}");
     }
-    let looks: Vec<Lut> = node.get("/api/v1/luts").await.json();
-    assert!(looks.is_empty());
+    let luts: Vec<Lut> = node.get("/api/v1/luts").await.json();
+    assert!(luts.is_empty());
 }
 
 #[tokio::test]
@@ -165,10 +165,10 @@ async fn a_large_lut_is_saved_whole_however_often_it_is_sent() {
     for _ in 0..2 {
         let saved = save(33).await;
         assert_eq!(saved.status, StatusCode::CREATED);
-        let look: Lut = saved.json();
-        let looks: Vec<Lut> = node.get("/api/v1/luts").await.json();
-        assert_eq!((looks.len(), looks[0].size), (1, 33));
-        let path = format!("/api/v1/luts/{}", look.blake3);
+        let lut: Lut = saved.json();
+        let luts: Vec<Lut> = node.get("/api/v1/luts").await.json();
+        assert_eq!((luts.len(), luts[0].size), (1, 33));
+        let path = format!("/api/v1/luts/{}", lut.blake3);
         node.call(Method::DELETE, &path, &[], "").await;
     }
 }

@@ -33,9 +33,9 @@ async fn editors_make_rules_for_their_projects_and_administrators_for_all() {
         refused.check_problem(status, code);
     }
     let estimate = format!("{RULES}/estimate");
-    let told: ProxyRuleEstimate = node.by("editor", "POST", &estimate, &mine).await.json();
-    assert_eq!(told.proxies, 1);
-    assert!(told.size_bytes > 0 && told.duration_ms > 0);
+    let estimated: ProxyRuleEstimate = node.by("editor", "POST", &estimate, &mine).await.json();
+    assert_eq!(estimated.proxies, 1);
+    assert!(estimated.size_bytes > 0 && estimated.duration_ms > 0);
     let made = node.by("editor", "POST", RULES, &mine).await;
     assert_eq!(made.status, StatusCode::CREATED);
     let made: ProxyRule = made.json();

@@ -104,8 +104,8 @@ async fn an_invalid_subclip_is_refused_with_the_reason() {
     node.mark(young, body)
         .await
         .check_problem(409, "video_not_probed");
-    let nobody = VideoId::from_uuid(uuid::Uuid::from_u128(5));
-    node.mark(nobody, body)
+    let unknown = VideoId::from_uuid(uuid::Uuid::from_u128(5));
+    node.mark(unknown, body)
         .await
         .check_problem(404, "video_not_found");
 }
@@ -270,9 +270,9 @@ async fn subclips_are_exported_for_nles() {
         );
         assert_eq!(answer.header("content-disposition"), disposition);
         let text = String::from_utf8(answer.body.to_vec()).unwrap();
-        let place = |name| text.find(name).unwrap_or_else(|| panic!("{name}: {text}"));
+        let offset = |name| text.find(name).unwrap_or_else(|| panic!("{name}: {text}"));
         assert!(
-            place("first") < place("second"),
+            offset("first") < offset("second"),
             "in order of the in points"
         );
     }

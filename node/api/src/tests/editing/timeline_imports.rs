@@ -1,7 +1,7 @@
 //! Tests of timeline imports that a user previews and confirms.
 
 use protocol::http::Page;
-use protocol::http::editing::subclip::{Clip, ClipStatus, CutList, CutOutcome};
+use protocol::http::editing::subclip::{Clip, ClipStatus, CutOutcome, SubclipImport};
 use protocol::http::editing::timeline_import::{Import, ImportMatch, ImportOutcome, ImportedClips};
 use protocol::http::library::video::Video;
 use protocol::http::review::Marker;
@@ -72,7 +72,7 @@ async fn a_preview_matches_events_to_videos() {
     nonsense.await.check_problem(422, "bad_cut_list");
     let empty = node.import("", "TITLE: nothing\n").await;
     assert_eq!(
-        empty.remarks,
+        empty.warnings,
         ["The file has no events that refer to media files."]
     );
     let chosen = node
@@ -226,10 +226,11 @@ async fn imports_respect_permissions() {
         assert_eq!(answer.status == StatusCode::OK, role != "outsider");
         let answer = node.by(role, "POST", "/api/v1/imports/clips", &cut).await;
         let made: ImportedClips = answer.json();
-        let told = made.clips[0].reason.as_deref();
-        assert_eq!(told.is_some(), reason.is_some(), "{role}: {made:?}");
+        let given_reason = made.clips[0].reason.as_deref();
+        assert_eq!(given_reason.is_some(), reason.is_some(), "{role}: {made:?}");
         assert!(
-            told.unwrap_or_default()
+            given_reason
+                .unwrap_or_default()
                 .contains(reason.unwrap_or_default())
         );
         let path = "/api/v1/imports/list?format=csv";
@@ -256,7 +257,7 @@ async fn importing_an_export_of_comments_creates_no_subclip() {
         let answer = node
             .call(Method::POST, "/api/v1/clips/import", &[], list.as_str())
             .await;
-        let import: CutList = answer.json();
+        let import: SubclipImport = answer.json();
         assert_eq!(import.cuts[0].outcome, CutOutcome::Marker, "{format}");
         assert_eq!((import.new_clips, import.new_markers), (0, 0), "{format}");
     }
@@ -283,7 +284,7 @@ async fn importing_an_export_creates_nothing() {
         let answer = node
             .call(Method::POST, "/api/v1/clips/import", &[], list.as_str())
             .await;
-        let import: CutList = answer.json();
+        let import: SubclipImport = answer.json();
         assert_eq!(import.cuts[0].outcome, CutOutcome::Known, "{format}");
         assert_eq!((import.new_clips, import.new_markers), (0, 0), "{format}");
     }

@@ -111,11 +111,11 @@ pub(super) async fn assign(node: &Node, job: JobId) -> u32 {
     }
 }
 
-/// Renders and publishes the queued video and audio units of `video` that `is_wanted` selects.
+/// Renders and publishes the queued video and audio units of `video` that `is_match` selects.
 pub(crate) async fn render(
     node: &Node,
     video: VideoId,
-    is_wanted: impl Fn(&Generation, Unit) -> bool,
+    is_match: impl Fn(&Generation, Unit) -> bool,
 ) {
     let mut rendered = Vec::new();
     for (job, kind) in fixture::waiting(&node.catalog, video) {
@@ -126,7 +126,7 @@ pub(crate) async fn render(
         let record = record.unwrap();
         let has_tracks =
             matches!(unit, Unit::Piece(_) | Unit::Audio(_)) || record.stringout.is_some();
-        if !has_tracks || !is_wanted(&record, unit) {
+        if !has_tracks || !is_match(&record, unit) {
             continue;
         }
         let folder = node.outbox().join(generation.to_string());
@@ -181,7 +181,7 @@ pub(super) fn write_unit(folder: &Path, generation: &Generation, unit: Unit) -> 
     let mut manifest = Manifest::default();
     let frames = match unit {
         Unit::Piece(number) => generation.pieces[number as usize],
-        Unit::Audio(number) => generation.sound[number as usize],
+        Unit::Audio(number) => generation.audio[number as usize],
         // A piece or the audio of a timeline.
         _ => FrameRange {
             start: 0,

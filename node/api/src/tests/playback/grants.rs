@@ -117,8 +117,8 @@ async fn all_playback_urls_have_the_address_of_the_cdn() {
     };
     propose(&node.catalog, Command::SetSettings { settings }).await;
     let video: Video = node.get(&format!("/api/v1/videos/{id}")).await.json();
-    let wanted = format!("https://cdn.example.com/reel/hls/{id}/{generation}/master.m3u8");
-    assert_eq!(video.hls_url, Some(wanted));
+    let expected = format!("https://cdn.example.com/reel/hls/{id}/{generation}/master.m3u8");
+    assert_eq!(video.hls_url, Some(expected));
 }
 
 #[tokio::test]
@@ -160,10 +160,10 @@ async fn watching_a_growing_video_prioritises_its_next_piece() {
     let node = Node::new().await;
     let (id, _) =
         fixture::probed_as(&node.catalog, 1, "a.mov", ORIGINAL, fixture::long_probe()).await;
-    let want = format!("/api/v1/videos/{id}/want");
+    let hint_url = format!("/api/v1/videos/{id}/want");
     let json = [("content-type", "application/json")];
     let hint = node
-        .call(Method::POST, &want, &json, "{\"frame\": 899}")
+        .call(Method::POST, &hint_url, &json, "{\"frame\": 899}")
         .await;
     assert_eq!(hint.status, StatusCode::ACCEPTED);
     let mut changes = node.catalog.changes();
@@ -176,11 +176,11 @@ async fn watching_a_growing_video_prioritises_its_next_piece() {
     );
     // A second hint within the rate limit is accepted but dropped.
     let hint = node
-        .call(Method::POST, &want, &json, "{\"frame\": 0}")
+        .call(Method::POST, &hint_url, &json, "{\"frame\": 0}")
         .await;
     assert_eq!(hint.status, StatusCode::ACCEPTED);
     assert_eq!(node.catalog.read(|c| c.piece_requests().len()), 1);
-    node.call(Method::POST, &want, &json, "{\"frame\": -1}")
+    node.call(Method::POST, &hint_url, &json, "{\"frame\": -1}")
         .await
         .check_problem(422, "bad_body");
 }

@@ -109,16 +109,16 @@ async fn the_first_piece_plays_wherever_it_is_on_its_way_to_the_origin() {
         outbox: outbox.join(generation.to_string()).join("piece-0000"),
     };
     std::fs::rename(&folders.outbox, &folders.scratch).unwrap();
-    node.api.live.so_far.note(generation, folders.clone());
-    let check = async |place: &str| {
+    node.api.live.so_far.record(generation, folders.clone());
+    let check = async |location: &str| {
         let base = format!("/hls/{id}/{generation}");
         let master = node.get(&format!("{base}/master.m3u8")).await;
-        assert_eq!(master.status, StatusCode::OK, "{place}");
+        assert_eq!(master.status, StatusCode::OK, "{location}");
         let playlist = node.get(&format!("{base}/720p/media.m3u8")).await;
         let text = String::from_utf8_lossy(&playlist.body);
         let segment = text.lines().find(|line| !line.starts_with('#'));
         let segment = node.get(&format!("{base}/720p/{}", segment.unwrap())).await;
-        assert_eq!(segment.status, StatusCode::OK, "{place}");
+        assert_eq!(segment.status, StatusCode::OK, "{location}");
     };
     check("scratch").await;
     std::fs::rename(&folders.scratch, &folders.outbox).unwrap();

@@ -59,7 +59,7 @@ async fn a_video_downloads_with_all_frames_and_resumes() {
     let path = format!("/api/v1/videos/{id}/mp4");
     let file = node.get(&path).await;
     assert_eq!(samples(&file, Kind::Video), frames(0..900));
-    assert_eq!(samples(&file, Kind::Sound)[1], (0, cmaf::slice(0)));
+    assert_eq!(samples(&file, Kind::Audio)[1], (0, cmaf::slice(0)));
     assert_eq!(
         samples(&file, Kind::Timecode)[0].1,
         107_892_u32.to_be_bytes()
@@ -113,14 +113,14 @@ async fn a_video_downloads_with_its_synced_audio() {
     let recording = add_video(&node, 2, probe).await;
     let download = async |id: VideoId| node.get(&format!("/api/v1/videos/{id}/mp4")).await;
     assert!(samples(&download(recording).await, Kind::Video).is_empty());
-    assert_eq!(samples(&download(video).await, Kind::Sound)[1].0, 0);
+    assert_eq!(samples(&download(video).await, Kind::Audio)[1].0, 0);
 
     let path = format!("/api/v1/videos/{video}/synced-sound/{recording}");
     node.json(Method::PUT, &path, r#"{"start_ns":-11000000000}"#)
         .await;
     let placed = |frame: u64| (frame.cast_signed() * 1024 - 11 * 48_000, cmaf::slice(frame));
     let expected: Vec<_> = (514..610).map(placed).collect();
-    assert_eq!(samples(&download(video).await, Kind::Sound), expected);
+    assert_eq!(samples(&download(video).await, Kind::Audio), expected);
 }
 
 /// The source frames of the string-out's items. A rendered piece numbers its frames from 0.

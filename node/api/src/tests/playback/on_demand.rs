@@ -224,8 +224,10 @@ async fn published_pieces_serve_segments_without_renders() {
 #[tokio::test]
 async fn a_seek_starts_the_audio_and_places_the_init_segment() {
     let it = Probed::new().await;
-    let want = format!("/api/v1/videos/{}/want", it.id);
-    it.node.json(Method::POST, &want, "{\"frame\":610}").await;
+    let hint_url = format!("/api/v1/videos/{}/want", it.id);
+    it.node
+        .json(Method::POST, &hint_url, "{\"frame\":610}")
+        .await;
     it.until_queued(Stream::Audio, 3).await;
     let init = it.get_rendered("720p/init.mp4", HD, 10).await;
     assert_eq!(init.body, cmaf::video_init());

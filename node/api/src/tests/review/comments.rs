@@ -254,8 +254,8 @@ async fn concurrent_edits_of_a_comment_conflict() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;
     let path = format!("/api/v1/videos/{video}/markers");
-    let note = serde_json::json!({"in_frame": 7, "text": "dark"});
-    let marker: Marker = node.post(&path, note).await.json();
+    let comment = serde_json::json!({"in_frame": 7, "text": "dark"});
+    let marker: Marker = node.post(&path, comment).await.json();
     let marker = format!("/api/v1/markers/{}", marker.id);
     let reply = serde_json::json!({"text": "dark"});
     let answered: Marker = node.post(&format!("{marker}/comments"), reply).await.json();

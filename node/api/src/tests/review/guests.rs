@@ -3,10 +3,10 @@
 use futures::StreamExt as _;
 use protocol::http::Page;
 use protocol::http::access::users::Me;
-use protocol::http::library::trash::HistoryEntry;
+use protocol::http::library::trash::AuditEntry;
 use protocol::http::library::video::Video;
 use protocol::http::review::Marker;
-use protocol::http::review::review_link::{Review, ReviewNote, Share, Versions};
+use protocol::http::review::review_link::{Review, Share, SharedComment, Versions};
 use testkit::{commands, samples};
 
 use crate::tests::*;
@@ -69,7 +69,7 @@ impl Node {
 }
 
 /// Requests for the routes of a review link, each with a valid body.
-fn guest_requests(video: VideoId, note: &str, comment: &str) -> Vec<(Method, String, String)> {
+fn guest_requests(video: VideoId, marker: &str, comment: &str) -> Vec<(Method, String, String)> {
     let text = r#"{"text":"x","name":"Guest"}"#;
     let requests = [
         ("GET", "/review".to_owned(), ""),
@@ -92,16 +92,16 @@ fn guest_requests(video: VideoId, note: &str, comment: &str) -> Vec<(Method, Str
             r#"{"permille":5}"#,
         ),
         ("PUT", "/leading".to_owned(), r#"{"video":null}"#),
-        ("POST", format!("/notes/{note}/comments"), text),
+        ("POST", format!("/notes/{marker}/comments"), text),
         (
             "POST",
-            format!("/notes/{note}/strokes"),
+            format!("/notes/{marker}/strokes"),
             r#"{"shape":"pen","points":[[1,1]]}"#,
         ),
-        ("PATCH", format!("/notes/{note}"), r#"{"text":"y"}"#),
+        ("PATCH", format!("/notes/{marker}"), r#"{"text":"y"}"#),
         ("PATCH", format!("/comments/{comment}"), r#"{"text":"y"}"#),
         ("DELETE", format!("/comments/{comment}"), ""),
-        ("DELETE", format!("/notes/{note}"), ""),
+        ("DELETE", format!("/notes/{marker}"), ""),
     ];
     requests
         .into_iter()
@@ -144,18 +144,18 @@ async fn review_routes_need_the_password_and_an_active_link() {
     assert_eq!(guest.review().await.videos.len(), 1);
 
     // Once the guest has a comment and a reply, every request succeeds.
-    let note = serde_json::json!({ "in_frame": 1, "text": "dark", "name": "Guest" });
-    let note: ReviewNote = guest
-        .ask(Method::POST, &format!("/videos/{video}/notes"), &note)
+    let comment = serde_json::json!({ "in_frame": 1, "text": "dark", "name": "Guest" });
+    let comment: SharedComment = guest
+        .ask(Method::POST, &format!("/videos/{video}/notes"), &comment)
         .await
         .json();
     let reply = serde_json::json!({ "text": "very", "name": "Guest" });
-    let path = format!("/notes/{}/comments", note.id);
-    let note: ReviewNote = guest.ask(Method::POST, &path, &reply).await.json();
+    let path = format!("/notes/{}/comments", comment.id);
+    let comment: SharedComment = guest.ask(Method::POST, &path, &reply).await.json();
     let paths = guest_requests(
         video,
-        &note.id.to_string(),
-        &note.comments[0].id.to_string(),
+        &comment.id.to_string(),
+        &comment.comments[0].id.to_string(),
     );
     for (method, path, body) in paths.iter().filter(|(_, path, _)| path != "/events") {
         let body = serde_json::from_str(body).unwrap_or_default();
@@ -188,14 +188,14 @@ async fn review_routes_need_the_password_and_an_active_link() {
 #[tokio::test]
 async fn guests_see_no_internal_data() {
     let (node, video) = Node::studio().await;
-    let note = |text: &str, shared: bool| {
+    let comment = |text: &str, shared: bool| {
         serde_json::json!({ "in_frame": 1, "text": text, "shared": shared }).to_string()
     };
     let markers = format!("/api/v1/videos/{video}/markers");
-    node.by("editor", "POST", &markers, &note("internal", false))
+    node.by("editor", "POST", &markers, &comment("internal", false))
         .await;
     let shared: Marker = node
-        .by("editor", "POST", &markers, &note("for the client", true))
+        .by("editor", "POST", &markers, &comment("for the client", true))
         .await
         .json();
     let comments = format!("/api/v1/markers/{}/comments", shared.id);
@@ -210,9 +210,12 @@ async fn guests_see_no_internal_data() {
         .await;
     let guest = Browser::new(&node, &share);
     let review = guest.review().await;
-    let notes = &review.videos[0].notes;
-    assert_eq!(notes.len(), 1);
-    assert_eq!((notes[0].comments.len(), notes[0].is_mine), (1, false));
+    let comments = &review.videos[0].comments;
+    assert_eq!(comments.len(), 1);
+    assert_eq!(
+        (comments[0].comments.len(), comments[0].is_mine),
+        (1, false)
+    );
     let hash = node
         .catalog
         .read(|catalog| catalog.video(video).unwrap().blob);
@@ -256,20 +259,24 @@ async fn guest_comments_reach_the_team_and_only_the_author_can_edit_them() {
         "strokes": [{ "shape": "box", "points": [[0, 0], [65535, 65535]] }],
     });
     let path = format!("/videos/{video}/notes");
-    let note: ReviewNote = ana.ask(Method::POST, &path, &new).await.json();
+    let comment: SharedComment = ana.ask(Method::POST, &path, &new).await.json();
     assert_eq!(
-        (note.author.as_str(), note.strokes.len(), note.is_mine),
+        (
+            comment.author.as_str(),
+            comment.strokes.len(),
+            comment.is_mine
+        ),
         ("Ana", 1, true)
     );
     let seen = ben.review().await;
-    assert!(!seen.videos[0].notes[0].is_mine);
-    let path = format!("/notes/{}", note.id);
+    assert!(!seen.videos[0].comments[0].is_mine);
+    let path = format!("/notes/{}", comment.id);
     let change = serde_json::json!({ "text": "fine" });
     let refused = ben.ask(Method::PATCH, &path, &change).await;
     assert_eq!(refused.status, StatusCode::FORBIDDEN);
     let unnamed = serde_json::json!({ "in_frame": 2, "text": "x", "name": " " });
-    let notes = format!("/videos/{video}/notes");
-    ben.ask(Method::POST, &notes, &unnamed)
+    let comments_path = format!("/videos/{video}/notes");
+    ben.ask(Method::POST, &comments_path, &unnamed)
         .await
         .check_problem(422, "name_missing");
     let approval = serde_json::json!({ "decision": "needs_changes", "name": "Ana" });
@@ -295,8 +302,8 @@ async fn guest_comments_reach_the_team_and_only_the_author_can_edit_them() {
         .await
         .json();
     assert_eq!(shown.approvals[0].link.as_deref(), Some("Cut 3"));
-    let trail: Page<HistoryEntry> = node.by("manager", "GET", "/api/v1/trail", "").await.json();
-    let texts: Vec<&str> = trail
+    let audit_log: Page<AuditEntry> = node.by("manager", "GET", "/api/v1/trail", "").await.json();
+    let texts: Vec<&str> = audit_log
         .items
         .iter()
         .map(|entry| entry.text.as_str())
@@ -435,9 +442,9 @@ async fn guests_of_a_subclip_read_and_write_only_its_comments() {
 
     let refused = part.ask(Method::POST, &path, &new(7, 8)).await;
     assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY);
-    let trimmed: ReviewNote = part.ask(Method::POST, &path, &new(3, 8)).await.json();
+    let trimmed: SharedComment = part.ask(Method::POST, &path, &new(3, 8)).await.json();
     assert_eq!((trimmed.in_frame, trimmed.out_frame), (3, 5));
-    let outside: ReviewNote = whole.ask(Method::POST, &path, &new(7, 8)).await.json();
+    let outside: SharedComment = whole.ask(Method::POST, &path, &new(7, 8)).await.json();
     let path = format!("/notes/{}/comments", outside.id);
     let reply = json!({ "text": "x", "name": "Ben" });
     let refused = part.ask(Method::POST, &path, &reply).await;
@@ -500,11 +507,11 @@ async fn spanned_recording(node: &Node) -> [VideoId; 2] {
         node.api.blobs.adopt(&spool, &blob).unwrap();
         let open = commands::open_upload(upload, video, name, name.len() as u64, NodeId(1));
         propose(open).await;
-        let place = samples::place(card_id(1), name);
+        let location = samples::location(card_id(1), name);
         let video = Some(video);
         propose(catalog::Command::Card(CardCommand::File(AddFile {
             video,
-            place,
+            location,
         })))
         .await;
         let complete = commands::complete_upload(upload, blob, NodeId(1));

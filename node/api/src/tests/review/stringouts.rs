@@ -7,7 +7,7 @@ use catalog::review::carry_comments::{CarriedComment, CarryComments};
 use protocol::http::Page;
 use protocol::http::editing::stringout::Stringout;
 use protocol::http::review::inbox::InboxItem;
-use protocol::http::review::review_link::ReviewNote;
+use protocol::http::review::review_link::SharedComment;
 use protocol::id::MarkerId;
 use protocol::media::FrameRange;
 use serde_json::{Value, json};
@@ -58,14 +58,14 @@ async fn a_guests_comment_lands_on_the_source_frame() {
         Browser::new(&node, &whole),
         format!("/videos/{video}/notes"),
     );
-    let outside: ReviewNote = other.ask(Method::POST, &path, &outside).await.json();
+    let outside: SharedComment = other.ask(Method::POST, &path, &outside).await.json();
 
     let guest = Browser::new(&node, &node.share(json!({ "stringouts": [id] })).await);
     let timeline = guest.review().await.videos.remove(0).timeline.unwrap();
     let new =
         json!({ "in_frame": 13, "text": "Here", "name": "Guest", "revision": timeline.revision });
     let path = format!("/videos/{id}/notes");
-    let comment: ReviewNote = guest.ask(Method::POST, &path, &new).await.json();
+    let comment: SharedComment = guest.ask(Method::POST, &path, &new).await.json();
     let stored = node
         .catalog
         .read(|all| all.marker(comment.id).cloned())
@@ -81,13 +81,13 @@ async fn a_guests_comment_lands_on_the_source_frame() {
         json!({ "items": [1] }),
     )
     .await;
-    let comments = guest.review().await.videos.remove(0).notes;
+    let comments = guest.review().await.videos.remove(0).comments;
     let frames: Vec<_> = comments.iter().map(|it| it.in_frame).collect();
     assert_eq!(frames, [3]);
     let inbox: Value = node.by("editor", "GET", "/api/v1/inbox", "").await.json();
-    let places = inbox["items"].as_array().unwrap().iter();
-    let places = places.filter_map(|item| item["stringout"]["frame"].as_u64());
-    assert!(places.eq([3]), "{inbox}");
+    let frames = inbox["items"].as_array().unwrap().iter();
+    let frames = frames.filter_map(|item| item["stringout"]["frame"].as_u64());
+    assert!(frames.eq([3]), "{inbox}");
     let stale = guest.ask(Method::POST, &path, &new).await;
     stale.check_problem(409, "timeline_changed");
     let reply = json!({ "text": "Hello", "name": "Guest" });
@@ -195,23 +195,23 @@ async fn the_inbox_opens_the_version_that_the_guest_sees() {
         let revision = shown.timeline.map(|it| it.revision);
         let new = json!({ "in_frame": 3, "text": "Here", "name": "Guest", "revision": revision });
         let path = format!("/videos/{}/notes", shown.id);
-        let comment: ReviewNote = guest.ask(Method::POST, &path, &new).await.json();
+        let comment: SharedComment = guest.ask(Method::POST, &path, &new).await.json();
         let reply = json!({ "text": "And here", "name": "Guest" });
         let path = format!("/notes/{}/comments", comment.id);
         guest.ask(Method::POST, &path, &reply).await;
 
         post(&format!("/videos/{from}/versions"), json!({ "video": to })).await;
-        let notes = vec![CarriedComment {
+        let comments = vec![CarriedComment {
             from: comment.id,
             marker: MarkerId::from_uuid(uuid::Uuid::from_u128(1)),
             frames: Some(FrameRange { start: 5, end: 6 }),
             is_sure: true,
         }];
-        let carry = ReviewCommand::CarryComments(CarryComments { from, to, notes });
+        let carry = ReviewCommand::CarryComments(CarryComments { from, to, comments });
         let carry = node.catalog.propose(Caller::Node, Command::Review(carry));
         carry.await.unwrap();
 
-        let seen = guest.review().await.videos.remove(0).notes.remove(0);
+        let seen = guest.review().await.videos.remove(0).comments.remove(0);
         assert_eq!(seen.id == comment.id, kind == "video");
         let inbox: Page<InboxItem> = node.get("/api/v1/inbox").await.json();
         assert_eq!(inbox.total, 2, "the copied reply isn't listed");

@@ -56,12 +56,12 @@ fn project(
     {
         return access.project(catalogue, Some(project));
     }
-    let wanted = metadata.project().map(|text| {
+    let requested = metadata.project().map(|text| {
         let named = catalogue.read(|all| all.project_called(text).map(|project| project.id));
         let id = text.parse().ok().or(named);
         id.ok_or_else(|| crate::Error::project_not_found(text))
     });
-    access.project(catalogue, wanted.transpose()?)
+    access.project(catalogue, requested.transpose()?)
 }
 
 pub(super) async fn create_in(
@@ -76,7 +76,7 @@ pub(super) async fn create_in(
         filename: metadata.filename().unwrap_or(NAMELESS),
         metadata: metadata.raw.clone(),
         owner: handlers::owner(&request),
-        place: metadata.place(),
+        location: metadata.location(),
         sequence: metadata.sequence()?,
         ..Begin::default()
     };

@@ -300,10 +300,10 @@ async fn data_with_a_wrong_checksum_is_dropped() {
         let mut hasher = Hasher::new(algorithm);
         hasher.update(&file);
         let mut hash = hasher.finish();
-        let right = format!("{name} {}", BASE64_STANDARD.encode(&hash));
+        let correct = format!("{name} {}", BASE64_STANDARD.encode(&hash));
         hash[0] ^= 1;
         let wrong = format!("{name} {}", BASE64_STANDARD.encode(&hash));
-        for (checksum, expected, reached) in [(&wrong, 460, 0), (&right, 204, file.len())] {
+        for (checksum, expected, reached) in [(&wrong, 460, 0), (&correct, 204, file.len())] {
             let headers = [
                 ("content-type", CHUNK),
                 ("upload-offset", "0"),
@@ -324,9 +324,9 @@ async fn a_checksum_may_be_sent_as_a_trailer() {
     let file = bytes(1000);
     let mut hasher = Hasher::new(media::checksum::Algorithm::Sha1);
     hasher.update(&file);
-    let right = format!("sha1 {}", BASE64_STANDARD.encode(hasher.finish()));
+    let correct = format!("sha1 {}", BASE64_STANDARD.encode(hasher.finish()));
     for (checksum, expected) in [
-        (Some(right.as_str()), 204),
+        (Some(correct.as_str()), 204),
         (Some("sha1 AAAA"), 460),
         (Some("sha3 AAAA"), 400),
         (None, 400),

@@ -158,7 +158,7 @@ pub(super) async fn patch(
             let metadata = headers::Metadata::stored(raw.as_deref())?;
             let caller = super::create::caller(handle, &metadata, &request)?;
             handle
-                .measure(caller, upload, length, metadata.place())
+                .measure(caller, upload, length, metadata.location())
                 .await?
         }
         None => handle.take_over(upload).await?,
@@ -290,8 +290,8 @@ fn pieces(body: Body, trailers: Trailers) -> impl Stream<Item = Result<Bytes, ax
 fn check(piece: DataHeaders, trailers: &Trailers) -> Option<Box<dyn Check>> {
     if let Some(Checksum { algorithm, hash }) = piece.checksum {
         let hashers = vec![(algorithm, Hasher::new(algorithm))];
-        let wanted = ExpectedChecksum::Known(Checksum { algorithm, hash });
-        return Some(Box::new(ChecksumVerifier { wanted, hashers }));
+        let expected = ExpectedChecksum::Known(Checksum { algorithm, hash });
+        return Some(Box::new(ChecksumVerifier { expected, hashers }));
     }
     if !piece.has_checksum_in_trailer {
         return None;
@@ -299,16 +299,16 @@ fn check(piece: DataHeaders, trailers: &Trailers) -> Option<Box<dyn Check>> {
     // The algorithm is only known from the trailer, so all of them are computed.
     let all = headers::CHECKSUMS.iter();
     let hashers = all.map(|&(_, algorithm)| (algorithm, Hasher::new(algorithm)));
-    let wanted = ExpectedChecksum::Behind(Arc::clone(trailers));
+    let expected = ExpectedChecksum::Behind(Arc::clone(trailers));
     Some(Box::new(ChecksumVerifier {
-        wanted,
+        expected,
         hashers: hashers.collect(),
     }))
 }
 
 #[derive(Debug)]
 struct ChecksumVerifier {
-    wanted: ExpectedChecksum,
+    expected: ExpectedChecksum,
     hashers: Vec<(Algorithm, Hasher)>,
 }
 
@@ -326,7 +326,7 @@ impl Check for ChecksumVerifier {
     }
 
     fn finish(&mut self) -> Result<(), upload::Error> {
-        let wanted = match &self.wanted {
+        let expected = match &self.expected {
             ExpectedChecksum::Known(checksum) => checksum.clone(),
             ExpectedChecksum::Behind(trailers) => {
                 let behind = trailers.lock().expect("no holder panics").take();
@@ -340,9 +340,9 @@ impl Check for ChecksumVerifier {
         let found = self
             .hashers
             .iter()
-            .find(|(algorithm, _)| *algorithm == wanted.algorithm);
+            .find(|(algorithm, _)| *algorithm == expected.algorithm);
         match found {
-            Some((_, hasher)) if hasher.finish() == wanted.hash => Ok(()),
+            Some((_, hasher)) if hasher.finish() == expected.hash => Ok(()),
             _ => Err(upload::Error::ChecksumMismatch),
         }
     }

@@ -15,7 +15,7 @@ use media::checksum::Algorithm;
 use node_ingest::upload::shape::PARTS_MAX;
 use protocol::id::{UploadId, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 
 /// The supported protocol version.
 pub const VERSION: &str = "1.0.0";
@@ -378,10 +378,10 @@ impl Metadata {
 
     /// The file's location on a camera card. `card` is a key shared by all files of the card,
     /// `cardName` is the card's display name, and `cardPath` is the path within the card's folder.
-    pub fn place(&self) -> Option<Place> {
+    pub fn location(&self) -> Option<CardLocation> {
         let value = |key: &str| self.values.get(key).filter(|value| !value.is_empty());
         let key = value("card")?;
-        Some(Place {
+        Some(CardLocation {
             card: node_base::card_manifest::id_of_key(key),
             name: value("cardName").unwrap_or(key).clone(),
             path: value("cardPath")?.clone(),

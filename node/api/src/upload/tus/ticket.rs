@@ -119,6 +119,7 @@ mod tests {
     use catalog::access::users::{CreateUser, UserCommand, account_of};
     use catalog::playback::{AddKey, DeliveryCommand, Secret};
     use catalog::{Command, Stamp};
+    use protocol::format_level::FormatLevel;
     use protocol::id::UserId;
 
     use super::*;

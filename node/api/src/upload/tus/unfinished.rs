@@ -48,9 +48,9 @@ pub(super) fn list(handle: &Handle, base: &str, request: &Request) -> Response {
     };
     let base = base.trim_end_matches('/');
     let now = now();
-    let is_wanted = |filename: &str, size_bytes: u64| {
-        let wanted = filter.filename.as_ref();
-        wanted.is_none_or(|name| name::is_same(name, filename))
+    let is_match = |filename: &str, size_bytes: u64| {
+        let requested = filter.filename.as_ref();
+        requested.is_none_or(|name| name::is_same(name, filename))
             && filter.size_bytes.is_none_or(|size| size == size_bytes)
     };
     let me = handle.name();
@@ -59,7 +59,7 @@ pub(super) fn list(handle: &Handle, base: &str, request: &Request) -> Response {
         let meta = live.meta();
         // Uploads of unknown length and partial uploads can only be resumed by the client that
         // created them.
-        let is_shown = is_wanted(&meta.filename, meta.size_bytes)
+        let is_shown = is_match(&meta.filename, meta.size_bytes)
             && meta.owner == owner
             && !meta.shape.is_private()
             && handle.is_held_locally(meta.upload);
@@ -80,7 +80,7 @@ pub(super) fn list(handle: &Handle, base: &str, request: &Request) -> Response {
         })
     });
     let there = handle.remote_uploads().into_iter().filter_map(|away| {
-        let is_shown = is_wanted(&away.filename, away.size_bytes) && away.owner == owner;
+        let is_shown = is_match(&away.filename, away.size_bytes) && away.owner == owner;
         is_shown.then(|| Upload {
             id: away.upload,
             video_id: away.video,

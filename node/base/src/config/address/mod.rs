@@ -92,7 +92,7 @@ pub(super) fn check_urls(config: &Config) -> Result<(), Error> {
         ("notify.proxy", &config.notify.proxy),
     ];
     let cors = config.http.cors_origins.iter();
-    let buckets = config.places.iter().filter_map(|one| one.bucket.as_ref());
+    let buckets = config.in_place.iter().filter_map(|one| one.bucket.as_ref());
     let oauth = config.mail.oauth.iter();
     let mut urls = single
         .into_iter()

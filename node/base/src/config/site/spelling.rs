@@ -8,11 +8,11 @@ use crate::config::{Config, Error, Warning};
 pub(in crate::config) fn check(config: &Config) -> Result<(), Error> {
     let sites = config.sites.iter();
     let folders = config.delivery_folders.iter();
-    let places = config.places.iter();
+    let in_place = config.in_place.iter();
     let names = sites
         .map(|site| ("site.name", &site.name))
         .chain(folders.filter_map(|one| Some(("deliver.site", one.site.as_ref()?))))
-        .chain(places.filter_map(|one| Some(("in_place.site", one.site.as_ref()?))));
+        .chain(in_place.filter_map(|one| Some(("in_place.site", one.site.as_ref()?))));
     for (key, name) in names {
         let is_known = config.nodes.iter().any(|node| node.site == *name);
         let mut nodes = config.nodes.iter();

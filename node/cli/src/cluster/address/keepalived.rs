@@ -53,10 +53,10 @@ pub(super) fn configuration(
     values.set("peer", peers.iter().map(|peer| number(peer)));
     // VRRP advertisements can only carry addresses of the IP family that they are sent over.
     let is_ipv6 = machine(me).parse::<Ipv6Addr>().is_ok();
-    let (told, others): (Vec<IpAddr>, Vec<IpAddr>) =
+    let (same_family, others): (Vec<IpAddr>, Vec<IpAddr>) =
         virtual_ips.iter().partition(|ip| ip.is_ipv6() == is_ipv6);
-    values.keep("told", !told.is_empty());
-    values.set("address", told.iter().map(ToString::to_string));
+    values.keep("told", !same_family.is_empty());
+    values.set("address", same_family.iter().map(ToString::to_string));
     values.keep("others", !others.is_empty());
     values.set("other", others.iter().map(ToString::to_string));
     Ok(values.fill(include_str!("keepalived.conf")))

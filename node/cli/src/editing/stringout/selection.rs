@@ -198,7 +198,7 @@ impl Selection {
                 ..NewStringoutItem::default()
             });
         }
-        for notice in import.remarks.iter().chain(&unmatched) {
+        for notice in import.warnings.iter().chain(&unmatched) {
             print_notice(notice);
         }
         if !unmatched.is_empty() && !self.matched_only {

@@ -78,7 +78,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         show(&args, &import);
     }
     let cuts = import.lines.iter().filter_map(sure).collect();
-    let wanted = ImportCuts {
+    let request = ImportCuts {
         cuts,
         handles: args.handles,
         files: args.files.is_some(),
@@ -88,10 +88,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let mut made = None;
     let mut files = Vec::new();
     if let (Some(format), Some(output)) = (&args.format, &args.output) {
-        write(&client, &args, format, output, &wanted).await?;
+        write(&client, &args, format, output, &request).await?;
         files.push(output.clone());
     } else if !args.dry_run {
-        let (clips, paths) = apply(shared, &client, &args, &wanted).await?;
+        let (clips, paths) = apply(shared, &client, &args, &request).await?;
         files = paths;
         made = Some(clips);
     }
@@ -140,7 +140,7 @@ async fn apply(
     shared: &Shared,
     client: &Client,
     args: &Args,
-    wanted: &ImportCuts,
+    request: &ImportCuts,
 ) -> Result<(ImportedClips, Vec<PathBuf>), Error> {
     let mut interrupt = Interrupt::listen();
     let mut made = ImportedClips {
@@ -149,27 +149,27 @@ async fn apply(
         clips: Vec::new(),
     };
     let work = async {
-        for cuts in wanted.cuts.chunks(AT_ONCE) {
+        for cuts in request.cuts.chunks(AT_ONCE) {
             let cuts = cuts.iter().map(|cut| ImportCut {
                 markers: Vec::new(),
                 ..cut.clone()
             });
             // Interruptible only between requests: the rollback needs the ids in the response.
-            let some = post(client, wanted, cuts.collect()).await?;
+            let some = post(client, request, cuts.collect()).await?;
             made.new_clips += some.new_clips;
             made.clips.extend(some.clips);
             interrupt.guard(async { Ok(()) }).await?;
         }
         let rest = async {
             let Some(root) = &args.files else {
-                return add_markers(client, wanted, &mut made)
+                return add_markers(client, request, &mut made)
                     .await
                     .map(|()| Vec::new());
             };
             let mut folder = Folder::new(root, args.force);
             let mut parts = files::download(shared, client, &made, &folder).await?;
             folder.prepare(&mut parts).await?;
-            add_markers(client, wanted, &mut made).await?;
+            add_markers(client, request, &mut made).await?;
             folder.commit(parts).await
         };
         interrupt.guard(Box::pin(rest)).await
@@ -189,17 +189,17 @@ async fn apply(
 /// Creates the markers of the events. This comes last, because it cannot be rolled back.
 async fn add_markers(
     client: &Client,
-    wanted: &ImportCuts,
+    request: &ImportCuts,
     made: &mut ImportedClips,
 ) -> Result<(), Error> {
-    let cuts = wanted.cuts.iter().zip(&mut made.clips);
+    let cuts = request.cuts.iter().zip(&mut made.clips);
     let mut cuts: Vec<_> = cuts.filter(|(cut, _)| !cut.markers.is_empty()).collect();
     for cuts in cuts.chunks_mut(AT_ONCE) {
         let markers = cuts.iter().map(|(cut, _)| ImportCut {
             markers_only: true,
             ..(*cut).clone()
         });
-        let some = post(client, wanted, markers.collect()).await?;
+        let some = post(client, request, markers.collect()).await?;
         made.new_markers += some.new_markers;
         for ((cut, clip), result) in cuts.iter_mut().zip(some.clips) {
             if cut.markers_only {
@@ -214,13 +214,13 @@ async fn add_markers(
 
 async fn post(
     client: &Client,
-    wanted: &ImportCuts,
+    request: &ImportCuts,
     cuts: Vec<ImportCut>,
 ) -> Result<ImportedClips, Error> {
     let some = ImportCuts {
         cuts,
         title: None,
-        ..*wanted
+        ..*request
     };
     client.post_json("/imports/clips", &some).await
 }
@@ -231,15 +231,15 @@ async fn write(
     args: &Args,
     format: &str,
     file: &Path,
-    wanted: &ImportCuts,
+    request: &ImportCuts,
 ) -> Result<(), Error> {
     let mut query = vec![("format", format.to_owned()), ("media", args.media.clone())];
     query.extend((args.media_folder.clone()).map(|folder| ("media_folder", folder)));
-    let (document, remarks) = client
-        .post_for_document("/imports/list", &query, wanted, export::REMARKS)
+    let (document, warnings) = client
+        .post_for_document("/imports/list", &query, request, export::WARNINGS_HEADER)
         .await?;
-    if let Some(remarks) = remarks {
-        print_notice(&export::decoded(&remarks));
+    if let Some(warnings) = warnings {
+        print_notice(&export::decoded(&warnings));
     }
     output::write(file, &document, args.force)
 }
@@ -290,8 +290,8 @@ fn show(args: &Args, import: &Import) {
             );
         }
     }
-    for remark in &import.remarks {
-        print_notice(remark);
+    for warning in &import.warnings {
+        print_notice(warning);
     }
 }
 
@@ -347,8 +347,8 @@ fn print_summary(
         }
         _ => format!("Matched {}", table::count(cuts, "event")),
     };
-    let count = |wanted| {
-        let lines = import.lines.iter().filter(|line| line.matched == wanted);
+    let count = |target| {
+        let lines = import.lines.iter().filter(|line| line.matched == target);
         lines.count()
     };
     let (doubtful, missing) = (count(ImportMatch::Doubtful), count(ImportMatch::Missing));

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use protocol::http::editing::subclip::{Cut, CutList, CutOutcome};
+use protocol::http::editing::subclip::{Cut, CutOutcome, SubclipImport};
 
 use crate::client::Client;
 use crate::editing::subclip;
@@ -38,13 +38,13 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
     let list = super::read_file(&args.list)?;
     let client = Client::new(shared)?;
     let query = [("dry_run", args.dry_run.to_string())];
-    let result: CutList = client.post_file("/clips/import", &query, list).await?;
+    let result: SubclipImport = client.post_file("/clips/import", &query, list).await?;
     show(shared, &args, &result);
     Ok(())
 }
 
 #[expect(clippy::print_stdout, reason = "this is the command line")]
-fn show(shared: &Shared, args: &ImportArgs, result: &CutList) {
+fn show(shared: &Shared, args: &ImportArgs, result: &SubclipImport) {
     if shared.json {
         println!("{}", crate::json!(result));
         return;

@@ -221,8 +221,8 @@ impl Download<'_> {
             return Ok(());
         };
         for file in files.iter().filter(|file| file.id.is_none()) {
-            let place = (card.id, card.name.as_str(), file.path.as_str());
-            let result = self.file(project, None, Some(place)).await;
+            let location = (card.id, card.name.as_str(), file.path.as_str());
+            let result = self.file(project, None, Some(location)).await;
             let name = format!("{}/{}", card.name, file.path);
             self.report.check(&name, None, result)?;
         }
@@ -236,22 +236,26 @@ impl Download<'_> {
         fields: &Fields,
         review: Option<Result<Review, Error>>,
     ) -> Result<(), Error> {
-        let mut places = Vec::new();
-        for place in &video.cards {
+        let mut locations = Vec::new();
+        for location in &video.cards {
             self.seen.insert(video.id);
-            self.cards.entry(place.card).or_insert(video.project);
-            places.push(Some((place.card, place.name.as_str(), place.path.as_str())));
+            self.cards.entry(location.card).or_insert(video.project);
+            locations.push(Some((
+                location.card,
+                location.name.as_str(),
+                location.path.as_str(),
+            )));
         }
-        if places.is_empty() {
-            places.push(None);
+        if locations.is_empty() {
+            locations.push(None);
         }
         let mut files = Vec::new();
-        for place in &places {
+        for location in &locations {
             let result = match &video.sequence {
                 Some(sequence) => Box::pin(self.frames(video, sequence)).await,
-                None => self.file(video.project, Some(video), *place).await,
+                None => self.file(video.project, Some(video), *location).await,
             };
-            let name = place.map_or_else(
+            let name = location.map_or_else(
                 || video.filename.clone(),
                 |(_, card, path)| format!("{card}/{path}"),
             );
@@ -265,7 +269,7 @@ impl Download<'_> {
             let review = review?;
             let original = match files.first() {
                 Some(path) => path.clone(),
-                None => self.preferred_path(video.project, &video.filename, places[0])?,
+                None => self.preferred_path(video.project, &video.filename, locations[0])?,
             };
             let relative = original.strip_prefix(ORIGINALS).unwrap_or(&original);
             let (folder, name) = relative.rsplit_once('/').unwrap_or(("", relative));
@@ -287,7 +291,7 @@ impl Download<'_> {
         &mut self,
         project: ProjectId,
         video: Option<&Video>,
-        place: Option<OnCard<'_>>,
+        location: Option<OnCard<'_>>,
     ) -> Result<String, Failure> {
         let empty = blake3::hash(b"").to_hex();
         let expected = Expected {
@@ -300,12 +304,12 @@ impl Download<'_> {
             return Err(Failure::Item(reason.to_owned()));
         }
         let id = video.map_or(VideoId::LEAST, |video| video.id);
-        let key = match place {
+        let key = match location {
             Some((card, _, path)) => format!("file {id} {card} {path}"),
             None => format!("file {id}"),
         };
         let name = video.map_or("", |video| video.filename.as_str());
-        let preferred = self.preferred_path(project, name, place)?;
+        let preferred = self.preferred_path(project, name, location)?;
         let source = format!("/videos/{id}/original");
         self.save(&key, &preferred, &source, expected).await
     }
@@ -390,10 +394,10 @@ impl Download<'_> {
         &mut self,
         project: ProjectId,
         name: &str,
-        place: Option<OnCard<'_>>,
+        location: Option<OnCard<'_>>,
     ) -> Result<String, Failure> {
         let folder = self.project_folder(project)?;
-        let Some((card, title, path)) = place else {
+        let Some((card, title, path)) = location else {
             return Ok(format!("{folder}/{}", portable_name(name)));
         };
         let key = format!("card {card} {project}");

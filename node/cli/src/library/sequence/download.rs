@@ -30,13 +30,13 @@ pub(crate) async fn run(
 ) -> Result<(), Error> {
     let files = frames::list(client, video.id, range).await?;
     if files.is_empty() {
-        let place = range.map(|range| format!(" in {}", frames::format_ranges(&[range])));
+        let suffix = range.map(|range| format!(" in {}", frames::format_ranges(&[range])));
         let name = table::printable(&video.filename);
-        let message = format!("{name} has no frames{}", place.unwrap_or_default());
+        let message = format!("{name} has no frames{}", suffix.unwrap_or_default());
         return Err(Error::new(Kind::NotFound, message));
     }
     let mut folder = Folder::new(root, force);
-    let mut wanted = Vec::new();
+    let mut needed = Vec::new();
     for file in &files {
         let is_present = match &file.blake3 {
             Some(hash) => {
@@ -45,16 +45,16 @@ pub(crate) async fn run(
             None => false,
         };
         if !is_present {
-            wanted.push(file);
+            needed.push(file);
         }
     }
     folder.check()?;
 
-    let wanted_bytes: u64 = wanted.iter().map(|file| file.size_bytes).sum();
+    let required_bytes: u64 = needed.iter().map(|file| file.size_bytes).sum();
     let name = root.display().to_string();
-    let progress = Progress::new(&Bars::new(shared), root, &name, wanted_bytes);
+    let progress = Progress::new(&Bars::new(shared), root, &name, required_bytes);
     let (folder, shown) = (&folder, &progress);
-    let downloads = futures::stream::iter(&wanted).map(|&file| {
+    let downloads = futures::stream::iter(&needed).map(|&file| {
         Box::pin(async move {
             let part = receive(client, video.id, file, folder, shown).await?;
             if file.blake3.is_some() {
@@ -71,7 +71,7 @@ pub(crate) async fn run(
     progress.clear();
     result?;
 
-    let (downloaded, present) = (wanted.len(), files.len() - wanted.len());
+    let (downloaded, present) = (needed.len(), files.len() - needed.len());
     if shared.json {
         let size_bytes: u64 = files.iter().map(|file| file.size_bytes).sum();
         let line = json!({

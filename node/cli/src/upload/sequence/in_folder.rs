@@ -36,7 +36,7 @@ impl Sequences<'_> {
         let Some(first) = folder.shots.first() else {
             return Ok(folder);
         };
-        let is_wanted = if is_explicit {
+        let is_needed = if is_explicit {
             true
         } else if let Some(reason) = Box::pin(self.why_unavailable()).await {
             warn_of_fallback(bars, first, reason);
@@ -46,7 +46,7 @@ impl Sequences<'_> {
             let answer = blocking(move || prompt::offer(&question)).await;
             answer.ok_or_else(|| Error::new(Kind::Interrupted, "the upload was cancelled"))?
         };
-        if is_wanted && self.open_found(&folder.shots, bars).await? {
+        if is_needed && self.open_found(&folder.shots, bars).await? {
             return Ok(folder);
         }
         gather(path, false).await

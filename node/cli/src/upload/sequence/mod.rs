@@ -191,8 +191,8 @@ impl<'a> Sequences<'a> {
         if self.count() > 0 || !options.is_explicit() {
             return Ok(());
         }
-        let place = (options.frames).map(|it| format!(" with frames {}", format_ranges(&[it])));
-        let message = format!("found no image sequence{}", place.unwrap_or_default());
+        let suffix = (options.frames).map(|it| format!(" with frames {}", format_ranges(&[it])));
+        let message = format!("found no image sequence{}", suffix.unwrap_or_default());
         Err(Error::new(Kind::NotFound, message)
             .hint("name the frames with a pattern in quotes, such as 'sh010.####.exr'"))
     }

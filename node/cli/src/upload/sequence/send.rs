@@ -22,7 +22,7 @@ use crate::access::login;
 use crate::client::Client;
 use crate::library::sequence::frames;
 use crate::progress::{Bars, Progress};
-use crate::upload::{send as file, told};
+use crate::upload::{reported, send as file};
 use crate::{Error, table};
 
 /// Size at which a pack takes no further frame.
@@ -229,7 +229,7 @@ async fn send_batch(
         None
     } else {
         let source = blocking(move || Source::open_pack(video, &files)).await;
-        let mut source = source.map_err(|error| told(&error))?;
+        let mut source = source.map_err(|error| reported(&error))?;
         (source.secret, source.project) = (login::token(all.shared), all.project);
         let name = source.filename().trim_end_matches(".tar");
         let progress = Progress::new(bars, &shot.path(), name, source.size_bytes());

@@ -179,7 +179,7 @@ fn report(
 ) -> Result<(), Error> {
     let (path, id) = (path.display(), video.id);
     progress.event("status", status_fields(video, Some(status)));
-    progress.note(&format!("{path} is ready as video {id}"));
+    progress.notice(&format!("{path} is ready as video {id}"));
     if !status.missing.is_empty() {
         let shown = &status.missing[..status.missing.len().min(RANGES_SHOWN)];
         let more = if shown.len() < status.missing.len() {
@@ -188,11 +188,11 @@ fn report(
             ""
         };
         let ranges = format_ranges(shown);
-        progress.note(&format!("Warning: {path}: missing frames: {ranges}{more}"));
+        progress.notice(&format!("Warning: {path}: missing frames: {ranges}{more}"));
     }
     for frame in &status.bad {
         let text = format!("Warning: {}: {}", frame.filename, frame.reason);
-        progress.note(&table::printable(&text));
+        progress.notice(&table::printable(&text));
     }
     let own = status.bad.iter();
     let own = own.filter(|frame| numbers.binary_search(&frame.number).is_ok());

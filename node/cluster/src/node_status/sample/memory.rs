@@ -124,11 +124,11 @@ mod tests {
             fs::create_dir_all(file.parent().unwrap()).unwrap();
             fs::write(file, text).unwrap();
         }
-        let wanted = Memory {
+        let expected = Memory {
             total_bytes,
             used_bytes,
         };
-        assert_eq!(limited(MACHINE, folder.path(), own), wanted);
+        assert_eq!(limited(MACHINE, folder.path(), own), expected);
     }
 
     #[test]

@@ -8,6 +8,7 @@ use catalog::library::trash::TrashCommand;
 use catalog::render::job::Phase;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::CreateMarker;
+use protocol::format_level::FormatLevel;
 use protocol::id::MarkerId;
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -123,8 +124,8 @@ impl Studio {
     pub(super) fn file_of(&self, video: VideoId) -> Option<String> {
         self.catalog.read(|all| {
             assert!(all.markers_of_video(video).next().is_some());
-            let place = all.video(video).unwrap().in_place.as_deref().unwrap();
-            place.missing.is_none().then(|| place.path.clone())
+            let location = all.video(video).unwrap().in_place.as_deref().unwrap();
+            location.missing.is_none().then(|| location.path.clone())
         })
     }
 
@@ -330,7 +331,7 @@ async fn a_new_mount_point_keeps_the_videos_or_points_to_the_name() {
         studio.sync().await;
         let there = |all: &Catalog| all.video_in_folder("raid-1", "a.mp4").unwrap().id;
         assert_eq!(studio.catalog.read(there) == video, !is_touched);
-        let warnings = studio.told.borrow().join(" ");
+        let warnings = studio.warnings.borrow().join(" ");
         assert_eq!(warnings.contains("set name = \"san\""), is_touched);
     }
 }

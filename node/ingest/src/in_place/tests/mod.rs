@@ -37,7 +37,7 @@ struct Studio {
     catalog: Handle,
     blobs: Store,
     service: Service,
-    told: watch::Receiver<Vec<String>>,
+    warnings: watch::Receiver<Vec<String>>,
     now: i64,
 }
 
@@ -57,13 +57,13 @@ impl Studio {
         });
         let options = storage_options("san", Source::Folder(Folder::new(san, u64::MAX)));
         let (_, statuses) = watch::channel(Table::default());
-        let (service, told) = Service::new(options, catalog.clone(), blobs.clone(), statuses);
+        let (service, warnings) = Service::new(options, catalog.clone(), blobs.clone(), statuses);
         Self {
             dir,
             catalog,
             blobs,
             service,
-            told,
+            warnings,
             now: 0,
         }
     }
@@ -174,12 +174,12 @@ async fn the_warning_about_an_invalid_name_ends_when_the_file_is_renamed() {
     let too_long = format!("{}.mov", "a".repeat(100));
     studio.write(&too_long, "one");
     studio.settle().await;
-    assert_eq!(studio.told.borrow().len(), 1);
+    assert_eq!(studio.warnings.borrow().len(), 1);
 
     studio.rename(&too_long, "a.mov");
     studio.settle().await;
     assert!(studio.at("a.mov").is_some());
-    assert!(studio.told.borrow().is_empty());
+    assert!(studio.warnings.borrow().is_empty());
 }
 
 #[tokio::test]
@@ -199,20 +199,24 @@ async fn an_unmounted_folder_loses_no_videos() {
     assert_eq!(holders(&studio), [NodeId(1)]);
     fs::rename(&san, &away).unwrap();
     studio.settle().await;
-    assert!(studio.told.borrow()[0].contains("cannot be read"));
+    assert!(studio.warnings.borrow()[0].contains("cannot be read"));
     let now = Timestamp::from_millis(studio.now);
     studio.service.step(now).await;
-    assert_eq!(studio.told.borrow().len(), 1, "until it is listed again");
+    assert_eq!(
+        studio.warnings.borrow().len(),
+        1,
+        "until it is listed again"
+    );
     // Simulate an unmounted share: the mount point is an empty folder.
     fs::create_dir(&san).unwrap();
     studio.settle().await;
-    assert!(studio.told.borrow()[0].contains("is empty"));
+    assert!(studio.warnings.borrow()[0].contains("is empty"));
     assert_eq!(studio.at("a.mov"), known);
     assert!(holders(&studio).is_empty());
     fs::remove_dir(&san).unwrap();
     fs::rename(&away, &san).unwrap();
     studio.settle().await;
-    assert!(studio.told.borrow().is_empty());
+    assert!(studio.warnings.borrow().is_empty());
     assert_eq!(holders(&studio), [NodeId(1)]);
 }
 
@@ -302,14 +306,14 @@ async fn a_copy_with_another_time_is_recognised_by_its_content() {
 }
 
 /// Lists the bucket, and returns its video and the warnings about it.
-async fn listed(service: &mut Service, told: &watch::Receiver<Vec<String>>) -> (Video, String) {
+async fn listed(service: &mut Service, warnings: &watch::Receiver<Vec<String>>) -> (Video, String) {
     service.due = None;
     service.step(Timestamp::from_millis(0)).await;
     service.due = None;
     service.step(Timestamp::from_millis(0)).await;
     let video = |all: &Catalog| all.video_in_folder("footage", "Day 1/a.mov").cloned();
     let found = service.catalog.read(video).expect("it was listed");
-    (found, told.borrow().join(" "))
+    (found, warnings.borrow().join(" "))
 }
 
 #[tokio::test]
@@ -341,25 +345,25 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
             originals: originals.clone(),
         };
         let options = storage_options("footage", Source::Bucket(bucket.clone()));
-        let (service, told) =
+        let (service, warnings) =
             Service::new(options, catalog.clone(), blobs.clone(), statuses.clone());
         let (turn, questions) = (service.turn.clone(), Arc::clone(&service.questions));
         let folder = "footage".to_owned();
         let reader = Reader::new(folder, bucket, catalog.clone(), turn, questions);
-        (service, told, reader)
+        (service, warnings, reader)
     };
 
-    let (mut service, told, mut reader) = start(0);
-    let (video, said) = listed(&mut service, &told).await;
+    let (mut service, warnings, mut reader) = start(0);
+    let (video, said) = listed(&mut service, &warnings).await;
     assert!(
         said.contains(": 1 of 1.") && said.contains("\"1MiB\""),
         "{said}"
     );
     assert!(!reader.step().await.unwrap() && video.is_unread());
 
-    let (mut service, told, mut reader) = start(1 << 30);
+    let (mut service, warnings, mut reader) = start(1 << 30);
     assert!(reader.step().await.unwrap());
-    let (video, said) = listed(&mut service, &told).await;
+    let (video, said) = listed(&mut service, &warnings).await;
     let hash = BlobHash::of(b"footage");
     assert_eq!((video.blob, said.as_str()), (Some(hash), ""));
     assert_eq!(video.copies, [NodeId(1)]);
@@ -369,7 +373,7 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     let job = job.expect("it is to be analysed");
     propose(&catalog, Command::CancelJob { job }).await;
     reader.step().await.unwrap();
-    assert!(listed(&mut service, &told).await.0.copies.is_empty());
+    assert!(listed(&mut service, &warnings).await.0.copies.is_empty());
 
     // A copy that was removed is downloaded again for the next job.
     fs::remove_file(blobs.path(&hash)).unwrap();

@@ -71,14 +71,14 @@ async fn a_changed_file_with_a_read_error_is_reported_and_read_again_with_backof
         tokio::time::advance(Duration::from_secs(backoff_s - 10)).await;
         studio.scan().await;
         assert_eq!(next(), None);
-        assert!(studio.told.borrow()[0].contains("cannot be read, such as \"a.mp4\""));
+        assert!(studio.warnings.borrow()[0].contains("cannot be read, such as \"a.mp4\""));
         tokio::time::advance(Duration::from_secs(10)).await;
         studio.scan().await;
     }
     studio.sync().await;
     let hash = BlobHash::of(&mp4(2, "take"));
     assert_eq!(studio.video("a.mp4").blob, Some(hash));
-    assert!(studio.told.borrow().is_empty());
+    assert!(studio.warnings.borrow().is_empty());
 }
 
 #[tokio::test]
@@ -101,17 +101,17 @@ async fn an_archived_object_is_reported_and_not_requested_again() {
     };
     let options = storage_options("footage", Source::Bucket(bucket.clone()));
     let (_, statuses) = watch::channel(Table::default());
-    let (mut service, told) = Service::new(options, catalog.clone(), blobs, statuses);
+    let (mut service, warnings) = Service::new(options, catalog.clone(), blobs, statuses);
     let (turn, requests) = (service.turn.clone(), Arc::clone(&service.questions));
     let mut reader = Reader::new("footage".to_owned(), bucket, catalog, turn, requests);
-    listed(&mut service, &told).await;
+    listed(&mut service, &warnings).await;
     assert!(reader.step().await.unwrap(), "no pause before other files");
-    let (video, warnings) = listed(&mut service, &told).await;
+    let (video, warnings) = listed(&mut service, &warnings).await;
     assert!(video.is_archived() && video.failure.is_none());
     assert!(warnings.contains(HAS_ARCHIVED), "{warnings}");
-    let count = store.asked().len();
+    let count = store.requests().len();
     for _ in 0..3 {
         assert!(!reader.step().await.unwrap());
     }
-    assert_eq!(store.asked().len(), count);
+    assert_eq!(store.requests().len(), count);
 }

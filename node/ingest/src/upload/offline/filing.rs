@@ -9,7 +9,7 @@ use coordinator::raft;
 use node_base::runtime::{blocking, now};
 use node_storage::blob;
 use protocol::id::{BlobHash, UploadId, VideoId};
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 
 use super::{NO_MAJORITY, admitted, continued, store_new, unless_offline};
 use crate::upload::Error;
@@ -30,8 +30,8 @@ pub async fn add_to_card(
 ) -> Result<(), Error> {
     let catalog = &catalog.with_local_view();
     if !catalog.level().checks_card_contents() {
-        file.place.files = None;
-        file.place.expected = None;
+        file.location.files = None;
+        file.location.expected = None;
     }
     let is_pending = file.video.is_some_and(|video| {
         catalog.pending().get(ItemId::File(video)).is_some()
@@ -47,14 +47,18 @@ pub async fn add_to_card(
     let checked = catalog.read(|all| all.check_filing(caller, &file));
     checked.map_err(raft::Error::Rejected)?;
     match file.video {
-        Some(video) => file_video(catalog, blobs, caller, video, file.place).await,
-        None => file_empty(catalog, caller, file.place).await,
+        Some(video) => file_video(catalog, blobs, caller, video, file.location).await,
+        None => file_empty(catalog, caller, file.location).await,
     }
 }
 
-async fn file_empty(catalog: &raft::Handle, caller: Caller, place: Place) -> Result<(), Error> {
+async fn file_empty(
+    catalog: &raft::Handle,
+    caller: Caller,
+    location: CardLocation,
+) -> Result<(), Error> {
     let item = Item::EmptyFile(EmptyFile {
-        place,
+        location,
         by: caller.by(),
         at: now(),
         node: catalog.node(),
@@ -63,17 +67,17 @@ async fn file_empty(catalog: &raft::Handle, caller: Caller, place: Place) -> Res
     Ok(())
 }
 
-async fn report(catalog: &raft::Handle, mut place: Place) -> Result<(), Error> {
+async fn report(catalog: &raft::Handle, mut location: CardLocation) -> Result<(), Error> {
     let (at, node) = (now(), catalog.node());
-    let item = |place: Place| Item::CardReport(CardReport { place, at, node });
-    let id = item(place.clone()).id();
+    let item = |location: CardLocation| Item::CardReport(CardReport { location, at, node });
+    let id = item(location.clone()).id();
     // The new report replaces the one for this path, so it must keep what only that one says.
     let merge = |old: Option<&Item>| {
         if let Some(Item::CardReport(old)) = old {
-            place.files = place.files.max(old.place.files);
-            place.expected = place.expected.or(old.place.expected);
+            location.files = location.files.max(old.location.files);
+            location.expected = location.expected.or(old.location.expected);
         }
-        Some(item(place))
+        Some(item(location))
     };
     catalog.pending().update(id, merge).await?;
     Ok(())
@@ -84,41 +88,42 @@ async fn file_video(
     blobs: &blob::Store,
     caller: Caller,
     id: VideoId,
-    place: Place,
+    location: CardLocation,
 ) -> Result<(), Error> {
     let node = catalog.node();
     let found = catalog.read(|all| {
         let video = all.video(id)?.clone();
-        let is_there = file_at(all, place.card, &place.path).is_some_and(|file| file.id == id);
-        let is_counted = (all.card(place.card)).is_some_and(|card| card.files >= place.files);
+        let is_there =
+            file_at(all, location.card, &location.path).is_some_and(|file| file.id == id);
+        let is_counted = (all.card(location.card)).is_some_and(|card| card.files >= location.files);
         let open = (video.upload.and_then(|upload| all.upload(upload)))
             .filter(|open| open.node == node)
             .and_then(|open| continued(all, open.id, node));
         Some((video, is_there, is_counted, open))
     });
     let (video, is_there, is_counted, open) = found.ok_or(NO_MAJORITY)?;
-    if is_there && place.expected.is_some() {
-        return report(catalog, place).await;
+    if is_there && location.expected.is_some() {
+        return report(catalog, location).await;
     }
     if is_there && is_counted {
         return Ok(());
     }
-    let set_place = |old: Option<&Item>| {
+    let set_location = |old: Option<&Item>| {
         let file = old.and_then(Item::as_file).cloned().or(open)?;
-        let is_free = is_there || file.place.is_none() || file.blob.is_none();
-        let place = Some(place.clone());
-        (is_free && file.node == node).then_some(Item::File(File { place, ..file }))
+        let is_free = is_there || file.location.is_none() || file.blob.is_none();
+        let location = Some(location.clone());
+        (is_free && file.node == node).then_some(Item::File(File { location, ..file }))
     };
     if catalog
         .pending()
-        .update(ItemId::File(id), set_place)
+        .update(ItemId::File(id), set_location)
         .await?
     {
         return Ok(());
     }
     if is_there {
         // Only the file count is new.
-        return report(catalog, place).await;
+        return report(catalog, location).await;
     }
     let open = OpenUpload {
         upload: UploadId::from_uuid(uuid::Uuid::now_v7()),
@@ -129,7 +134,7 @@ async fn file_video(
         ..Default::default()
     };
     let blob = video.blob.ok_or(NO_MAJORITY)?;
-    let is_stored = store_duplicate(catalog, blobs, caller, open, blob, Some(place)).await?;
+    let is_stored = store_duplicate(catalog, blobs, caller, open, blob, Some(location)).await?;
     is_stored.then_some(()).ok_or(NO_MAJORITY)
 }
 
@@ -141,7 +146,7 @@ pub(in crate::upload) async fn store_duplicate(
     caller: Caller,
     open: OpenUpload,
     blob: BlobHash,
-    place: Option<Place>,
+    location: Option<CardLocation>,
 ) -> Result<bool, Error> {
     let store = blobs.clone();
     // Renewing the blob keeps the garbage collector away until the item refers to it.
@@ -151,7 +156,7 @@ pub(in crate::upload) async fn store_duplicate(
     let file = File {
         blob: Some(blob),
         copies: vec![catalog.node()],
-        place,
+        location,
         ..admitted(catalog, caller, open)?
     };
     store_new(catalog, file).await?;

@@ -18,7 +18,7 @@ use catalog::{Catalog, Command, Reply};
 use coordinator::raft;
 use node_base::runtime::{blocking, now};
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use tracing::info;
 
 pub use filing::add_to_card;
@@ -77,9 +77,9 @@ pub(super) fn uploader(catalog: &Catalog, video: VideoId, node: NodeId) -> Optio
 fn continued(catalog: &Catalog, upload: UploadId, node: NodeId) -> Option<File> {
     let open = catalog.upload(upload)?;
     let video = catalog.video(open.video)?;
-    let place = video.slots.first().and_then(|slot| {
+    let location = video.slots.first().and_then(|slot| {
         let card = catalog.card(slot.card)?;
-        Some(Place {
+        Some(CardLocation {
             card: card.id,
             name: card.name.clone(),
             path: slot.path.clone(),
@@ -96,7 +96,7 @@ fn continued(catalog: &Catalog, upload: UploadId, node: NodeId) -> Option<File> 
         by: uploader(catalog, video.id, node)?.by(),
         token: catalog.owner(video.id),
         key: open.key,
-        place,
+        location,
         at: open.opened_at,
         node,
         copies: Vec::new(),
@@ -118,7 +118,7 @@ fn admitted(catalog: &raft::Handle, caller: Caller, open: OpenUpload) -> Result<
         by: caller.by(),
         token: None,
         key: None,
-        place: None,
+        location: None,
         at: now(),
         node: open.node,
         copies: Vec::new(),
@@ -295,9 +295,9 @@ impl Handle {
         if open.node != node {
             self.claim(&open, live).await?;
         }
-        if let Some(place) = self.current_place(live, file).await {
+        if let Some(location) = self.current_location(live, file).await {
             let video = Some(file.video);
-            let add = Command::Card(CardCommand::File(AddFile { video, place }));
+            let add = Command::Card(CardCommand::File(AddFile { video, location }));
             if self.try_propose(caller, add).await?.is_none() {
                 return Ok(false);
             }
@@ -309,7 +309,7 @@ impl Handle {
     }
 
     /// Chooses the file's card again, because another site may have used its path during the outage.
-    async fn current_place(&self, live: &ActiveUpload, file: &File) -> Option<Place> {
+    async fn current_location(&self, live: &ActiveUpload, file: &File) -> Option<CardLocation> {
         let (replica, project) = (self.replica(), file.project());
         let matcher = Matcher {
             catalog: &replica,
@@ -322,13 +322,15 @@ impl Handle {
             blob: None,
             first_chunk,
         };
-        let place = matcher.destination(file.place.clone()?, incoming).await?;
+        let location = matcher
+            .destination(file.location.clone()?, incoming)
+            .await?;
         // The id in the item is already a stored id, even if its card doesn't exist yet.
-        if file.place.as_ref() == Some(&place) {
-            return Some(place);
+        if file.location.as_ref() == Some(&location) {
+            return Some(location);
         }
-        let card = replica.read(|all| stored_id(all, place.card, project));
-        Some(Place { card, ..place })
+        let card = replica.read(|all| stored_id(all, location.card, project));
+        Some(CardLocation { card, ..location })
     }
 
     /// Terminates a finished tus upload on this node if the catalogue can't record that yet.

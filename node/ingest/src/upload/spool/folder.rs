@@ -233,9 +233,9 @@ impl Folder {
         let mut offset = self.layout.offset(index);
         let end = offset + u64::from(length);
         while offset < end {
-            let want = buffer.len().min(usize::try_from(end - offset).unwrap_or(0));
+            let length = buffer.len().min(usize::try_from(end - offset).unwrap_or(0));
             let read = data
-                .read_at(&mut buffer[..want], offset)
+                .read_at(&mut buffer[..length], offset)
                 .map_err(Error::io("cannot read", &self.dir))?;
             if read == 0 {
                 // The file is truncated: the incomplete hash will not match, which reports the

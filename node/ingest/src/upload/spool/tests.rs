@@ -22,7 +22,7 @@ fn meta(size_bytes: u64) -> Meta {
         stage: Stage::Receiving,
         shape: Shape::Whole,
         owner: None,
-        deferred_place: None,
+        deferred_location: None,
         is_terminated: false,
         sequence: None,
     }

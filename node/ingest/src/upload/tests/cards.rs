@@ -3,14 +3,14 @@
 use node_base::card_manifest::id_of_key;
 use node_base::card_manifest::{CardManifest, ManifestFile};
 use protocol::id::{CardId, ProjectId, VideoId};
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::samples;
 
 use super::*;
 use crate::upload::card_identity::CardHistory;
 
-fn place(path: &str) -> Place {
-    samples::place(CardId::of_key("A001"), path)
+fn location(path: &str) -> CardLocation {
+    samples::location(CardId::of_key("A001"), path)
 }
 
 /// Regression: cameras write the same small file into several folders, and the uploads of two such
@@ -22,7 +22,7 @@ async fn equal_files_of_a_card_have_separate_uploads() {
     let (path, _) = world.file("INDEX.XML", 9);
     let connection = node.connect().await;
     let send = |at: &str| {
-        let source = Source::open_of_card(&path, Some(place(at))).unwrap();
+        let source = Source::open_of_card(&path, Some(location(at))).unwrap();
         let (connection, source) = (connection.clone(), Arc::new(source.unwrap()));
         async move {
             upload_client::upload(
@@ -37,14 +37,14 @@ async fn equal_files_of_a_card_have_separate_uploads() {
     let (one, other) = tokio::join!(send("A/INDEX.XML"), send("B/INDEX.XML"));
     assert_eq!(world.status(&one.unwrap()).unwrap().0, Status::Kept);
     assert_eq!(world.status(&other.unwrap()).unwrap().0, Status::Kept);
-    upload_client::file_empty(&connection, place("LAST.TXT"), None, None)
+    upload_client::file_empty(&connection, location("LAST.TXT"), None, None)
         .await
         .unwrap();
-    let refused = upload_client::file_empty(&connection, place("../LAST.TXT"), None, None).await;
+    let refused = upload_client::file_empty(&connection, location("../LAST.TXT"), None, None).await;
     assert!(matches!(refused, Err(upload_client::Error::Refused(_))));
 
     // A file that the cluster already has is not sent, but is still registered on its card.
-    let source = Source::open_of_card(&path, Some(place("C/INDEX.XML"))).unwrap();
+    let source = Source::open_of_card(&path, Some(location("C/INDEX.XML"))).unwrap();
     let source = Arc::new(source.unwrap());
     let known = upload_client::known(&connection, &source, |_| ())
         .await
@@ -80,7 +80,7 @@ async fn upload_card(node: &Node, files: &[(&str, &str)], is_released: bool) -> 
     };
     let matcher = node.handle.matcher(ProjectId::LIBRARY);
     let card = if is_released {
-        place("").card
+        location("").card
     } else {
         id_of_key(
             &matcher
@@ -91,11 +91,11 @@ async fn upload_card(node: &Node, files: &[(&str, &str)], is_released: bool) -> 
     };
     let connection = node.connect().await;
     for (path, _) in files {
-        let place = Place {
+        let location = CardLocation {
             card,
-            ..place(path)
+            ..location(path)
         };
-        let source = Source::open_of_card(&dir.path().join(path), Some(place)).unwrap();
+        let source = Source::open_of_card(&dir.path().join(path), Some(location)).unwrap();
         let source = Arc::new(source.unwrap());
         let sent = upload_client::upload(
             &connection,
@@ -150,7 +150,8 @@ async fn a_released_client_cannot_displace_a_recording() {
         upload_card(&node, &[("C1.MP4", content), ("C1.XML", content)], true).await;
         assert_eq!(files_of(&world, card), before);
     }
-    let empty = upload_client::file_empty(&node.connect().await, place("C1.MP4"), None, None).await;
+    let empty =
+        upload_client::file_empty(&node.connect().await, location("C1.MP4"), None, None).await;
     empty.unwrap();
     assert_eq!(files_of(&world, card), before);
     assert_eq!(world.catalogue.read(|all| all.cards().count()), 3);

@@ -675,13 +675,13 @@ async fn a_new_writer_replaces_a_stalled_one_and_keeps_its_data() {
 #[tokio::test]
 async fn a_client_without_the_certificate_authority_cannot_connect() {
     let (world, other) = (World::new(), World::new());
-    let (node, stranger) = (world.start(), other.start());
-    let tls = authority::client_config(&stranger.authority_pem, alpn::UPLOAD.names()).unwrap();
+    let (node, foreign) = (world.start(), other.start());
+    let tls = authority::client_config(&foreign.authority_pem, alpn::UPLOAD.names()).unwrap();
     let endpoint = transport::bind_client(node.address, tls).unwrap();
     let connecting = endpoint.connect(node.address, alpn::SERVER_NAME).unwrap();
     assert!(connecting.await.is_err());
     node.stop().await;
-    stranger.stop().await;
+    foreign.stop().await;
 }
 
 /// Forwards datagrams between one client and the current address in `node`.

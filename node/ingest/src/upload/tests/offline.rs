@@ -7,16 +7,16 @@ use catalog::upload::card::CardCommand;
 use node_base::card_manifest::{CardManifest, ManifestFile};
 use node_storage::blob::fixture::propose;
 use protocol::id::{CardId, ProjectId, UploadId, VideoId};
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::samples;
 
 use super::*;
 use crate::upload::card_identity::CardHistory;
 
-fn place(path: &str) -> Place {
-    Place {
+fn location(path: &str) -> CardLocation {
+    CardLocation {
         files: Some(4),
-        ..samples::place(CardId::of_key("A001"), path)
+        ..samples::location(CardId::of_key("A001"), path)
     }
 }
 
@@ -72,7 +72,7 @@ impl Node {
 
     async fn upload_to_card(&self, path: &std::path::Path, at: &str) -> Finished {
         let source = Arc::new(
-            Source::open_of_card(path, Some(place(at)))
+            Source::open_of_card(path, Some(location(at)))
                 .unwrap()
                 .unwrap(),
         );
@@ -216,9 +216,9 @@ async fn a_card_is_uploaded_offline_with_its_sidecars_and_empty_files() {
     let (sidecar, _) = world.file("C1.XML", 9);
     node.upload_to_card(&sidecar, "C1.XML").await;
     let connection = node.connect().await;
-    let empty = upload_client::file_empty(&connection, place("EMPTY.TXT"), None, None);
+    let empty = upload_client::file_empty(&connection, location("EMPTY.TXT"), None, None);
     empty.await.unwrap();
-    let copy = Source::open_of_card(&sidecar, Some(place("BACKUP/C1.XML"))).unwrap();
+    let copy = Source::open_of_card(&sidecar, Some(location("BACKUP/C1.XML"))).unwrap();
     let known = upload_client::known(&connection, &Arc::new(copy.unwrap()), |_| ()).await;
     assert!(!known.unwrap().unwrap().was_sent);
     let check = |all: &catalog::Catalog| {
@@ -277,7 +277,7 @@ async fn uploading_an_unreachable_original_again_gives_its_video_a_copy() {
         let done = world.catalogue.propose(Caller::Node, command).await;
         done.unwrap();
     }
-    let on_card = place("C1.MP4");
+    let on_card = location("C1.MP4");
     let filed = node.handle.file(Caller::Node, Some(video), &on_card).await;
     filed.unwrap();
     world.catalogue.set_offline([holder].into());
@@ -306,9 +306,9 @@ async fn a_file_count_never_becomes_an_empty_file() {
     let (path, _) = world.file("C1.MP4", 100);
     let video = node.upload_to_card(&path, "C1.MP4").await.video;
     world.catalogue.simulate_outage(true);
-    let counted = Place {
+    let counted = CardLocation {
         files: Some(5),
-        ..place("C1.MP4")
+        ..location("C1.MP4")
     };
     let filed = node.handle.file(Caller::Node, Some(video), &counted);
     filed.await.unwrap();

@@ -135,12 +135,12 @@ async fn a_file_that_is_uploaded_to_two_projects_is_added_to_both() {
         sent.await.unwrap().video
     };
     let videos = [upload(project(1)).await, upload(project(2)).await];
-    for (video, wanted) in videos.into_iter().zip([project(1), project(2)]) {
+    for (video, expected) in videos.into_iter().zip([project(1), project(2)]) {
         let found = world
             .catalogue
             .read(|all| all.video(video).map(|video| video.project));
-        assert_eq!(found, Some(wanted));
-        assert_eq!(upload(wanted).await, video, "a repeat adds nothing");
+        assert_eq!(found, Some(expected));
+        assert_eq!(upload(expected).await, video, "a repeat adds nothing");
     }
     node.stop().await;
 }

@@ -81,12 +81,12 @@ impl PartialUpload {
     pub(super) async fn can_be_read(&self) -> bool {
         let size_bytes = self.upload.size_bytes();
         let head = 0..size_bytes.min(2 * u64::from(CHUNK_SIZE));
-        let mut looked_at = None;
+        let mut checked_at = None;
         // Poll instead of waking on every chunk, because thousands of uploads may be open.
         while self.is_open() {
             let received = self.received.borrow().get(&self.upload.id()).copied();
-            if received != looked_at {
-                looked_at = received;
+            if received != checked_at {
+                checked_at = received;
                 match find_index(size_bytes, |range| self.read(range)) {
                     IndexLocation::NotFound => return false,
                     IndexLocation::At(range) if self.has(&range) && self.has(&head) => return true,

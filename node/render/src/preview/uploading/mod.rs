@@ -251,9 +251,9 @@ impl Context {
         self.change(file, |videos, video| {
             videos.insert(video, Arc::new(early.clone()));
         });
-        let (render_video, sound) =
-            tokio::join!(self.render_video(file, &early), self.sound(file, &early));
-        render_video.and(sound)
+        let (render_video, audio) =
+            tokio::join!(self.render_video(file, &early), self.audio(file, &early));
+        render_video.and(audio)
     }
 
     fn change(
@@ -266,7 +266,7 @@ impl Context {
     }
 
     /// Updates the video's entry, if it is still in the table.
-    fn note(&self, file: &PartialUpload, change: impl FnOnce(&mut EarlyRender)) {
+    fn update_early(&self, file: &PartialUpload, change: impl FnOnce(&mut EarlyRender)) {
         self.change(file, |videos, video| {
             if let Some(early) = videos.get_mut(&video) {
                 change(Arc::make_mut(early));
@@ -310,9 +310,9 @@ impl Context {
         if generation.pieces.len() < 2 {
             bail!("the video cannot be split into pieces");
         }
-        if !generation.sound.is_empty() {
+        if !generation.audio.is_empty() {
             let end = probe.video.frames;
-            generation.sound = vec![FrameRange { start: 0, end }];
+            generation.audio = vec![FrameRange { start: 0, end }];
         }
         Ok(generation)
     }
@@ -332,7 +332,7 @@ impl Context {
             )
             .map_err(described)?;
             let next = Arc::new(task.clone());
-            self.note(file, |early| early.next = Some(next));
+            self.update_early(file, |early| early.next = Some(next));
             let folder = early.folder.join(Unit::Piece(number).to_string());
             let piece = self.piece(file, task, folder).await;
             let piece = piece.map(Arc::new);
@@ -340,7 +340,7 @@ impl Context {
                 self.wait_for_audio(file, early, piece.task.frames.end)
                     .await;
             }
-            self.note(file, |early| {
+            self.update_early(file, |early| {
                 early.next = None;
                 early.pieces.extend(piece.as_ref().ok().cloned());
             });
@@ -371,14 +371,14 @@ impl Context {
     /// Waits until the audio is encoded up to `frame`, so that a playlist never has video without
     /// audio.
     async fn wait_for_audio(&self, file: &PartialUpload, early: &EarlyRender, frame: u64) {
-        let wanted_ns = early.probe.video.frame_rate.frame_to_ns(frame);
-        while file.is_open() && !early.generation.sound.is_empty() {
-            let folder = early.sound();
+        let target_ns = early.probe.video.frame_rate.frame_to_ns(frame);
+        while file.is_open() && !early.generation.audio.is_empty() {
+            let folder = early.audio();
             let tracks = blocking(move || rendering::tracks(&folder)).await;
             let ends = tracks.unwrap_or_default().into_iter().map(|track| {
                 u128::from(track.duration()) * 1_000_000_000 / u128::from(track.timescale.max(1))
             });
-            if ends.min().is_some_and(|end_ns| end_ns >= wanted_ns.into()) {
+            if ends.min().is_some_and(|end_ns| end_ns >= target_ns.into()) {
                 return;
             }
             tokio::time::sleep(POLL_INTERVAL).await;
@@ -386,13 +386,13 @@ impl Context {
     }
 
     /// Encodes all audio in one run. Playlists list the segments written so far.
-    async fn sound(&self, file: &PartialUpload, early: &EarlyRender) -> anyhow::Result<()> {
-        if early.generation.sound.is_empty() {
+    async fn audio(&self, file: &PartialUpload, early: &EarlyRender) -> anyhow::Result<()> {
+        if early.generation.audio.is_empty() {
             return Ok(());
         }
         let task =
             task::audio(&early.probe, &early.generation, 0, Urgency::Opening).map_err(described)?;
-        let folder = early.sound();
+        let folder = early.audio();
         let new = folder.clone();
         blocking(move || fs::create_dir(new)).await?;
         let output = (self.workers)

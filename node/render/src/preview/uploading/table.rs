@@ -97,13 +97,13 @@ impl EarlyRender {
         let pieces = (0..).zip(&self.pieces);
         let pieces = pieces.map(|(number, piece)| (Unit::Piece(number), piece.manifest.clone()));
         let mut manifests: BTreeMap<Unit, Manifest> = pieces.collect();
-        let tracks = rendering::tracks(&self.sound())?;
+        let tracks = rendering::tracks(&self.audio())?;
         if !tracks.is_empty() {
-            let sound = Manifest {
+            let audio = Manifest {
                 tracks,
                 ..Manifest::default()
             };
-            manifests.insert(Unit::Audio(0), sound);
+            manifests.insert(Unit::Audio(0), audio);
         }
         let building = Building {
             source_kbps: self.probe.web.kbps,
@@ -121,10 +121,10 @@ impl EarlyRender {
             let has = objects.any(|object| object.name == name);
             has.then(|| is_there(&piece.folder)).flatten()
         });
-        piece.or_else(|| is_there(&self.sound()).filter(|_| !name.ends_with(PROGRESS_FILE_SUFFIX)))
+        piece.or_else(|| is_there(&self.audio()).filter(|_| !name.ends_with(PROGRESS_FILE_SUFFIX)))
     }
 
-    pub(super) fn sound(&self) -> PathBuf {
+    pub(super) fn audio(&self) -> PathBuf {
         self.folder.join("sound")
     }
 }

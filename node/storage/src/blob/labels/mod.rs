@@ -32,7 +32,7 @@ pub struct Entry {
     pub id: VideoId,
     /// Name of the project.
     pub project: String,
-    pub card: Option<CardPlace>,
+    pub card: Option<CardEntry>,
     /// The cluster that wrote the entry. A restore creates a new cluster.
     pub cluster: ClusterId,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -53,7 +53,7 @@ pub struct SequencePart {
 
 /// The location of a file on a camera card.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct CardPlace {
+pub struct CardEntry {
     pub id: CardId,
     /// `None` if the card was deleted before the label was written.
     pub name: Option<String>,
@@ -160,7 +160,7 @@ fn entries(catalog: &Catalog, cluster: ClusterId, hash: &BlobHash) -> Vec<Entry>
             entries.push(entry(None));
         }
         entries.extend(video.slots.iter().map(|slot| {
-            entry(Some(CardPlace {
+            entry(Some(CardEntry {
                 id: slot.card,
                 name: catalog.card(slot.card).map(|card| card.name.clone()),
                 path: slot.path.clone(),

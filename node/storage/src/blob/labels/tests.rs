@@ -93,7 +93,7 @@ fn labelled(
         name: name.to_owned(),
         id: VideoId::LEAST,
         project: project.to_owned(),
-        card: card.map(|number| CardPlace {
+        card: card.map(|number| CardEntry {
             id: CardId::from_uuid(Uuid::from_u128(number)),
             name: Some("A001".to_owned()),
             path: name.to_owned(),
@@ -121,10 +121,10 @@ async fn a_label_follows_its_video_and_is_removed_with_the_original() {
     assert_eq!(node.names(&hash), ["a.mov"]);
 
     node.rename(video, "b.mov").await;
-    let place = samples::place(CardId::of_key("card"), "CLIP/b.mov");
+    let location = samples::location(CardId::of_key("card"), "CLIP/b.mov");
     let file = AddFile {
         video: Some(video),
-        place,
+        location,
     };
     node.propose(Command::Card(CardCommand::File(file))).await;
     node.settle(&[video]);

@@ -25,10 +25,10 @@ use tokio::sync::watch;
 use tracing::error;
 
 use super::bucket::Object;
+use super::chunk_hashes::ChunkHashStore;
 use super::damage::Damage;
 use super::file_hash::{FileHasher, hash_file};
 use super::frame_lists::{FrameLists, is_frame_list};
-use super::hash_lists::ChunkHashStore;
 use super::in_place::InPlace;
 use super::labels::Label;
 use super::labels::named_folder::{self, Method};
@@ -199,7 +199,7 @@ impl Store {
         if let Some(parent) = from.parent() {
             sync_dir(parent)?;
         }
-        self.damage.note(hash, false);
+        self.damage.record(hash, false);
         if let Some(labelling) = self.labelling.get() {
             let mut adopted = labelling.adopted.lock().expect("no holder panics");
             adopted.push(*hash);
@@ -306,7 +306,7 @@ impl Store {
 
     /// Records that the blob is damaged on this disk.
     pub fn report_damage(&self, hash: &BlobHash) {
-        if self.damage.note(hash, true) {
+        if self.damage.record(hash, true) {
             error!(blob = %hash, "an original on this node's disk is damaged; check the disk");
         }
     }
@@ -322,7 +322,7 @@ impl Store {
 
     /// Records that the blob is undamaged again.
     pub(super) fn forget_damage(&self, hash: &BlobHash) {
-        self.damage.note(hash, false);
+        self.damage.record(hash, false);
     }
 
     /// Overwrites chunk `index` with bytes that the caller has verified.
@@ -389,10 +389,10 @@ impl Store {
     }
 
     /// Path of an in-place original under this machine's mount point.
-    pub fn place(&self, video: &Video) -> Option<PathBuf> {
-        let place = video.in_place.as_deref()?;
-        let folder = self.in_place.get()?.0.folders.get(&place.folder)?;
-        Some(folder.join(&place.path))
+    pub fn in_place_path(&self, video: &Video) -> Option<PathBuf> {
+        let location = video.in_place.as_deref()?;
+        let folder = self.in_place.get()?.0.folders.get(&location.folder)?;
+        Some(folder.join(&location.path))
     }
 
     /// Path at which the blob can be read: in the store, or in place on external storage.
@@ -499,7 +499,7 @@ impl Store {
         self.lists.remove(hash);
         self.frame_lists.forget(hash);
         self.unlabelled().remove(hash);
-        self.damage.note(hash, false);
+        self.damage.record(hash, false);
         // The label goes first: after a crash, a label without a blob would never be found.
         if let Err(error) = fs::remove_file(Label::path(&path))
             && error.kind() != io::ErrorKind::NotFound

@@ -218,7 +218,7 @@ impl Step<'_> {
     fn is_private(&self, entry: &Entry) -> bool {
         let catalog = self.after;
         catalog.accounts().all(|token| {
-            if !catalog.can_see_entry(&catalog.rights(&token.hash), entry) {
+            if !catalog.can_see_entry(&catalog.permissions(&token.hash), entry) {
                 return true;
             }
             let role = |project| role(catalog, &token.hash, project);
@@ -277,8 +277,8 @@ fn is_of_cluster(command: &Command) -> bool {
             command,
             ProxyCommand::Create(_) | ProxyCommand::Delete { .. }
         ),
-        Command::AuditCommand(note) => !matches!(
-            note,
+        Command::AuditCommand(audit) => !matches!(
+            audit,
             catalog::access::audit_log::AuditCommand::Original { .. }
         ),
         Command::Access(command) => !matches!(

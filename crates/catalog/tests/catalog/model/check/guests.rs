@@ -1,7 +1,7 @@
 //! What guests get changes only with the permission to share it, and guests write only inside it.
 
 use catalog::access::api_token::AccessCommand;
-use catalog::editing::colour_transform::Look;
+use catalog::editing::colour_transform::ColourTransform;
 use catalog::editing::stringout::timeline::Timeline;
 use catalog::library::video::Video;
 use catalog::review::comment::Marker;
@@ -29,7 +29,7 @@ enum Fact {
     /// A video, and another file that has its frames or its audio.
     Input(VideoId, VideoId),
     AudioOffset(i64),
-    ColourTransform(Look),
+    ColourTransform(ColourTransform),
     SequenceSettings(Settings, Option<AppliedSettings>),
     Proxy(VideoId, ProxyId),
 }
@@ -208,7 +208,7 @@ fn media_facts(catalog: &Catalog, video: &Video) -> Vec<Fact> {
     let mut facts = vec![Fact::Video(video.id)];
     facts.extend(files.map(|file| Fact::Input(video.id, file)));
     facts.extend(audio.map(|it| Fact::AudioOffset(it.start_ns)));
-    facts.extend((catalog.look(video)).map(|(it, _)| Fact::ColourTransform(it)));
+    facts.extend((catalog.colour_transform(video)).map(|(it, _)| Fact::ColourTransform(it)));
     facts.extend(
         (video.sequence()).map(|it| Fact::SequenceSettings(it.settings.clone(), it.applied())),
     );

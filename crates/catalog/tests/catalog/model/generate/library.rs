@@ -25,7 +25,7 @@ use protocol::review_link::{Decision, Point, Shape};
 use testkit::world::{bin_id, card_id, comment_id, proxy_id};
 
 use super::*;
-use crate::model::studio::{PROJECTS, place};
+use crate::model::studio::{PROJECTS, location};
 
 impl Generator<'_> {
     #[expect(clippy::too_many_lines, reason = "one arm for each command")]
@@ -234,7 +234,7 @@ impl Generator<'_> {
                 *id = self.stringout_in(true)?;
             }
             StringoutCommand::Advance(id) => {
-                *id = (self.rng).pick(self.catalog.wanted_timelines(self.catalog.at()))?;
+                *id = (self.rng).pick(self.catalog.needed_timelines(self.catalog.at()))?;
             }
             StringoutCommand::Prune(all) => *all = self.catalog.recipe_generations().collect(),
         }
@@ -247,7 +247,7 @@ impl Generator<'_> {
             AudioSyncCommand::Found(it) => {
                 let video = self.file(|it| it.project == recording.project)?.id;
                 (it.recording, it.until) = (recording.id, video);
-                it.places.first_mut()?.video = video;
+                it.matches.first_mut()?.video = video;
             }
             AudioSyncCommand::Settle(it) => {
                 (it.recording, it.video) = (recording.id, self.video()?);
@@ -295,7 +295,7 @@ impl Generator<'_> {
             CardCommand::File(it) => {
                 let path = self.rng.pick(["A001.braw", "A001.xml", "B001.mov"])?;
                 it.video = self.video().filter(|_| !self.rng.one_in(3));
-                it.place = place(number, path);
+                it.location = location(number, path);
             }
             CardCommand::Delete { card } | CardCommand::Rename(card, _) => {
                 *card = card_id(number);
@@ -319,15 +319,15 @@ impl Generator<'_> {
 
     fn carried_comments(&mut self) -> Option<CarryComments> {
         let carry = self.rng.pick(self.catalog.waiting_carries())?;
-        let notes = self.catalog.comments_to_carry(carry);
-        let notes = notes.map(|it| CarriedComment {
+        let comments = self.catalog.comments_to_carry(carry);
+        let comments = comments.map(|it| CarriedComment {
             from: it.id,
             marker: marker_id(self.rng.fresh()),
             frames: Some(it.frames),
             is_sure: true,
         });
-        let (from, to, notes) = (carry.from, carry.to, notes.collect());
-        Some(CarryComments { from, to, notes })
+        let (from, to, comments) = (carry.from, carry.to, comments.collect());
+        Some(CarryComments { from, to, comments })
     }
 
     /// Picks a video, often one that hasn't been probed yet.

@@ -12,7 +12,7 @@ use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Principal};
 use catalog::command::{AssignJob, ChangeClip, CreateClip};
 use catalog::editing::bulk_add::Addition;
-use catalog::editing::colour_transform::{Look, TransformScope};
+use catalog::editing::colour_transform::{ColourTransform, TransformScope};
 use catalog::expectation::Subject;
 use catalog::library::video::Video;
 use catalog::render::generation::Stage;
@@ -135,13 +135,13 @@ impl<'a> Generator<'a> {
                 it.video = self.video()?;
                 it.changes = [("shot".to_owned(), self.rng.maybe(2, Rng::name))].into();
             }
-            Command::SetLook(it) => {
+            Command::SetColourTransform(it) => {
                 it.of = if self.rng.one_in(2) {
                     TransformScope::Video(self.video()?)
                 } else {
                     TransformScope::Project(self.by.project)
                 };
-                it.look = self.rng.maybe(2, |_| Look::Off);
+                it.colour_transform = self.rng.maybe(2, |_| ColourTransform::Off);
             }
             Command::Expect(it) => {
                 it.subject = Subject::Rating(self.video()?);
@@ -167,7 +167,7 @@ impl<'a> Generator<'a> {
             Command::Sequence(it) => self.sequence(it)?,
             Command::Share(it) => self.share(it)?,
             Command::Stringout(it) => self.stringout(it)?,
-            Command::SyncedSound(it) => self.audio_sync(it)?,
+            Command::SyncedAudio(it) => self.audio_sync(it)?,
             Command::Trash(it) => self.trash(it)?,
             // These samples are parts of an incomplete transaction. `Run` builds complete ones.
             Command::Transaction(
@@ -237,8 +237,8 @@ impl<'a> Generator<'a> {
         self.nearby(items.filter_map(|(video, it)| Some((catalog.original(video)?.project, it))))
     }
 
-    fn file(&mut self, is_wanted: impl Fn(&Video) -> bool) -> Option<&'a Video> {
-        let files = self.catalog.videos().filter(|it| is_wanted(it));
+    fn file(&mut self, is_match: impl Fn(&Video) -> bool) -> Option<&'a Video> {
+        let files = self.catalog.videos().filter(|it| is_match(it));
         self.nearby(files.map(|it| (it.project, &**it)))
     }
 
@@ -258,8 +258,8 @@ impl<'a> Generator<'a> {
         Some((shot.id, shot.sequence()?.pattern.prefix.split('_').next()?))
     }
 
-    fn job_in(&mut self, is_wanted: impl Fn(&State) -> bool) -> Option<JobId> {
-        let jobs = self.catalog.jobs().filter(|job| is_wanted(&job.state));
+    fn job_in(&mut self, is_match: impl Fn(&State) -> bool) -> Option<JobId> {
+        let jobs = self.catalog.jobs().filter(|job| is_match(&job.state));
         Some(self.rng.pick(jobs)?.id)
     }
 

@@ -70,7 +70,7 @@ impl Source {
                 ),
             )
             | Command::Delivery(
-                DeliveryCommand::WantUnit(_) | DeliveryCommand::RequestSegment(_),
+                DeliveryCommand::RequestUnit(_) | DeliveryCommand::RequestSegment(_),
             )
             | Command::Ingest(
                 IngestCommand::Move(_)
@@ -100,7 +100,7 @@ impl Source {
             )
             | Command::Share(ShareCommand::Visited { .. } | ShareCommand::Lead(_))
             | Command::Stringout(StringoutCommand::Advance(_) | StringoutCommand::Prune(_))
-            | Command::SyncedSound(AudioSyncCommand::Found(_)) => Self::NodeOnly,
+            | Command::SyncedAudio(AudioSyncCommand::Found(_)) => Self::NodeOnly,
             Command::Cluster(
                 ClusterCommand::AdmitNode(_)
                 | ClusterCommand::AddCopy(_)
@@ -132,7 +132,7 @@ impl Generator<'_> {
                 it.token = self.rng.pick(self.catalog.tokens())?.hash;
                 (it.key, it.name, it.levels) = (hash, self.rng.name(), FormatLevels::OWN);
             }
-            ClusterCommand::PlaceNode(it) => it.node = self.spare_node()?,
+            ClusterCommand::UpdateNode(it) => it.node = self.spare_node()?,
             ClusterCommand::DrainNode(it) => it.node = self.spare_node()?,
             ClusterCommand::RemoveNode { node } | ClusterCommand::RemoveLostNode(node) => {
                 *node = self.spare_node()?;
@@ -244,7 +244,7 @@ impl Generator<'_> {
     pub(super) fn delivery(&mut self, command: &mut DeliveryCommand) -> Option<()> {
         match command {
             DeliveryCommand::AddKey(it) => it.after = self.rng.pick(0..2)?,
-            DeliveryCommand::WantUnit(it) => {
+            DeliveryCommand::RequestUnit(it) => {
                 let job = self.job_in(|state| *state == State::Waiting)?;
                 let Kind::Unit { generation, unit } = self.catalog.job(job)?.kind else {
                     return None;

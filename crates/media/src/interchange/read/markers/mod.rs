@@ -7,12 +7,12 @@ mod avid;
 mod fcp7xml;
 mod fcpxml;
 mod known;
-mod place;
+mod placement;
 mod resolve;
 mod table;
 
 pub use known::KnownComments;
-pub use place::{Missed, Placed, Video};
+pub use placement::{Missed, Placed, Video};
 
 use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate};

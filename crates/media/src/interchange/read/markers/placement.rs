@@ -74,9 +74,9 @@ impl List {
         let on_timeline: Vec<Timecode> = on_timeline.collect();
         let start = match (start, self.timeline) {
             _ if on_timeline.is_empty() => None,
-            (Some(told), _) => {
-                let parsed = parse(told, counting, rate);
-                Some(parsed.map_err(|_| Error::Start(told.to_owned()))?)
+            (Some(given), _) => {
+                let parsed = parse(given, counting, rate);
+                Some(parsed.map_err(|_| Error::Start(given.to_owned()))?)
             }
             (None, Some(timeline)) => {
                 let first = converted(timeline.frames.start, timeline.rate, rate);

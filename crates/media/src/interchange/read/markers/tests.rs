@@ -186,7 +186,7 @@ fn drop_frame_is_a_matter_of_the_timeline() {
 }
 
 #[test]
-fn the_start_of_the_timeline_is_found_told_or_asked_for() {
+fn the_start_of_the_timeline_is_detected_given_or_required() {
     let list = |timecodes: &[&str]| {
         let rows = timecodes
             .iter()
@@ -208,8 +208,11 @@ fn the_start_of_the_timeline_is_found_told_or_asked_for() {
     assert_eq!(frames(&["10:00:01:00", "11:00:00:00"], &short, None), own);
     let hour = at("01:00:00:00", &[Some(25)]);
     assert_eq!(frames(&["01:00:01:00"], &short, None), hour);
-    let told = at("02:00:00:00", &[Some(25)]);
-    assert_eq!(frames(&["02:00:01:00"], &short, Some("02:00:00:00")), told);
+    let expected = at("02:00:00:00", &[Some(25)]);
+    assert_eq!(
+        frames(&["02:00:01:00"], &short, Some("02:00:00:00")),
+        expected
+    );
     let nowhere = at("10:00:00:00", &[None]);
     assert_eq!(frames(&["05:00:00:00"], &short, None), nowhere);
     short.clock = video(PAL, "00:00:00:00", 250).clock;
@@ -335,12 +338,15 @@ fn what_is_exported_is_known_when_it_comes_back() {
 
 #[test]
 fn a_reply_since_the_export_does_not_make_a_comment_new() {
-    let note = interchange::Marker {
+    let comment = interchange::Marker {
         text: "too dark".to_owned(),
         ..source(false).markers[0].clone()
     };
     let mut known = KnownComments::default();
-    known.add(&note, &["Jan: brighter".to_owned(), "Ana: yes".to_owned()]);
+    known.add(
+        &comment,
+        &["Jan: brighter".to_owned(), "Ana: yes".to_owned()],
+    );
     for text in [
         "too dark",
         "Too dark (Ruth)",

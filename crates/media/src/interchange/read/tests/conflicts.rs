@@ -17,7 +17,7 @@ fn video() -> Candidate {
 
 /// Checks that the list matches frames 5 to 30, with a reason that starts with `reason`.
 fn check(list: &str, video: Candidate, reason: &str) {
-    let [(best, found)] = told(list, vec![video]).try_into().unwrap();
+    let [(best, found)] = describe(list, vec![video]).try_into().unwrap();
     assert_eq!(best, Some((0, 5, 30)), "{list}: {found}");
     assert!(
         found.starts_with(reason) && found.is_empty() == reason.is_empty(),
@@ -152,7 +152,7 @@ fn folders_and_replaced_files_rank_in_place_media() {
         assert_eq!(found_in(&list, videos)[0].1, 1);
     }
     let videos = vec![inside("A001", true), inside("A001", false)];
-    let told = told(&table("Folder", "A001"), videos);
-    assert_eq!(told[0].0, Some((1, 5, 30)));
-    assert!(told[0].1.starts_with("2 videos match"), "{told:?}");
+    let results = describe(&table("Folder", "A001"), videos);
+    assert_eq!(results[0].0, Some((1, 5, 30)));
+    assert!(results[0].1.starts_with("2 videos match"), "{results:?}");
 }

@@ -53,7 +53,7 @@ fn comments_of_all_programs_name_the_file() {
         "* COMMENT:\n* SOURCE FILE: A001C003.mov\n* FROM CLIP NAME: Take 3, the good one",
     ] {
         if comment.contains("new.01") {
-            let found = told(&format!("{event}\n{comment}"), videos());
+            let found = describe(&format!("{event}\n{comment}"), videos());
             assert_eq!(found[0].0, Some((0, 25, 50)));
         } else {
             check(&format!("{event}\n{comment}"), &[(25, 50)]);
@@ -125,10 +125,10 @@ fn timecodes_are_counted_as_the_timeline_does() {
     let mut film = candidate("film.mov", Some("FILM"), "01:00:00:00", 1000);
     film.clock = Clock::starting(FrameRate::new(24, 1).unwrap(), "01:00:00:00").unwrap();
     let list = "001  FILM V C 01:00:00:20 01:00:01:05 00:00:00:00 00:00:00:10\n";
-    let told = told(list, vec![film]);
+    let results = describe(list, vec![film]);
     assert!(
-        told[0].1.contains("is 25 fps and the video is 24 fps"),
-        "{told:?}"
+        results[0].1.contains("is 25 fps and the video is 24 fps"),
+        "{results:?}"
     );
 }
 
@@ -154,7 +154,7 @@ fn markers_of_a_timeline_are_no_cuts() {
         |C:ResolveColorBlue |M:Marker 1 |D:1\n";
     let list = parse(list).unwrap();
     assert_eq!((list.cuts.len(), list.left_out.markers), (0, 1));
-    assert!(list.remarks()[1].contains("import them as comments"));
+    assert!(list.warnings()[1].contains("import them as comments"));
 }
 
 #[test]
@@ -178,6 +178,6 @@ fn an_unreadable_event_is_reported_and_does_not_rename_another() {
     let list = "001 AX V C 01:00:00:05 01:00:01:05 01:00:00:00 01:00:01:00\n* FROM CLIP NAME: A001C003.mov\n\
         002 AX V C 01:00:00:05 01:00:01:05 01:00:01:00\n* FROM CLIP NAME: B002C001.mov";
     check(list, &[(5, 30)]);
-    let remarks = parse(list).unwrap().remarks();
-    assert_eq!(remarks, ["Skipped 1 event that is not valid EDL."]);
+    let warnings = parse(list).unwrap().warnings();
+    assert_eq!(warnings, ["Skipped 1 event that is not valid EDL."]);
 }

@@ -49,7 +49,7 @@ fn released_exports_still_match() {
     for videos in [without_reels(), fewer] {
         for list in [edl, csv] {
             let expected = [0, 1, 2].map(|video| (Some((video, 5, 30)), String::new()));
-            assert_eq!(told(list, videos.clone()), expected, "{list}");
+            assert_eq!(describe(list, videos.clone()), expected, "{list}");
         }
     }
 }
@@ -151,7 +151,7 @@ fn an_image_sequence_is_found_under_the_names_that_nles_use() {
             "TITLE: t\n001  AX V C 00:00:40:06 00:00:41:06 01:00:00:00 01:00:01:00\n* FROM CLIP NAME: {name}\n"
         );
         let expected = [(Some((1, 5, 30)), String::new())];
-        assert_eq!(told(&edl, videos.to_vec()), expected, "{name}");
+        assert_eq!(describe(&edl, videos.to_vec()), expected, "{name}");
     }
     assert_eq!(stem("/renders/sh010.[1001-1240].exr"), "sh010");
     assert_eq!(stem("scan #3.jpg"), "scan #3");

@@ -18,9 +18,9 @@ fn event(number: u32, reel: &str, name: &str, hour: &str) -> String {
 #[test]
 fn cuts_without_a_video_say_why() {
     let check = |reel: &str, name: &str, hour: &str, reason: &str| {
-        let told = told(&event(1, reel, name, hour), videos());
-        assert_eq!(told[0].0, None);
-        assert!(told[0].1.contains(reason), "{told:?}");
+        let results = describe(&event(1, reel, name, hour), videos());
+        assert_eq!(results[0].0, None);
+        assert!(results[0].1.contains(reason), "{results:?}");
     };
     check(
         "C003",
@@ -32,7 +32,7 @@ fn cuts_without_a_video_say_why() {
     check("AX", "A001C003", "02", elsewhere);
     let list = "001  AX V C 01:00:01:00 01:00:02:00 01:00:00:00 01:00:01:00";
     assert!(
-        told(list, videos())[0]
+        describe(list, videos())[0]
             .1
             .contains("has no file name or reel")
     );
@@ -62,15 +62,15 @@ fn files_of_one_name_are_told_apart() {
         },
     ];
     let check = |list: &str, video: usize, reason: &str| {
-        let told = told(list, cards.clone());
+        let results = describe(list, cards.clone());
         assert_eq!(
-            told[0].0.map(|(index, ..)| index),
+            results[0].0.map(|(index, ..)| index),
             Some(video),
-            "{list}{told:?}"
+            "{list}{results:?}"
         );
         assert!(
-            told[0].1.starts_with(reason) && told[0].1.is_empty() == reason.is_empty(),
-            "{told:?}"
+            results[0].1.starts_with(reason) && results[0].1.is_empty() == reason.is_empty(),
+            "{results:?}"
         );
     };
     let name = "C0001.MP4";
@@ -88,9 +88,9 @@ fn files_of_one_name_are_told_apart() {
 #[test]
 fn a_reel_alone_is_not_enough_for_a_file_of_another_name() {
     let list = event(1, "A001R1AB", "C0007.mov", "01");
-    let told = told(&list, videos());
+    let results = describe(&list, videos());
     assert_eq!(
-        told,
+        results,
         [(
             Some((0, 25, 50)),
             "matched by reel and timecode only".to_owned()
@@ -105,9 +105,9 @@ fn a_cut_that_does_not_quite_fit_is_doubtful() {
     let check = |start: &str, end: &str, name: &str, expected: (usize, u64, u64), reason: &str| {
         let list =
             format!("001  AX V C {start} {end} 00:00:00:00 00:00:02:00\n* FROM CLIP NAME: {name}");
-        let told = told(&list, videos());
-        assert_eq!(told[0].0, Some(expected));
-        assert!(told[0].1.contains(reason), "{told:?}");
+        let results = describe(&list, videos());
+        assert_eq!(results[0].0, Some(expected));
+        assert!(results[0].1.contains(reason), "{results:?}");
     };
     let outside = "the event extends beyond the video by 5 frames";
     check(

@@ -73,18 +73,18 @@ fn found_in(list: &str, videos: Vec<Candidate>) -> Vec<Found> {
 }
 
 /// The index and frames of the best video, and the reason if the match is not confident.
-type Told = (Option<(usize, u64, u64)>, String);
+type Matched = (Option<(usize, u64, u64)>, String);
 
-fn told(list: &str, videos: Vec<Candidate>) -> Vec<Told> {
+fn describe(list: &str, videos: Vec<Candidate>) -> Vec<Matched> {
     let cuts = parse(list).unwrap().cuts;
     let matches = library(videos).find(&cuts).into_iter();
-    let told = matches.map(|found| {
+    let results = matches.map(|found| {
         let best = found.offers.first();
         let best = best.map(|offer| (offer.index, offer.frames.start, offer.frames.end));
         let reason = found.reason.map(|reason| reason.to_string());
         (best, reason.unwrap_or_default())
     });
-    told.collect()
+    results.collect()
 }
 
 #[test]
@@ -164,7 +164,7 @@ fn an_empty_list_says_so() {
         let list = parse(text).unwrap();
         assert_eq!(list.cuts, [], "{text}");
         assert_eq!(
-            list.remarks(),
+            list.warnings(),
             ["The file has no events that refer to media files."]
         );
     }
@@ -268,7 +268,7 @@ fn check_any(text: &str) -> Result<(), TestCaseError> {
                 let _any = marker.on(&video.clock, offer.frames.start, video.frames);
             }
         }
-        let _any = cut.range.told();
+        let _any = cut.range.describe();
     }
     Ok(())
 }

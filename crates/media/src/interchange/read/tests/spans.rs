@@ -15,7 +15,7 @@ fn recording(second_start: &str, is_exact: bool) -> Vec<Candidate> {
 }
 
 fn check(list: &str, videos: Vec<Candidate>, frames: (u64, u64), reason: &str) {
-    let [(best, found)] = told(list, videos).try_into().unwrap();
+    let [(best, found)] = describe(list, videos).try_into().unwrap();
     assert_eq!(best.map(|(_, start, end)| (start, end)), Some(frames));
     assert!(
         found.contains(reason) && found.is_empty() == reason.is_empty(),

@@ -56,11 +56,11 @@ fn times_are_read_in_every_notation() {
         );
     }
     // Bare numbers could be seconds or frames.
-    let told = told("File,In,Out\nCafé.mov,2,4\n", videos());
-    assert_eq!(told[0].0, Some((2, 50, 100)));
-    assert!(told[0].1.contains("read as seconds"));
-    let told = super::told("File,In,Out\nCafé.mov,soon,4\n", videos());
-    assert_eq!(told[0].1, "\"soon\" is not a valid timecode or time");
+    let results = describe("File,In,Out\nCafé.mov,2,4\n", videos());
+    assert_eq!(results[0].0, Some((2, 50, 100)));
+    assert!(results[0].1.contains("read as seconds"));
+    let results = describe("File,In,Out\nCafé.mov,soon,4\n", videos());
+    assert_eq!(results[0].1, "\"soon\" is not a valid timecode or time");
 }
 
 #[test]
@@ -79,7 +79,10 @@ fn a_table_without_a_header_is_read() {
     );
     let list = parse("2.0\t4.0\tIntro\n5\t\t\n").unwrap();
     assert_eq!(list.cuts[0].name.as_deref(), Some("Intro"));
-    assert_eq!(list.cuts[1].range.told(), ["5".to_owned(), String::new()]);
+    assert_eq!(
+        list.cuts[1].range.describe(),
+        ["5".to_owned(), String::new()]
+    );
 }
 
 #[test]
@@ -101,12 +104,12 @@ fn a_log_exchange_file_is_read_with_its_rate() {
 
 #[test]
 fn a_row_without_a_point_is_doubtful() {
-    let told = told("File,In,Out\nCafé.mov,,0:04\nCafé.mov,0:02,\n", videos());
+    let results = describe("File,In,Out\nCafé.mov,,0:04\nCafé.mov,0:02,\n", videos());
     assert_eq!(
-        (told[0].0, told[1].0),
+        (results[0].0, results[1].0),
         (Some((2, 0, 100)), Some((2, 50, 500)))
     );
-    assert!(told[0].1.contains("no in point") && told[1].1.contains("no out point"));
+    assert!(results[0].1.contains("no in point") && results[1].1.contains("no out point"));
 }
 
 #[test]
@@ -115,8 +118,8 @@ fn totals_units_and_repeated_headers_are_skipped() {
     let table =
         format!("Title: Day 1\n{head}\n,s,s,\nCafé.mov,4E-01,2,Total\n{head}\nTotal,0.4,2,\n");
     check(&table, &[(2, 10, 50)]);
-    let remarks = parse(table).unwrap().remarks();
-    assert_eq!(remarks, ["Skipped 3 rows with totals, units or headings."]);
+    let warnings = parse(table).unwrap().warnings();
+    assert_eq!(warnings, ["Skipped 3 rows with totals, units or headings."]);
 }
 
 #[test]
@@ -169,7 +172,7 @@ fn frame_columns_are_frame_numbers_for_a_sequence() {
         assert_eq!(found_in(table, shot())[0].2, (0, 9), "{table}");
     }
     let before = "File,Start Frame,End Frame\nsh010.####.exr,0,10\n";
-    assert_eq!(told(before, shot())[0].0, None);
+    assert_eq!(describe(before, shot())[0].0, None);
 }
 
 #[test]

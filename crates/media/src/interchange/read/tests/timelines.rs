@@ -13,10 +13,10 @@ fn check(list: &str, expected: &[(usize, u64, u64)], left_out: [usize; 3]) {
     let LeftOut {
         titles,
         disabled,
-        sounds,
+        audio_only,
         ..
     } = parse(list).unwrap().left_out;
-    assert_eq!([titles, disabled, sounds], left_out);
+    assert_eq!([titles, disabled, audio_only], left_out);
 }
 
 fn fcpxml(spine: &str) -> String {
@@ -308,7 +308,7 @@ fn an_ntsc_clip_is_conformed_to_the_next_whole_rate() {
             <project><sequence format="t"><spine><asset-clip ref="a" offset="0s" duration="100s">
             <conform-rate srcFrameRate="23.98"/></asset-clip></spine></sequence></project></fcpxml>"#
         );
-        let range = parse(list).unwrap().cuts[0].range.told();
+        let range = parse(list).unwrap().cuts[0].range.describe();
         assert_eq!(range, ["0.000 s", "100.100 s"], "{rate}");
     }
 }

@@ -85,11 +85,9 @@ impl Truth {
 
     /// Turns the decoded [`Self::streams`] into the frames and the audio of the output.
     pub(crate) fn arrange(&self, source: &mut Decoded) {
-        let frames = self.shown.iter().map(|it| source.pictures[*it].clone());
-        source.pictures = frames.collect();
-        source
-            .sounds
-            .insert(0, content::audio(self.samples.clone()));
+        let frames = self.shown.iter().map(|it| source.frames[*it].clone());
+        source.frames = frames.collect();
+        source.audio.insert(0, content::audio(self.samples.clone()));
     }
 
     /// Lists what is wrong with a video of this many frames and audio tracks.

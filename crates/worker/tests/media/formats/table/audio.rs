@@ -2,7 +2,7 @@
 
 use super::Row;
 
-pub(super) const SOUNDS: &[Row] = &[
+pub(super) const AUDIO: &[Row] = &[
     (
         true,
         "surround-pcm-left.mov",

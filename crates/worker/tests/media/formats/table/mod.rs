@@ -8,7 +8,7 @@ mod containers;
 mod reports;
 mod video;
 
-use self::audio::SOUNDS;
+use self::audio::AUDIO;
 use self::containers::{CONTAINERS, EDITS, RECORDINGS, TIMECODES, TRACKS};
 use self::reports::{BROADCASTS, EXPORTS, RECORDERS};
 use self::video::{CODECS, COLOURS, RATES, SHAPES};
@@ -17,7 +17,7 @@ use super::sample::TestVideo;
 /// All test videos, grouped by the feature they cover.
 pub(crate) fn test_videos() -> Vec<TestVideo> {
     let groups: [&[Row]; 13] = [
-        COLOURS, TRACKS, EDITS, TIMECODES, RECORDINGS, SOUNDS, CODECS, CONTAINERS, RATES, SHAPES,
+        COLOURS, TRACKS, EDITS, TIMECODES, RECORDINGS, AUDIO, CODECS, CONTAINERS, RATES, SHAPES,
         BROADCASTS, RECORDERS, EXPORTS,
     ];
     let rows = groups.into_iter().flatten();

@@ -95,10 +95,10 @@ fn blu_ray_pcm_with_24_bits_is_decoded_exactly() {
 
         let mut older = source.probe.clone();
         older.limit_to(FormatLevel::SECOND);
-        let remark =
+        let notice =
             "Audio track 1 was skipped because its codec (bluray_pcm) needs format level 3.";
         assert!(
-            older.audio.is_empty() && older.remarks == [remark],
+            older.audio.is_empty() && older.notices == [notice],
             "{older:?}"
         );
     }

@@ -61,7 +61,7 @@ fn the_last_frame_is_held_in_every_container() {
         let (probe, frames) = (&source.probe, source.probe.video.frames);
         // Codec padding can add a frame.
         assert!((74..=76).contains(&frames), "{name}: {frames}");
-        assert_eq!(probe.pictures(), 25, "{name}");
+        assert_eq!(probe.source_frames(), 25, "{name}");
         assert_eq!(probe.video.duration_ns, frames * 40_000_000, "{name}");
         assert!(
             probe.warnings.is_empty() && probe.web.entries.is_empty(),
@@ -109,7 +109,7 @@ fn the_last_frame_of_a_variable_rate_video_is_held() {
     let gap = "-vf select=not(between(n\\,5\\,9)) -vsync vfr";
     let source = longer("a.mp4", &format!("{gap} {H264}"));
     assert_eq!(
-        (source.probe.video.frames, source.probe.pictures()),
+        (source.probe.video.frames, source.probe.source_frames()),
         (75, 20)
     );
     let mut expected = held(0, 75);
@@ -127,7 +127,7 @@ fn the_last_frame_of_a_variable_rate_video_is_held() {
 fn a_single_frame_lasts_as_long_as_its_audio() {
     let source = longer("a.mp4", &format!("-vf trim=end_frame=1 {H264}"));
     assert_eq!(
-        (source.probe.video.frames, source.probe.pictures()),
+        (source.probe.video.frames, source.probe.source_frames()),
         (75, 1)
     );
     check_ladder(&source, 0, 75, &[0; 75]);
@@ -188,7 +188,7 @@ fn audio_that_starts_late_is_held_until_its_end() {
 }
 
 #[test]
-fn older_format_levels_get_a_remark_instead_of_held_frames() {
+fn older_format_levels_get_a_notice_instead_of_held_frames() {
     let mut probe = longer("a.mp4", H264).probe;
     let refused = probe.web.refused.as_deref();
     assert_eq!(refused, Some("its audio is longer than its video"));
@@ -198,6 +198,6 @@ fn older_format_levels_get_a_remark_instead_of_held_frames() {
         (video.frames, video.held_frames, video.duration_ns),
         (25, 0, 1_000_000_000)
     );
-    let remark = "The audio continues for 2.0 s after the last frame. That part is left out, because holding the last frame needs format level 3.";
-    assert_eq!(probe.remarks, [remark]);
+    let notice = "The audio continues for 2.0 s after the last frame. That part is left out, because holding the last frame needs format level 3.";
+    assert_eq!(probe.notices, [notice]);
 }

@@ -177,9 +177,9 @@ fn boxed(kind: &[u8], content: &[u8]) -> Vec<u8> {
     [&size.to_be_bytes(), kind, content].concat()
 }
 
-fn find(bytes: &[u8], wanted: &[u8]) -> usize {
-    let position = bytes.windows(wanted.len()).position(|it| it == wanted);
-    position.unwrap_or_else(|| panic!("{wanted:x?} is missing"))
+fn find(bytes: &[u8], needle: &[u8]) -> usize {
+    let position = bytes.windows(needle.len()).position(|it| it == needle);
+    position.unwrap_or_else(|| panic!("{needle:x?} is missing"))
 }
 
 /// Checks the mean brightness of the cells in a grid over the last frame of `file`, as ffmpeg shows

@@ -13,7 +13,7 @@ fn held() -> Vec<u8> {
 
 fn check(name: &str, codecs: &str) {
     let found = Source::new(name, &format!("{GAP} {codecs}")).check(&held());
-    assert_eq!(found.found.pictures, Some(50));
+    assert_eq!(found.found.source_frames, Some(50));
 }
 
 #[test]

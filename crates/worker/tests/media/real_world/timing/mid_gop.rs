@@ -28,7 +28,7 @@ fn h264_in_a_transport_stream_keeps_its_audio_in_sync() {
     let mut found = late("in.ts", &format!("{X264} -c:a ac3"));
     assert!(found.video.random_access);
     found.limit_to(FormatLevel::SECOND);
-    assert!(found.remarks.iter().any(|it| it == LeadIn::BELOW_LEVEL_3));
+    assert!(found.notices.iter().any(|it| it == LeadIn::BELOW_LEVEL_3));
 }
 
 #[test]
@@ -87,10 +87,10 @@ fn remuxed_hevc_in_a_transport_stream_keeps_its_timestamps() {
     let source = || Source::new("in.ts", &format!(" {X265}"));
     let whole = source().remuxed("copy.ts", "");
     let whole = whole.check(&(0..FRAMES).collect::<Vec<_>>());
-    assert_eq!(whole.found.key_pictures.frames, [0, 15, 30, 45]);
+    assert_eq!(whole.found.keyframes.frames, [0, 15, 30, 45]);
     assert!(whole.video.random_access);
     let late = check(&source().remuxed("copy.ts", LATE));
-    assert_eq!(late.found.key_pictures.frames, [0, 15, 30]);
+    assert_eq!(late.found.keyframes.frames, [0, 15, 30]);
 }
 
 #[test]

@@ -18,7 +18,7 @@ fn a_stream_without_a_seek_index_is_not_searched_again() {
 }
 
 #[test]
-fn a_change_of_pids_is_recorded_or_gets_a_remark() {
+fn a_change_of_pids_is_recorded_or_gets_a_notice() {
     let moved = Source::new("in.ts", &format!("{MPEG4} -mpegts_start_pid 512"));
     let moved = fs::read(&moved.path).expect("it was generated");
     let source = Source::new("in.ts", MPEG4).changed(|bytes| {
@@ -33,7 +33,7 @@ fn a_change_of_pids_is_recorded_or_gets_a_remark() {
     assert_eq!(found.found.programme, Programme::Unknown);
     assert!(
         found
-            .remarks
+            .notices
             .iter()
             .any(|it| it == Programme::BELOW_LEVEL_3)
     );

@@ -62,13 +62,13 @@ impl Node {
             path,
             require_token,
         );
-        let place = node_base::runtime::Reading::new(|| Quic {
+        let quic = node_base::runtime::Reading::new(|| Quic {
             port: 7443,
             listens_on: None,
             server_name: String::new(),
             authority_pem: String::new(),
         });
-        let router = server::router(api, tus::router(uploads), quic::router(place), true);
+        let router = server::router(api, tus::router(uploads), quic::router(quic), true);
         Self {
             _data: data,
             router,
@@ -149,16 +149,16 @@ fn a_token_is_sent_in_a_header_or_a_cookie() {
         let headers = HeaderMap::from_iter([(name, HeaderValue::try_from(value).unwrap())]);
         assert_eq!(bearer_token(&headers), expected);
     };
-    let right = Ok(Some(secret));
-    check(header::AUTHORIZATION, format!("Bearer {secret}"), right);
-    check(header::AUTHORIZATION, format!("bearer {secret}"), right);
+    let correct = Ok(Some(secret));
+    check(header::AUTHORIZATION, format!("Bearer {secret}"), correct);
+    check(header::AUTHORIZATION, format!("bearer {secret}"), correct);
     check(
         header::AUTHORIZATION,
         "Bearer x".to_owned(),
         Err(ParseSecretError),
     );
     check(header::AUTHORIZATION, "Basic abc".to_owned(), Ok(None));
-    check(header::COOKIE, format!("a=b; {COOKIE}={secret}"), right);
+    check(header::COOKIE, format!("a=b; {COOKIE}={secret}"), correct);
     check(
         header::COOKIE,
         format!("{COOKIE}=old"),

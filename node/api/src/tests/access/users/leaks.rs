@@ -26,11 +26,11 @@ async fn no_answer_names_a_video_of_another_project() {
         for role in ["outsider", "stranger", "viewer"] {
             let answer = node.by(role, "GET", &path, "").await;
             let text = String::from_utf8_lossy(&answer.body);
-            let told: Vec<_> = words.iter().filter(|word| text.contains(*word)).collect();
+            let leaked: Vec<_> = words.iter().filter(|word| text.contains(*word)).collect();
             if role == "viewer" {
-                seen_by_members += told.len();
+                seen_by_members += leaked.len();
             } else {
-                assert!(told.is_empty(), "{role}: {path} names {told:?}");
+                assert!(leaked.is_empty(), "{role}: {path} names {leaked:?}");
             }
         }
     }

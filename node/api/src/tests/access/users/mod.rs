@@ -11,7 +11,7 @@ use futures::StreamExt as _;
 use protocol::api_token::Secret;
 use protocol::http::Page;
 use protocol::http::access::users::{Me, Project};
-use protocol::http::library::trash::{HistoryEntry, TrashedVideo};
+use protocol::http::library::trash::{AuditEntry, TrashedVideo};
 use protocol::http::library::video::Video;
 use protocol::http::review::{Bin, Facets, Marker};
 use protocol::id::{BlobHash, ProjectId, UserId};
@@ -34,8 +34,8 @@ const ROLES: [(&str, Option<AccessLevel>); 6] = [
 ];
 
 fn number_of(role: &str) -> u64 {
-    let place = ROLES.iter().position(|(name, _)| *name == role).unwrap();
-    place as u64
+    let index = ROLES.iter().position(|(name, _)| *name == role).unwrap();
+    index as u64
 }
 
 pub(crate) fn user(role: &str) -> UserId {
@@ -498,15 +498,15 @@ async fn a_browser_signs_a_terminal_in() {
     assert_eq!(status().await, StatusCode::UNAUTHORIZED);
     let page = format!("/terminal?key={}&name=%3Cb%3Ebay", own.hash());
     let html = [("accept", "text/html")];
-    let stranger = node.get_with(&page, &html).await;
-    assert_eq!(stranger.status, StatusCode::SEE_OTHER);
+    let anonymous = node.get_with(&page, &html).await;
+    assert_eq!(anonymous.status, StatusCode::SEE_OTHER);
     assert!(
-        stranger
+        anonymous
             .header("location")
             .starts_with("/api/v1/sign-in?next=%2Fterminal%3Fkey")
     );
-    let asked = node.by("viewer", "GET", &page, "").await;
-    let text = String::from_utf8_lossy(&asked.body).into_owned();
+    let response = node.by("viewer", "GET", &page, "").await;
+    let text = String::from_utf8_lossy(&response.body).into_owned();
     assert!(
         text.contains("&lt;b&gt;bay")
             && text.contains(&protocol::api_token::device_code(&own.hash()))
@@ -618,21 +618,21 @@ async fn restoring_a_video_is_recorded_in_the_audit_log() {
         .check_problem(404, "video_not_found");
     let back: Video = node.by("editor", "POST", &restore, "").await.json();
     assert!(back.hls_url.is_some(), "it plays at once");
-    let trail: Page<HistoryEntry> = node.by("manager", "GET", "/api/v1/trail", "").await.json();
-    let told: Vec<&str> = trail
+    let audit_log: Page<AuditEntry> = node.by("manager", "GET", "/api/v1/trail", "").await.json();
+    let actions: Vec<&str> = audit_log
         .items
         .iter()
         .map(|entry| entry.text.as_str())
         .take(2)
         .collect();
     assert_eq!(
-        told,
+        actions,
         [
             "editor restored Reel é.mov from the trash",
             "editor moved Reel é.mov to the trash",
         ]
     );
-    let none: Page<HistoryEntry> = node.by("editor", "GET", "/api/v1/trail", "").await.json();
+    let none: Page<AuditEntry> = node.by("editor", "GET", "/api/v1/trail", "").await.json();
     assert!(none.items.is_empty());
     let put = Command::Trash(TrashCommand::Put { video });
     node.catalog.propose(Caller::Node, put).await.unwrap();
