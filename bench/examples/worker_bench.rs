@@ -92,7 +92,7 @@ fn task(what: &str, probe: &Probe) -> Task {
         resolution: Resolution { width, height },
         video_kbps,
         skipped: 0,
-        codec: Default::default(),
+        codec: VideoCodec::default(),
     };
     let renditions = sizes.iter().map(rendition).collect();
     let gop_frames = in_ms(GOP_MS);

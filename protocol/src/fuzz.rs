@@ -135,7 +135,7 @@ fn samples() -> Vec<Vec<u8>> {
             address: "10.0.0.2:7443".to_owned(),
             public_key: vec![4; 65],
             at: Timestamp::from_millis(1),
-            levels: Default::default(),
+            levels: FormatLevels::default(),
         }),
         record(&join::Answer::Refused("no".to_owned())),
         record(&node_status::StatusReport {
@@ -169,7 +169,7 @@ fn site_samples() -> Vec<Vec<u8>> {
             blob: hash,
             offset: 1 << 33,
             length: 4096,
-            pacing: Default::default(),
+            pacing: Pacing::default(),
             frame: None,
         }),
         record(&blob::Credit { bytes: 70_000 }),

@@ -35,7 +35,7 @@ pub(crate) fn prepare(dir: &Path) -> anyhow::Result<()> {
             certificate_pem: founder.certify(NodeId(node), &public_key)?,
             authority_pem: founder.authority_pem(),
             authority_key_pem: None,
-            level: Default::default(),
+            level: FormatLevel::default(),
         };
         Identity::keep(&tls, &admission)?;
     }

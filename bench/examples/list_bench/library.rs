@@ -76,7 +76,7 @@ fn generation(video: &Video) -> Generation {
         resolution: Resolution { width, height },
         video_kbps,
         skipped: 0,
-        codec: Default::default(),
+        codec: VideoCodec::default(),
     };
     let ranges = |cuts: &[u64]| -> Vec<FrameRange> {
         let pairs = cuts.windows(2);

@@ -175,18 +175,20 @@ struct Field {
 impl Field {
     /// The statement that encodes the field, to which `value` refers.
     fn write(&self, value: &TokenStream) -> TokenStream {
-        match self.since {
-            Some(level) => quote!(record::encode_since(#level, #value, encoder)?;),
-            None => quote!(record::Encode::encode(#value, encoder)?;),
+        if let Some(level) = self.since {
+            quote!(record::encode_since(#level, #value, encoder)?;)
+        } else {
+            quote!(record::Encode::encode(#value, encoder)?;)
         }
     }
 
     /// The field's part of the struct expression that decodes the record.
     fn read(&self) -> TokenStream {
         let member = &self.member;
-        match self.since {
-            Some(level) => quote!(#member: record::decode_since(#level, decoder)?,),
-            None => quote!(#member: record::Decode::decode(decoder)?,),
+        if let Some(level) = self.since {
+            quote!(#member: record::decode_since(#level, decoder)?,)
+        } else {
+            quote!(#member: record::Decode::decode(decoder)?,)
         }
     }
 }

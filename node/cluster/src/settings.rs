@@ -145,7 +145,7 @@ pub async fn apply_with(
     for (key, value) in rules {
         let name = key.strip_prefix(RULES).unwrap_or_default();
         let command = catalog.read(|catalog| rule::command(catalog, name, &value))?;
-        commands.extend(command.map(|command| Command::Rule(command)));
+        commands.extend(command.map(Command::Rule));
     }
     commands.extend(later);
     // Check the format level afterwards, because a proposal waits for one that is being raised.

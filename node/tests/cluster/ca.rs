@@ -21,7 +21,7 @@ fn impostor(old: &Identity, target: SocketAddr) -> quinn::Endpoint {
         certificate_pem: old.certify(node, key.public_key()).expect("the CA key"),
         authority_pem: old.authority_pem(),
         authority_key_pem: None,
-        level: Default::default(),
+        level: FormatLevel::default(),
     };
     let identity = Identity::in_memory(&key, &admission).expect("valid");
     let tls = identity.peer_config(RAFT.names()).expect("valid");

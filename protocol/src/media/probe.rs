@@ -444,8 +444,8 @@ impl VideoTrack {
             },
             hdr: false,
             random_access: true,
-            geometry: Default::default(),
-            alpha: Default::default(),
+            geometry: Geometry::default(),
+            alpha: Alpha::default(),
             held_frames: 0,
         }
     }

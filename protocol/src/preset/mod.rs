@@ -382,8 +382,8 @@ mod tests {
             colorimetry: String::new(),
             colour: Colour::default(),
             hdr: false,
-            geometry: Default::default(),
-            alpha: Default::default(),
+            geometry: Geometry::default(),
+            alpha: Alpha::default(),
             held_frames: 0,
             random_access: false,
         }

@@ -49,10 +49,10 @@ pub enum Rules {
 impl Rules {
     /// The rules of a cluster at format level `level`.
     pub fn at(level: FormatLevel) -> Self {
-        if !level.imports_more_card_formats() {
-            Self::Level2
-        } else {
+        if level.imports_more_card_formats() {
             Self::Level3
+        } else {
+            Self::Level2
         }
     }
 

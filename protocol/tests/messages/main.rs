@@ -65,7 +65,7 @@ fn finished_with_storage() -> upload::Answer {
 fn location() -> card::CardLocation {
     card::CardLocation {
         files: None,
-        expected: Default::default(),
+        expected: Option::default(),
         card: CardId::derived(at(0), 5, 6),
         name: "A001 名".to_owned(),
         path: "CLIP/C0001.MP4".to_owned(),
@@ -216,7 +216,7 @@ fn chunks(golden: &mut Golden) {
         blob: hash(),
         offset: 1 << 33,
         length: 4 << 20,
-        pacing: Default::default(),
+        pacing: Pacing::default(),
         frame: None,
     };
     golden.check("blob_request", &range);
@@ -250,7 +250,7 @@ fn joining(golden: &mut Golden) {
         address: "10.0.0.2:7443".to_owned(),
         public_key: vec![4; 65],
         at: at(0),
-        levels: Default::default(),
+        levels: FormatLevels::default(),
     };
     golden.check("join_request", &request);
     let admission = join::Admission {
@@ -258,7 +258,7 @@ fn joining(golden: &mut Golden) {
         certificate_pem: "certificate".to_owned(),
         authority_pem: "authority".to_owned(),
         authority_key_pem: Some("key".to_owned()),
-        level: Default::default(),
+        level: FormatLevel::default(),
     };
     let admitted = join::Answer::Admitted(Box::new(admission));
     golden.check("join_answer_admitted", &admitted);

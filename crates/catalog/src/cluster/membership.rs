@@ -558,7 +558,7 @@ mod tests {
             name: name.to_owned(),
             site: "here".to_owned(),
             address: "127.0.0.1:1".to_owned(),
-            levels: Default::default(),
+            levels: FormatLevels::default(),
         })
     }
 

@@ -77,7 +77,7 @@ impl Default for Settings {
             delivery_private: false,
             trash_kept_for: None,
             raw: BTreeSet::new(),
-            sites: Default::default(),
+            sites: Vec::default(),
         }
     }
 }

@@ -113,8 +113,8 @@ impl OwnWork {
                     .map(Record::Proxy),
             )
             .chain((self.logos.values()).map(|png| Record::Proxy(ProxyRecord::Logo(png.to_vec()))))
-            .chain(folders.map(|folder| Record::InPlace(folder)))
-            .chain(audio_tracks.map(|pair| Record::SyncedAudio(pair)))
+            .chain(folders.map(Record::InPlace))
+            .chain(audio_tracks.map(Record::SyncedAudio))
             .chain(transforms.map(|(scope, transform)| Record::ColourTransform(scope, transform)))
             .chain(self.pool.iter().map(|p| Record::Pool(p.clone())))
             .chain(self.ca.record())
@@ -239,8 +239,8 @@ impl OwnWork {
                 video.labels = Labels::default();
                 video.slots = BTreeSet::new();
                 video.rules = BTreeMap::new();
-                video.fields = Default::default();
-                video.annotation = Default::default();
+                video.fields = BTreeMap::default();
+                video.annotation = Annotation::default();
             }
         }
     }

@@ -89,7 +89,7 @@ pub(crate) fn batches(additions: Vec<Addition>) -> Vec<Command> {
         }
     }
     let batches = batches.into_iter();
-    batches.map(|batch| Command::Add(batch)).collect()
+    batches.map(Command::Add).collect()
 }
 
 impl Catalog {

@@ -122,7 +122,7 @@ mod tests {
             resolution: Resolution { width, height },
             video_kbps: kbps,
             skipped: 0,
-            codec: Default::default(),
+            codec: VideoCodec::default(),
         };
         vec![rendition("1080p", 1920, 1080), rendition("720p", 1280, 720)]
     }

@@ -481,7 +481,7 @@ mod tests {
                 name: "A001".to_owned(),
                 path: (*path).to_owned(),
                 files: *files,
-                expected: Default::default(),
+                expected: Option::default(),
             };
             let stamp = Stamp::new(index, Timestamp::default());
             let add = CardCommand::File(AddFile {

@@ -99,7 +99,7 @@ fn generate(
         resolution: Resolution { width, height },
         video_kbps,
         skipped: 0,
-        codec: Default::default(),
+        codec: VideoCodec::default(),
     });
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let task = LadderTask {

@@ -209,8 +209,8 @@ fn video_track(
         hdr: video_format::is_hdr(colour),
         colour,
         colorimetry,
-        geometry: Default::default(),
-        alpha: Default::default(),
+        geometry: Geometry::default(),
+        alpha: Alpha::default(),
         held_frames: 0,
         random_access: supports_random_access(
             timeline.longest_gop,

@@ -151,7 +151,7 @@ pub(crate) fn plan(task: &ProxyTask, gpu: Option<&Gpu>) -> Result<Plan, Error> {
         size: *size,
         lanes,
         video,
-        audio: audio,
+        audio,
         recorded,
         recording: recording.clone(),
         readback: readback(preset.codec, *threads),
@@ -240,7 +240,7 @@ fn review_format(source: &VideoTrack, size: Resolution) -> VideoTrack {
         display: size,
         pixel_aspect: (1, 1),
         rotation: 0,
-        geometry: Default::default(),
+        geometry: Geometry::default(),
         field_order: "progressive".to_owned(),
         bit_depth: 8,
         chroma: "4:2:0".to_owned(),
@@ -269,7 +269,7 @@ fn review_video(task: &ProxyTask, format: &VideoTrack) -> Result<Pipeline, Error
         resolution: task.size,
         video_kbps: 0,
         skipped: 0,
-        codec: Default::default(),
+        codec: VideoCodec::default(),
     };
     let text = format!(
         "{} ! {} ! {}identity name={} silent=true ! {QUEUE} ! {}identity silent=true ! {}identity name={} silent=true ! {QUEUE} ! identity name={} silent=true  {} ! appsink name={} sync=false async=false max-buffers=8",

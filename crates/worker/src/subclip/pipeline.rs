@@ -148,7 +148,7 @@ fn sequential_read(task: &ClipTask, gpu: Option<&Gpu>) -> Result<SequentialRead,
 fn encode(task: &ClipTask, gpu: Option<&Gpu>) -> Result<Encode, Error> {
     let probe = &task.probe;
     let mut cut = probe.clone();
-    cut.found.lead_in = Default::default();
+    cut.found.lead_in = LeadIn::default();
     if !has_sample_tables(probe) {
         // The video is remuxed to MOV first.
         "mov".clone_into(&mut cut.container);
@@ -180,7 +180,7 @@ pub(crate) fn ladder_task(probe: &Probe, task: &ClipTask) -> LadderTask {
         resolution: probe.video.display.even(),
         video_kbps: bit_rate(probe, task.size_bytes),
         skipped: 0,
-        codec: Default::default(),
+        codec: VideoCodec::default(),
     }];
     let mut cut = probe.clone();
     cut.video.frames = frames.len();

@@ -23,7 +23,7 @@ fn rendition(height: u32, skipped: u32) -> Rendition {
         resolution: Resolution { width, height },
         video_kbps: 4 * height,
         skipped,
-        codec: Default::default(),
+        codec: VideoCodec::default(),
     }
 }
 

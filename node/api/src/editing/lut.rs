@@ -15,10 +15,10 @@ const WHOLE_SIZE_MAX: u8 = 19;
 
 /// Points per axis of the largest LUT that the cluster can store at its current format level.
 pub(crate) fn size_max(catalog: &Handle) -> u8 {
-    if !catalog.level().has_large_luts() {
-        WHOLE_SIZE_MAX
-    } else {
+    if catalog.level().has_large_luts() {
         LUT_SIZE_MAX
+    } else {
+        WHOLE_SIZE_MAX
     }
 }
 

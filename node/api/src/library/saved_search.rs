@@ -73,7 +73,6 @@ pub(crate) async fn delete_search(
     if !is_known {
         return Err(Error::search_not_found(search));
     }
-    let search = search;
     let delete = Command::Review(ReviewCommand::DeleteSearch { search });
     api.catalog.propose(caller, delete).await?;
     Ok(StatusCode::NO_CONTENT)

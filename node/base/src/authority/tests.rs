@@ -70,7 +70,7 @@ fn a_joined_node_has_the_same_cluster_and_its_own_id() {
         certificate_pem: founder.certify(NodeId(2), &public_key).unwrap(),
         authority_pem: founder.authority_pem(),
         authority_key_pem: None,
-        level: Default::default(),
+        level: FormatLevel::default(),
     };
     Identity::keep(&other, &admission).unwrap();
     let joined = Identity::load(&other).unwrap().unwrap();
@@ -109,7 +109,7 @@ fn a_pool_worker_can_authenticate_only_as_a_client() {
         certificate_pem: founder.certify(node, key.public_key()).unwrap(),
         authority_pem: founder.authority_pem(),
         authority_key_pem: None,
-        level: Default::default(),
+        level: FormatLevel::default(),
     };
     let worker = Identity::in_memory(&key, &admission).unwrap();
     worker.peer_config(vec![b"x".to_vec()]).unwrap();

@@ -209,7 +209,6 @@ pub async fn file_empty(
     secret: Option<Secret>,
     project: Option<ProjectId>,
 ) -> Result<(), Error> {
-    let project = project;
     let empty = Empty {
         location,
         secret,

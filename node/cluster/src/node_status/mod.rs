@@ -356,13 +356,15 @@ impl Service {
         vitals.link_bytes_per_s = options.link.load(Ordering::Relaxed);
         vitals.links = links.all();
         vitals.cache_bytes = options.cache.read();
-        vitals.installed = options.installed.borrow().clone();
+        vitals.installed.clone_from(&options.installed.borrow());
         vitals.wrong_passwords = options.wrong_passwords.read();
-        vitals.gpus = self.rendering.gpus.borrow().clone();
-        vitals.throughputs = self.rendering.throughputs.borrow().clone();
+        vitals.gpus.clone_from(&self.rendering.gpus.borrow());
+        vitals
+            .throughputs
+            .clone_from(&self.rendering.throughputs.borrow());
         vitals.hold = *self.rendering.hold.borrow();
         vitals.is_cpu_busy = *self.rendering.is_cpu_busy.borrow();
-        vitals.started_with = self.started_with.clone();
+        vitals.started_with.clone_from(&self.started_with);
         let pending = options.catalog.pending().own_items();
         let uploads = pending.iter().filter(|item| item.as_file().is_some());
         vitals.site_traffic = SiteTraffic {

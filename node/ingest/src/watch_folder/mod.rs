@@ -461,7 +461,7 @@ impl Service {
             name: folder.to_string_lossy().into_owned(),
             path: inside.to_owned(),
             files: identified.file_count,
-            expected: Default::default(),
+            expected: Option::default(),
         })
     }
 

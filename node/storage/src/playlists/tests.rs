@@ -32,7 +32,7 @@ fn generation(frames: u64, segment: u32) -> Generation {
         resolution: samples::resolution(height * 16 / 9, height),
         video_kbps: 800,
         skipped: 0,
-        codec: Default::default(),
+        codec: VideoCodec::default(),
     };
     Generation {
         id: GenerationId::derived(Timestamp::from_millis(1), 1, 1),

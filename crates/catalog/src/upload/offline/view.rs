@@ -97,7 +97,7 @@ impl Catalog {
             Item::File(file) => self.show_file(context, file),
             Item::EmptyFile(empty) => self.put_on_card(context, None, None, &empty.location, None),
             Item::CardReport(report) => {
-                self.apply_report(&report.location, report.location.expected)
+                self.apply_report(&report.location, report.location.expected);
             }
             Item::SignIn(sign_in) => self.add_session(context, sign_in),
         }

@@ -27,9 +27,7 @@ pub(super) fn commands() -> Vec<Command> {
         choice: Choice::Keep,
     });
     let commands = [found, settle].into_iter();
-    commands
-        .map(|command| Command::SyncedAudio(command))
-        .collect()
+    commands.map(Command::SyncedAudio).collect()
 }
 
 pub(super) const fn name_of(command: &AudioSyncCommand) -> &'static str {

@@ -39,7 +39,7 @@ pub(super) fn commands() -> Vec<Command> {
         CaCommand::Advance,
     ];
     let report = ClusterCommand::HoldsCaKey(HoldsCaKey { node, holds: true });
-    let commands = rotation.map(|command| ClusterCommand::Ca(command));
+    let commands = rotation.map(ClusterCommand::Ca);
     let commands = commands.into_iter().chain([report]);
     commands.map(Command::Cluster).collect()
 }

@@ -74,7 +74,7 @@ pub(super) fn commands() -> Vec<Command> {
         InPlaceCommand::Archived(video),
     ];
     let commands = commands.into_iter();
-    commands.map(|command| Command::InPlace(command)).collect()
+    commands.map(Command::InPlace).collect()
 }
 
 pub(super) const fn name_of(command: &InPlaceCommand) -> &'static str {

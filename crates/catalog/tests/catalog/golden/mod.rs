@@ -662,20 +662,20 @@ fn commands() -> Vec<Command> {
 
 /// Commands for users, the trash, and auditing read access.
 fn commands_of_users(video: VideoId) -> impl Iterator<Item = Command> {
-    let users = user_commands().map(|command| Command::Users(command));
+    let users = user_commands().map(Command::Users);
     let trash = [
         TrashCommand::Put { video },
         TrashCommand::Restore { video },
         TrashCommand::Delete { video },
     ];
-    let trash = trash.map(|command| Command::Trash(command));
+    let trash = trash.map(Command::Trash);
     let audits = [
         AuditCommand::Original { video },
         AuditCommand::Backup,
         AuditCommand::Keys,
         AuditCommand::Archived { last: 300 },
     ];
-    let audits = audits.map(|audit| Command::AuditCommand(audit));
+    let audits = audits.map(Command::AuditCommand);
     users.into_iter().chain(trash).chain(audits)
 }
 
@@ -686,7 +686,7 @@ fn card_commands() -> [CardCommand; 2] {
             video: Some(video_id(3)),
             location: CardLocation {
                 files: None,
-                expected: Default::default(),
+                expected: Option::default(),
                 card,
                 name: "A001 名".to_owned(),
                 path: "CLIP/C0001.MP4".to_owned(),
@@ -761,7 +761,7 @@ fn cluster_commands() -> [ClusterCommand; 7] {
             name: "edge-2".to_owned(),
             site: "berlin".to_owned(),
             address: "10.0.0.2:7443".to_owned(),
-            levels: Default::default(),
+            levels: FormatLevels::default(),
         }),
         ClusterCommand::UpdateNode(UpdateNode {
             node,
@@ -878,7 +878,7 @@ fn proxy() -> Proxy {
         rendered: Some(generation_id()),
         failure: Some(failure(FailureClass::Input)),
         rule: None,
-        values: Default::default(),
+        values: BTreeMap::default(),
     }
 }
 
@@ -1076,7 +1076,7 @@ fn rendition() -> Rendition {
         },
         video_kbps: 2800,
         skipped: 0,
-        codec: Default::default(),
+        codec: VideoCodec::default(),
     }
 }
 

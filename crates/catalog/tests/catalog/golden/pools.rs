@@ -81,7 +81,7 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
         lease_until: at_ms(15_000),
         placement: None,
     };
-    let of_pools = of_pools.into_iter().map(|command| Command::Pool(command));
+    let of_pools = of_pools.into_iter().map(Command::Pool);
     of_pools.chain([
         Command::DuplicateJob(duplicate),
         Command::ClipMetadata(catalog::upload::span::SetClipMetadata {

@@ -131,7 +131,7 @@ pub(super) fn commands() -> Vec<Command> {
             password: Some(password()),
             ends_at: Some(at_ms(9)),
             comments: true,
-            options: Default::default(),
+            options: ShareOptions::default(),
             approvals: false,
             downloads: Download::ALL.into(),
         })),
@@ -160,7 +160,7 @@ pub(super) fn commands() -> Vec<Command> {
         }),
     ];
     let review = review.into_iter().map(Command::Review);
-    let shares = shares.map(|command| Command::Share(command));
+    let shares = shares.map(Command::Share);
     review.chain(shares).collect()
 }
 
@@ -179,7 +179,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 ends_at: None,
                 ended_at: Some(at_ms(9)),
                 comments: true,
-                options: Default::default(),
+                options: ShareOptions::default(),
                 approvals: true,
                 downloads: [Download::Original].into(),
                 created_at: at_ms(0),

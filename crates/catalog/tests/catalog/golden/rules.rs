@@ -42,7 +42,7 @@ pub(super) fn commands() -> Vec<Command> {
         }),
     ];
     let commands = commands.into_iter();
-    commands.map(|command| Command::Rule(command)).collect()
+    commands.map(Command::Rule).collect()
 }
 
 pub(super) const fn name_of(command: &RuleCommand) -> &'static str {

@@ -80,7 +80,7 @@ pub(super) fn commands() -> [Command; 8] {
         StringoutCommand::Advance(TimelineId::Subclip(clip_id(1))),
         StringoutCommand::Prune(vec![super::generation_id()]),
     ]
-    .map(|command| Command::Stringout(command))
+    .map(Command::Stringout)
 }
 
 pub(super) fn records() -> Vec<(&'static str, Record)> {

@@ -73,10 +73,7 @@ pub(super) fn commands() -> Vec<Command> {
             last: message,
         },
     ];
-    commands
-        .into_iter()
-        .map(|command| Command::Notify(command))
-        .collect()
+    commands.into_iter().map(Command::Notify).collect()
 }
 
 fn notice(reason: Concern, subject: NoticeSubject) -> NotifyRecord {

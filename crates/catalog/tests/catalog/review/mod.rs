@@ -44,7 +44,7 @@ pub(crate) fn share(number: u64, items: Vec<ShareItem>) -> Command {
         password: None,
         ends_at: None,
         comments: true,
-        options: Default::default(),
+        options: ShareOptions::default(),
         approvals: true,
         downloads: [Download::Proxy].into(),
     })))

@@ -116,7 +116,7 @@ pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> bo
         clip: None,
         version: 1,
         versions: 1,
-        comments: comments,
+        comments,
         approvals: approvals.unwrap_or_default(),
         files: Vec::new(),
         mp4_url: (key.is_some() && guest.can_download(timeline.id)).then(|| guest.mp4_url(id)),

@@ -305,7 +305,7 @@ pub(crate) fn new_share(
         password: None,
         ends_at: None,
         comments: true,
-        options: Default::default(),
+        options: ShareOptions::default(),
         approvals: true,
         downloads,
     }

@@ -259,7 +259,7 @@ impl Generator<'_> {
                 (it.stream, it.segment, it.abandoned) = (Stream::Video(0), 0, Vec::new());
             }
             DeliveryCommand::RenderAllRenditions(video) | DeliveryCommand::RetryJoin(video) => {
-                *video = self.video()?
+                *video = self.video()?;
             }
         }
         Some(())
