@@ -5,6 +5,7 @@ use protocol::id::{BlobHash, UploadId, UserId};
 use protocol::time::Timestamp;
 
 use super::api_token::{PreviousSecret, Scope};
+use super::caller::{Actor, AuthorId, Principal};
 use crate::Catalog;
 use crate::context::Context;
 use crate::legacy::account::StoredAccount;
@@ -116,6 +117,31 @@ impl Catalog {
     pub(crate) fn calling_user(&self, context: &Context) -> Option<UserId> {
         let account = context.by.as_ref().and_then(super::authorize::account)?;
         self.accounts.get(&account)?.user()
+    }
+
+    /// The author to record for the current command; `None` in a cluster without users.
+    pub(crate) fn calling_author(&self, context: &Context) -> Option<AuthorId> {
+        self.author_of(context.by)
+    }
+
+    pub(crate) fn author_of(&self, by: Option<Actor>) -> Option<AuthorId> {
+        match by?.who {
+            Principal::Account(account) => self.author_with(&account),
+            Principal::Guest { guest, .. } => Some(AuthorId::Guest(guest)),
+            Principal::Machine(_) => None,
+        }
+    }
+
+    pub(crate) fn author_with(&self, account: &BlobHash) -> Option<AuthorId> {
+        let token = self.accounts.get(account)?;
+        if let AccountKind::User(user) = token.kind {
+            return Some(AuthorId::User(user));
+        }
+        // Derive the author id from the creation time as well as the name, because a revoked
+        // token's name can be reused.
+        let id = format!("{} {}", token.created_at.as_millis(), token.name);
+        let author = AuthorId::Token(BlobHash::of(id.as_bytes()));
+        (self.level.has_token_authors()).then_some(author)
     }
 
     /// The unfinished uploads that are charged to an account.
