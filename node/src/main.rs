@@ -6,6 +6,8 @@ mod app;
 mod backups;
 #[cfg(feature = "server")]
 mod commands;
+#[cfg(feature = "server")]
+mod legacy;
 
 use std::process::ExitCode;
 

@@ -1,7 +1,7 @@
 //! Pure: fixed limits on the content of the catalogue; configurable ones are in the settings.
 
 use protocol::codec;
-use protocol::failure::{Failure, FailureClass};
+use protocol::failure::Failure;
 use protocol::format_level::FormatLevel;
 use protocol::media::probe::{AudioTrack, Probe, Seeking};
 
@@ -132,23 +132,6 @@ pub(super) fn bounded_failure(failure: Failure) -> Failure {
     Failure::new(failure.class, failure.code, failure.message, failure.detail)
 }
 
-/// Refuses a file that older nodes of a cluster at format level `level` can't render. The node that
-/// probed the file calls this, because `apply` must give the same result in older versions.
-///
-/// # Errors
-/// The failure to report instead of the probe result.
-pub fn check_supported(probe: &Probe, level: FormatLevel) -> Result<(), Failure> {
-    if probe.is_image_file() && !level.has_still_images() {
-        return Err(Failure::new(
-            FailureClass::Input,
-            "still_picture",
-            "Images and animations need format level 3, because older nodes can't render them. Upgrade all nodes, run `reelmesh cluster finalise`, and then retry.",
-            "",
-        ));
-    }
-    Ok(())
-}
-
 /// Trims the probe result of an unusual file so that it fits into one command, and drops fields
 /// that format level `level` does not have.
 pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
@@ -168,13 +151,6 @@ pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
         for text in texts.into_iter().flatten() {
             cut(text, WORD_MAX_BYTES);
         }
-    }
-    // Binaries at format level 1 can seek only in MP4, MOV and MXF files with a constant frame
-    // rate, so mark other files as not seekable.
-    let is_found = matches!(probe.container.as_str(), "mp4" | "mov" | "mxf")
-        && !probe.video.variable_frame_rate;
-    if !level.reads_partial_originals() && !is_found {
-        probe.video.random_access = false;
     }
     let known = codec::encode_reduced(level, probe).and_then(|bytes| codec::decode(&bytes));
     if let Ok(known) = known {

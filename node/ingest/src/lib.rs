@@ -1,6 +1,7 @@
 //! Brings media into the library: uploads, watched folders and in-place media.
 
 pub mod in_place;
+mod legacy;
 mod render_folder;
 pub mod sequence;
 pub mod upload;

@@ -9,7 +9,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use protocol::format_level::FormatLevel;
-use rustix::fs::{CWD, RenameFlags, renameat_with};
 use serde::{Deserialize, Serialize};
 use tracing::warn;
 
@@ -19,9 +18,9 @@ const FORMAT: &str = "format.json";
 /// Name of the lock: a file at format level 1, and a folder at later levels. This keeps out
 /// binaries that support only level 1. They do not read [`FORMAT`], but they open the lock first
 /// and exit if it is a folder.
-const LOCK: &str = "lock";
+pub(crate) const LOCK: &str = "lock";
 /// The lock file inside the [`LOCK`] folder.
-const HELD: &str = "held";
+pub(crate) const HELD: &str = "held";
 
 /// Mode of a folder that only the node's user can enter.
 const PRIVATE: u32 = 0o700;
@@ -106,7 +105,7 @@ impl DataFolder {
             write(&self.path, level)?;
         }
         if level.stores_own_level() && !self.path.join(LOCK).is_dir() {
-            locks.push(lock_out_first_level(&self.path)?);
+            locks.push(crate::legacy::lock_out_first_level(&self.path)?);
         }
         Ok(())
     }
@@ -176,29 +175,6 @@ fn lock_file(path: &Path) -> io::Result<File> {
         return File::create(lock.join(HELD));
     }
     File::create(lock)
-}
-
-/// Replaces the lock file by a folder, and returns the locked file in it.
-fn lock_out_first_level(path: &Path) -> io::Result<File> {
-    let (lock, beside) = (path.join(LOCK), path.join("lock.new"));
-    match fs::remove_dir_all(&beside) {
-        Err(error) if error.kind() == io::ErrorKind::NotADirectory => fs::remove_file(&beside)?,
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
-    fs::create_dir(&beside)?;
-    let held = File::create(beside.join(HELD))?;
-    held.try_lock()?;
-    // Swap atomically, so that the lock path always exists and no other process can take it.
-    if renameat_with(CWD, &beside, CWD, &lock, RenameFlags::EXCHANGE).is_ok() {
-        fs::remove_file(&beside)?;
-    } else {
-        // Some network file systems cannot exchange two names.
-        fs::remove_file(&lock)?;
-        fs::rename(&beside, &lock)?;
-    }
-    durable::sync(path)?;
-    Ok(held)
 }
 
 #[cfg(test)]

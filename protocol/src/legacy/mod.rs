@@ -1,5 +1,6 @@
 //! Pure: everything that exists only for older format levels.
 
+mod probe;
 pub mod readiness;
 pub mod refusal;
 mod rules;

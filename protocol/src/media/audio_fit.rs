@@ -1,4 +1,4 @@
-//! Pure: fits a video to its audio, and removes the audio features that need format level 3.
+//! Pure: fits a video to its audio.
 
 use super::probe::{AudioTrack, Probe, Web};
 
@@ -8,7 +8,7 @@ const HOLD_ABOVE_NS: u64 = 500_000_000;
 /// Leaving out more audio than this causes a warning. Shorter parts are usually codec padding.
 const WARN_ABOVE_NS: u64 = 100_000_000;
 
-const HELD_NOTICE: &str =
+pub(crate) const HELD_NOTICE: &str =
     "The audio is longer than the video, so the last frame is held until the audio ends.";
 
 impl AudioTrack {
@@ -80,37 +80,10 @@ impl Probe {
         video.frames = frames;
         video.held_frames = held;
     }
-
-    /// Removes the held frames and the audio codecs that workers below format level 3 don't support.
-    pub(super) fn remove_level_3_audio(&mut self) {
-        let held = self.video.held_frames;
-        if held > 0 {
-            self.set_held_frames(0);
-            self.notices.retain(|notice| notice != HELD_NOTICE);
-            self.notices.push(format!(
-                "The audio continues for {} after the last frame. That part is left out, because holding the last frame needs format level 3.",
-                seconds(self.video.frame_rate.frame_to_ns(held))
-            ));
-        }
-        let mut skipped = 0;
-        for (number, track) in (1..).zip(&mut self.audio) {
-            if [AudioTrack::ISO_PCM, AudioTrack::BLURAY_PCM].contains(&track.codec.as_str()) {
-                self.notices.push(format!(
-                    "Audio track {number} was skipped because its codec ({}) needs format level 3.",
-                    track.codec
-                ));
-                track.skip("unsupported");
-                skipped += 1;
-            }
-        }
-        if skipped == self.audio.len() {
-            self.audio.clear();
-        }
-    }
 }
 
 /// Formats a duration in tenths of a second, such as `1.5 s`.
-fn seconds(ns: u64) -> String {
+pub(crate) fn seconds(ns: u64) -> String {
     let tenths = ns.saturating_add(50_000_000) / 100_000_000;
     format!("{}.{} s", tenths / 10, tenths % 10)
 }

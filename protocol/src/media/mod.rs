@@ -1,6 +1,6 @@
 //! Pure: frame rates, frame sizes, frame ranges, and the ladder of renditions.
 
-mod audio_fit;
+pub(crate) mod audio_fit;
 pub mod binary;
 pub mod ebml;
 pub mod isobmff;

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 
 use crate::Record;
-use crate::format_level::FormatLevel;
 use crate::media::lead_in::LeadIn;
 use crate::media::programme::Programme;
 use crate::media::{FrameRate, Resolution};
@@ -149,46 +148,10 @@ impl Probe {
         self.has_sample_index() || !self.found.seeking.index.is_empty()
     }
 
-    /// Removes what the nodes of a cluster at format level `level` may not be able to use.
-    pub fn limit_to(&mut self, level: FormatLevel) {
-        if !level.has_detailed_probes() {
-            self.remove_seeking();
-            if std::mem::take(&mut self.found.lead_in).skips_frames() {
-                self.notices.push(LeadIn::BELOW_LEVEL_3.to_owned());
-            }
-            if std::mem::take(&mut self.found.programme) == Programme::Rewritten {
-                self.notices.push(Programme::BELOW_LEVEL_3.to_owned());
-            }
-            self.remove_level_3_audio();
-            self.remove_geometry_and_alpha();
-            self.warnings.clear();
-            self.found.ends = None;
-        }
-    }
-
     /// Removes the seek points, and random access if it depends on them.
     pub fn remove_seeking(&mut self) {
         let seeking = std::mem::take(&mut self.found.seeking);
         self.video.random_access &= !seeking.video;
-    }
-
-    /// Removes the crop, mirroring and alpha, which workers at format level 2 don't apply.
-    fn remove_geometry_and_alpha(&mut self) {
-        let geometry = std::mem::take(&mut self.video.geometry);
-        let alpha = std::mem::take(&mut self.video.alpha);
-        if !geometry.crop.is_empty() {
-            self.video.display = self.video.display_size();
-        }
-        let features = [
-            (!geometry.crop.is_empty(), "crop"),
-            (geometry.mirrored, "mirroring"),
-            (alpha == Alpha::Straight, "alpha channel"),
-        ];
-        for (_, name) in features.into_iter().filter(|(is_used, _)| *is_used) {
-            self.notices.push(format!(
-                "The video's {name} is ignored, because it was added before the cluster was upgraded to format level 3."
-            ));
-        }
     }
 
     /// Whether the file is audio-only.
@@ -513,6 +476,7 @@ pub struct SourceTimecode {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::format_level::FormatLevel;
 
     #[test]
     fn the_placeholder_track_is_as_long_as_the_audio() {

@@ -13,8 +13,3 @@ pub enum Programme {
     /// A worker must rewrite the tables or the clock before a demuxer reads them.
     Rewritten,
 }
-
-impl Programme {
-    /// The remark for a video that workers at format level 2 can't read completely.
-    pub const BELOW_LEVEL_3: &'static str = "The cluster is below format level 3, so this recording with changing tracks or gaps may fail to render or have its audio out of sync. Upgrade the cluster and upload the file again.";
-}

@@ -19,9 +19,6 @@ use crate::outcome::{Rejection, Reply};
 /// Size of the largest LUT, in points per axis, that always fits into one command and one record.
 pub const WHOLE_SIZE_MAX: u8 = 19;
 
-/// The limit on the number of LUTs at format levels 1 and 2.
-const LUTS_BELOW_LEVEL_3: usize = 16;
-
 /// How long an incomplete LUT is kept after its most recent part arrived.
 const UNFINISHED_KEPT: Span = Span::from_secs(600);
 
@@ -183,7 +180,7 @@ impl Catalog {
         let limit = if self.level().allows_more_luts() {
             limits::LUTS_MAX
         } else {
-            LUTS_BELOW_LEVEL_3
+            crate::legacy::limits::LUTS_MAX
         };
         limits::at_most("the number of looks", count(sizes.len()), count(limit))?;
         // 16 LUTs of the largest size are far below this limit, so it only affects level 3.

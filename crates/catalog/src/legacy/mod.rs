@@ -4,7 +4,8 @@
 //! folders contain logs to replay. Nothing here can be removed or changed after a release.
 
 pub(crate) mod account;
+mod audio_sync;
 mod deletion;
+pub mod limits;
 mod proposal;
-mod quota;
 pub mod wording;

@@ -2,8 +2,8 @@
 
 use catalog::Command;
 use catalog::command::CreateClip;
+use catalog::legacy::limits::check_supported;
 use catalog::library::video::Status;
-use catalog::limits::check_supported;
 use catalog::upload::card::{AddFile, CardCommand};
 use protocol::format_level::FormatLevel;
 use protocol::media::FrameRange;

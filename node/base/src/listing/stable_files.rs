@@ -14,7 +14,7 @@ use protocol::time::{Span, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// File attributes that reveal a change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileStamp {
     pub size_bytes: u64,
     pub modified_ns: i128,

@@ -1,8 +1,6 @@
 //! Journal of the files imported from a watched folder, so that none is imported twice.
 //!
-//! Each change is one line of JSON, and the last line for a path wins. Versions at format level 1
-//! use a legacy list of paths and attributes instead, which is also written while the cluster is at
-//! that format level.
+//! Each change is one line of JSON, and the last line for a path wins.
 
 use std::ffi::OsString;
 use std::fs::{self, File as Disk};
@@ -10,21 +8,16 @@ use std::io::{self, Read, Write};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 
-use node_base::listing::stable_files::FileStamp;
-use protocol::Record;
-use protocol::codec;
 use serde::{Deserialize, Serialize};
 
 use super::known::{Change, File, ImportedFiles};
+use crate::legacy;
 
 /// Largest journal that is read.
 const BYTES_MAX: u64 = 1 << 30;
 
 /// The journal is compacted on opening if it has more than this many lines per file.
 const LINES_MAX: usize = 4;
-
-/// Size limit of the legacy list for format level 1, which must fit into one record.
-const OLD_BYTES_MAX: usize = codec::RECORD_MAX - 1024;
 
 /// The journal file and its replayed state.
 #[derive(Debug)]
@@ -50,15 +43,6 @@ enum Name {
     Bytes(Vec<u8>),
 }
 
-/// An entry of the legacy list for format level 1.
-#[derive(Record)]
-struct OldEntry {
-    path: String,
-    size_bytes: u64,
-    modified_ns: i128,
-    inode: u64,
-}
-
 impl Journal {
     /// Opens the journal next to `old`, the path of the legacy list for format level 1.
     ///
@@ -78,26 +62,10 @@ impl Journal {
         }
         // Merge the legacy list: an older version may have run since the journal was written.
         let mut is_changed = false;
-        for entry in old_entries(&old)? {
-            let path = PathBuf::from(entry.path);
-            if known.get(&path).is_none() {
+        for change in legacy::decode_list(&read(&old)?)? {
+            if known.get(&change.path).is_none() {
                 is_changed = true;
-                let file = Some(File {
-                    stamp: FileStamp {
-                        size_bytes: entry.size_bytes,
-                        modified_ns: entry.modified_ns,
-                        inode: entry.inode,
-                        changed_ns: None,
-                    },
-                    content: None,
-                    video: None,
-                    card: None,
-                    gone_since: None,
-                    aside: None,
-                    is_deferred: false,
-                    needs_hash: false,
-                });
-                known.apply(Change { path, file });
+                known.apply(change);
             }
         }
         let is_long = whole.lines().count() > LINES_MAX * known.files().len().max(256);
@@ -167,29 +135,7 @@ impl Journal {
         if !std::mem::take(&mut self.is_old_outdated) {
             return Ok(());
         }
-        let there = self
-            .known
-            .files()
-            .filter(|(_, file)| file.gone_since.is_none());
-        let mut files: Vec<(&PathBuf, &File)> = there.collect();
-        files.sort_by_key(|(_, file)| std::cmp::Reverse(file.stamp.modified_ns));
-        let mut size_bytes = 0;
-        let entries: Vec<OldEntry> = (files.into_iter())
-            .map(|(path, file)| OldEntry {
-                path: path.to_string_lossy().into_owned(),
-                size_bytes: file.stamp.size_bytes,
-                modified_ns: file.stamp.modified_ns,
-                inode: file.stamp.inode,
-            })
-            // Keep the newest entries that fit. The constants are the maximum encoded sizes of the
-            // path length, size, time and inode.
-            .take_while(|entry| {
-                size_bytes += entry.path.len() + 9 + 9 + 17 + 9;
-                size_bytes < OLD_BYTES_MAX
-            })
-            .collect();
-        let bytes = codec::encode(&entries).map_err(io::Error::other)?;
-        durable::replace(&old, &bytes, 0o666)
+        durable::replace(&old, &legacy::encode_list(&self.known)?, 0o666)
     }
 }
 
@@ -213,14 +159,6 @@ fn write_line(lines: &mut Vec<u8>, path: &Path, file: Option<&File>) -> io::Resu
     Ok(())
 }
 
-fn old_entries(path: &Path) -> io::Result<Vec<OldEntry>> {
-    let bytes = read(path)?;
-    if bytes.is_empty() {
-        return Ok(Vec::new());
-    }
-    codec::decode(&bytes).map_err(io::Error::other)
-}
-
 /// The content of a file; empty if it does not exist.
 fn read(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
@@ -236,6 +174,7 @@ fn read(path: &Path) -> io::Result<Vec<u8>> {
 mod tests {
     use std::collections::BTreeMap;
 
+    use node_base::listing::stable_files::FileStamp;
     use protocol::id::BlobHash;
 
     use super::*;
@@ -249,12 +188,7 @@ mod tests {
                 changed_ns: Some(9),
             },
             content: Some(BlobHash::of(b"x")),
-            video: None,
-            card: None,
-            gone_since: None,
-            aside: None,
-            is_deferred: false,
-            needs_hash: false,
+            ..File::default()
         }
     }
 
@@ -320,7 +254,7 @@ mod tests {
         });
         journal.record(many.collect()).unwrap();
         journal.write_old(true).unwrap();
-        assert!(old_entries(&path).unwrap().len() > 1000);
+        assert!(legacy::decode_list(&read(&path).unwrap()).unwrap().len() > 1000);
         journal.write_old(false).unwrap();
         assert!(!path.exists());
         assert_eq!(Journal::open(path).unwrap().known().files().len(), 4001);

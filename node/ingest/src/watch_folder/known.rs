@@ -24,7 +24,7 @@ const GONE_KEPT: Span = Span::from_secs(30 * 86_400);
 const GONE_MAX: usize = 20_000;
 
 /// An imported file.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct File {
     #[serde(rename = "look")]
     pub stamp: FileStamp,
@@ -229,11 +229,7 @@ mod tests {
                     stamp,
                     content: Some(BlobHash::of(path.as_bytes())),
                     video: Some(video(number)),
-                    card: None,
-                    gone_since: None,
-                    aside: None,
-                    is_deferred: false,
-                    needs_hash: false,
+                    ..File::default()
                 }),
             });
         }

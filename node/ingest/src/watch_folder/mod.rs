@@ -528,10 +528,8 @@ impl Service {
             content: Some(taken.content),
             video: taken.video,
             card: taken.card,
-            gone_since: None,
-            aside: None,
             is_deferred,
-            needs_hash: false,
+            ..File::default()
         };
         let moved = taken.from.map(|path| Change { path, file: None });
         let change = Change {

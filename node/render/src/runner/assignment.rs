@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::command::{FailJob, FinishJob, JobResult};
-use catalog::limits::{check_supported, fit_into_command};
+use catalog::legacy::limits::check_supported;
+use catalog::limits::fit_into_command;
 use catalog::render::generation::UnitState;
 use catalog::render::job::Work;
 use catalog::{Catalog, Command};

@@ -164,7 +164,7 @@ impl AudioSyncTables {
     }
 
     /// Pairs in which `id` is the video.
-    fn of_video(&self, id: VideoId) -> impl Iterator<Item = &SyncedAudio> {
+    pub(crate) fn of_video(&self, id: VideoId) -> impl Iterator<Item = &SyncedAudio> {
         let pairs = self.pairs.range((id, VideoId::LEAST)..);
         let own = pairs.take_while(move |((video, _), _)| *video == id);
         own.map(|(_, pair)| pair)
@@ -247,29 +247,9 @@ impl Catalog {
             }
             if self.level().ranks_audio_matches() {
                 self.rank_audio_match(context, recording, found);
-                continue;
-            }
-            let state = if found.is_sure {
-                SyncState::Accepted
             } else {
-                SyncState::Doubtful
-            };
-            let before = self.active_recording(found.video).copied();
-            let has_other = |pair: &SyncedAudio| pair.is_used && pair.recording != recording;
-            let is_free = !self.synced_audio.of_video(found.video).any(has_other);
-            self.put_audio_match(
-                context,
-                SyncedAudio {
-                    video: found.video,
-                    recording,
-                    start_ns: found.start_ns,
-                    found_by: found.found_by,
-                    state,
-                    is_used: found.is_sure && is_free,
-                    ..Default::default()
-                },
-                before,
-            );
+                self.put_unranked_audio_match(context, recording, found);
+            }
         }
         let newest = self.synced_audio.until.entry(recording).or_insert(until);
         *newest = until.max(*newest);
@@ -349,7 +329,7 @@ impl Catalog {
     }
 
     /// Stores a match. `before` is the recording that the video played with until now.
-    fn put_audio_match(
+    pub(crate) fn put_audio_match(
         &mut self,
         context: &mut Context,
         pair: SyncedAudio,

@@ -1,0 +1,83 @@
+//! Pure: removes from a probe what the workers of older format levels can't use.
+
+use crate::format_level::FormatLevel;
+use crate::media::audio_fit::{HELD_NOTICE, seconds};
+use crate::media::probe::{Alpha, AudioTrack, Probe};
+use crate::media::{lead_in::LeadIn, programme::Programme};
+
+impl Probe {
+    /// Removes what the nodes of a cluster at format level `level` may not be able to use.
+    pub fn limit_to(&mut self, level: FormatLevel) {
+        if !level.has_detailed_probes() {
+            self.remove_seeking();
+            if std::mem::take(&mut self.found.lead_in).skips_frames() {
+                self.notices.push(LeadIn::BELOW_LEVEL_3.to_owned());
+            }
+            if std::mem::take(&mut self.found.programme) == Programme::Rewritten {
+                self.notices.push(Programme::BELOW_LEVEL_3.to_owned());
+            }
+            self.remove_level_3_audio();
+            self.remove_geometry_and_alpha();
+            self.warnings.clear();
+            self.found.ends = None;
+        }
+        // Binaries at format level 1 can seek only in MP4, MOV and MXF files with a constant frame
+        // rate, so mark other files as not seekable.
+        let is_found = matches!(self.container.as_str(), "mp4" | "mov" | "mxf")
+            && !self.video.variable_frame_rate;
+        if !level.reads_partial_originals() && !is_found {
+            self.video.random_access = false;
+        }
+    }
+
+    /// Removes the crop, mirroring and alpha, which workers at format level 2 don't apply.
+    fn remove_geometry_and_alpha(&mut self) {
+        let geometry = std::mem::take(&mut self.video.geometry);
+        let alpha = std::mem::take(&mut self.video.alpha);
+        if !geometry.crop.is_empty() {
+            self.video.display = self.video.display_size();
+        }
+        let features = [
+            (!geometry.crop.is_empty(), "crop"),
+            (geometry.mirrored, "mirroring"),
+            (alpha == Alpha::Straight, "alpha channel"),
+        ];
+        for (_, name) in features.into_iter().filter(|(is_used, _)| *is_used) {
+            self.notices.push(format!(
+                "The video's {name} is ignored, because it was added before the cluster was upgraded to format level 3."
+            ));
+        }
+    }
+
+    /// Removes the held frames and the audio codecs that workers below format level 3 don't support.
+    fn remove_level_3_audio(&mut self) {
+        let held = self.video.held_frames;
+        if held > 0 {
+            self.set_held_frames(0);
+            self.notices.retain(|notice| notice != HELD_NOTICE);
+            self.notices.push(format!(
+                "The audio continues for {} after the last frame. That part is left out, because holding the last frame needs format level 3.",
+                seconds(self.video.frame_rate.frame_to_ns(held))
+            ));
+        }
+        let mut skipped = 0;
+        for (number, track) in (1..).zip(&mut self.audio) {
+            if [AudioTrack::ISO_PCM, AudioTrack::BLURAY_PCM].contains(&track.codec.as_str()) {
+                self.notices.push(format!(
+                    "Audio track {number} was skipped because its codec ({}) needs format level 3.",
+                    track.codec
+                ));
+                track.skip("unsupported");
+                skipped += 1;
+            }
+        }
+        if skipped == self.audio.len() {
+            self.audio.clear();
+        }
+    }
+}
+
+impl Programme {
+    /// The notice for a video that workers at format level 2 can't read completely.
+    pub const BELOW_LEVEL_3: &'static str = "The cluster is below format level 3, so this recording with changing tracks or gaps may fail to render or have its audio out of sync. Upgrade the cluster and upload the file again.";
+}
