@@ -21,7 +21,7 @@ macro_rules! rules {
 rules! {
     /// Snapshots, join requests and the data folder record the format level.
     stores_own_level = 2,
-    /// There are users, and with them email notifications.
+    /// Users and their email notifications can be stored, even if there are none yet.
     has_users = 2,
     /// Deleted videos go to the trash.
     has_trash = 2,
@@ -37,7 +37,7 @@ rules! {
     imports_audio_and_raw = 2,
     /// A piece needs only its part of the original, in any indexed container.
     reads_partial_originals = 2,
-    /// A video without random access plays while it renders, so its audio is split.
+    /// A single-piece video without random access plays while it renders, so its audio is split.
     has_growing_playlists = 2,
     /// Only the newest finished jobs are kept.
     forgets_finished_jobs = 2,
@@ -50,9 +50,10 @@ rules! {
     /// No member needs a watch folder's journal in its first format.
     has_own_watch_journal = 2,
 
-    /// `apply` checks the permissions and locks that `legacy::proposal` otherwise checks.
+    /// `apply` checks the permissions and locks that `catalog::legacy` otherwise checks.
     has_safeguards = 3,
-    /// Entries name users by ID, go to each affected project, and cover SSO and large LUTs.
+    /// Entries name users by ID, go to each affected project, stay sealed after its removal, and
+    /// cover SSO and large LUTs.
     has_detailed_audit_log = 3,
     /// Users change their own name and password; before, the node does it for them.
     lets_users_change_account = 3,
@@ -84,7 +85,7 @@ rules! {
     ranks_audio_matches = 3,
     /// Cards record their expected files and hashes, and can be renamed.
     checks_card_contents = 3,
-    /// More file types on cards are videos instead of sidecar files.
+    /// Images, more file types, and files in ordinary folders such as `Audio` are imported.
     imports_more_card_formats = 3,
     /// A recording that spans several files becomes one video.
     joins_recordings = 3,
@@ -96,15 +97,15 @@ rules! {
     relinks_in_place_media = 3,
     /// Probes have a seek index, a lead-in and the other details that newer workers use.
     has_detailed_probes = 3,
-    /// Pieces are sized for the farm's slots, and audio pieces are independent.
+    /// Pieces are sized for the farm's slots, and audio pieces can be independent.
     fits_pieces_to_slots = 3,
-    /// Segments can be rendered when a viewer requests them.
+    /// Segments can be rendered when a viewer requests them, which lazy rendering needs.
     renders_on_demand = 3,
     /// A video is published without an optional unit that failed.
     omits_optional_units = 3,
-    /// Assignments name a processor, chosen from measured speeds.
+    /// The scheduler uses reported speeds, GPUs and problems, and assignments name a processor.
     schedules_by_speed = 3,
-    /// A slow job can have a second attempt on another node.
+    /// A slow job can have a second attempt on another node, so a release names its node.
     duplicates_slow_jobs = 3,
     /// A job that is released before its lease expires doesn't count as lost.
     forgives_released_jobs = 3,
@@ -125,9 +126,11 @@ rules! {
     /// Offline workers don't delay the next format level; they stop if they are too old.
     upgrades_without_workers = 3,
 
-    /// `apply` refuses changes to a review link by callers who couldn't create it.
+    /// `apply` refuses changes to a review link's content by callers who couldn't create the link.
+    /// Videos and proxy rules record their caller for this.
     guards_review_links = 4,
-    /// Subclips and replies go to the trash too, and nothing leaves it early by itself.
+    /// Subclips and replies go to the trash too, nothing leaves it early by itself, and a project
+    /// with string-outs can't be removed.
     trashes_everything = 4,
     /// Uploads, moves and deletions have an audit log entry for each video.
     audits_each_video = 4,

@@ -43,8 +43,7 @@ impl Catalog {
             .filter(move |node| !node.version().levels.contains(level))
     }
 
-    /// Whether the next format level can begin without the workers that are offline. Binaries that
-    /// support format level 3 stop with an explanation if they return to a newer cluster.
+    /// Whether the next format level can begin without the workers that are offline.
     pub fn raises_level_without_workers(&self) -> bool {
         self.level.upgrades_without_workers()
     }

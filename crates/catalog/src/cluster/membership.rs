@@ -62,7 +62,7 @@ pub enum ClusterCommand {
 }
 
 impl ClusterCommand {
-    /// Describes the change for the audit log, before it is applied. Empty below format level 4.
+    /// Describes the change for the audit log, before it is applied.
     pub(crate) fn subject(&self, catalog: &Catalog) -> String {
         if !catalog.level().describes_cluster_changes() {
             return String::new();

@@ -120,8 +120,7 @@ impl Role {
 }
 
 impl Catalog {
-    /// Refuses a new permanent node if the cluster is at its limit. At format level 1, removed nodes count
-    /// too.
+    /// Refuses a new permanent node if the cluster is at its limit.
     pub(crate) fn check_room_for_node(&self) -> Result<(), Rejection> {
         let nodes = if self.level().ignores_removed_nodes() {
             self.permanent_members().count()

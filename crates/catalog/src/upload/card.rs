@@ -343,7 +343,6 @@ impl Catalog {
             // A folder named `Sub` can hold proxies outside a camera's own folders too.
             return self.clips_of(slot).next().is_none();
         }
-        // Format level 1 treats audio and raw files as sidecars.
         if !self.level().imports_audio_and_raw() {
             return false;
         }

@@ -88,7 +88,6 @@ fn write(backup: &Backup, folder: &Path, is_older_cli: bool) -> io::Result<(File
     // An unnamed file disappears even if the process is killed.
     let mut file = tempfile::tempfile_in(folder)?;
     backup.write(&file)?;
-    // Up to format level 3, `aa2fe677` must be able to restore the file.
     if is_older_cli && backup.catalog.level().wraps_backups() {
         let wrapped = tempfile::tempfile_in(folder)?;
         backup.wrap(&file, &wrapped)?;

@@ -144,8 +144,7 @@ impl Server {
             name: request.name,
             site: request.site,
             address: request.address,
-            // At format level 1, the command has no `levels` field, and nodes of every version can
-            // join.
+            // Nodes of every version can join at format level 1.
             levels: if self.catalog.level().stores_own_level() {
                 request.levels
             } else {

@@ -123,7 +123,7 @@ impl HashRequests {
     }
 }
 
-/// The record of a hashed file. The essence hash can only be stored from format level 3.
+/// The record of a hashed file.
 pub(super) fn hashed_file(
     level: FormatLevel,
     video: VideoId,

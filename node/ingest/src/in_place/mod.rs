@@ -285,8 +285,7 @@ impl Service {
     }
 
     async fn try_step(&mut self, now: Timestamp) -> Result<(), Error> {
-        // In-place media needs format level 2. A new cluster reaches it within seconds, so wait
-        // before reporting an error.
+        // A new cluster raises its format level within seconds, so wait before reporting an error.
         let is_old = !self.catalog.level().has_in_place_media();
         if is_old && self.began.elapsed() < SETTLED_WITHIN {
             return Ok(());

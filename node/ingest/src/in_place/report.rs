@@ -104,7 +104,6 @@ impl Service {
             let some: Vec<_> = files.drain(..files.len().min(PER_READ)).collect();
             self.catalog.read(|catalog| {
                 let former = remount::unconfigured(catalog, &self.options.configured);
-                // Older workers can't render still images.
                 let skips_images = !catalog.level().has_still_images();
                 for (path, state) in some {
                     let mut names = former.iter().copied().chain([self.options.name.as_str()]);

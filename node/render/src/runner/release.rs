@@ -135,7 +135,6 @@ async fn status_reported(mut rest: watch::Receiver<Option<PauseReason>>) {
 
 /// Releases this node's attempt of each of `jobs` that is still assigned to it, concurrently.
 pub(super) async fn release(catalogue: &raft::Handle, jobs: Vec<(JobId, u32)>, reason: &str) {
-    // Below format level 3 the field can't be encoded, and a job has only one attempt.
     let has_duplicates = catalogue.level().duplicates_slow_jobs();
     let node = has_duplicates.then_some(catalogue.node());
     let assigned = assigned(catalogue);

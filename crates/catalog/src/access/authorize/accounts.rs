@@ -143,7 +143,6 @@ impl Catalog {
         };
         Authorization {
             needs: Requirement::In(Permission::Manage, projects),
-            // From format level 4, the move writes an entry for each video.
             action: (!self.level.audits_each_video()).then_some(Action::VideoMove),
             subject,
             project: moved.to,

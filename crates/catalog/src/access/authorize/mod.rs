@@ -478,7 +478,7 @@ impl Catalog {
             })
         };
         match command {
-            // From format level 4, the trash writes this entry.
+            // The trash writes this entry.
             TrashCommand::Put { video } if self.level.audits_each_video() => self
                 .on_video(video, Permission::Edit, Action::VideoDelete)
                 .silent(),

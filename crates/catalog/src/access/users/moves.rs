@@ -131,7 +131,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    /// From format level 4, each moved file has its own audit log entries, in both projects.
+    /// Writes the audit log entries of a moved file, in both projects.
     fn log_move(&mut self, context: &mut Context, video: &Video, to: ProjectId) {
         let is_logged = self.level().audits_each_video() && video.pack.is_none();
         if let Some(by) = context.by.filter(|_| is_logged) {

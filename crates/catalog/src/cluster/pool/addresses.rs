@@ -12,7 +12,6 @@ use crate::cluster::node::{Node, Role};
 pub const TOKEN_ADDRESSES: usize = 5;
 
 impl Catalog {
-    /// The addresses to record for a new token. Format levels below 4 can't store them.
     pub(super) fn addresses_for_pool_token(&self) -> Vec<String> {
         if !self.level().stores_pool_addresses() {
             return Vec::new();

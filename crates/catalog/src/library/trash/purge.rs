@@ -136,8 +136,7 @@ impl Catalog {
         self.purge(context, context.by, Target::Stringout(id))
     }
 
-    /// Lets go of the string-outs of a project that is being removed. From format level 4, it must
-    /// have none.
+    /// Lets go of the string-outs of a project that is being removed.
     pub(crate) fn release_stringouts_of(&mut self, project: ProjectId) -> Result<(), Rejection> {
         if self.level().trashes_everything() {
             return self.check_no_stringouts(project);

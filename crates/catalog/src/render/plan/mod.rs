@@ -140,8 +140,6 @@ fn generation(
     if let Some(slots) = renderers.merge_for_slots {
         pieces = merge_middle(&pieces, segment_frames, slots);
     }
-    // At format level 1, a single-piece video only plays once it is fully rendered, so its audio is
-    // not split either.
     let has_one_audio_piece =
         cuts.is_empty() && !track.random_access && !level.has_growing_playlists();
     let mut generation = Generation {

@@ -354,8 +354,6 @@ impl NodeView {
         level: FormatLevel,
         now: Timestamp,
     ) -> Self {
-        // Below format level 3, an assignment can't name a processor, and older nodes would always
-        // seem able to publish.
         let measured = report.filter(|_| level.schedules_by_speed());
         let gpus = measured.map_or(&[][..], |report| report.gpus.as_slice());
         let known = |number: u64, otherwise: u64| if number > 0 { number } else { otherwise };

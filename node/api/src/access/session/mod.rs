@@ -339,7 +339,6 @@ pub(crate) async fn change_me(
         commands.push(password_command(&api, id, password, None).await?);
     }
     api.catalog.propose_all(as_user(&api, id), commands).await?;
-    // Below format level 4, only a node can change the email preference.
     if let Some(mail) = mail {
         side_step(api.catalog.propose(Caller::Node, mail)).await?;
     }
@@ -356,8 +355,7 @@ pub(crate) async fn change_me(
     Ok(response)
 }
 
-/// Returns the caller for a change that a user makes to their own account. Below format level 3,
-/// only administrators can change accounts, so the caller is the node instead of the user.
+/// Returns the caller for a change that a user makes to their own account.
 fn as_user(api: &Api, user: UserId) -> Caller {
     if !api.catalog.level().lets_users_change_account() {
         return Caller::Node;

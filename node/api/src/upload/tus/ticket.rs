@@ -80,7 +80,6 @@ fn secrets(state: &Catalog, owner: &BlobHash) -> Vec<BlobHash> {
     }
     let keys = state.signing_keys().iter();
     let keyed = keys.map(|key| BlobHash::from(blake3::keyed_hash(&key.secret.0, owner.as_bytes())));
-    // Below format level 3, the cluster can have older nodes, which use only the account.
     let legacy = (!state.level().signs_upload_tickets()).then_some(*owner);
     keyed.chain(legacy).collect()
 }
