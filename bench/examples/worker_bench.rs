@@ -13,6 +13,7 @@ use std::time::Instant;
 
 use anyhow::{Context as _, bail};
 use media::verify;
+use protocol::media::VideoCodec;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{LadderTask, Output, Request, StillsTask, Task, Urgency};
@@ -92,7 +93,7 @@ fn task(what: &str, probe: &Probe) -> Task {
         resolution: Resolution { width, height },
         video_kbps,
         skipped: 0,
-        codec: VideoCodec::default(),
+        codec: VideoCodec::H264,
     };
     let renditions = sizes.iter().map(rendition).collect();
     let gop_frames = in_ms(GOP_MS);

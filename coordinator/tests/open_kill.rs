@@ -8,8 +8,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use coordinator::raft::{Batch, Durability, Machine, Options, open_storage};
-use coordinator::raft::{LogStore, types};
+use coordinator::raft::{Batch, Durability, LogStore, Machine, Options, open_storage, types};
 use openraft::EntryPayload;
 use openraft::storage::RaftLogStorageExt;
 use protocol::id::NodeId;

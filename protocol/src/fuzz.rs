@@ -3,6 +3,8 @@
 //! A decoder must return a value that survives a round trip, or an error.
 //! `PROPTEST_CASES` sets the number of cases; `make long-test ONLY=fuzz` runs many.
 
+use crate::blob::Pacing;
+use crate::format_level::FormatLevels;
 use bincode::{Decode, Encode};
 use proptest::prelude::*;
 

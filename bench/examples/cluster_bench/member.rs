@@ -14,6 +14,7 @@ use coordinator::raft::{self, Change, Handle};
 use node_base::authority::{self, Identity};
 use protocol::cluster::alpn::RAFT;
 use protocol::cluster::join::Admission;
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;

@@ -9,6 +9,7 @@ use catalog::sorted_set::SortedSet;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
+use protocol::media::VideoCodec;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::time::Timestamp;
@@ -76,7 +77,7 @@ fn generation(video: &Video) -> Generation {
         resolution: Resolution { width, height },
         video_kbps,
         skipped: 0,
-        codec: VideoCodec::default(),
+        codec: VideoCodec::H264,
     };
     let ranges = |cuts: &[u64]| -> Vec<FrameRange> {
         let pairs = cuts.windows(2);

@@ -45,7 +45,7 @@ pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 /// Creates a folder and its missing parents, all with `mode`, and syncs the parent of each. Does
-/// nothing if the folder exists.
+/// nothing if the folder exists. A parent without read permission can't be synced, and is skipped.
 pub fn create_dir_all(path: &Path, mode: u32) -> io::Result<()> {
     if path.as_os_str().is_empty() || path.is_dir() {
         return Ok(());
@@ -58,7 +58,10 @@ pub fn create_dir_all(path: &Path, mode: u32) -> io::Result<()> {
     builder.mode(mode);
     // A recursive builder succeeds if another thread has just created the folder.
     builder.recursive(true).create(path)?;
-    sync_parent(path)
+    match sync_parent(path) {
+        Err(error) if error.kind() == ErrorKind::PermissionDenied => Ok(()),
+        result => result,
+    }
 }
 
 /// Syncs the folder that contains `path`, which makes its creation or removal durable.

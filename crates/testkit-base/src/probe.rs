@@ -1,6 +1,6 @@
 //! Builds probe results.
 
-use protocol::media::probe::{AudioTrack, Colour, Found, Probe, VideoTrack, Web};
+use protocol::media::probe::{Alpha, AudioTrack, Colour, Found, Geometry, Probe, VideoTrack, Web};
 use protocol::media::{FrameRate, Resolution};
 
 /// Builds a [`Probe`]. The default is progressive 8-bit H.264 at 25 fps in MP4, without audio.

@@ -83,7 +83,7 @@ pub fn rendition(name: impl Into<String>, resolution: Resolution, video_kbps: u3
         resolution,
         video_kbps,
         skipped: 0,
-        codec: VideoCodec::default(),
+        codec: VideoCodec::H264,
     }
 }
 

@@ -18,7 +18,7 @@ use utoipa::openapi::{RefOr, Schema};
 use super::error::Error;
 use super::state::Api;
 use crate::access::permissions::Object;
-use crate::server::idempotency;
+use crate::server::idempotency_header;
 
 /// Maximum request body size in bytes, unless the route sets another limit. It has room for the
 /// largest group, drawing or set of fields, even in indented JSON with escaped text.
@@ -59,7 +59,7 @@ pub(super) enum Idempotency {
     /// The request changes nothing.
     Safe,
     /// A request with a key takes effect once. The handler must take new ids from
-    /// [`idempotency::new_id`].
+    /// [`idempotency_header::new_id`].
     Keyed,
     /// The key is ignored, for the given reason.
     Ignored(&'static str),
@@ -213,11 +213,14 @@ pub(super) fn router<S: Clone + Send + Sync + 'static>(
     for route in routes {
         let mut handler = route.handler;
         if route.declaration.idempotency == Idempotency::Keyed {
-            handler = handler.route_layer(from_fn(idempotency::once));
+            handler = handler.route_layer(from_fn(idempotency_header::once));
         }
         if route.declaration.idempotency != Idempotency::Safe {
             let is_in_steps = matches!(route.declaration.idempotency, Idempotency::Steps(_));
-            handler = handler.route_layer(from_fn_with_state(is_in_steps, idempotency::own_write));
+            handler = handler.route_layer(from_fn_with_state(
+                is_in_steps,
+                idempotency_header::own_write,
+            ));
         }
         let handler = handler.route_layer(DefaultBodyLimit::max(route.body_max_bytes));
         let methods = paths.entry(route.declaration.path).or_default();

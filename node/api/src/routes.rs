@@ -17,25 +17,29 @@ use super::{events, openapi, ui};
 use crate::access::permissions::Object::{
     Bin, Card, Clip, Comment, Job, Marker, Proxy, Search, Share, Stringout, Video,
 };
-use crate::access::{api_token, audit_log, device_login, project, session, sign_in, sso, users};
-use crate::access::{authenticate, branding};
-use crate::cluster::{backup, format_level, health, membership, metrics, node, origin_sweep, pool};
-use crate::cluster::{ca, connection, sites};
+use crate::access::{
+    api_token, audit_log, authenticate, branding, device_login, project, session, sign_in, sso,
+    users,
+};
+use crate::cluster::{
+    backup, ca, connection, format_level, health, membership, metrics, node, origin_sweep, pool,
+    sites,
+};
 use crate::editing::timeline_import::one_step;
 use crate::editing::{
     audio_sync, colour_transform, export, marker_import, preset, proxy, proxy_rule, stringout,
     subclip, timeline_import,
 };
 use crate::library::{
-    bins_and_tags, checksum_file, fields, folder, hidden_projects, original, probe, safety,
-    saved_search, sequence, thumbnail, trash, trash_comments, video, zip_download,
+    bins_and_tags, checksum_file, fields, folder, hidden_projects, original, probe, rating, safety,
+    saved_search, sequence, subclip_list, thumbnail, trash, trash_clips, trash_comments, video,
+    zip_download,
 };
-use crate::library::{rating, subclip_list, trash_clips};
 use crate::notify::{unsubscribe, webhook};
 use crate::playback::{grants, hls, mp4, steering};
 use crate::render::{job, rerender};
 use crate::review::{comment, drawing, guest, inbox, review_link, version};
-use crate::server::{idempotency, middleware};
+use crate::server::{idempotency_header, middleware};
 use crate::upload::{card, card_match, link as upload_link, quic, tus};
 
 /// The path of the API. The annotations of its handlers include it.
@@ -76,7 +80,7 @@ pub(super) fn router(state: &Api) -> Router<Api> {
     let api = route::router(api(), PREFIX)
         .layer(from_fn_with_state(
             state.catalog.clone(),
-            idempotency::consistent,
+            idempotency_header::consistent,
         ))
         .layer(from_fn(middleware::fresh));
     let others = [playback(), pages(), health()].into_iter().flatten();
@@ -197,7 +201,7 @@ fn imports() -> Vec<Route> {
         route!(one_step::import, CheckedByHandler, IMPORT).body_limit(one_step::LIST_MAX_BYTES),
         route!(marker_import::import, On(Video, Permission::Comment), IMPORT).body_limit(one_step::LIST_MAX_BYTES),
         route!(timeline_import::read, CheckedByHandler, Safe).body_limit(one_step::LIST_MAX_BYTES),
-        route!(timeline_import::make::clips, CheckedByHandler, IMPORT).body_limit(one_step::LIST_MAX_BYTES),
+        route!(timeline_import::create::clips, CheckedByHandler, IMPORT).body_limit(one_step::LIST_MAX_BYTES),
         route!(timeline_import::list::write, CheckedByHandler, Safe).body_limit(one_step::LIST_MAX_BYTES),
     ]
 }

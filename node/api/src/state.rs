@@ -170,7 +170,7 @@ pub struct Api {
     /// Why the cluster rejects this node's announcement, if it does.
     pub unannounced: watch::Receiver<Option<String>>,
     /// Nodes that appear to publish to a different origin than this one.
-    pub absent_nodes: watch::Receiver<Vec<NodeId>>,
+    pub nodes_with_other_origin: watch::Receiver<Vec<NodeId>>,
     /// Warnings from services, as full sentences. They need an operator's attention but don't stop
     /// the node from serving.
     pub warnings: Vec<watch::Receiver<Vec<String>>>,
@@ -283,7 +283,7 @@ impl Api {
             disk_floor_bytes: 1 << 30,
             file: watch::channel(None).1,
             unannounced: watch::channel(None).1,
-            absent_nodes: watch::channel(Vec::new()).1,
+            nodes_with_other_origin: watch::channel(Vec::new()).1,
             warnings: Vec::new(),
             last_backup: watch::channel(None).1,
             sweeping: SweepSettings {

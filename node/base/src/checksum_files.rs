@@ -1,4 +1,4 @@
-//! Verifies the files in a watched folder against its checksum files (MHL).
+//! Verifies the files in a folder against its checksum files (MHL).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;

@@ -5,7 +5,7 @@ use std::io;
 use node_base::listing::stable_files::FileStamp;
 use protocol::{Record, codec};
 
-use crate::watch_folder::known::{Change, File, ImportedFiles};
+use crate::watch_folder::imported_files::{Change, File, ImportedFiles};
 
 const BYTES_MAX: usize = codec::RECORD_MAX - 1024;
 

@@ -65,7 +65,7 @@ impl LeaderTask for Service {
     }
 
     async fn step(&mut self, catalog: &Handle) -> anyhow::Result<()> {
-        if catalog.is_clock_confirmed() && catalog.level().has_users() {
+        if catalog.is_clock_confirmed() && catalog.level().stores_users() {
             self.send_due(catalog.now()).await?;
         }
         Ok(())

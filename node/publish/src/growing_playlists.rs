@@ -82,7 +82,7 @@ impl Growing {
         let count = units.len();
         read_missing(generation, units, &mut grown.manifests, origin).await?;
         // Don't write into a bare mount point.
-        if origin.is_folder() && !crate::mounted::is_mounted(catalog, origin).await? {
+        if origin.is_folder() && !crate::origin_marker::is_mounted(catalog, origin).await? {
             return Ok(Some(EVERY));
         }
         let building = catalog.read(|catalog| Building::of(catalog, generation));

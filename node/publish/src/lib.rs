@@ -6,9 +6,9 @@
 pub mod audit_archive;
 pub mod cdn_purge;
 pub mod folder_delivery;
-mod growing;
+mod growing_playlists;
 pub mod missing;
-pub mod mounted;
+pub mod origin_marker;
 pub mod orphans;
 pub mod plan;
 mod presence;
@@ -25,10 +25,10 @@ mod faults;
 #[cfg(any(test, feature = "testing"))]
 pub mod fixture;
 #[cfg(test)]
-mod local_renditions;
+mod local_rendition_tests;
 #[cfg(test)]
 mod servers;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]
-mod unmounted;
+mod unmounted_tests;

@@ -16,7 +16,7 @@ use protocol::id::GenerationId;
 use protocol::media::manifest::Object;
 use tracing::info;
 
-use super::growing;
+use super::growing_playlists;
 use super::service::Error;
 
 /// Number of published videos that are checked concurrently in a newly accepted origin.
@@ -101,7 +101,7 @@ async fn has_files(
         if !has(&names::unit_manifest(unit)) {
             return Ok(false);
         }
-        let manifest = match growing::read(generation, unit, origin).await {
+        let manifest = match growing_playlists::read(generation, unit, origin).await {
             Ok(manifest) => manifest,
             Err(Error::Origin(error)) if !error.is_not_found() => return Err(error),
             Err(_) => return Ok(false),

@@ -39,7 +39,7 @@ const HEADERS: Headers = Headers {
 pub(super) struct Presence {
     checks: u32,
     at: Option<Instant>,
-    absent_nodes: watch::Sender<Vec<NodeId>>,
+    nodes_with_other_origin: watch::Sender<Vec<NodeId>>,
 }
 
 impl Presence {
@@ -47,18 +47,18 @@ impl Presence {
         Self {
             checks: 0,
             at: None,
-            absent_nodes: watch::Sender::new(Vec::new()),
+            nodes_with_other_origin: watch::Sender::new(Vec::new()),
         }
     }
 
     /// Members of the cluster without a marker in this node's origin.
-    pub(super) fn absent_nodes(&self) -> watch::Receiver<Vec<NodeId>> {
-        self.absent_nodes.subscribe()
+    pub(super) fn nodes_with_other_origin(&self) -> watch::Receiver<Vec<NodeId>> {
+        self.nodes_with_other_origin.subscribe()
     }
 
     /// Minimum time between the last check and the next one.
     fn interval(&self, is_folder: bool) -> Duration {
-        let is_missing = !self.absent_nodes.borrow().is_empty();
+        let is_missing = !self.nodes_with_other_origin.borrow().is_empty();
         if is_missing && is_folder {
             FOLDER_RECHECK_AFTER
         } else if is_missing || self.checks < 2 {
@@ -99,7 +99,7 @@ impl Presence {
         if self.checks < 2 {
             return Ok(());
         }
-        self.absent_nodes.send_if_modified(|standing| {
+        self.nodes_with_other_origin.send_if_modified(|standing| {
             let changes = *standing != missing;
             if changes && !missing.is_empty() {
                 warn!(nodes = ?missing, "some nodes do not publish to the same origin as this one");
@@ -125,7 +125,9 @@ mod tests {
         let mut presence = Presence::new();
         presence.checks = 2;
         assert_eq!(presence.interval(true), EVERY);
-        presence.absent_nodes.send_replace(vec![NodeId(2)]);
+        presence
+            .nodes_with_other_origin
+            .send_replace(vec![NodeId(2)]);
         assert_eq!(presence.interval(true), FOLDER_RECHECK_AFTER);
         assert_eq!(presence.interval(false), SECOND_AFTER);
     }

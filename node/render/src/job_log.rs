@@ -19,11 +19,8 @@ use protocol::time::Timestamp;
 use quinn::Connection;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
-use transport::Admit;
-use transport::DialError;
-use transport::Handler;
-use transport::Pool;
 use transport::stream;
+use transport::{Admit, DialError, Handler, Pool};
 
 /// Lines kept per job: a screen or two.
 const LINES_MAX: usize = 200;

@@ -169,6 +169,10 @@ mod tests {
             "node_ingest::watch_folder"
         ));
         assert!(enabled("node=debug", "reelmesh::app"));
+        for target in ["node_auth::oidc", "node_cluster::ca", "node_storage::blob"] {
+            assert!(enabled("info,node_core=debug", target));
+        }
+        assert!(!enabled("info,node_core::blob=debug", "node_auth::oidc"));
         assert!(enabled("node=info,node_api=debug", "node_api::access::sso"));
         assert!(enabled(
             "coordinator::raft::driver=debug",

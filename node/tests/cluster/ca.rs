@@ -7,6 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use node_base::authority::{Identity, MemoryKey};
 use protocol::cluster::alpn::{RAFT, SERVER_NAME};
 use protocol::cluster::join::Admission;
+use protocol::format_level::FormatLevel;
 use protocol::http::cluster::ClusterLevel;
 use protocol::http::cluster::ca::CaStatus;
 use protocol::id::NodeId;

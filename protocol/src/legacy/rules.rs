@@ -22,7 +22,7 @@ rules! {
     /// Snapshots, join requests and the data folder record the format level.
     stores_own_level = 2,
     /// Users and their email notifications can be stored, even if there are none yet.
-    has_users = 2,
+    stores_users = 2,
     /// Deleted videos go to the trash.
     has_trash = 2,
     /// Originals can stay on external storage.

@@ -362,7 +362,7 @@ fn check_lut_name(name: &str) -> Result<(), Error> {
 mod tests {
     use super::*;
     use crate::media::FrameRate;
-    use crate::media::probe::Colour;
+    use crate::media::probe::{Alpha, Colour, Geometry};
 
     fn video(width: u32, height: u32, field_order: &str) -> VideoTrack {
         let size = Resolution { width, height };

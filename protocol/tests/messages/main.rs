@@ -9,12 +9,12 @@ use protocol::cluster::throughput::{Processor, Product, SourceKind, Throughput};
 use protocol::cluster::{bandwidth, ca, join, raft, rendition, result};
 use protocol::error_code::ErrorCode;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::http::job::LogLine;
 use protocol::id::{BlobHash, CardId, JobId, NodeId, UploadId, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::{self, ChunkHash, ChunkMap, FileKey, Proof, Refused};
-use protocol::upload::{card, spool};
+use protocol::upload::{self, ChunkHash, ChunkMap, FileKey, Proof, Refused, card, spool};
 use testkit_base::golden::Golden;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/messages/golden");
@@ -65,7 +65,7 @@ fn finished_with_storage() -> upload::Answer {
 fn location() -> card::CardLocation {
     card::CardLocation {
         files: None,
-        expected: Option::default(),
+        expected: None,
         card: CardId::derived(at(0), 5, 6),
         name: "A001 名".to_owned(),
         path: "CLIP/C0001.MP4".to_owned(),

@@ -7,9 +7,6 @@ use protocol::id::{GenerationId, NodeId};
 use protocol::job::Unit;
 use protocol::media::probe_check;
 
-use crate::Catalog;
-use crate::Command;
-use crate::Request;
 use crate::cluster::ca::{CaCommand, Confirm};
 use crate::cluster::membership::ClusterCommand;
 use crate::cluster::pool::PoolCommand;
@@ -17,6 +14,7 @@ use crate::command::JobResult;
 use crate::library::in_place::InPlaceCommand;
 use crate::playback::DeliveryCommand;
 use crate::render::generation::UnitState;
+use crate::{Catalog, Command, Request};
 
 impl Catalog {
     /// Whether node `worker` is allowed to propose `request`.

@@ -240,7 +240,7 @@ impl OwnWork {
                 video.slots = BTreeSet::new();
                 video.rules = BTreeMap::new();
                 video.fields = BTreeMap::default();
-                video.annotation = Annotation::default();
+                video.annotation = crate::library::annotation::Annotation::default();
             }
         }
     }

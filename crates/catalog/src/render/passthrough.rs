@@ -111,7 +111,7 @@ pub(crate) fn keys(entries: &[u32], cuts: &[u64], end: u64, apart: u64) -> Vec<u
 
 #[cfg(test)]
 mod tests {
-    use protocol::media::Resolution;
+    use protocol::media::{Resolution, VideoCodec};
 
     use super::*;
     use crate::render::plan::tests::probe;
@@ -122,7 +122,7 @@ mod tests {
             resolution: Resolution { width, height },
             video_kbps: kbps,
             skipped: 0,
-            codec: VideoCodec::default(),
+            codec: VideoCodec::H264,
         };
         vec![rendition("1080p", 1920, 1080), rendition("720p", 1280, 720)]
     }

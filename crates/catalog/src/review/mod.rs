@@ -5,10 +5,10 @@ pub mod approval;
 pub mod carry_comments;
 pub mod drawing;
 pub mod inbox;
-mod link_guard;
 mod link_timelines;
 pub mod pending_approval;
 pub mod review_link;
+mod sharing_guard;
 pub mod version;
 
 pub mod comment;

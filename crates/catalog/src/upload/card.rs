@@ -480,7 +480,7 @@ mod tests {
                 name: "A001".to_owned(),
                 path: (*path).to_owned(),
                 files: *files,
-                expected: Option::default(),
+                expected: None,
             };
             let stamp = Stamp::new(index, Timestamp::default());
             let add = CardCommand::File(AddFile {

@@ -8,10 +8,9 @@
 use catalog::access::api_token::{AccessCommand, CreateApiToken, SetQuota};
 use catalog::cluster::membership::{ClusterCommand, DrainNode};
 use catalog::command::{
-    AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, ReleaseJob,
-    RenewLease,
+    AssignJob, ChangeClip, Command, CompleteUpload, CreateClip, FailJob, FinishJob, JobResult,
+    LoseUnit, ReleaseJob, RenewLease, UnitTotals,
 };
-use catalog::command::{Command, JobResult, UnitTotals};
 use catalog::editing::proxy::{ProxyCommand, Status};
 use catalog::library::query::VideoQuery;
 use catalog::playback::{DeliveryCommand, RequestUnit};

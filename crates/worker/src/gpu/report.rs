@@ -1,5 +1,6 @@
 //! Renders sample sources on a GPU and in software, and compares the results.
 
+use protocol::media::VideoCodec;
 use std::time::Instant;
 
 use protocol::failure::Failure;
@@ -99,7 +100,7 @@ fn generate(
         resolution: Resolution { width, height },
         video_kbps,
         skipped: 0,
-        codec: VideoCodec::default(),
+        codec: VideoCodec::H264,
     });
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let task = LadderTask {

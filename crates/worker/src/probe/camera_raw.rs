@@ -6,7 +6,8 @@ use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::media::Resolution;
 use protocol::media::probe::{
-    AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack, Web, display_size,
+    Alpha, AudioTrack, Found, Geometry, Keyframes, Probe, Recording, SourceTimecode, VideoTrack,
+    Web, display_size,
 };
 use protocol::media::timecode::Timecode;
 

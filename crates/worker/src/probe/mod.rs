@@ -32,7 +32,7 @@ use std::path::Path;
 
 use protocol::failure::Failure;
 use protocol::media::probe::{
-    AudioTrack, Found, Keyframes, Probe, Seeking, SubtitleTrack, VideoTrack,
+    Alpha, AudioTrack, Found, Geometry, Keyframes, Probe, Seeking, SubtitleTrack, VideoTrack,
 };
 use protocol::media::programme::Programme;
 use protocol::media::{FrameRange, Resolution};

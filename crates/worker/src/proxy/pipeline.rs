@@ -10,11 +10,12 @@
     clippy::iter_over_hash_type
 )]
 
+use protocol::media::VideoCodec;
 use std::fmt::Write as _;
 
 use gst_video::VideoFormat;
 use protocol::gpu::Gpu;
-use protocol::media::probe::{AudioTrack, Colour, Probe, VideoTrack};
+use protocol::media::probe::{AudioTrack, Colour, Geometry, Probe, VideoTrack};
 use protocol::media::{Rendition, Resolution};
 use protocol::preset::template::Values;
 use protocol::preset::{EditCodec, Lut, Preset};
@@ -269,7 +270,7 @@ fn review_video(task: &ProxyTask, format: &VideoTrack) -> Result<Pipeline, Error
         resolution: task.size,
         video_kbps: 0,
         skipped: 0,
-        codec: VideoCodec::default(),
+        codec: VideoCodec::H264,
     };
     let text = format!(
         "{} ! {} ! {}identity name={} silent=true ! {QUEUE} ! {}identity silent=true ! {}identity name={} silent=true ! {QUEUE} ! identity name={} silent=true  {} ! appsink name={} sync=false async=false max-buffers=8",

@@ -7,6 +7,8 @@
 )]
 
 use protocol::gpu::Gpu;
+use protocol::media::VideoCodec;
+use protocol::media::lead_in::LeadIn;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
 use protocol::subclip::Mode;
@@ -180,7 +182,7 @@ pub(crate) fn ladder_task(probe: &Probe, task: &ClipTask) -> LadderTask {
         resolution: probe.video.display.even(),
         video_kbps: bit_rate(probe, task.size_bytes),
         skipped: 0,
-        codec: VideoCodec::default(),
+        codec: VideoCodec::H264,
     }];
     let mut cut = probe.clone();
     cut.video.frames = frames.len();

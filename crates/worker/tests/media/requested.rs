@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::Path;
 
+use protocol::media::VideoCodec;
 use protocol::media::manifest::Track;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{LadderTask, Task, Urgency};
@@ -23,7 +24,7 @@ fn rendition(height: u32, skipped: u32) -> Rendition {
         resolution: Resolution { width, height },
         video_kbps: 4 * height,
         skipped,
-        codec: VideoCodec::default(),
+        codec: VideoCodec::H264,
     }
 }
 

@@ -3,8 +3,7 @@
 use axum::extract::State;
 use catalog::access::audit_action::Action;
 use catalog::access::audit_log::{AuditCommand, Entry};
-use catalog::access::caller::Caller;
-use catalog::access::caller::Principal;
+use catalog::access::caller::{Caller, Principal};
 use catalog::upload::link::is_link_account;
 use catalog::{Catalog, Command};
 use node_publish::audit_archive::page::{self, Filter, Start};

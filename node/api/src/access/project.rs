@@ -25,7 +25,7 @@ use protocol::role::AccessLevel;
 use super::permissions::Access;
 use crate::cluster::format_level::require_level;
 use crate::error::Error;
-use crate::server::expected::Expected;
+use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::local_client::Local;
 use crate::state::Api;
@@ -145,7 +145,7 @@ pub(crate) async fn create(
     access: Access,
     Json(new): Json<NewProject>,
 ) -> Result<(StatusCode, axum::Json<Project>), Error> {
-    let project = ProjectId::from_uuid(crate::server::idempotency::new_id());
+    let project = ProjectId::from_uuid(crate::server::idempotency_header::new_id());
     let name = new.name.trim().to_owned();
     let create = UserCommand::CreateProject(CreateProject { project, name });
     propose(&api, caller, create).await?;

@@ -241,7 +241,7 @@ pub(crate) async fn create_group(
     _: Local,
     Json(content): Json<GroupContent>,
 ) -> Result<(StatusCode, axum::Json<Group>), Error> {
-    let id = GroupId::from_uuid(crate::server::idempotency::new_id());
+    let id = GroupId::from_uuid(crate::server::idempotency_header::new_id());
     let group = put_group(&api, caller, id, content).await?;
     Ok((StatusCode::CREATED, axum::Json(group)))
 }

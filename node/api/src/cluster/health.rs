@@ -158,7 +158,7 @@ fn online_nodes(api: &Api) -> BTreeSet<NodeId> {
 
 /// Names of the nodes without a marker in this node's origin, apart from offline workers.
 fn nodes_without_marker(api: &Api) -> Vec<String> {
-    let ids = api.absent_nodes.borrow().clone();
+    let ids = api.nodes_with_other_origin.borrow().clone();
     if ids.is_empty() {
         return Vec::new();
     }

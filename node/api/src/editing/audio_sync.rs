@@ -17,7 +17,7 @@ use serde::Deserialize;
 
 use crate::access::permissions::Access;
 use crate::error::Error;
-use crate::server::expected::Expected;
+use crate::server::expected_values::Expected;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
 

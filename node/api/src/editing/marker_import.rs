@@ -20,7 +20,7 @@ use super::export::model;
 use crate::error::Error;
 use crate::review::comment;
 use crate::server::extract::{Id, Query};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]

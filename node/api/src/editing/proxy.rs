@@ -20,7 +20,7 @@ use protocol::preset::Preset;
 
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::server::immutable;
 use crate::state::Api;
 use crate::view;

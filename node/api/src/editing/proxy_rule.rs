@@ -19,7 +19,7 @@ use super::proxy;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 fn shown(catalog: &Catalog, rule: &Rule, made: &BTreeMap<RuleId, ProxyCounts>) -> ProxyRule {

@@ -2,8 +2,8 @@
 //!
 //! This is the only place that assigns status codes to errors.
 
+pub(crate) mod extractor_errors;
 mod from;
-pub(crate) mod plain;
 
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};

@@ -15,7 +15,7 @@ use super::bins_and_tags::skip_hidden;
 use crate::access::permissions::Access;
 use crate::cluster::format_level::require_level;
 use crate::error::Error;
-use crate::server::expected::Expected;
+use crate::server::expected_values::Expected;
 use crate::server::extract::{Json, Query};
 use crate::state::Api;
 

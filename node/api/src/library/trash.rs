@@ -20,7 +20,7 @@ use crate::access::audit_log;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::{Id, Query};
-use crate::server::idempotency::Repeated;
+use crate::server::idempotency_header::Repeated;
 use crate::state::Api;
 use crate::view::{Format, WIDTH_CLASSES};
 

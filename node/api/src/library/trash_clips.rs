@@ -19,7 +19,7 @@ use crate::access::permissions::Access;
 use crate::editing::subclip;
 use crate::error::Error;
 use crate::server::extract::Id;
-use crate::server::idempotency::Repeated;
+use crate::server::idempotency_header::Repeated;
 use crate::state::Api;
 
 /// List deleted subclips that can be restored, newest first

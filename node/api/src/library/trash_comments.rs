@@ -18,7 +18,7 @@ use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::review::comment;
 use crate::server::extract::Id;
-use crate::server::idempotency::Repeated;
+use crate::server::idempotency_header::Repeated;
 use crate::state::Api;
 
 /// List deleted comments that can be restored, newest first

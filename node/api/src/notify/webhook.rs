@@ -22,7 +22,7 @@ use protocol::webhook::EventKind;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 fn shown(catalog: &Catalog, webhook: &Known) -> Webhook {

@@ -13,7 +13,7 @@ use catalog::library::video::Status;
 use catalog::playback::DeliveryCommand;
 use catalog::render::generation::{Generation, Stage};
 use catalog::{Command, Reply};
-use node_publish::{missing, mounted};
+use node_publish::{missing, origin_marker};
 use protocol::http::job::{RenderAgain, RenderedAgain};
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
@@ -56,7 +56,7 @@ pub(crate) async fn again(
     let origin = api.edge.origin();
     let chosen = if request.missing {
         // An unmounted folder looks empty, as if everything were missing.
-        if !mounted::is_mounted(&api.catalog, origin).await? {
+        if !origin_marker::is_mounted(&api.catalog, origin).await? {
             let why = "the cluster has not published to it yet";
             let why = origin.doubt().unwrap_or_else(|| why.to_owned());
             let detail = format!("This node's origin can't be checked for missing files: {why}.");

@@ -18,7 +18,7 @@ use crate::editing::subclip::{Point, Source};
 use crate::error::Error;
 use crate::library::bins_and_tags::propose;
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::view;
 

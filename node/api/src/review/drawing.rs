@@ -17,7 +17,7 @@ use super::comment::shown;
 use crate::error::Error;
 use crate::library::bins_and_tags::propose;
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 /// Add a drawing to a comment

@@ -22,7 +22,7 @@ use crate::access::session::new_secret;
 use crate::cluster::node_urls::origin_for_guests;
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::view;
 

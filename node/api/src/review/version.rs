@@ -22,9 +22,9 @@ use super::comment::author;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::library::bins_and_tags::propose;
-use crate::server::expected::Expected;
+use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::view;
 

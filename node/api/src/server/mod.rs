@@ -6,10 +6,10 @@ mod base_path;
 pub(crate) mod connection_limit;
 pub(crate) mod cookie;
 pub(crate) mod cors;
-pub(crate) mod expected;
+pub(crate) mod expected_values;
 pub(crate) mod extract;
 pub mod h3;
-pub(crate) mod idempotency;
+pub(crate) mod idempotency_header;
 pub(crate) mod immutable;
 pub(crate) mod local_client;
 pub(crate) mod local_socket;
@@ -278,7 +278,7 @@ pub fn router(api: Api, uploads: Router, quic: Router, loopback: bool) -> Router
         .merge(uploads)
         .merge(quic)
         .layer(from_fn_with_state(api, outage::explain))
-        .layer(from_fn(error::plain::to_problem))
+        .layer(from_fn(error::extractor_errors::to_problem))
         .layer(from_fn_with_state(gate, authenticate::authenticate_request));
     let routes = base_path::link_pages(routes, &base)
         .layer(middleware::compression())

@@ -30,7 +30,7 @@ use crate::error::Error;
 use crate::html::escaped;
 use crate::review::{comment, review_link};
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::ui;
 

@@ -3,7 +3,7 @@
 mod cached;
 pub mod policy;
 mod provider;
-pub(crate) mod token;
+pub(crate) mod verify;
 
 use std::collections::BTreeSet;
 

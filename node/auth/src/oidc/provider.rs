@@ -14,7 +14,7 @@ use tokio::sync::OnceCell;
 use tracing::{info, warn};
 
 use super::cached::Cached;
-use super::token::{self, Expected, Jwk, Refusal};
+use super::verify::{self, Expected, Jwk, Refusal};
 use super::{Account, Flow, Groups, form_encoded};
 
 /// Timeout for one request to the provider.
@@ -134,9 +134,9 @@ impl Provider {
         let tokens = self
             .exchange(&description, flow, code, redirect_uri)
             .await?;
-        let keys = self.keys(token::key_id(&tokens.id_token)).await?;
+        let keys = self.keys(verify::key_id(&tokens.id_token)).await?;
         let expected = self.expected(now);
-        let claims = token::id_token(&tokens.id_token, &keys, expected, &flow.nonce)?;
+        let claims = verify::id_token(&tokens.id_token, &keys, expected, &flow.nonce)?;
         let user_info = match &description.userinfo_endpoint {
             Some(address) => {
                 let request = self.client().await?.get(address);
@@ -155,7 +155,7 @@ impl Provider {
             None => Some(Value::Null),
         };
         let groups_claim = self.settings.groups_claim.as_str();
-        let account = token::account(&claims, user_info.as_ref(), groups_claim);
+        let account = verify::account(&claims, user_info.as_ref(), groups_claim);
         let subject = account.subject.as_str();
         match &account.groups {
             Groups::Overage => warn!(
@@ -221,8 +221,8 @@ impl Provider {
     ///
     /// The token is invalid.
     pub async fn signed_out(&self, text: &str, now: Timestamp) -> Result<super::Logout, Error> {
-        let keys = self.keys(token::key_id(text)).await?;
-        Ok(token::logout_token(text, &keys, self.expected(now))?)
+        let keys = self.keys(verify::key_id(text)).await?;
+        Ok(verify::logout_token(text, &keys, self.expected(now))?)
     }
 
     /// Tests each setting without signing a user in, for `reelmesh doctor`.

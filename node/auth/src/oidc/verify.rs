@@ -15,8 +15,7 @@ use ring::signature::{self, RsaPublicKeyComponents, UnparsedPublicKey};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::Logout;
-use super::{Account, Groups};
+use super::{Account, Groups, Logout};
 
 /// Allowed clock skew between the provider and this cluster.
 const SKEW_S: i64 = 60;

@@ -3,6 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 
 use protocol::cluster::alpn::{SERVER_NAME, peer_name};
+use protocol::format_level::FormatLevel;
 use rustls::client::danger::ServerCertVerifier as _;
 use rustls::pki_types::{ServerName, UnixTime};
 use rustls::server::danger::ClientCertVerifier as _;

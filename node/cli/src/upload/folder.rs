@@ -194,7 +194,7 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
             name: name.clone(),
             path: text.to_string(),
             files: None,
-            expected: Option::default(),
+            expected: None,
         };
         if stamp.size_bytes == 0 {
             folder.empty.push(location);

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::path::Path;
 
-use node_base::card_manifest::CardMatch;
-use node_base::card_manifest::{id_of_key, is_recording};
+use node_base::card_manifest::{CardMatch, id_of_key, is_recording};
 use node_base::runtime::blocking;
 use node_base::upload_client::Finished;
 use protocol::http::upload::card::{Card, CardContents, CardFile, CardFiling};

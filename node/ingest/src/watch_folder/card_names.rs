@@ -10,7 +10,7 @@ use protocol::id::{CardId, ProjectId};
 use tracing::warn;
 
 use super::Service;
-use super::known::ImportedFiles;
+use super::imported_files::ImportedFiles;
 use crate::upload::card_identity::stored_id;
 
 /// The names of the folders that contain each card's files.

@@ -12,7 +12,7 @@ use protocol::id::{CardId, ProjectId};
 use protocol::time::{Span, Timestamp};
 use protocol::upload::card::check_path;
 
-use super::known::ImportedFiles;
+use super::imported_files::ImportedFiles;
 use super::{Service, folder};
 use crate::upload::card_identity::{CardHistory, stored_id};
 

@@ -12,8 +12,8 @@ use protocol::time::Timestamp;
 use tracing::warn;
 
 use super::Service;
+use super::imported_files::{Change, File};
 use super::journal::Journal;
-use super::known::{Change, File};
 
 impl Service {
     /// Tags the videos that have been synced since their import, and moves their files away.

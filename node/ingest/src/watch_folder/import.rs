@@ -29,7 +29,7 @@ use protocol::upload::{ChunkHash, FileKey, Layout};
 use tokio::time::Instant;
 use tracing::{info, warn};
 
-use super::known::{self, ImportedFiles};
+use super::imported_files::{self, ImportedFiles};
 use super::{Service, folder};
 use crate::upload::begin::Begin;
 use crate::upload::registry::Handle;
@@ -95,7 +95,7 @@ impl Service {
         // Different cards can have identical sidecars, so a known one may have to be added to
         // another card.
         let is_sidecar = location.as_ref().is_some_and(|at| !is_recording(&at.path));
-        let is_filed = |before: &known::File| !is_sidecar || before.card == card;
+        let is_filed = |before: &imported_files::File| !is_sidecar || before.card == card;
         let mut content = None;
         if file.may_be_known {
             let before = known.get(path).filter(|file| file.gone_since.is_none());
@@ -268,7 +268,7 @@ impl Service {
     pub(super) async fn replace_unfinished_copy(
         &self,
         path: &Path,
-        half: &known::File,
+        half: &imported_files::File,
         whole: BlobHash,
     ) {
         let (Some(video), Some(content)) = (half.video, half.content) else {

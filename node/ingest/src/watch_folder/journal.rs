@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
-use super::known::{Change, File, ImportedFiles};
+use super::imported_files::{Change, File, ImportedFiles};
 use crate::legacy;
 
 /// Largest journal that is read.

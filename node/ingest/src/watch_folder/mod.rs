@@ -8,8 +8,8 @@ mod cards;
 mod deferred;
 pub mod folder;
 mod import;
+pub mod imported_files;
 pub mod journal;
-pub mod known;
 mod pack;
 mod sent_frames;
 mod sequences;
@@ -25,8 +25,8 @@ use coordinator::raft;
 use futures::future::OptionFuture;
 use globset::GlobMatcher;
 use import::{ReadyFile, Taken};
+use imported_files::{Change, File};
 use journal::Journal;
-use known::{Change, File};
 use node_base::checksum_files::ChecksumFiles;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
@@ -461,7 +461,7 @@ impl Service {
             name: folder.to_string_lossy().into_owned(),
             path: inside.to_owned(),
             files: identified.file_count,
-            expected: Option::default(),
+            expected: None,
         })
     }
 

@@ -8,8 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::access::audit_log::{AuditCommand, Entry};
-use catalog::access::caller::Caller;
-use catalog::access::caller::Principal;
+use catalog::access::caller::{Caller, Principal};
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
@@ -21,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 use tracing::info;
 
-use super::mounted;
+use super::origin_marker;
 
 /// Maximum interval between checks.
 const EVERY: Duration = Duration::from_mins(1);
@@ -268,7 +267,7 @@ async fn delete_old(catalog: &Handle, origin: &Origin, kept_for: Span) -> anyhow
         forget(catalog, last).await?;
     }
     // The names of the files don't say which cluster wrote them.
-    if !mounted::is_mounted(catalog, origin).await? || origin.shared_warning().is_some() {
+    if !origin_marker::is_mounted(catalog, origin).await? || origin.shared_warning().is_some() {
         return Ok(());
     }
     for file in files(origin).await? {
@@ -297,7 +296,7 @@ async fn archive(
     let (Some(first), Some(last)) = (entries.first(), entries.last()) else {
         return Ok(false);
     };
-    if !mounted::is_mounted(catalog, origin).await? {
+    if !origin_marker::is_mounted(catalog, origin).await? {
         return Ok(false);
     }
     let file = Archived::new(first, last);

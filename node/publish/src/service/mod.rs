@@ -36,7 +36,7 @@ use self::cleanup::Cleanup;
 use self::monitor::Monitor;
 use self::playlists::Writer;
 use self::scrub::Scrub;
-use super::mounted;
+use super::origin_marker;
 use super::uploader::{self, OnWritten};
 
 /// Limits of the pause between two passes of one loop. While a farm renders, the catalogue changes
@@ -143,8 +143,8 @@ impl Service {
     }
 
     /// Members of the cluster that publish elsewhere, as far as this node knows.
-    pub fn absent_nodes(&self) -> watch::Receiver<Vec<NodeId>> {
-        self.monitor.absent_nodes()
+    pub fn nodes_with_other_origin(&self) -> watch::Receiver<Vec<NodeId>> {
+        self.monitor.nodes_with_other_origin()
     }
 
     /// Publishes until `shutdown`. Requests that are stuck then are abandoned.
@@ -184,7 +184,7 @@ impl Context {
     /// Checks that the data just written is in the cluster's origin, which may have been unmounted
     /// since the last check. Call this before the catalogue is updated.
     async fn confirm_mounted(&self) -> Result<(), Error> {
-        let is_mounted = mounted::is_mounted(&self.catalog, &self.origin).await?;
+        let is_mounted = origin_marker::is_mounted(&self.catalog, &self.origin).await?;
         is_mounted.then_some(()).ok_or(Error::Unmounted)
     }
 

@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
 
 use super::Context;
-use crate::mounted;
+use crate::origin_marker;
 use crate::presence::Presence;
 
 /// Interval between checks of a healthy origin.
@@ -53,8 +53,8 @@ impl Monitor {
         }
     }
 
-    pub(super) fn absent_nodes(&self) -> watch::Receiver<Vec<NodeId>> {
-        self.presence.absent_nodes()
+    pub(super) fn nodes_with_other_origin(&self) -> watch::Receiver<Vec<NodeId>> {
+        self.presence.nodes_with_other_origin()
     }
 
     pub(super) const fn is_healthy(&self) -> bool {
@@ -93,7 +93,7 @@ impl Monitor {
         let Context {
             catalog, origin, ..
         } = context;
-        match mounted::is_mounted(catalog, origin).await {
+        match origin_marker::is_mounted(catalog, origin).await {
             Ok(true) => self.unmarked_since = None,
             Ok(false) => {
                 self.unmarked(context);
@@ -144,7 +144,7 @@ impl Monitor {
             report(context, Problem::Foreign);
         }
         if elapsed >= UNMARKED_WARN_AFTER {
-            origin.set_doubt(Some(mounted::leader_elsewhere_warning(origin.url())));
+            origin.set_doubt(Some(origin_marker::leader_elsewhere_warning(origin.url())));
         }
     }
 }

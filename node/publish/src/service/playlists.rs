@@ -24,7 +24,7 @@ use tokio::time::{Instant, sleep};
 use tracing::{debug, info, warn};
 
 use super::{Context, Error, RETRY_AFTER, Round, TICK, next_change};
-use crate::growing::{self, Growing};
+use crate::growing_playlists::{self, Growing};
 use crate::uploader;
 
 /// Delay before the playlists of a complete video are checked again. Applies to stores without
@@ -239,7 +239,7 @@ async fn write(
     all: bool,
 ) -> Result<(), Error> {
     let units: Vec<Unit> = generation.units.keys().copied().collect();
-    growing::read_missing(generation, units, &mut manifests, origin).await?;
+    growing_playlists::read_missing(generation, units, &mut manifests, origin).await?;
     for waveform in waveform::list(&manifests) {
         if all && !waveform.parts.is_empty() {
             write_waveform(origin, generation, waveform).await?;

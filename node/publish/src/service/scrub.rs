@@ -20,7 +20,7 @@ use tokio::time::{Instant, sleep};
 use tracing::warn;
 
 use super::{Context, Error};
-use crate::{missing, mounted};
+use crate::{missing, origin_marker};
 
 /// Time between two steps, and the number of videos in one.
 const STEP_EVERY: Duration = Duration::from_secs(10);
@@ -157,6 +157,8 @@ async fn is_missing(
     generation: &Generation,
     is_thorough: bool,
 ) -> Result<bool, origin::Error> {
-    let last = origin.size(&mounted::last_written(generation)).await?;
+    let last = origin
+        .size(&origin_marker::last_written(generation))
+        .await?;
     Ok(last.is_none() || (is_thorough && !missing::has_media(origin, generation).await?))
 }

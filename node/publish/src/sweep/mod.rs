@@ -17,10 +17,10 @@ use node_storage::origin::{self, Found, Origin, UnfinishedList};
 use protocol::id::{BlobHash, GenerationId};
 
 pub use self::sweeper::{State, SweepOutcome, Sweeper, regularly};
-use super::mounted;
+use super::origin_marker;
 use super::orphans;
 use super::orphans::{Classification, Reason};
-use super::{growing, service};
+use super::{growing_playlists, service};
 
 /// Number of objects checked with one read of the catalogue.
 const BATCH: usize = 1000;
@@ -104,7 +104,7 @@ pub struct Report {
 /// The origin or the catalogue cannot be read, or the origin is not this cluster's alone.
 pub async fn run(origin: &Origin, catalog: &Handle, options: Options) -> Result<Report, Error> {
     origin.expire_verification();
-    if !mounted::is_mounted(catalog, origin).await? {
+    if !origin_marker::is_mounted(catalog, origin).await? {
         let early = || "the cluster has not published to it yet".to_owned();
         return Err(Error::Unmounted(origin.doubt().unwrap_or_else(early)));
     }
@@ -238,7 +238,7 @@ impl Sweep<'_> {
         };
         let mut manifests = Vec::new();
         for &unit in generation.units.keys() {
-            match growing::read(&generation, unit, self.origin).await {
+            match growing_playlists::read(&generation, unit, self.origin).await {
                 Ok(manifest) => manifests.push(manifest),
                 Err(service::Error::Origin(error)) if error.is_outage() => return Err(error.into()),
                 Err(error) => {

@@ -183,7 +183,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
         trouble: core.refusal.clone(),
         file: cluster.file,
         unannounced: cluster.unannounced,
-        absent_nodes: publish.absent_nodes,
+        nodes_with_other_origin: publish.nodes_with_other_origin,
         warnings: [
             ingest.warnings,
             publish.warnings,

@@ -17,7 +17,7 @@ use crate::app::services::Services;
 
 pub(crate) struct Publish {
     /// Nodes that appear to publish to a different origin.
-    pub(crate) absent_nodes: watch::Receiver<Vec<NodeId>>,
+    pub(crate) nodes_with_other_origin: watch::Receiver<Vec<NodeId>>,
     pub(crate) sweeper: Sweeper,
     pub(crate) signing: Reading<key_derivation::Options>,
     pub(crate) warnings: Vec<Warnings>,
@@ -65,7 +65,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
     };
     let publish = node_publish::Service::new(options, catalog.clone(), origin.clone());
     let publish = publish.with_site(core.link.clone(), core.renditions.clone());
-    let absent_nodes = publish.absent_nodes();
+    let nodes_with_other_origin = publish.nodes_with_other_origin();
     services.add("publish", |stop| publish.run(stop));
 
     let keeper = node_storage::renditions::keeper::Service::new(
@@ -110,7 +110,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
     });
     warnings.push(warning);
     Publish {
-        absent_nodes,
+        nodes_with_other_origin,
         sweeper,
         signing,
         warnings,

@@ -24,7 +24,7 @@ use object_store::{ClientConfigKey, ClientOptions};
 use tokio::time::Sleep;
 
 use super::Error;
-use super::flow::{ConcurrencyLimit, CountedBody, SentCounter};
+use super::concurrency::{ConcurrencyLimit, CountedBody, SentCounter};
 use super::pacing::SharedLink;
 use crate::bandwidth::Class;
 

@@ -6,11 +6,11 @@
 mod adopt;
 pub mod check;
 mod client;
+mod concurrency;
 mod copy;
 mod credentials;
 mod error;
 mod explain;
-mod flow;
 mod folder;
 mod health;
 mod listing;

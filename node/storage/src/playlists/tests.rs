@@ -1,6 +1,7 @@
 //! Tests the playlists of one video, piece by piece and when it is complete.
 
 use protocol::id::{BlobHash, GenerationId, VideoId};
+use protocol::media::VideoCodec;
 use protocol::media::manifest::{Object, Segment, Subtitles, TextSegment, Track, TrackKind};
 use protocol::media::{FrameRange, Rendition as Rung};
 use protocol::time::Timestamp;
@@ -32,7 +33,7 @@ fn generation(frames: u64, segment: u32) -> Generation {
         resolution: samples::resolution(height * 16 / 9, height),
         video_kbps: 800,
         skipped: 0,
-        codec: VideoCodec::default(),
+        codec: VideoCodec::H264,
     };
     Generation {
         id: GenerationId::derived(Timestamp::from_millis(1), 1, 1),

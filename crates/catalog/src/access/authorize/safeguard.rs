@@ -56,7 +56,7 @@ impl Catalog {
             Command::Share(ShareCommand::Change(change)) => {
                 self.check_share_change(&permissions(), change)
             }
-            // Otherwise, `review::link_guard` covers this and every other change.
+            // Otherwise, `review::sharing_guard` covers this and every other change.
             Command::Stringout(StringoutCommand::Edit(id, _))
                 if !self.level.guards_review_links() =>
             {

@@ -4,9 +4,10 @@
 //! requests never repeats or skips an item. Only a jump into the middle of a list uses an offset.
 
 mod clips;
+mod excerpts;
 mod folders;
 mod jobs;
-mod matches;
+mod search;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,7 +15,7 @@ use std::sync::Arc;
 use protocol::Record;
 use protocol::id::{BinId, CardId, NodeId, ProjectId, VideoId};
 use protocol::media::FrameRate;
-use protocol::name::{fold_for_search, without_accents};
+use protocol::name::fold_for_search;
 use protocol::review_link::ReviewState;
 use protocol::time::Timestamp;
 use roaring::{MultiOps, RoaringBitmap};
@@ -32,8 +33,6 @@ pub use jobs::{JobCursor, JobQuery};
 
 /// Maximum page size.
 pub const PAGE_MAX: usize = 1000;
-/// Maximum number of videos compared when searching for other versions of a video.
-const SIMILAR_MAX: usize = 200;
 
 /// Filter, order and cursor of a list of videos.
 #[derive(Debug, Clone, Default)]
@@ -191,17 +190,6 @@ impl Catalog {
         }
     }
 
-    /// The videos in a project that match a text search for `words`.
-    pub(crate) fn videos_like(&self, project: ProjectId, words: &str) -> Vec<Arc<Video>> {
-        let query = VideoQuery {
-            text: Some(words.to_owned()),
-            projects: Some([project].into()),
-            limit: SIMILAR_MAX,
-            ..VideoQuery::default()
-        };
-        self.page_of_videos(&query).items
-    }
-
     /// One page of the library.
     pub fn page_of_videos(&self, query: &VideoQuery) -> Page<Arc<Video>, VideoCursor> {
         let index = &self.index.videos.by_text;
@@ -303,50 +291,6 @@ impl Catalog {
         let key = |video: &Video| (video.created_at, video.id);
         found -= index.set_of(self.sequences().map(key));
         found |= index.set_of(self.sequences_with_safety(filter).into_iter().map(key));
-        found
-    }
-
-    /// The videos that match `word`, which must be folded and without accents. Searches the name,
-    /// tags, bins, card, camera, reel, subclips, comments, replies, slate (scene, take and note),
-    /// recording date and the values of fields.
-    pub(crate) fn with_word(&self, word: &str) -> RoaringBitmap {
-        let index = &self.index.videos.by_text;
-        let mut found = index.find(word);
-        // A single letter would match almost any text, so search only the names.
-        if word.chars().count() < 2 {
-            return found;
-        }
-        let has_word = |text: &str| fold_for_search(text).contains(word);
-        for (facet, set) in index.facets().chain(index.fields()) {
-            let is_match = match facet {
-                Facet::Field(field) => without_accents(&field.1).contains(word),
-                Facet::Tag(tag) => without_accents(tag).contains(word),
-                Facet::Camera(name)
-                | Facet::Reel(name)
-                | Facet::RecordedOn(name)
-                | Facet::Slate(name) => has_word(name),
-                Facet::Bin(id) => (self.with_ancestors(*id))
-                    .filter_map(|id| self.bin(id))
-                    .any(|bin| has_word(&bin.name)),
-                Facet::Card(id) => self.card(*id).is_some_and(|card| has_word(&card.name)),
-                Facet::Rate(..)
-                | Facet::Holder(_)
-                | Facet::Holding(_)
-                | Facet::Project(_)
-                | Facet::Hdr(_)
-                | Facet::Bits(_)
-                | Facet::Rating(_)
-                | Facet::Rule(..) => false,
-            };
-            if is_match {
-                found |= set;
-            }
-        }
-        let written = self.index.texts.find(word);
-        found |= index.set_of(written.filter_map(|id| {
-            let video = self.video(id)?;
-            Some((video.created_at, id))
-        }));
         found
     }
 

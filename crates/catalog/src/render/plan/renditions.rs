@@ -27,7 +27,7 @@ pub(super) fn renditions(ladder: &Ladder, source: Resolution, rate: FrameRate) -
                 resolution,
                 video_kbps: bit_rate(rung, resolution, rate),
                 skipped: 0,
-                codec: VideoCodec::default(),
+                codec: VideoCodec::H264,
             }
         })
         .collect();
@@ -44,7 +44,7 @@ pub(super) fn renditions(ladder: &Ladder, source: Resolution, rate: FrameRate) -
         resolution,
         video_kbps: bit_rate(lowest, resolution, rate),
         skipped: 0,
-        codec: VideoCodec::default(),
+        codec: VideoCodec::H264,
     }]
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn stringout_renditions(Format { size, rate }: Format) -> Vec<Renditi
         resolution,
         video_kbps: bit_rate(&Rung { height, video_kbps }, resolution, rate).max(1_000),
         skipped: 0,
-        codec: VideoCodec::default(),
+        codec: VideoCodec::H264,
     };
     let small = (class_of(size) >= 720).then(|| rendition(fit(size, 480), 480, 1_400));
     std::iter::once(rendition(size, 2160, 40_000))

@@ -12,7 +12,7 @@ use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};
 
 use super::Decision;
-use super::choice::{Candidate, Chooser};
+use super::node_choice::{Candidate, Chooser};
 use super::obstacle::{Rules, load_of};
 use super::view::{Load, RunningJob, View};
 use crate::render::job::Kind;

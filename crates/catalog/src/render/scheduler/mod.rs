@@ -13,12 +13,12 @@
 )]
 
 pub mod avoidance;
-mod choice;
 pub mod demand;
 mod duplicate;
 pub mod estimate;
 mod history;
 pub mod lease;
+mod node_choice;
 mod obstacle;
 mod on_demand;
 mod open_slots;

@@ -11,7 +11,7 @@ use protocol::cluster::throughput::Processor;
 use protocol::id::{GenerationId, JobId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
-use super::choice::{Candidate, Chooser};
+use super::node_choice::{Candidate, Chooser};
 use super::obstacle::{Obstacle, Rules, busy_obstacle, is_excluded, load_of, standing_obstacle};
 use super::placement::Planned;
 use super::view::{EncoderFamily, NodeView, RunningJob, View, WaitingJob};

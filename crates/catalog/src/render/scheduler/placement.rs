@@ -22,7 +22,7 @@ use protocol::cluster::throughput::Processor;
 use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::Priority;
 
-use super::choice::{Choice, Chooser, Wait};
+use super::node_choice::{Choice, Chooser, Wait};
 use super::obstacle::{Rules, busy_obstacle, disk_obstacle, load_of, standing_obstacle};
 use super::on_demand;
 use super::view::{Load, NodeView, Project, View, WaitingJob};

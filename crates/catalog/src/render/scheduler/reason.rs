@@ -7,8 +7,8 @@ use protocol::cluster::throughput::Processor;
 use protocol::id::{JobId, NodeId};
 use protocol::time::Timestamp;
 
-use super::choice::Wait;
 use super::dry_run;
+use super::node_choice::Wait;
 use super::obstacle::{Obstacle, PoolObstacle, Rules, load_of};
 use super::placement::Planned;
 use super::view::{Load, NodeView, View, WaitingJob};

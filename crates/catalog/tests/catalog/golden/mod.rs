@@ -5,6 +5,8 @@ use catalog::command::{
     AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, PublishUnit,
     ReleaseJob, RenameVideo, RenewLease,
 };
+use protocol::format_level::FormatLevels;
+use protocol::media::VideoCodec;
 use std::collections::BTreeMap;
 
 use catalog::access::account::{Account, AccountKind};
@@ -686,7 +688,7 @@ fn card_commands() -> [CardCommand; 2] {
             video: Some(video_id(3)),
             location: CardLocation {
                 files: None,
-                expected: Option::default(),
+                expected: None,
                 card,
                 name: "A001 名".to_owned(),
                 path: "CLIP/C0001.MP4".to_owned(),
@@ -1076,7 +1078,7 @@ fn rendition() -> Rendition {
         },
         video_kbps: 2800,
         skipped: 0,
-        codec: VideoCodec::default(),
+        codec: VideoCodec::H264,
     }
 }
 

@@ -22,7 +22,7 @@ pub(super) fn command() -> Command {
         name: "A001 名".to_owned(),
         path: "CLIP/1.MP4".to_owned(),
         files: Some(2),
-        expected: Option::default(),
+        expected: None,
     };
     let by = Some(Actor {
         who: Principal::Account(blob(2)),

@@ -12,7 +12,7 @@ use catalog::review::inbox::{MarkRead, Post, ReadState, Reader};
 use catalog::review::pending_approval::RequestApproval;
 use catalog::review::review_link::{
     ChangeShare, CreateShare, Lead, Leading, LinkPasswordHash, Share, ShareCommand, ShareItem,
-    ShareSecret, Visit,
+    ShareOptions, ShareSecret, Visit,
 };
 use catalog::review::version::{AddVersion, Stack};
 use catalog::review::{ReviewCommand, ReviewRecord};

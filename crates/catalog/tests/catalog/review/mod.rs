@@ -13,7 +13,7 @@ use catalog::review::approval::SetApproval;
 use catalog::review::comment::{ChangeMarker, CreateMarker, TEXTS_PER_VIDEO_MAX_BYTES};
 use catalog::review::drawing::Draw;
 use catalog::review::review_link::{
-    ChangeShare, CreateShare, Lead, ShareCommand, ShareItem, ShareSecret, Visit,
+    ChangeShare, CreateShare, Lead, ShareCommand, ShareItem, ShareOptions, ShareSecret, Visit,
 };
 use catalog::review::version::AddVersion;
 use catalog::{Catalog, Command, Rejection, Reply, Stamp};

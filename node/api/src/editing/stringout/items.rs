@@ -18,7 +18,7 @@ use super::{check_edits, edit, timeline};
 use crate::access::permissions::{Access, check_synced};
 use crate::editing::subclip::Source;
 use crate::error::Error;
-use crate::server::expected::Expected;
+use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
 

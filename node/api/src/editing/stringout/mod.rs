@@ -22,9 +22,9 @@ use serde::Deserialize;
 
 use crate::access::permissions::Access;
 use crate::error::Error;
-use crate::server::expected::Expected;
+use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::view;
 

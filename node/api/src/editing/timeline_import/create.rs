@@ -19,7 +19,7 @@ use crate::access::permissions::Access;
 use crate::editing::source::Source;
 use crate::error::Error;
 use crate::server::extract::Json;
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 /// Create subclips from the confirmed events of a timeline

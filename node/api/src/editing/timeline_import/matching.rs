@@ -16,7 +16,7 @@ use protocol::http::editing::timeline_import::{
 use protocol::media::FrameRange;
 use protocol::subclip::Clock;
 
-use super::find::CandidateVideos;
+use super::candidates::CandidateVideos;
 use super::plan;
 use crate::editing::source::checked_name;
 use crate::error::sentence;

@@ -1,8 +1,8 @@
 //! Serves `/api/v1/imports`: previews a timeline import by matching its events to videos.
 
-mod find;
+mod candidates;
+pub(crate) mod create;
 pub(crate) mod list;
-pub(crate) mod make;
 mod matching;
 pub(crate) mod one_step;
 mod plan;
@@ -17,7 +17,7 @@ use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use serde::Deserialize;
 
-use self::find::CandidateVideos;
+use self::candidates::CandidateVideos;
 use self::matching::MatchedTimeline;
 use crate::access::permissions::Access;
 use crate::error::Error;

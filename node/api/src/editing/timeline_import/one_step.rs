@@ -20,7 +20,7 @@ use crate::editing::error::EditError;
 use crate::editing::source::Source;
 use crate::error::Error;
 use crate::server::extract::Query;
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::view::frame_number;
 

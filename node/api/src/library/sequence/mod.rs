@@ -23,7 +23,7 @@ use crate::access::permissions::Access;
 use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 /// Find or create an image sequence

@@ -20,7 +20,7 @@ use crate::error::Error;
 use crate::review::comment::text;
 use crate::review::drawing;
 use crate::server::extract::Json;
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 /// Add a comment to a frame or a range

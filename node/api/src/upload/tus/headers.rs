@@ -386,7 +386,7 @@ impl Metadata {
             name: value("cardName").unwrap_or(key).clone(),
             path: value("cardPath")?.clone(),
             files: value("cardFiles").and_then(|files| files.parse().ok()),
-            expected: Option::default(),
+            expected: None,
         })
     }
 }

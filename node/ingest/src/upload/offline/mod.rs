@@ -4,7 +4,7 @@
 //! has the same ids and its import is idempotent. Complete items are imported by the sync service;
 //! an unfinished one becomes an ordinary upload through [`Handle::promote`].
 
-mod filing;
+mod card_files;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -21,8 +21,8 @@ use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::upload::card::CardLocation;
 use tracing::info;
 
-pub use filing::add_to_card;
-pub(super) use filing::store_duplicate;
+pub use card_files::add_to_card;
+pub(super) use card_files::store_duplicate;
 
 use super::Error;
 use super::active_upload::ActiveUpload;

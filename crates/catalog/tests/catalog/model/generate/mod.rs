@@ -19,7 +19,7 @@ use catalog::render::generation::Stage;
 use catalog::render::job::State;
 use catalog::render::priority::PriorityCommand;
 use catalog::review::comment::CreateMarker;
-use catalog::review::review_link::{CreateShare, ShareItem, ShareSecret};
+use catalog::review::review_link::{CreateShare, ShareItem, ShareOptions, ShareSecret};
 use catalog::transaction::TransactionCommand;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
