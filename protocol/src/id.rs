@@ -33,12 +33,12 @@ impl ParseIdError {
 }
 
 macro_rules! uuid_id {
-    ($(#[$doc:meta])* $name:ident, $kind:literal) => {
-        $(#[$doc])*
+    ($(#[$attribute:meta])* $name:ident, $kind:literal) => {
         #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
         #[serde(transparent)]
         #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
         #[cfg_attr(feature = "openapi", schema(value_type = String))]
+        $(#[$attribute])*
         pub struct $name(Uuid);
 
         impl $name {
@@ -189,6 +189,7 @@ uuid_id!(
 );
 uuid_id!(
     /// A user.
+    #[cfg_attr(feature = "openapi", schema(as = PersonId))]
     UserId,
     "user id"
 );

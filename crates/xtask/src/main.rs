@@ -75,6 +75,6 @@ mod tests {
         ]);
         let complaints = headers::check(&tree);
         let rules: Vec<&str> = complaints.iter().map(|c| c.rule).collect();
-        assert_eq!(rules, ["pure-attribute", "header"]);
+        assert_eq!(rules, ["header", "pure-attribute"]);
     }
 }

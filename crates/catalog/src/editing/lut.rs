@@ -180,7 +180,7 @@ impl Catalog {
         let limit = if self.level().allows_more_luts() {
             limits::LUTS_MAX
         } else {
-            crate::legacy::limits::LUTS_MAX
+            crate::legacy::limits::LUTS_BELOW_LEVEL_3
         };
         limits::at_most("the number of looks", count(sizes.len()), count(limit))?;
         // 16 LUTs of the largest size are far below this limit, so it only affects level 3.

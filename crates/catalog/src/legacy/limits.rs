@@ -7,7 +7,7 @@ use protocol::media::probe::Probe;
 use crate::{Rejection, limits};
 
 /// Maximum number of LUTs at format levels 1 and 2.
-pub(crate) const LUTS_MAX: usize = 16;
+pub(crate) const LUTS_BELOW_LEVEL_3: usize = 16;
 /// The releases identify an exceeded quota only by this phrase.
 const QUOTA: &str = "keeps in bytes";
 
