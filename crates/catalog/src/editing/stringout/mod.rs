@@ -227,19 +227,16 @@ impl Catalog {
 
 impl Stringout {
     /// A string-out without items.
-    pub const fn new(id: StringoutId, project: ProjectId, name: String, at: Timestamp) -> Self {
+    pub fn new(id: StringoutId, project: ProjectId, name: String, at: Timestamp) -> Self {
         Self {
             id,
             project,
             name,
-            rate: None,
-            size: None,
-            items: Vec::new(),
             last_item: 0,
             is_requested: false,
             created_at: at,
             updated_at: at,
-            trashed: None,
+            ..Default::default()
         }
     }
 
