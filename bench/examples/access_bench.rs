@@ -23,11 +23,10 @@ use hyper::Request;
 use hyper::client::conn::http1;
 use hyper_util::rt::TokioIo;
 use node_api::{Api, Live, router};
-use node_core::edge::Edge;
-use node_core::origin::Origin;
+use node_storage::edge::Edge;
+use node_storage::origin::Origin;
 use protocol::api_token::Secret;
-use protocol::cluster::format_level::{Only, Since};
-use protocol::id::{BlobHash, NodeId, PersonId, ProjectId, UploadId, VideoId};
+use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, UserId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use tokio::net::{TcpListener, TcpStream};
@@ -62,21 +61,20 @@ fn secret(projects: u64) -> Secret {
 }
 
 async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()> {
-    let people = |command| Command::People(Only(command));
+    let users = |command| Command::Users(command);
     let admin = UserCommand::CreateUser(CreateUser {
-        person: PersonId::derived(Timestamp::from_millis(1), 1, 0),
+        user: UserId::derived(Timestamp::from_millis(1), 1, 0),
         name: "admin".to_owned(),
-        full_name: String::new(),
         is_admin: true,
-        invitation: None,
+        ..Default::default()
     });
-    catalog.propose(Caller::Node, people(admin)).await?;
+    catalog.propose(Caller::Node, users(admin)).await?;
     for number in 0..PROJECTS {
         let create = UserCommand::CreateProject(CreateProject {
             project: project(number),
             name: format!("Film {number}"),
         });
-        catalog.propose(Caller::Node, people(create)).await?;
+        catalog.propose(Caller::Node, users(create)).await?;
     }
     for &size in sizes {
         let levels: BTreeMap<_, _> = (0..size)
@@ -89,8 +87,8 @@ async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()
         let create = AccessCommand::CreateToken(CreateApiToken {
             token: secret(size).hash(),
             name: format!("{size} projects"),
-            quota_bytes: None,
-            scope: Since(scope),
+            scope,
+            ..Default::default()
         });
         catalog
             .propose(Caller::Node, Command::Access(create))
@@ -106,7 +104,7 @@ async fn fill(catalog: &Handle, videos: u64, sizes: &[u64]) -> anyhow::Result<()
             filename: format!("Scene {:04}-Take-{}.mov", scattered >> 50, scattered % 1000),
             size_bytes: 4_000_000_000,
             node: ME,
-            sequence: Since(None),
+            ..Default::default()
         });
         catalog
             .propose(
@@ -138,7 +136,7 @@ async fn main() -> anyhow::Result<()> {
         began.elapsed()
     );
 
-    let blobs = node_core::blob::Store::open(data.path().join("blobs"))?;
+    let blobs = node_storage::blob::Store::open(data.path().join("blobs"))?;
     let edge = Edge::in_memory(Origin::in_memory(), 1 << 20);
     let api = Api::for_tests(
         catalog,

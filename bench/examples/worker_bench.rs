@@ -13,7 +13,7 @@ use std::time::Instant;
 
 use anyhow::{Context as _, bail};
 use media::verify;
-use protocol::cluster::format_level::Since;
+use protocol::media::VideoCodec;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{LadderTask, Output, Request, StillsTask, Task, Urgency};
@@ -92,8 +92,8 @@ fn task(what: &str, probe: &Probe) -> Task {
         name: format!("{height}p"),
         resolution: Resolution { width, height },
         video_kbps,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: VideoCodec::H264,
     };
     let renditions = sizes.iter().map(rendition).collect();
     let gop_frames = in_ms(GOP_MS);

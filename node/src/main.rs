@@ -3,7 +3,11 @@
 #[cfg(feature = "server")]
 mod app;
 #[cfg(feature = "server")]
+mod backups;
+#[cfg(feature = "server")]
 mod commands;
+#[cfg(feature = "server")]
+mod legacy;
 
 use std::process::ExitCode;
 

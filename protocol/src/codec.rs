@@ -8,7 +8,8 @@ use bincode::config::{Configuration, Limit, LittleEndian, Varint};
 use bincode::error::DecodeError;
 use bincode::{Decode, Encode};
 
-use crate::cluster::format_level::{FormatLevel, Scope, within};
+use crate::format_level::FormatLevel;
+use crate::record::{Scope, within};
 
 /// Maximum size of an encoded record in bytes, including the format level byte.
 pub const RECORD_MAX: usize = 1 << 20;
@@ -125,7 +126,7 @@ pub fn decode_up_to<const MAX: usize, T: Decode<()>>(bytes: &[u8]) -> Result<T, 
     if level > FormatLevel::NEWEST {
         return Err(Error::Newer { found: level });
     }
-    if level < FormatLevel::FIRST {
+    if level.number() == 0 {
         return Err(DecodeError::Other("format level 0 is not valid").into());
     }
     let scope = Scope {

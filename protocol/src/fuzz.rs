@@ -3,11 +3,12 @@
 //! A decoder must return a value that survives a round trip, or an error.
 //! `PROPTEST_CASES` sets the number of cases; `make long-test ONLY=fuzz` runs many.
 
+use crate::blob::Pacing;
+use crate::format_level::FormatLevels;
 use bincode::{Decode, Encode};
 use proptest::prelude::*;
 
 use crate::api_token::Secret;
-use crate::cluster::format_level::Since;
 use crate::cluster::{bandwidth, join, node_status, raft, rendition};
 use crate::id::{BlobHash, NodeId, UploadId, VideoId};
 use crate::media::FrameRate;
@@ -122,7 +123,7 @@ fn samples() -> Vec<Vec<u8>> {
             finished: None,
             expires_at: Timestamp::from_millis(9),
             copies: 1,
-            storage: Since::default(),
+            storage: None,
         })),
         record(&Answer::Refused(Refused {
             code: error_code::ErrorCode::NoSpace,
@@ -136,7 +137,7 @@ fn samples() -> Vec<Vec<u8>> {
             address: "10.0.0.2:7443".to_owned(),
             public_key: vec![4; 65],
             at: Timestamp::from_millis(1),
-            levels: Since::default(),
+            levels: FormatLevels::default(),
         }),
         record(&join::Answer::Refused("no".to_owned())),
         record(&node_status::StatusReport {
@@ -150,19 +151,9 @@ fn samples() -> Vec<Vec<u8>> {
             applied: 7,
             disk_reserve_bytes: 1,
             link_bytes_per_s: 1,
-            rest: None,
-            links: Vec::new(),
             cache_bytes: 0,
             scratch_bytes: 0,
-            installed: Since::default(),
-            wrong_passwords: Since::default(),
-            gpus: Since::default(),
-            throughputs: Since::default(),
-            hold: Since::default(),
-            publish_problem: Since::default(),
-            site_traffic: Since::default(),
-            is_cpu_busy: Since::default(),
-            started_with: Since::default(),
+            ..Default::default()
         }),
     ]
 }
@@ -180,8 +171,8 @@ fn site_samples() -> Vec<Vec<u8>> {
             blob: hash,
             offset: 1 << 33,
             length: 4096,
-            pacing: Since::default(),
-            frame: Since::default(),
+            pacing: Pacing::default(),
+            frame: None,
         }),
         record(&blob::Credit { bytes: 70_000 }),
         record(&rendition::ReadFile {

@@ -1,7 +1,7 @@
 //! Pure: types shared between processes, and the rules for changing them.
 //!
 //! Everything here is plain data: no clock, disk, network or random numbers. [`codec`] encodes
-//! records for the wire and the disk at a given format [`level`]. Stored enums are append-only, and
+//! records for the wire and the disk at a given [`format_level`]. Stored enums are append-only, and
 //! their variants have explicit numbers.
 
 #![deny(
@@ -9,6 +9,11 @@
     clippy::disallowed_types,
     clippy::iter_over_hash_type
 )]
+
+// `#[derive(Record)]` refers to this crate by its name.
+extern crate self as protocol;
+
+pub use record_derive::Record;
 
 pub mod id;
 pub mod name;
@@ -36,7 +41,10 @@ pub mod blob;
 pub mod chunk_hashes;
 pub mod codec;
 pub mod error_code;
+pub mod format_level;
 pub mod frame;
+pub mod legacy;
+pub mod record;
 pub mod upload;
 
 pub mod cluster;

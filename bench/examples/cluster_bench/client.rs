@@ -8,12 +8,11 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
-use bincode::Decode;
 use catalog::request_dedup::{RequestId, SessionId};
 use catalog::{Rejection, Reply, Request};
 use coordinator::raft::{Network, Peer, gather};
 use node_base::authority::Identity;
-use node_core::cluster;
+use protocol::Record;
 use protocol::cluster::alpn::RAFT;
 use protocol::cluster::raft::{Answer, Kind};
 use protocol::codec;
@@ -22,7 +21,7 @@ use tokio::sync::{mpsc, oneshot};
 use transport::{Pool, Threads, endpoint};
 
 use crate::stats::Measurement;
-use crate::{member, story};
+use crate::{member, workload};
 
 pub(crate) const NAME: &str = "client";
 /// Timeout for a response.
@@ -31,7 +30,7 @@ const WITHIN: Duration = Duration::from_secs(10);
 const QUEUE: usize = 256;
 
 /// The leader's response. Only the success variant is decoded.
-#[derive(Decode)]
+#[derive(Record)]
 enum Proposed {
     Done {
         index: u64,
@@ -43,7 +42,7 @@ type PendingWrite = (Request, oneshot::Sender<()>);
 
 /// Sends queued writes to the leader, one batch at a time.
 struct Batcher {
-    network: cluster::Client,
+    network: node_cluster::Client,
     leader: Peer,
 }
 
@@ -53,11 +52,11 @@ impl Batcher {
         while let Some(first) = writes.recv().await {
             waiting.push_back(first);
             gather(&mut writes, &mut waiting, expected).await;
-            let (requests, told): (Vec<_>, Vec<_>) = waiting.drain(..).unzip();
+            let (requests, senders): (Vec<_>, Vec<_>) = waiting.drain(..).unzip();
             self.ask(&requests).await?;
             expected = requests.len() + writes.len();
-            for told in told {
-                told.send(()).ok().context("a client went away")?;
+            for sender in senders {
+                sender.send(()).ok().context("a client went away")?;
             }
         }
         Ok(())
@@ -90,7 +89,7 @@ pub(crate) async fn run(dir: &Path, leader: &str) -> anyhow::Result<()> {
     let secret = identity.reset_secret();
     let endpoint = endpoint::bind_on(&threads, "127.0.0.1:0".parse()?, tls, secret)?;
     let pool = Pool::new(endpoint, identity.peer_config(RAFT.names())?)?;
-    let (network, _trouble) = cluster::Client::new(pool, identity.cluster());
+    let (network, _trouble) = node_cluster::Client::new(pool, identity.cluster());
     let way = Batcher {
         network,
         leader: Peer {
@@ -154,14 +153,18 @@ async fn load(
                     answered_below: number,
                 };
                 let request = Request {
-                    by: protocol::cluster::format_level::Since(None),
+                    by: None,
                     id: Some(id),
                     once: None,
-                    command: story::change(client, number),
+                    command: workload::change(client, number),
                 };
-                let (told, hears) = oneshot::channel();
-                writes.send((request, told)).await.ok().context("closed")?;
-                hears.await.context("not done")?;
+                let (sender, receiver) = oneshot::channel();
+                writes
+                    .send((request, sender))
+                    .await
+                    .ok()
+                    .context("closed")?;
+                receiver.await.context("not done")?;
                 took.push(start.elapsed());
             }
             anyhow::Ok(took)

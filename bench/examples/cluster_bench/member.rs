@@ -12,16 +12,16 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, bail};
 use coordinator::raft::{self, Change, Handle};
 use node_base::authority::{self, Identity};
-use node_core::cluster;
 use protocol::cluster::alpn::RAFT;
 use protocol::cluster::join::Admission;
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use transport::{Pool, Router, Threads, endpoint};
 
 use crate::stats::Measurement;
-use crate::story;
+use crate::workload;
 
 pub(crate) const NAME: &str = "member";
 
@@ -36,7 +36,7 @@ pub(crate) fn prepare(dir: &Path) -> anyhow::Result<()> {
             certificate_pem: founder.certify(NodeId(node), &public_key)?,
             authority_pem: founder.authority_pem(),
             authority_key_pem: None,
-            level: protocol::cluster::format_level::Since::default(),
+            level: FormatLevel::default(),
         };
         Identity::keep(&tls, &admission)?;
     }
@@ -55,20 +55,24 @@ pub(crate) async fn run(dir: &Path) -> anyhow::Result<()> {
     let threads = Threads::start()?;
     let endpoint = endpoint::bind_on(&threads, address.parse()?, tls, identity.reset_secret())?;
     let pool = Pool::new(endpoint.clone(), identity.peer_config(RAFT.names())?)?;
-    let (client, _trouble) = cluster::Client::new(pool, identity.cluster());
+    let (client, _trouble) = node_cluster::Client::new(pool, identity.cluster());
     let options = raft::Options {
         cluster: Some(identity.cluster()),
         address,
         bootstrap: identity.is_founder(),
         threads: Some(threads.handle()),
-        ..raft::Options::new(dir, identity.node(), Arc::new(story::now))
+        ..raft::Options::new(dir, identity.node(), Arc::new(workload::now))
     };
     let (catalog, service) = raft::open(options, client).await?;
-    let peers = cluster::Peers {
+    let peers = node_cluster::Peers {
         cluster: identity.cluster(),
         catalog: catalog.clone(),
     };
-    let router = Router::default().route(RAFT.names(), Arc::new(cluster::Server::new(peers)), 1000);
+    let router = Router::default().route(
+        RAFT.names(),
+        Arc::new(node_cluster::Server::new(peers)),
+        1000,
+    );
     let stop = CancellationToken::new();
     tokio::spawn(router.run(endpoint, stop.clone()));
     tokio::spawn(service.run(stop));
@@ -91,16 +95,16 @@ pub(crate) fn say(line: &str) {
 
 /// Returns a channel that receives the lines of standard input until the input is closed.
 pub(crate) fn orders() -> mpsc::Receiver<String> {
-    let (told, hears) = mpsc::channel(4);
+    let (sender, receiver) = mpsc::channel(4);
     std::thread::spawn(move || {
         for line in std::io::stdin().lines() {
             let Ok(line) = line else { return };
-            if told.blocking_send(line).is_err() {
+            if sender.blocking_send(line).is_err() {
                 return;
             }
         }
     });
-    hears
+    receiver
 }
 
 async fn run_command(catalog: &Handle, dir: &Path, words: &[&str]) -> anyhow::Result<String> {
@@ -114,7 +118,7 @@ async fn run_command(catalog: &Handle, dir: &Path, words: &[&str]) -> anyhow::Re
     match words {
         ["form"] => {
             form(catalog, dir).await?;
-            story::tell(catalog).await?;
+            workload::populate(catalog).await?;
             Ok("formed".to_owned())
         }
         ["wait"] => {
@@ -175,9 +179,9 @@ async fn load(
                 while Instant::now() < end {
                     let start = Instant::now();
                     if reads {
-                        story::read(&catalog, client).await?;
+                        workload::read(&catalog, client).await?;
                     } else {
-                        story::write(&catalog, client, turn).await?;
+                        workload::write(&catalog, client, turn).await?;
                     }
                     took.push(start.elapsed());
                     turn += 1;
@@ -201,7 +205,7 @@ async fn gap(catalog: &Handle, run: Duration) -> anyhow::Result<String> {
     let mut turn = 0;
     while start.elapsed() < run {
         turn += 1;
-        if story::write(catalog, 0, turn).await.is_ok() {
+        if workload::write(catalog, 0, turn).await.is_ok() {
             longest = longest.max(last.elapsed());
             last = Instant::now();
         }

@@ -1,17 +1,15 @@
 //! Generates synthetic records for a large library.
 
-use std::collections::BTreeSet;
-
 use catalog::command::UnitTotals;
 use catalog::library::tags::Labels;
 use catalog::library::video::{Status, Video};
 use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::snapshot::Record;
 use catalog::sorted_set::SortedSet;
-use protocol::cluster::format_level::Since;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
+use protocol::media::VideoCodec;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::time::Timestamp;
@@ -50,7 +48,6 @@ fn video(number: u64, filename: String) -> Video {
         filename,
         size_bytes: 4_000_000_000,
         created_at: at,
-        upload: None,
         blob: complete.then(|| BlobHash::of(&number.to_be_bytes())),
         copies: if complete {
             vec![NodeId(1)]
@@ -69,21 +66,7 @@ fn video(number: u64, filename: String) -> Video {
                 .collect(),
             bins: SortedSet::default(),
         },
-        slots: BTreeSet::new(),
-        is_kept: false,
-        is_upload_terminated: Since::default(),
-        rules: Since::default(),
-        in_place: Since::default(),
-        shown_from: Since::default(),
-        damaged_copies: Since::default(),
-        spanned: Since::default(),
-        project: Since::default(),
-        sequence: Since(None),
-        pack: Since(None),
-        fields: Since::default(),
-        annotation: Since::default(),
-        added_by: Since::default(),
-        edited: Since::default(),
+        ..Default::default()
     }
 }
 
@@ -93,8 +76,8 @@ fn generation(video: &Video) -> Generation {
         name: name.to_owned(),
         resolution: Resolution { width, height },
         video_kbps,
-        skipped: Since::default(),
-        codec: Since::default(),
+        skipped: 0,
+        codec: VideoCodec::H264,
     };
     let ranges = |cuts: &[u64]| -> Vec<FrameRange> {
         let pairs = cuts.windows(2);
@@ -122,19 +105,12 @@ fn generation(video: &Video) -> Generation {
         ],
         gop_frames: 50,
         segment_frames: 150,
-        cuts: Vec::new(),
-        encoded_because: String::new(),
         audio_kbps: 128,
-        sound: ranges(&[0, 150, 750, 1500]),
+        audio: ranges(&[0, 150, 750, 1500]),
         pieces: ranges(&[0, 300, 600, 900, 1200, 1500]),
         units: units.chain([Unit::Stills]).map(published).collect(),
         stage: Stage::Published,
-        has_subtitles: false,
-        source: Since(None),
-        is_lazy: Since(false),
-        rendered_offline_on: Since(None),
-        stringout: Since(None),
-        update: Since(None),
+        ..Default::default()
     }
 }
 

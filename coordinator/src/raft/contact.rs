@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use catalog::Catalog;
 use catalog::cluster::node::Role;
-use protocol::cluster::format_level::FormatLevel;
 use protocol::time::{Span, Timestamp};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{info, warn};
@@ -51,10 +50,10 @@ impl Contact {
         answered.is_some_and(|at| at.elapsed() >= LEADER_WITHIN)
     }
 
-    /// Records that a majority has confirmed `index` for a check started at `asked`.
-    fn record_ack(&self, asked: Instant, index: u64, applied: Option<u64>) {
+    /// Records that a majority has confirmed `index` for a check started at `sent_at`.
+    fn record_ack(&self, sent_at: Instant, index: u64, applied: Option<u64>) {
         let mut state = self.state();
-        state.answered = Some(asked);
+        state.answered = Some(sent_at);
         let begins_at = *state.begins_at.get_or_insert(index);
         state.has_caught_up |= applied >= Some(begins_at);
     }
@@ -105,7 +104,7 @@ impl Handle {
             let role = catalog.node(self.node()).map(|node| node.role);
             (catalog.level(), role)
         });
-        level >= FormatLevel::THIRD
+        level.accepts_offline_uploads()
             && role != Some(Role::Worker)
             && (self.is_in_memory() || self.has_other_voters())
     }
@@ -214,11 +213,11 @@ impl Handle {
         consensus.contact.state().began_in_outage = began_in_outage;
         consensus.contact.state().began = Some(Instant::now());
         loop {
-            let asked = Instant::now();
+            let sent_at = Instant::now();
             let answer = timeout(ANSWER_WITHIN, reading.index()).await;
             if let Ok(Ok(index)) = answer {
                 let contact = &consensus.contact;
-                contact.record_ack(asked, index, applied(&consensus.raft));
+                contact.record_ack(sent_at, index, applied(&consensus.raft));
             }
             self.record_outage().await;
             let is_fine = matches!(answer, Ok(Ok(_))) && self.has_caught_up();

@@ -9,9 +9,9 @@ use std::time::Duration;
 use bincode::Encode;
 use futures::future::BoxFuture;
 use openraft::async_runtime::watch::WatchReceiver;
-use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
 use protocol::cluster::raft::Kind;
 use protocol::codec;
+use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::{ClusterId, NodeId};
 use protocol::time::Timestamp;
 use tokio::runtime::Runtime;
@@ -344,11 +344,11 @@ impl Handle {
             let request = Request {
                 id: open.as_ref().map(|open| open.id),
                 once: idempotency::next(),
-                by: Since(caller.by()),
+                by: caller.by(),
                 command,
             };
             let level_of = |request: &Request| match &request.command {
-                Command::RaiseLevel(Only(raise)) => raise.to,
+                Command::RaiseLevel(raise) => raise.to,
                 _ => self.level(),
             };
             let mut encoded = codec::encode_at(level_of(&request), &request);
@@ -527,12 +527,12 @@ impl Handle {
                 return Ok(());
             };
             batcher::check_running(&consensus.raft)?;
-            let (told, hears) = oneshot::channel();
-            let asked = consensus.reads.send(told).await;
-            asked.map_err(|_| Error::Closed)?;
+            let (sender, receiver) = oneshot::channel();
+            let sent = consensus.reads.send(sender).await;
+            sent.map_err(|_| Error::Closed)?;
             // Allow one commit timeout for the read rounds that are already running, and one for
             // this read.
-            match timeout(2 * COMMIT_WITHIN, hears).await {
+            match timeout(2 * COMMIT_WITHIN, receiver).await {
                 Ok(Ok(done)) => done,
                 Ok(Err(_)) => Err(Error::Closed),
                 Err(_) => Err(Error::Timeout),

@@ -9,7 +9,6 @@ use catalog::access::caller::Caller;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::timeline::TimelineId;
 use futures::future::BoxFuture;
-use protocol::cluster::format_level::Only;
 use protocol::id::GenerationId;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -52,7 +51,7 @@ impl LeaderTask for Renderer {
 
     async fn step(&mut self, catalog: &Handle) -> Result<(), Infallible> {
         for command in self.due(catalog) {
-            let command = Command::Stringout(Only(command));
+            let command = Command::Stringout(command);
             match catalog.propose(Caller::Node, command).await {
                 // A rejection means that a user was faster.
                 Ok(_) | Err(Error::Rejected(_)) => {}
@@ -74,7 +73,7 @@ impl Renderer {
     /// Reads each timeline separately, so that a long scan doesn't block `apply`.
     fn due(&mut self, catalog: &Handle) -> Vec<StringoutCommand> {
         let (began, now) = (Instant::now(), catalog.now());
-        let mut timelines = catalog.read(|all| all.wanted_timelines(now));
+        let mut timelines = catalog.read(|all| all.needed_timelines(now));
         let mut due: Vec<_> = (timelines.iter().copied())
             .filter(|id| catalog.read(|all| all.can_advance(*id)))
             .map(StringoutCommand::Advance)

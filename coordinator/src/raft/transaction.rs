@@ -6,7 +6,6 @@ use catalog::access::caller::Caller;
 use catalog::transaction::{Transaction, TransactionCommand};
 use catalog::{Command, Rejection, Reply};
 use futures::future::BoxFuture;
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
 use tracing::debug;
 
@@ -40,7 +39,7 @@ impl Handle {
                 return Ok(Reply::Already);
             }
             self.check_connected()?;
-            let reply = if self.level() < FormatLevel::FOURTH {
+            let reply = if !self.level().has_transactions() {
                 self.commit_each(caller, commands).await?
             } else if let Some(stored) = self.stored_reply() {
                 stored?
@@ -75,7 +74,7 @@ impl Handle {
         }
         let mut first = Reply::Already;
         for command in commands {
-            if let Command::Expect(Only(expected)) = &command {
+            if let Command::Expect(expected) = &command {
                 if !self.is_retry() {
                     self.replica().read(|all| all.check_expectation(expected))?;
                 }

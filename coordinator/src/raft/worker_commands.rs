@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use catalog::cluster::node::Role;
 use catalog::{Catalog, Rejection};
-use protocol::cluster::format_level::Only;
 use protocol::cluster::raft::Kind;
 use protocol::codec;
 use protocol::id::NodeId;
@@ -25,7 +24,7 @@ impl Handle {
         let is_allowed = match kind {
             Kind::Propose | Kind::ReadIndex | Kind::OwnWork => true,
             _ if from.is_pool_worker() => false,
-            Kind::Change | Kind::RaiseLevel | Kind::RestartNode => !self.read(Catalog::has_people),
+            Kind::Change | Kind::RaiseLevel | Kind::RestartNode => !self.read(Catalog::has_users),
             _ => self.may_vote(from),
         };
         if is_allowed || !self.is_worker(from) {
@@ -75,5 +74,5 @@ fn denial(catalog: &Catalog, worker: NodeId) -> Rejection {
         let name = catalog.node(worker).map_or("", |node| &node.name);
         format!("node {name} is a worker, which only renders; use another node")
     };
-    Rejection::Denied(Only(why))
+    Rejection::Denied(why)
 }

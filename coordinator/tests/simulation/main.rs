@@ -25,18 +25,17 @@ mod system;
 mod work;
 
 use catalog::access::caller::Caller;
-use catalog::command::{CompleteUpload, RenameVideo};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use testkit::commands;
 
 use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::settings::Settings;
-use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Error};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
 use testkit::world;
@@ -173,8 +172,8 @@ const RUN: &str = "SIMULATION_RUN";
 #[test]
 #[ignore = "started by the other tests, once for each run"]
 fn one_run_in_a_process_of_its_own() {
-    let wanted = std::env::var(RUN).expect("started by another test");
-    let (seed, scenario) = wanted.split_once(' ').expect("a seed and a plot");
+    let setting = std::env::var(RUN).expect("started by another test");
+    let (seed, scenario) = setting.split_once(' ').expect("a seed and a plot");
     let seed = seed.parse().expect("a number");
     let scenario = Scenario::ALL
         .into_iter()
@@ -213,7 +212,7 @@ fn simulate(seed: u64, scenario: Scenario) -> Outcome {
         if let Some(why) = history::violation(&history) {
             shared.violation(why);
         }
-        let done = |event: &&Event| !matches!(event.operation, Operation::Write { told, .. } if told != WriteOutcome::Done);
+        let done = |event: &&Event| !matches!(event.operation, Operation::Write { outcome, .. } if outcome != WriteOutcome::Done);
         let (fingerprint, events) = shared.fingerprint();
         Outcome {
             fingerprint,
@@ -322,7 +321,7 @@ async fn upgrade(cluster: &Cluster, history: &History, asks: bool) {
                 if asks {
                     contact.handle.raise_level(next).await
                 } else {
-                    let raise = Command::RaiseLevel(Only(RaiseLevel { to: next, nodes }));
+                    let raise = Command::RaiseLevel(RaiseLevel { to: next, nodes });
                     contact.handle.propose(Caller::Node, raise).await.map(drop)
                 }
             };
@@ -454,10 +453,10 @@ async fn another_address(cluster: &Cluster) {
         cluster.kill(node);
         cluster.set_address(node, address);
         cluster.start(node).await;
-        let is_told =
+        let is_recorded =
             || leader.read(|catalog| catalog.node(node).is_some_and(|n| n.address == address));
         let began = Instant::now();
-        while !is_told() && began.elapsed() < Duration::from_secs(10) {
+        while !is_recorded() && began.elapsed() < Duration::from_secs(10) {
             sleep(Duration::from_millis(100)).await;
         }
         // Update the address in the membership, as a real leader does.
@@ -469,10 +468,9 @@ async fn another_address(cluster: &Cluster) {
         while !is_reached() && began.elapsed() < Duration::from_secs(10) {
             sleep(Duration::from_secs(1)).await;
             let known = leader.read(|catalog| catalog.node(node).map(|node| (**node).clone()));
-            let node = Box::new(known.expect("a member"));
             drop(
                 leader
-                    .propose(Caller::Node, Command::AnnounceNode { node })
+                    .propose(Caller::Node, commands::announce(known.expect("a member")))
                     .await,
             );
         }
@@ -587,10 +585,7 @@ fn register(key: u64) -> VideoId {
 }
 
 fn rename(key: u64, value: u64) -> Command {
-    Command::RenameVideo(RenameVideo {
-        video: register(key),
-        filename: format!("{value}.mp4"),
-    })
+    commands::rename(register(key), format!("{value}.mp4"))
 }
 
 /// The value of a register is the name of its video.
@@ -608,14 +603,8 @@ async fn prepare(cluster: &Cluster) {
     };
     propose_with_retry(cluster, Command::SetSettings { settings }).await;
     for key in 0..REGISTERS {
-        let open = Command::OpenUpload(OpenUpload {
-            upload: world::upload_id(key),
-            video: register(key),
-            filename: "0.mp4".to_owned(),
-            size_bytes: 1,
-            node: NodeId(1),
-            sequence: protocol::cluster::format_level::Since(None),
-        });
+        let open =
+            commands::open_upload(world::upload_id(key), register(key), "0.mp4", 1, NodeId(1));
         propose_with_retry(cluster, open).await;
     }
 }
@@ -681,7 +670,7 @@ async fn write(
     let node = contact.handle.node();
     let began = cluster.log_event(&format!("write {key} {value} at {node}"));
     let proposed = contact.handle.propose(Caller::Node, rename(key, value));
-    let told = match contact.stop.run_until_cancelled(proposed).await {
+    let outcome = match contact.stop.run_until_cancelled(proposed).await {
         Some(Ok(_)) => WriteOutcome::Done,
         Some(Err(Error::NotLeader { .. })) => WriteOutcome::Refused,
         Some(Err(Error::Timeout | Error::Closed | Error::Storage(_))) | None => {
@@ -693,14 +682,14 @@ async fn write(
             WriteOutcome::Nothing
         }
     };
-    let ended = cluster.log_event(&format!("write {key} {value} at {node}: {told:?}"));
+    let ended = cluster.log_event(&format!("write {key} {value} at {node}: {outcome:?}"));
     history.lock().expect("no panic").push(Event {
         key,
         began,
         ended,
-        operation: Operation::Write { value, told },
+        operation: Operation::Write { value, outcome },
     });
-    told == WriteOutcome::Done
+    outcome == WriteOutcome::Done
 }
 
 struct Client {
@@ -751,19 +740,14 @@ impl Client {
         let at = Timestamp::from_millis(1);
         let upload = UploadId::derived(at, number, 7);
         let node = contact.handle.node();
-        let open = Command::OpenUpload(OpenUpload {
+        let open = commands::open_upload(
             upload,
-            video: VideoId::derived(at, number, 7),
-            filename: format!("{number}.mov"),
-            size_bytes: 100,
+            VideoId::derived(at, number, 7),
+            format!("{number}.mov"),
+            100,
             node,
-            sequence: protocol::cluster::format_level::Since(None),
-        });
-        let complete = Command::CompleteUpload(CompleteUpload {
-            upload,
-            blob: world::blob(number),
-            node,
-        });
+        );
+        let complete = commands::complete_upload(upload, world::blob(number), node);
         for command in [open, complete] {
             let done = contact
                 .stop
@@ -800,11 +784,11 @@ fn run_all(seeds: Range<u64>, scenario: Scenario) -> Vec<(u64, Outcome)> {
 
 /// The seeds to run: the range in `SIMULATION_SEEDS`, or else the first `usual` seeds.
 fn seeds(usual: u64) -> Range<u64> {
-    let Ok(wanted) = std::env::var("SIMULATION_SEEDS") else {
+    let Ok(setting) = std::env::var("SIMULATION_SEEDS") else {
         return 0..usual;
     };
     let number = |text: &str| text.parse().expect("SIMULATION_SEEDS is first..last");
-    let (first, last) = wanted
+    let (first, last) = setting
         .split_once("..")
         .expect("SIMULATION_SEEDS is first..last");
     number(first)..number(last)

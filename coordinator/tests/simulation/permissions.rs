@@ -4,19 +4,15 @@
 
 use std::time::Duration;
 
-use catalog::access::caller::{Actor, Caller, Principal};
-use catalog::access::users::{
-    ChangeUser, CreateProject, CreateUser, Member, MoveVideos, Permission, SetMember, UserCommand,
-    account_of,
-};
-use catalog::command::RenameVideo;
-use catalog::upload::OpenUpload;
+use catalog::access::caller::Caller;
+use catalog::access::users::{ChangeUser, Permission, UserCommand, account_of};
 use catalog::{Catalog, Command, Rejection};
 use coordinator::raft::Error;
-use protocol::cluster::format_level::{FormatLevel, Only};
-use protocol::id::{NodeId, PersonId, ProjectId, VideoId};
+use protocol::format_level::FormatLevel;
+use protocol::id::{NodeId, ProjectId, UserId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
+use testkit::commands;
 use tokio::time::{Instant, sleep};
 
 use super::cluster::{Cluster, Contact};
@@ -36,26 +32,16 @@ fn video() -> VideoId {
     world::video_id(VIDEO)
 }
 
-pub fn people(command: UserCommand) -> Command {
-    Command::People(Only(command))
+pub fn users(command: UserCommand) -> Command {
+    Command::Users(command)
 }
 
-pub fn create(person: PersonId, name: String, is_admin: bool) -> Command {
-    people(UserCommand::CreateUser(CreateUser {
-        person,
-        name,
-        full_name: String::new(),
-        is_admin,
-        invitation: None,
-    }))
+pub fn create(user: UserId, name: String, is_admin: bool) -> Command {
+    users(commands::create_user(user, name, is_admin))
 }
 
-pub fn member(person: PersonId, level: Option<AccessLevel>) -> Command {
-    people(UserCommand::SetMember(SetMember {
-        project: project(),
-        member: Member::Person(person),
-        level,
-    }))
+pub fn member(user: UserId, level: Option<AccessLevel>) -> Command {
+    users(commands::set_member(project(), user, level))
 }
 
 /// Creates a project with a video, and an administrator, so that permissions are enforced.
@@ -70,34 +56,21 @@ pub async fn prepare(cluster: &Cluster) {
         }
         sleep(Duration::from_millis(100)).await;
     }
-    let open = OpenUpload {
-        upload: world::upload_id(VIDEO),
-        video: video(),
-        filename: "first.mov".to_owned(),
-        size_bytes: 1,
-        node: NodeId(1),
-        sequence: protocol::cluster::format_level::Since(None),
-    };
-    let new = CreateProject {
-        project: project(),
-        name: "Film".to_owned(),
-    };
-    let moved = MoveVideos {
-        videos: vec![video()],
-        to: project(),
-    };
+    let open = commands::open_upload(world::upload_id(VIDEO), video(), "first.mov", 1, NodeId(1));
+    let new = commands::create_project(project(), "Film");
+    let moved = commands::move_video(video(), project());
     for command in [
-        Command::OpenUpload(open),
-        create(person(0), "admin".to_owned(), true),
-        people(UserCommand::CreateProject(new)),
-        people(UserCommand::MoveVideos(moved)),
+        open,
+        create(user(0), "admin".to_owned(), true),
+        users(new),
+        users(moved),
     ] {
         propose_with_retry(cluster, command).await;
     }
 }
 
-pub fn person(number: u64) -> PersonId {
-    PersonId::derived(Timestamp::from_millis(1), number, 1)
+pub fn user(number: u64) -> UserId {
+    UserId::derived(Timestamp::from_millis(1), number, 1)
 }
 
 /// Grants and revokes access for one user after another until `end`. Returns how many changes were
@@ -107,18 +80,18 @@ pub async fn run(cluster: &Cluster, end: Instant) -> u64 {
     let mut number = 0;
     while Instant::now() < end {
         number += 1;
-        late += one(cluster, person(number), number).await;
+        late += one(cluster, user(number), number).await;
         let pause = cluster.shared.chance(|c| c.millis(1..100));
         sleep(pause).await;
     }
     late
 }
 
-async fn one(cluster: &Cluster, person: PersonId, number: u64) -> u64 {
+async fn one(cluster: &Cluster, user: UserId, number: u64) -> u64 {
     // Propose only once, because a retried grant could arrive after the revocation.
     for command in [
-        create(person, format!("person {number}"), false),
-        member(person, Some(AccessLevel::Editor)),
+        create(user, format!("person {number}"), false),
+        member(user, Some(AccessLevel::Editor)),
     ] {
         let Some(leader) = cluster.leader() else {
             return 0;
@@ -129,21 +102,19 @@ async fn one(cluster: &Cluster, person: PersonId, number: u64) -> u64 {
         }
     }
     let before = format!("by person {number}.mov");
-    rename_everywhere(cluster, person, &before).await;
+    rename_everywhere(cluster, user, &before).await;
     let loss = match cluster.shared.chance(|c| c.within(0..3)) {
-        0 => member(person, None),
-        1 => member(person, Some(AccessLevel::Viewer)),
-        _ => people(UserCommand::ChangeUser(ChangeUser {
-            person,
-            name: None,
-            full_name: None,
-            is_admin: None,
+        0 => member(user, None),
+        1 => member(user, Some(AccessLevel::Viewer)),
+        _ => users(UserCommand::ChangeUser(ChangeUser {
+            user,
             is_disabled: Some(true),
+            ..Default::default()
         })),
     };
     propose_with_retry(cluster, loss).await;
     cluster.log_event(&format!("person {number} has lost the right"));
-    let late = rename_everywhere(cluster, person, &format!("{TOO_LATE} {number}.mov")).await;
+    let late = rename_everywhere(cluster, user, &format!("{TOO_LATE} {number}.mov")).await;
     for id in cluster.running() {
         let Some(contact) = cluster.contact(id) else {
             continue;
@@ -163,27 +134,21 @@ fn name_of(catalog: &Catalog) -> Option<String> {
 
 /// Asks all nodes at once to rename the video on behalf of a user. Returns how many requests the
 /// node's own replica permitted but the cluster rejected.
-async fn rename_everywhere(cluster: &Cluster, person: PersonId, name: &str) -> u64 {
+async fn rename_everywhere(cluster: &Cluster, user: UserId, name: &str) -> u64 {
     let contacts = cluster.running().into_iter();
     let contacts = contacts.filter_map(|id| cluster.contact(id));
-    let asked = contacts.map(|contact| rename(cluster, contact, person, name));
-    let refused = futures::future::join_all(asked).await;
+    let requests = contacts.map(|contact| rename(cluster, contact, user, name));
+    let refused = futures::future::join_all(requests).await;
     refused.into_iter().map(u64::from).sum()
 }
 
-async fn rename(cluster: &Cluster, contact: Contact, person: PersonId, name: &str) -> bool {
-    let account = account_of(person);
-    let permits = contact
-        .handle
-        .read(|catalog| catalog.permits(&catalog.rights(&account), Permission::Edit, project()));
-    let by = Actor {
-        who: Principal::Account(account),
-        project: project(),
-    };
-    let command = Command::RenameVideo(RenameVideo {
-        video: video(),
-        filename: name.to_owned(),
+async fn rename(cluster: &Cluster, contact: Contact, user: UserId, name: &str) -> bool {
+    let account = account_of(user);
+    let permits = contact.handle.read(|catalog| {
+        catalog.permits(&catalog.permissions(&account), Permission::Edit, project())
     });
+    let by = commands::actor(account, project());
+    let command = commands::rename(video(), name);
     let proposed = contact.handle.propose(Caller::Client(by), command);
     let answer = contact.stop.run_until_cancelled(proposed).await;
     match answer {

@@ -10,20 +10,19 @@ use std::time::Duration;
 use catalog::access::caller::Caller;
 use catalog::cluster::ca::{CaCommand, HoldsCaKey, Step};
 use catalog::cluster::membership::{
-    AddCopy, AdmitNode, ClusterCommand, CreateToken, DrainNode, PlaceNode,
+    AddCopy, AdmitNode, ClusterCommand, CreateToken, DrainNode, UpdateNode,
 };
 use catalog::cluster::node::{Node, Role};
-use catalog::cluster::pool::{ChangePool, PoolCommand};
-use catalog::command::CompleteUpload;
+use catalog::cluster::pool::PoolCommand;
 use catalog::placement::{Holding, Presence, RetireCopy};
-use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
 use coordinator::raft::{Change, Handle};
-use protocol::cluster::format_level::{FormatLevels, Only, Since};
+use protocol::format_level::FormatLevels;
 use protocol::http::cluster::node::NodeRemoval;
 use protocol::http::library::original::SafetyState;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::Span;
+use testkit::commands;
 use testkit::world;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -187,9 +186,9 @@ impl Machines {
         let command = match handle.read(|catalog| catalog.next_ca_step(node, holds)) {
             Some(Step::RecordKey) => {
                 let key = world::blob(node.0);
-                ClusterCommand::Ca(Only(CaCommand::RecordKey { node, key }))
+                ClusterCommand::Ca(CaCommand::RecordKey { node, key })
             }
-            Some(Step::Report) => ClusterCommand::HoldsCaKey(Only(HoldsCaKey { node, holds })),
+            Some(Step::Report) => ClusterCommand::HoldsCaKey(HoldsCaKey { node, holds }),
             Some(Step::FetchKey) => {
                 // The key arrives late, so that a drain has to wait for it.
                 let arrives = self.cluster.shared.chance(|c| c.happens(100));
@@ -230,12 +229,12 @@ impl Machines {
             let Some(keepers) = keepers.filter(|keepers| keepers.is_subset(&sources)) else {
                 return;
             };
-            let retire = Command::Cluster(ClusterCommand::RetireCopy(Only(RetireCopy {
+            let retire = Command::Cluster(ClusterCommand::RetireCopy(RetireCopy {
                 video,
                 blob,
                 node: me,
                 keepers,
-            })));
+            }));
             if handle.propose(Caller::Node, retire).await.is_ok() {
                 self.with_folder(me, |folder| folder.originals.remove(&blob));
             }
@@ -264,15 +263,15 @@ impl Admin {
         propose_with_retry(&self.machines.cluster, Command::Cluster(command)).await;
     }
 
-    async fn place(&self, node: NodeId, role: Role) {
+    async fn set_role(&self, node: NodeId, role: Role) {
         let Node { site, address, .. } = record(node);
-        let place = PlaceNode {
+        let update = UpdateNode {
             node,
             site,
             role,
             address,
         };
-        self.propose(ClusterCommand::PlaceNode(place)).await;
+        self.propose(ClusterCommand::UpdateNode(update)).await;
     }
 
     async fn renew_pool_token(&mut self) {
@@ -283,18 +282,9 @@ impl Admin {
             token: hash(self.tokens),
         };
         self.tokens += 1;
-        let create = PoolCommand::CreateToken {
-            pool: ChangePool {
-                name,
-                site: None,
-                projects: None,
-                workers_max: None,
-            },
-            token: hash(self.tokens),
-            expires_at: None,
-        };
+        let create = commands::create_pool_token(name, None, hash(self.tokens));
         for command in [create, revoke] {
-            propose_with_retry(&self.machines.cluster, Command::Pool(Only(command))).await;
+            propose_with_retry(&self.machines.cluster, Command::Pool(command)).await;
         }
         self.token_lists = self.machines.cluster.ids();
     }
@@ -316,7 +306,7 @@ impl Admin {
             name: new.name,
             site: new.site,
             address: new.address.clone(),
-            levels: Since(FormatLevels::OWN),
+            levels: FormatLevels::OWN,
         };
         self.propose(ClusterCommand::AdmitNode(admit)).await;
         cluster.add(node);
@@ -324,7 +314,7 @@ impl Admin {
         cluster.start(node).await;
         let address = new.address;
         cluster.change(Change::AddLearner { node, address }).await;
-        self.place(node, Role::Voter).await;
+        self.set_role(node, Role::Voter).await;
         cluster.change(Change::Promote { node }).await;
     }
 
@@ -333,15 +323,14 @@ impl Admin {
         let (upload, blob) = (world::upload_id(number), world::blob(number));
         (self.machines).with_folder(node, |folder| folder.originals.insert(blob));
         self.uploaded.push(blob);
-        let open = Command::OpenUpload(OpenUpload {
+        let open = commands::open_upload(
             upload,
-            video: world::video_id(number),
-            filename: format!("{number}.mov"),
-            size_bytes: 100,
+            world::video_id(number),
+            format!("{number}.mov"),
+            100,
             node,
-            sequence: Since(None),
-        });
-        let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+        );
+        let complete = commands::complete_upload(upload, blob, node);
         for command in [open, complete] {
             propose_with_retry(&self.machines.cluster, command).await;
         }
@@ -357,9 +346,9 @@ impl Admin {
         loop {
             sleep(POLL_EVERY).await;
             let ids = cluster.ids();
-            let asked = cluster.shared.chance(|c| *c.one_of(&ids));
-            let online = self.machines.online(asked);
-            let removal = cluster.contact(asked).and_then(|contact| {
+            let contact = cluster.shared.chance(|c| *c.one_of(&ids));
+            let online = self.machines.online(contact);
+            let removal = cluster.contact(contact).and_then(|contact| {
                 contact.handle.read(|catalog| {
                     let knows_drain = catalog.node(node).is_some_and(|node| node.draining);
                     knows_drain.then(|| catalog.removal(node, &|id| online.contains(&id)))
@@ -379,7 +368,7 @@ impl Admin {
     /// Removes a node, and deletes its data folder.
     async fn remove(&self, node: NodeId) {
         let cluster = &self.machines.cluster;
-        self.place(node, Role::Learner).await;
+        self.set_role(node, Role::Learner).await;
         self.propose(ClusterCommand::RemoveNode { node }).await;
         // The faults change the membership too, so repeat all steps, as the reconciler does.
         loop {

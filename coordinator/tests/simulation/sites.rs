@@ -8,24 +8,23 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeProject, UserCommand, account_of};
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::Kind;
-use catalog::upload::OpenUpload;
 use catalog::upload::offline::{File, Item, ItemId};
 use catalog::{Catalog, Command};
 use coordinator::offline::{Hooks, Service};
 use coordinator::raft::{Error, Handle};
 use futures::future::{BoxFuture, join_all};
-use protocol::cluster::format_level::Only;
 use protocol::id::{GenerationId, NodeId, VideoId};
 use protocol::job::Unit;
 use protocol::role::AccessLevel;
+use testkit::commands;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::cluster::Cluster;
-use super::permissions::{self, create, member, people, person, project};
+use super::permissions::{self, create, member, project, user, users};
 use super::{PATIENCE, world};
 
 const MAJORITY: [NodeId; 3] = [NodeId(1), NodeId(3), NodeId(5)];
@@ -64,11 +63,9 @@ pub async fn run(cluster: &Cluster) -> (u64, bool) {
     };
     permissions::prepare(cluster).await;
     sites
-        .edit(create(person(1), "editor".to_owned(), false))
+        .edit(create(user(1), "editor".to_owned(), false))
         .await;
-    sites
-        .edit(member(person(1), Some(AccessLevel::Editor)))
-        .await;
+    sites.edit(member(user(1), Some(AccessLevel::Editor))).await;
     for node in MINORITY {
         sites.start_sync(node);
     }
@@ -224,10 +221,10 @@ impl Sites {
             })
         };
         let command = match self.cluster.shared.chance(|c| c.within(0..8)) {
-            0 => member(person(1), None),
-            1 => people(UserCommand::RemoveUser { person: person(1) }),
-            2 => people(change(Some(3 * SIZE_BYTES), None)),
-            3 => people(change(None, Some(true))),
+            0 => member(user(1), None),
+            1 => users(UserCommand::RemoveUser { user: user(1) }),
+            2 => users(change(Some(3 * SIZE_BYTES), None)),
+            3 => users(change(None, Some(true))),
             _ => return,
         };
         self.edit(command).await;
@@ -262,40 +259,30 @@ impl Sites {
     }
 
     fn new_file(&self, number: u64, node: NodeId) -> File {
-        let account = account_of(person(1));
+        let account = account_of(user(1));
         File {
-            upload: world::upload_id(number),
-            video: world::video_id(number),
-            filename: format!("{number}.mov"),
             size_bytes: SIZE_BYTES,
             blob: None,
-            by: Some(Actor {
-                who: Principal::Account(account),
-                project: project(),
-            }),
+            by: Some(commands::actor(account, project())),
             token: Some(account),
-            key: None,
-            place: None,
             at: self.cluster.now(),
             node,
             copies: Vec::new(),
-            render: None,
-            failure: None,
+            ..world::offline_file(number)
         }
     }
 
     /// The upload was opened just before the link failed, and may have expired since.
     async fn open_in_catalogue(&self, file: &File) {
         let upload = file.upload;
-        let open = OpenUpload {
+        let open = commands::open_upload(
             upload,
-            video: file.video,
-            filename: file.filename.clone(),
-            size_bytes: file.size_bytes,
-            node: file.node,
-            sequence: protocol::cluster::format_level::Since(None),
-        };
-        self.edit(Command::OpenUpload(open)).await;
+            file.video,
+            file.filename.clone(),
+            file.size_bytes,
+            file.node,
+        );
+        self.edit(open).await;
         if self.happens(500) {
             self.edit(Command::AbortUpload { upload }).await;
         }
@@ -341,11 +328,11 @@ impl Sites {
                 let has_original = |id| catalog.original(id).is_some_and(|it| it.blob.is_some());
                 videos.iter().position(|id| has_original(*id))
             });
-            let Some(video) = imported.map(|place| videos.swap_remove(place)) else {
+            let Some(video) = imported.map(|index| videos.swap_remove(index)) else {
                 continue;
             };
             self.facts().deleted.insert(video, false);
-            let trash = |command| Command::Trash(Only(command));
+            let trash = |command| Command::Trash(command);
             self.edit(trash(TrashCommand::Put { video })).await;
             let is_deleted = self.edit(trash(TrashCommand::Delete { video })).await;
             self.facts().deleted.insert(video, is_deleted);
@@ -409,7 +396,7 @@ impl Sites {
             let blob = file.blob.expect("it is complete");
             let found: Vec<VideoId> = catalog.originals_of_blob(&blob).map(|it| it.id).collect();
             let may_be_lost = file.copies.iter().all(|node| Some(*node) == facts.lost);
-            let is_right = match facts.deleted.get(id) {
+            let is_correct = match facts.deleted.get(id) {
                 Some(true) => found.is_empty(),
                 Some(false) => found.is_empty() || found == [*id],
                 None => {
@@ -417,7 +404,7 @@ impl Sites {
                     (found == [*id] && is_kept) || (found.is_empty() && may_be_lost)
                 }
             };
-            self.require(is_right, || format!("upload {id} became {found:?}"));
+            self.require(is_correct, || format!("upload {id} became {found:?}"));
             let mut holders = file.copies.iter().filter(|it| Some(**it) != facts.lost);
             let has_copies = (catalog.original(*id))
                 .is_none_or(|video| holders.all(|node| video.copies.contains(node)));

@@ -69,16 +69,16 @@ fn charges_are_consistent(catalog: &Catalog, found: &mut Violations) {
             charge.video,
         );
     }
-    for token in catalog.api_tokens() {
+    for account in catalog.accounts() {
         let charges = catalog.charges();
         let sum: u64 = charges
-            .filter(|charge| charge.token == token.hash)
+            .filter(|charge| charge.token == account.hash)
             .map(|charge| charge.size_bytes)
             .sum();
         found.require(
-            sum == token.used_bytes,
-            "a token's usage is the total size of its videos",
-            &token.name,
+            sum == account.used_bytes,
+            "an account's usage is the total size of its videos",
+            &account.name,
         );
     }
 }
@@ -95,7 +95,7 @@ fn pools_are_consistent(catalog: &Catalog, found: &mut Violations) {
         found.require(
             catalog.node(id).is_some_and(|node| {
                 node.role == Role::Worker
-                    && *node.no_replica
+                    && node.no_replica
                     && node.address.is_empty()
                     && pool.is_some_and(|pool| pool.site == node.site)
             }),
@@ -213,10 +213,13 @@ fn videos_are_consistent(catalog: &Catalog, found: &mut Violations) {
             "only an original can be on a node",
             id,
         );
-        if let Some(place) = video.in_place.as_deref() {
-            let there = catalog.index.places.find(&place.folder, &place.path);
+        if let Some(location) = video.in_place.as_deref() {
+            let there = catalog
+                .index
+                .in_place
+                .find(&location.folder, &location.path);
             found.require(
-                place.missing.is_some() || there == Some(place.follows.unwrap_or(id)),
+                location.missing.is_some() || there == Some(location.follows.unwrap_or(id)),
                 "a file is the original of one video",
                 id,
             );
@@ -304,7 +307,7 @@ fn on_demand_render_is_consistent(
     let parent = catalog.generation(source.parent).filter(|parent| {
         parent.video == render.video
             && catalog.renders_on_demand(parent)
-            && (parent.stage == Stage::Building || *parent.is_lazy)
+            && (parent.stage == Stage::Building || parent.is_lazy)
     });
     let video = catalog.video(render.video);
     let Some((parent, probe)) = parent.zip(video.and_then(|video| video.probe.as_deref())) else {
@@ -323,7 +326,7 @@ fn on_demand_render_is_consistent(
     });
     let (unit, pieces) = match source.stream {
         Stream::Video(_) => (Unit::Piece(0), &render.pieces),
-        Stream::Audio => (Unit::Audio(0), &render.sound),
+        Stream::Audio => (Unit::Audio(0), &render.audio),
     };
     found.require(
         render.units.keys().eq([&unit]) && frames.is_some_and(|frames| *pieces == [frames]),
@@ -365,11 +368,11 @@ fn clip_file_is_consistent(catalog: &Catalog, generation: &Generation, found: &m
         "a subclip refers to exactly those of its generations that are not retired",
         id,
     );
-    let wanted = clip.map(|clip| clip.frames);
+    let expected = clip.map(|clip| clip.frames);
     found.require(
         generation.units.len() == 1
             && generation.pieces.len() == 1
-            && wanted.is_none_or(|frames| generation.pieces[0] == frames),
+            && expected.is_none_or(|frames| generation.pieces[0] == frames),
         "the file of a subclip is one unit with the subclip's frames",
         id,
     );
@@ -479,7 +482,7 @@ fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Violations) 
             video.id,
         );
         for tag in &video.labels.tags {
-            let spelling = spellings.entry((*video.project, tag.to_lowercase()));
+            let spelling = spellings.entry((video.project, tag.to_lowercase()));
             let spelling = spelling.or_insert(tag);
             found.require(spelling == tag, "a tag has one spelling", tag);
         }
@@ -510,14 +513,14 @@ fn cards_are_consistent(catalog: &Catalog, found: &mut Violations) {
             video.id,
         );
         found.require(
-            !video.is_kept
+            video.is_media()
                 || (video.probe.is_none() && (video.is_part() || !video.slots.is_empty())),
             "a stored file belongs to a card or a video, and has no probe",
             video.id,
         );
         let has_part = |id: &protocol::id::VideoId| {
             (catalog.video(*id))
-                .is_some_and(|part| part.is_kept && part.span().owners.contains(&video.id))
+                .is_some_and(|part| !part.is_media() && part.span().owners.contains(&video.id))
         };
         let has_owner = |id: &protocol::id::VideoId| {
             (catalog.original(*id)).is_some_and(|owner| owner.span().parts.contains(&video.id))
@@ -548,8 +551,8 @@ fn has_valid_layout(generation: &Generation) -> bool {
     let gap_free = |ranges: &[FrameRange]| ranges.windows(2).all(|p| p[0].end == p[1].start);
     // Audio and video must cover the same frames.
     let ends = |ranges: &[FrameRange]| Some((ranges.first()?.start, ranges.last()?.end));
-    let audio_covers_video = generation.sound.is_empty()
-        || gap_free(&generation.sound) && ends(&generation.sound) == ends(&generation.pieces);
+    let audio_covers_video = generation.audio.is_empty()
+        || gap_free(&generation.audio) && ends(&generation.audio) == ends(&generation.pieces);
     let begins = |frame: u64| {
         if generation.keeps_top() {
             generation.cuts.binary_search(&frame).is_ok()
@@ -559,7 +562,7 @@ fn has_valid_layout(generation: &Generation) -> bool {
             segment > 0 && (frame.is_multiple_of(segment) || opening)
         }
     };
-    let on_segments = (generation.pieces.iter().chain(&generation.sound))
+    let on_segments = (generation.pieces.iter().chain(&generation.audio))
         .all(|piece| begins(piece.start) && !piece.is_empty());
     let even = (generation.renditions.iter()).all(|rendition| {
         let size = rendition.resolution;
@@ -575,7 +578,7 @@ fn has_valid_layout(generation: &Generation) -> bool {
         && even
         && !generation.renditions.is_empty()
         && pieces.count() == generation.pieces.len()
-        && audio.count() == generation.sound.len()
+        && audio.count() == generation.audio.len()
         && (generation.has_subtitles || !generation.units.contains_key(&Unit::Subtitles))
 }
 
@@ -652,7 +655,7 @@ fn jobs_are_consistent(catalog: &Catalog, found: &mut Violations) {
                 job.id,
             );
         }
-        if let Some(duplicate) = *job.duplicate {
+        if let Some(duplicate) = job.duplicate {
             found.require(
                 matches!(job.state, State::Running { node, .. } if node != duplicate.node)
                     && catalog.node(duplicate.node).is_some(),

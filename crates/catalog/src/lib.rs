@@ -1,7 +1,7 @@
 //! Pure: the replicated catalogue and its scheduler.
 //!
 //! Strings that `apply` puts into records and replies are replicated state. Rewording one would
-//! make nodes of different versions hold different catalogues. [`wording`] rewords them for display.
+//! make nodes of different versions hold different catalogues. [`legacy::wording`] rewords them for display.
 
 #![deny(
     clippy::disallowed_methods,
@@ -12,7 +12,7 @@
 
 pub mod command;
 pub mod outcome;
-pub mod wording;
+pub mod rejection;
 
 pub mod notify;
 pub mod placement;
@@ -34,6 +34,7 @@ pub mod cluster;
 mod context;
 pub mod editing;
 mod index;
+pub mod legacy;
 pub mod library;
 mod lookup;
 pub mod render;
@@ -46,7 +47,7 @@ use std::ops::Bound;
 use std::sync::Arc;
 
 use imbl::OrdMap;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{
     BinId, BlobHash, CardId, ClipId, CommentId, GenerationId, JobId, MarkerId, NodeId, RuleId,
     SearchId, StringoutId, UploadId, VideoId,
@@ -57,8 +58,9 @@ pub use command::Command;
 pub use outcome::{Effect, Outcome, Rejection, Reply, Stamp};
 pub use request_dedup::Request;
 
-use access::api_token::{ApiToken, Charge};
+use access::account::Account;
 use access::audit_log::Entry;
+use access::branding::Branding;
 use access::caller::Actor;
 use access::users::{Moved, UserTables};
 use cluster::ca::CaState;
@@ -94,6 +96,7 @@ use transaction::Staged;
 use upload::Upload;
 use upload::card::Card;
 use upload::offline::OfflineTables;
+use upload::quota::Charge;
 
 /// The whole catalogue. Cheap to clone: records are shared until they change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -126,8 +129,8 @@ pub struct Catalog {
     cards: OrdMap<CardId, Arc<Card>>,
     /// Folders on external storage.
     in_place: Shared<InPlaceTables>,
-    synced_sound: Shared<AudioSyncTables>,
-    looks: ColourTransformTable,
+    synced_audio: Shared<AudioSyncTables>,
+    colour_transforms: ColourTransformTable,
     sequence_defaults: DefaultsTable,
     markers: Protected<MarkerId, Arc<Marker>>,
     comments: Protected<CommentId, Arc<Comment>>,
@@ -138,14 +141,15 @@ pub struct Catalog {
     /// Requests already applied, by session.
     sessions: Shared<BTreeMap<SessionId, Session>>,
     /// Client requests with an idempotency key.
-    asked: Shared<BTreeMap<BlobHash, StoredReplies>>,
+    stored_replies: Shared<BTreeMap<BlobHash, StoredReplies>>,
     /// Chunks of transactions that are waiting for their commit.
     staged: Staged,
     strikes: BTreeMap<(NodeId, Work), Strikes>,
-    api_tokens: BTreeMap<BlobHash, ApiToken>,
-    /// The token and size charged for each video.
+    accounts: BTreeMap<BlobHash, Account>,
+    /// The account and size charged for each video.
     charges: OrdMap<VideoId, Charge>,
-    people: Shared<UserTables>,
+    users: Shared<UserTables>,
+    branding: Shared<Branding>,
     /// Review links, versions, approvals and drawings.
     reviews: Shared<ReviewTables>,
     /// Webhooks and their messages.
@@ -156,7 +160,7 @@ pub struct Catalog {
     /// neither have no entry, except image sequences.
     moved: OrdMap<VideoId, Moved>,
     /// The audit log, keyed by entry number.
-    history: Shared<BTreeMap<u64, Arc<Entry>>>,
+    audit_log: Shared<BTreeMap<u64, Arc<Entry>>>,
     /// Receipts for the items that disconnected nodes have synced.
     offline: OfflineTables,
     /// Secondary indexes, derived from the records. Only the `tables` module changes them.
@@ -187,7 +191,7 @@ impl Catalog {
         self.proxy_tables.luts.forget_unfinished(self.at);
         self.expire_chunks();
         let mut context = Context::new(self.at, stamp, by);
-        match self.carry_out_guarded(&mut context, command) {
+        match self.execute_guarded(&mut context, command) {
             Ok(reply) => Outcome::done(reply, context.into_effects()),
             Err(rejection) => Outcome::refused(rejection),
         }
@@ -195,18 +199,18 @@ impl Catalog {
 
     /// Carries out a command, and undoes it if it changed a review link that the caller can't
     /// change.
-    fn carry_out_guarded(
+    fn execute_guarded(
         &mut self,
         context: &mut Context,
         command: Command,
     ) -> Result<Reply, Rejection> {
-        let by = context.by.filter(|_| self.level >= FormatLevel::FOURTH);
+        let by = context.by.filter(|_| self.level.guards_review_links());
         let Some(links) = self.guard_links(by) else {
-            return self.carry_out(context, command);
+            return self.execute(context, command);
         };
         // A refused command has changed nothing, so its rejection needs no undoing.
         self.atomically(|catalog| {
-            let reply = catalog.carry_out(context, command);
+            let reply = catalog.execute(context, command);
             catalog.check_links(&links).map(|()| reply)
         })?
     }
@@ -224,7 +228,7 @@ impl Catalog {
     }
 
     /// Authorises a command, applies it, and writes its entries in the audit log.
-    fn carry_out(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
+    fn execute(&mut self, context: &mut Context, command: Command) -> Result<Reply, Rejection> {
         let authorization = self.authorize(context.by, &command, self.level)?;
         let reply = self.dispatch(context, command)?;
         if let Some((by, authorization)) = context.by.zip(authorization)
@@ -233,7 +237,7 @@ impl Catalog {
             self.write_audit_log(context, by.who, authorization);
         }
         if reply != Reply::Already {
-            self.tend_sequences(context);
+            self.maintain_sequences(context);
         }
         Ok(reply)
     }
@@ -275,26 +279,26 @@ impl Catalog {
             Command::Access(command) => self.change_access(context, command),
             Command::Priority(command) => self.change_priority(context, command),
             Command::Card(command) => self.change_cards(context, command),
-            Command::RaiseLevel(Only(command)) => self.raise_level(context, &command),
-            Command::People(Only(command)) => self.change_users(context, command),
-            Command::Trash(Only(command)) => self.change_trash(context, command),
-            Command::AuditCommand(Only(note)) => self.apply_audit_command(note),
-            Command::Share(Only(command)) => self.change_shares(context, command),
-            Command::Notify(Only(command)) => self.change_notify(context, command),
-            Command::Rule(Only(command)) => self.change_rules(context, command),
-            Command::InPlace(Only(command)) => self.change_in_place(context, command),
-            Command::SyncedSound(Only(command)) => self.change_audio_sync(context, command),
-            Command::SetLook(Only(command)) => self.set_look(context, command),
-            Command::Add(Only(additions)) => self.add_all(context, additions),
-            Command::Pool(Only(command)) => self.change_pools(context, command),
-            Command::DuplicateJob(Only(command)) => self.duplicate_job(context, command),
-            Command::Offline(Only(steps)) => self.sync_offline(context, steps),
-            Command::ClipMetadata(Only(command)) => self.set_clip_metadata(context, command),
-            Command::Sequence(Only(command)) => self.change_sequence(context, command),
-            Command::ChangeFields(Only(command)) => self.change_fields(context, &command),
-            Command::Stringout(Only(command)) => self.change_stringouts(context, command),
-            Command::Transaction(Only(command)) => self.change_transactions(context, command),
-            Command::Expect(Only(expected)) => self.check_expectation(&expected),
+            Command::RaiseLevel(command) => self.raise_level(context, &command),
+            Command::Users(command) => self.change_users(context, command),
+            Command::Trash(command) => self.change_trash(context, command),
+            Command::AuditCommand(audit) => self.apply_audit_command(audit),
+            Command::Share(command) => self.change_shares(context, command),
+            Command::Notify(command) => self.change_notify(context, command),
+            Command::Rule(command) => self.change_rules(context, command),
+            Command::InPlace(command) => self.change_in_place(context, command),
+            Command::SyncedAudio(command) => self.change_audio_sync(context, command),
+            Command::SetColourTransform(command) => self.set_colour_transform(context, command),
+            Command::Add(additions) => self.add_all(context, additions),
+            Command::Pool(command) => self.change_pools(context, command),
+            Command::DuplicateJob(command) => self.duplicate_job(context, command),
+            Command::Offline(steps) => self.sync_offline(context, steps),
+            Command::ClipMetadata(command) => self.set_clip_metadata(context, command),
+            Command::Sequence(command) => self.change_sequence(context, command),
+            Command::ChangeFields(command) => self.change_fields(context, &command),
+            Command::Stringout(command) => self.change_stringouts(context, command),
+            Command::Transaction(command) => self.change_transactions(context, command),
+            Command::Expect(expected) => self.check_expectation(&expected),
         }
     }
 

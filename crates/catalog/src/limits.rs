@@ -1,8 +1,8 @@
 //! Pure: fixed limits on the content of the catalogue; configurable ones are in the settings.
 
-use protocol::cluster::format_level::FormatLevel;
 use protocol::codec;
-use protocol::failure::{Failure, FailureClass};
+use protocol::failure::Failure;
+use protocol::format_level::FormatLevel;
 use protocol::media::probe::{AudioTrack, Probe, Seeking};
 
 use super::outcome::Rejection;
@@ -28,8 +28,8 @@ pub const LUTS_TOTAL_MAX_BYTES: u64 = 128 << 20;
 /// Maximum number of audio tracks stored from a probe.
 const AUDIO_TRACKS_MAX: usize = 32;
 /// Maximum number of warnings stored from a probe, and the size of each in bytes.
-const REMARKS_MAX: usize = 16;
-const REMARK_MAX_BYTES: usize = 300;
+const NOTICES_MAX: usize = 16;
+const NOTICE_MAX_BYTES: usize = 300;
 /// Maximum length of a slate note.
 const NOTE_MAX_BYTES: usize = 200;
 /// Maximum number of entry points (frames at which a segment can start) in a probe result. The
@@ -132,23 +132,6 @@ pub(super) fn bounded_failure(failure: Failure) -> Failure {
     Failure::new(failure.class, failure.code, failure.message, failure.detail)
 }
 
-/// Refuses a file that older nodes of a cluster at format level `level` can't render. The node that
-/// probed the file calls this, because `apply` must give the same result in older versions.
-///
-/// # Errors
-/// The failure to report instead of the probe result.
-pub fn check_supported(probe: &Probe, level: FormatLevel) -> Result<(), Failure> {
-    if probe.is_image_file() && level < FormatLevel::THIRD {
-        return Err(Failure::new(
-            FailureClass::Input,
-            "still_picture",
-            "Images and animations need format level 3, because older nodes can't render them. Upgrade all nodes, run `reelmesh cluster finalise`, and then retry.",
-            "",
-        ));
-    }
-    Ok(())
-}
-
 /// Trims the probe result of an unusual file so that it fits into one command, and drops fields
 /// that format level `level` does not have.
 pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
@@ -168,13 +151,6 @@ pub fn fit_into_command(probe: &mut Probe, level: FormatLevel) {
         for text in texts.into_iter().flatten() {
             cut(text, WORD_MAX_BYTES);
         }
-    }
-    // Binaries at format level 1 can seek only in MP4, MOV and MXF files with a constant frame
-    // rate, so mark other files as not seekable.
-    let is_found = matches!(probe.container.as_str(), "mp4" | "mov" | "mxf")
-        && !probe.video.variable_frame_rate;
-    if level < FormatLevel::new(2) && !is_found {
-        probe.video.random_access = false;
     }
     let known = codec::encode_reduced(level, probe).and_then(|bytes| codec::decode(&bytes));
     if let Ok(known) = known {
@@ -213,7 +189,7 @@ pub(super) fn bounded_probe(mut probe: Probe) -> Probe {
         word(&mut timecode.text);
         word(&mut timecode.source);
     }
-    let recording = &mut *probe.found.recording;
+    let recording = &mut probe.found.recording;
     let names = [
         &mut probe.reel,
         &mut recording.at,
@@ -232,10 +208,10 @@ pub(super) fn bounded_probe(mut probe: Probe) -> Probe {
         // A part of an index is useless, so the source is read from its start instead.
         probe.remove_seeking();
     }
-    probe.remarks.truncate(REMARKS_MAX);
-    probe.warnings.truncate(REMARKS_MAX);
-    for remark in probe.remarks.iter_mut().chain(probe.warnings.iter_mut()) {
-        cut(remark, REMARK_MAX_BYTES);
+    probe.notices.truncate(NOTICES_MAX);
+    probe.warnings.truncate(NOTICES_MAX);
+    for notice in probe.notices.iter_mut().chain(probe.warnings.iter_mut()) {
+        cut(notice, NOTICE_MAX_BYTES);
     }
     probe
 }

@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::Record;
 use protocol::id::{
     ClipId, GenerationId, JobId, MarkerId, NodeId, ProjectId, ProxyId, UploadId, VideoId,
 };
@@ -11,6 +10,7 @@ use protocol::time::Timestamp;
 
 use super::notify::mail::Notice;
 use crate::cluster::node::Role;
+use crate::rejection::Reason;
 
 /// Log position and proposal time of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,6 +19,17 @@ pub struct Stamp {
     /// Position within the log entry, which may contain many commands.
     pub sequence: u16,
     pub at: Timestamp,
+}
+
+impl Stamp {
+    /// The stamp of the first command in log entry `index`.
+    pub const fn new(index: u64, at: Timestamp) -> Self {
+        Self {
+            index,
+            sequence: 0,
+            at,
+        }
+    }
 }
 
 /// The result of a command.
@@ -46,7 +57,7 @@ impl Outcome {
 }
 
 /// The reply to the proposer of a command.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Reply {
     Done = 0,
@@ -72,10 +83,10 @@ pub enum Reply {
 
 /// Why a command was refused. A refused command changes nothing.
 ///
-/// The strings in the fields are replicated state and must never change. To improve a message, edit
-/// the table in [`crate::wording`], which `Display` uses. `apply` must never store the displayed
-/// text.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+/// A new rejection is a [`Reason`]. The other variants are those of the releases: their strings are
+/// replicated state and must never change, so `Display` rewords them with
+/// [`crate::legacy::wording`]. `apply` must never store the displayed text.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Rejection {
     NotFound {
@@ -104,36 +115,19 @@ pub enum Rejection {
     /// The idempotency key was already used for a different request.
     KeyReused = 6,
     /// The caller does not have permission.
-    Denied(Only<2, String>) = 7,
+    #[since(2)]
+    Denied(String) = 7,
+    #[since(4)]
+    Coded(Reason) = 8,
 }
 
 impl fmt::Display for Rejection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&crate::wording::describe(self))
+        f.write_str(&crate::legacy::wording::describe(self))
     }
 }
 
 impl std::error::Error for Rejection {}
-
-/// A `Limit` rejection whose `what` field ends with this text is an exceeded quota.
-const QUOTA: &str = "keeps in bytes";
-
-impl Rejection {
-    /// Refuses if `given` bytes exceed the quota of `owner`, such as a project.
-    pub(super) fn check_quota(owner: &str, given: u64, limit: u64) -> Result<(), Self> {
-        super::limits::at_most(&format!("what {owner} {QUOTA}"), given, limit)
-    }
-
-    /// Whether the quota of an API token or a project was exceeded.
-    pub fn is_over_quota(&self) -> bool {
-        matches!(self, Self::Limit { what, .. } if what.ends_with(QUOTA))
-    }
-
-    /// Whether a value that the request expected had been changed.
-    pub fn is_changed_meanwhile(&self) -> bool {
-        matches!(self, Self::WrongState { state, .. } if state == crate::expectation::CHANGED)
-    }
-}
 
 /// A change notification, which wakes the loops that depend on the changed data.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -149,7 +143,7 @@ pub enum Effect {
     },
     GenerationChanged(GenerationId),
     /// The audit log has a new entry.
-    HistoryChanged,
+    AuditLogChanged,
     JobChanged(JobId),
     /// Rules for edit proxies changed.
     RulesChanged,
@@ -171,7 +165,7 @@ pub enum Effect {
         video: VideoId,
     },
     /// A notification for a user. If this effect is lost, the user still gets it later by email.
-    Told(Box<Notice>),
+    Notification(Box<Notice>),
     TrashChanged,
     UploadChanged(UploadId),
     VideoChanged(VideoId),

@@ -3,8 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::Record;
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::time::{Span, Timestamp};
@@ -28,26 +27,29 @@ const REQUESTS_PER_GENERATION: usize = 2;
 const REQUESTS_MAX: usize = 64;
 
 /// Changes to delivery. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum DeliveryCommand {
     /// Adds a signing key.
     AddKey(AddKey) = 0,
     /// A viewer is waiting for a piece that isn't rendered yet.
-    WantUnit(WantUnit) = 1,
+    RequestUnit(RequestUnit) = 1,
     /// The objects of a published generation are missing from the origin: render it again. An
     /// on-demand render is retired instead.
     LoseGeneration { generation: GenerationId } = 2,
     /// A viewer is loading a segment, which may have to be rendered on demand.
-    RequestSegment(Only<3, RequestSegment>) = 3,
+    #[since(3)]
+    RequestSegment(RequestSegment) = 3,
     /// Renders all renditions of a lazy video in advance.
-    RenderAllRenditions(Only<3, VideoId>) = 4,
+    #[since(3)]
+    RenderAllRenditions(VideoId) = 4,
     /// Tries again to join the files of a spanned recording.
-    RetryJoin(Only<3, VideoId>) = 5,
+    #[since(3)]
+    RetryJoin(VideoId) = 5,
 }
 
 /// Adds a signing key and drops the oldest.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AddKey {
     /// The id of the newest key that the proposer knew of, or zero if there was none. This ensures
     /// that only one node succeeds if two add a key at the same time.
@@ -56,14 +58,14 @@ pub struct AddKey {
 }
 
 /// A viewer is waiting for a piece that isn't rendered yet.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct WantUnit {
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub struct RequestUnit {
     pub generation: GenerationId,
     pub unit: Unit,
 }
 
 /// Secret bytes whose `Debug` output is redacted.
-#[derive(Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, Copy, PartialEq, Eq, Record)]
 pub struct Secret(pub [u8; 32]);
 
 impl fmt::Debug for Secret {
@@ -73,7 +75,7 @@ impl fmt::Debug for Secret {
 }
 
 /// A key that signs grants for private playback.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct SigningKey {
     /// Sequence number, starting at one.
     pub id: u32,
@@ -82,7 +84,7 @@ pub struct SigningKey {
 }
 
 /// A viewer's request to render a piece first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct PieceRequest {
     pub generation: GenerationId,
     pub unit: Unit,
@@ -93,7 +95,7 @@ impl Catalog {
     /// Whether playback needs a grant, either because it is configured or because the cluster has
     /// users.
     pub fn is_playback_private(&self) -> bool {
-        self.settings.delivery_private || self.has_people()
+        self.settings.delivery_private || self.has_users()
     }
 
     /// Signing keys, oldest first; the last one signs.
@@ -107,7 +109,7 @@ impl Catalog {
     }
 
     /// Queued jobs that render pieces requested by viewers.
-    pub(crate) fn wanted_jobs(&self, now: Timestamp) -> impl Iterator<Item = &Arc<Job>> {
+    pub(crate) fn awaited_jobs(&self, now: Timestamp) -> impl Iterator<Item = &Arc<Job>> {
         let live = self
             .piece_requests
             .iter()
@@ -117,7 +119,7 @@ impl Catalog {
     }
 
     /// Whether a viewer is waiting for the result of `job`.
-    pub fn is_wanted(&self, job: &Job, now: Timestamp) -> bool {
+    pub fn is_awaited(&self, job: &Job, now: Timestamp) -> bool {
         let Kind::Unit { generation, unit } = job.kind else {
             return false;
         };
@@ -133,15 +135,13 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         match command {
             DeliveryCommand::AddKey(command) => Ok(self.add_key(context.at, command)),
-            DeliveryCommand::WantUnit(command) => self.want_unit(context, command),
+            DeliveryCommand::RequestUnit(command) => self.request_unit(context, command),
             DeliveryCommand::LoseGeneration { generation } => {
                 self.lose_generation(context, generation)
             }
-            DeliveryCommand::RequestSegment(Only(request)) => {
-                self.request_segment(context, &request)
-            }
-            DeliveryCommand::RetryJoin(Only(video)) => self.retry_join(context, video),
-            DeliveryCommand::RenderAllRenditions(Only(video)) => {
+            DeliveryCommand::RequestSegment(request) => self.request_segment(context, &request),
+            DeliveryCommand::RetryJoin(video) => self.retry_join(context, video),
+            DeliveryCommand::RenderAllRenditions(video) => {
                 self.render_all_renditions(context, video)
             }
         }
@@ -164,8 +164,12 @@ impl Catalog {
         Reply::Done
     }
 
-    fn want_unit(&mut self, context: &mut Context, command: WantUnit) -> Result<Reply, Rejection> {
-        let WantUnit {
+    fn request_unit(
+        &mut self,
+        context: &mut Context,
+        command: RequestUnit,
+    ) -> Result<Reply, Rejection> {
+        let RequestUnit {
             generation: id,
             unit,
         } = command;

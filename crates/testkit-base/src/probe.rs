@@ -1,7 +1,6 @@
 //! Builds probe results.
 
-use protocol::cluster::format_level::Since;
-use protocol::media::probe::{AudioTrack, Colour, Found, Probe, VideoTrack, Web};
+use protocol::media::probe::{Alpha, AudioTrack, Colour, Found, Geometry, Probe, VideoTrack, Web};
 use protocol::media::{FrameRate, Resolution};
 
 /// Builds a [`Probe`]. The default is progressive 8-bit H.264 at 25 fps in MP4, without audio.
@@ -33,17 +32,17 @@ impl ProbeBuilder {
                 colorimetry: "bt709".to_owned(),
                 colour: Colour::default(),
                 hdr: false,
-                geometry: Since::default(),
-                alpha: Since::default(),
-                held_frames: Since::default(),
+                geometry: Geometry::default(),
+                alpha: Alpha::default(),
+                held_frames: 0,
                 random_access: false,
             },
             audio: Vec::new(),
             timecode: None,
             reel: None,
             found: Found::default(),
-            remarks: Vec::new(),
-            warnings: Since::default(),
+            notices: Vec::new(),
+            warnings: Vec::new(),
             subtitles: Vec::new(),
         })
     }

@@ -7,8 +7,7 @@
 )]
 
 use catalog::command::{
-    AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, PublishUnit,
-    ReleaseJob, RenameVideo, RenewLease,
+    AssignJob, ChangeClip, CreateClip, FinishJob, LoseUnit, ReleaseJob, RenewLease,
 };
 use std::collections::BTreeMap;
 
@@ -23,17 +22,16 @@ use catalog::render::generation::{Generation, Stage};
 use catalog::render::job::{Job, Kind, State};
 use catalog::review::comment::{ChangeComment, ChangeMarker, CreateComment, CreateMarker};
 use catalog::review::{OrderClips, ReviewCommand};
-use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::offline;
 use catalog::upload::resume::{
     AdoptOriginal, Gathered, IngestCommand, Mirror, MirrorUpload, MoveUpload, OpenWithKey,
 };
 use catalog::{Catalog, Command, Outcome, Stamp};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::cluster::node_status::StatusReport;
 use protocol::codec;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::FormatLevel;
 use protocol::id::{
     BinId, BlobHash, CardId, ClipId, CommentId, MarkerId, NodeId, ProxyId, UploadId, VideoId,
 };
@@ -44,11 +42,11 @@ use protocol::media::probe::{AudioTrack, Probe};
 use protocol::preset::{BurnIn, EditCodec, Preset};
 use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
-use protocol::upload::card::Place;
 use protocol::upload::{ChunkHash, FileKey};
 
 use crate::cluster::{render_node, status_report};
 use crate::probe::{ProbeBuilder, stereo_track};
+use crate::{commands, samples};
 
 /// Start time of all scripts.
 pub const START_MS: i64 = 1_795_377_600_000;
@@ -61,6 +59,14 @@ pub struct World {
 }
 
 impl World {
+    /// An empty catalogue at format level `level`.
+    pub fn at_level(level: FormatLevel) -> Self {
+        Self {
+            catalog: Catalog::at_level(level),
+            log: Vec::new(),
+        }
+    }
+
     pub fn apply(&mut self, at: Timestamp, command: Command) -> Outcome {
         let stamp = Stamp {
             // Two commands per log entry, like a batch.
@@ -120,9 +126,9 @@ pub fn preset(name: &str, lines: u32) -> Preset {
         lines,
         lut: None,
         burn_in: BurnIn::default(),
-        look: Since::default(),
-        synced_sound: Since::default(),
-        overlays: Since::default(),
+        colour_transform: false,
+        synced_audio: false,
+        overlays: None,
     }
 }
 
@@ -195,17 +201,8 @@ pub fn rendered(catalog: &Catalog, job: &Job, lease_until: Timestamp) -> [Comman
     let result = result_of(catalog, job);
     [
         Command::AssignJob(AssignJob::new(job.id, node, lease_until)),
-        Command::FinishJob(FinishJob {
-            job: job.id,
-            epoch,
-            node,
-            result,
-        }),
-        Command::PublishUnit(PublishUnit {
-            generation,
-            unit,
-            epoch,
-        }),
+        commands::finish_job(job.id, epoch, node, result),
+        commands::publish_unit(generation, unit, epoch),
     ]
 }
 
@@ -230,7 +227,8 @@ pub fn totals(generation: &Generation, unit: Unit) -> UnitTotals {
             Unit::Clip | Unit::Proxy => generation.pieces[0].len(),
             Unit::Audio(_) | Unit::Stills | Unit::Subtitles => 0,
         },
-        bad_frames: Since(0),
+        bad_frames: 0,
+        ..Default::default()
     }
 }
 
@@ -245,7 +243,7 @@ pub fn offline_file(number: u64) -> offline::File {
         by: None,
         token: None,
         key: None,
-        place: None,
+        location: None,
         at: at_ms(0),
         node: NodeId(1),
         copies: vec![NodeId(1)],
@@ -267,7 +265,7 @@ pub fn some_review_command(pick: u16, twist: u8) -> ReviewCommand {
         0 => ReviewCommand::CreateBin(CreateBin {
             bin,
             name: ["A", "a", "B", ""][usize::from(pick % 4)].to_owned(),
-            parent: Since(None),
+            ..Default::default()
         }),
         1 => ReviewCommand::RenameBin(RenameBin {
             bin,
@@ -288,18 +286,15 @@ pub fn some_review_command(pick: u16, twist: u8) -> ReviewCommand {
             colour: Colour::ALL[usize::from(pick % 6)],
             text,
             author,
-            is_shared: Since::default(),
-            carried: Since::default(),
+            ..Default::default()
         }),
         6 => ReviewCommand::ChangeMarker(ChangeMarker {
             marker,
             frames: odd.then_some(FrameRange { start: 1, end: 2 }),
-            colour: None,
             text: pick.is_multiple_of(3).then_some(text),
             resolved: pick.is_multiple_of(2).then_some(pick.is_multiple_of(4)),
             by: author,
-            previous: Since(None),
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         7 if odd => ReviewCommand::DeleteMarker { marker },
         8 => ReviewCommand::CreateComment(CreateComment {
@@ -307,13 +302,12 @@ pub fn some_review_command(pick: u16, twist: u8) -> ReviewCommand {
             marker,
             text,
             author,
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         9 => ReviewCommand::ChangeComment(ChangeComment {
-            is_shared: Since(None),
             comment,
             text,
-            previous: Since(None),
+            ..Default::default()
         }),
         10 if odd => ReviewCommand::DeleteComment { comment },
         _ => ReviewCommand::Label(SetLabels {
@@ -332,6 +326,7 @@ pub fn some_review_command(pick: u16, twist: u8) -> ReviewCommand {
             } else {
                 Vec::new()
             },
+            ..Default::default()
         }),
     }
 }
@@ -364,24 +359,16 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
         (0, ..) => {
             let mut node = node(nodes);
             node.draining = odd;
-            Command::AnnounceNode {
-                node: Box::new(node),
-            }
+            commands::announce(node)
         }
-        (1 | 2, ..) => Command::OpenUpload(OpenUpload {
-            upload: upload_id(number),
-            video: video_id(if odd { 0 } else { number }),
-            filename: ["b.mp4", "A.mov", "ärger.mkv", "", "b.mp4"][usize::from(pick % 5)]
-                .to_owned(),
-            size_bytes: u64::from(pick) << 28,
-            node: NodeId(nodes),
-            sequence: Since(None),
-        }),
-        (3, ..) => Command::CompleteUpload(CompleteUpload {
-            upload: upload_id(number),
-            blob: blob(number / 2),
-            node: NodeId(nodes),
-        }),
+        (1 | 2, ..) => commands::open_upload(
+            upload_id(number),
+            video_id(if odd { 0 } else { number }),
+            ["b.mp4", "A.mov", "ärger.mkv", "", "b.mp4"][usize::from(pick % 5)],
+            u64::from(pick) << 28,
+            NodeId(nodes),
+        ),
+        (3, ..) => commands::complete_upload(upload_id(number), blob(number / 2), NodeId(nodes)),
         (4, ..) if odd => Command::AbortUpload {
             upload: upload_id(number),
         },
@@ -391,20 +378,17 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
             settings.filename_max_chars = u32::from(pick % 8);
             Command::SetSettings { settings }
         }
-        (6, ..) => Command::RenameVideo(RenameVideo {
-            video: video_id(number),
-            filename: format!("renamed-{}.mp4", twist % 4),
-        }),
+        (6, ..) => commands::rename(video_id(number), format!("renamed-{}.mp4", twist % 4)),
         (7, ..) if odd => Command::DeleteVideo {
             video: video_id(number),
         },
         (4 | 5, ..) if twist % 4 == 1 => {
             let video = video_id(number);
-            Command::Trash(Only(match twist % 3 {
+            Command::Trash(match twist % 3 {
                 0 => TrashCommand::Put { video },
                 1 => TrashCommand::Restore { video },
                 _ => TrashCommand::Delete { video },
-            }))
+            })
         }
         (7, ..) => Command::Card(if twist == 1 {
             CardCommand::Delete {
@@ -413,14 +397,10 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
         } else {
             CardCommand::File(AddFile {
                 video: (twist != 2).then(|| video_id(number)),
-                place: Place {
-                    files: Since(None),
-                    expected: Since::default(),
-                    card: card_id(number / 3),
-                    name: "A001".to_owned(),
-                    path: ["CLIP/1.MP4", "CLIP/1.XML", "SUB/1.MP4", "/"][usize::from(pick % 4)]
-                        .to_owned(),
-                },
+                location: samples::location(
+                    card_id(number / 3),
+                    ["CLIP/1.MP4", "CLIP/1.XML", "SUB/1.MP4", "/"][usize::from(pick % 4)],
+                ),
             })
         }),
         (20, ..) => Command::CreateClip(CreateClip {
@@ -432,6 +412,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                 end: u64::from(pick % 1600),
             },
             mode: Mode::ALL[usize::from(twist % 3)],
+            ..Default::default()
         }),
         (21, ..) if odd => Command::DeleteClip {
             clip: clip_id(u64::from(pick % 8)),
@@ -448,14 +429,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
             mode: twist.is_multiple_of(5).then_some(Mode::Encode),
         }),
         (24, ..) => Command::Ingest(IngestCommand::Open(OpenWithKey {
-            open: OpenUpload {
-                upload: upload_id(number),
-                video: video_id(number),
-                filename: "c.mp4".to_owned(),
-                size_bytes: u64::from(pick) << 28,
-                node: NodeId(nodes),
-                sequence: Since(None),
-            },
+            open: commands::upload(number, "c.mp4", u64::from(pick) << 28, NodeId(nodes)),
             key: file_key(u64::from(twist % 3)),
         })),
         (25, ..) => Command::Ingest(match twist % 5 {
@@ -548,18 +522,13 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
             } else {
                 FailureClass::Crashed
             };
-            Command::FailJob(FailJob {
-                job: job.id,
-                epoch,
-                node,
-                failure: failure(class),
-            })
+            commands::fail_job(job.id, epoch, node, failure(class))
         }
         (14, Some(job), _) => Command::ReleaseJob(ReleaseJob {
             job: job.id,
             epoch: lease_of(job).0,
             reason: "test".to_owned(),
-            node: Since(None),
+            ..Default::default()
         }),
         (15, Some(job), _) if twist.is_multiple_of(4) => Command::CancelJob { job: job.id },
         (15, Some(job), _) => Command::RetryJob { job: job.id },
@@ -581,11 +550,7 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                     epoch,
                 })
             } else {
-                Command::PublishUnit(PublishUnit {
-                    generation: generation.id,
-                    unit,
-                    epoch,
-                })
+                commands::publish_unit(generation.id, unit, epoch)
             }
         }
         (18, _, Some(generation)) => Command::PublishGeneration {
@@ -596,31 +561,18 @@ pub fn some_command(catalog: &Catalog, at: Timestamp, verb: u8, pick: u16, twist
                 generation: generation.id,
             }
         }
-        _ => Command::AnnounceNode {
-            node: Box::new(node(nodes)),
-        },
+        _ => commands::announce(node(nodes)),
     }
 }
 
 /// Opens an upload.
 pub fn add(world: &mut World, number: u64, name: &str, at: i64) {
-    let open = Command::OpenUpload(OpenUpload {
-        upload: upload_id(number),
-        video: video_id(number),
-        filename: name.to_owned(),
-        size_bytes: 1,
-        node: NodeId(1),
-        sequence: Since(None),
-    });
+    let open = commands::open(number, name, 1, NodeId(1));
     world.apply(at_ms(at), open).reply.expect("new");
 }
 
 pub fn complete(world: &mut World, number: u64) {
-    let complete = Command::CompleteUpload(CompleteUpload {
-        upload: upload_id(number),
-        blob: blob(number),
-        node: NodeId(1),
-    });
+    let complete = commands::complete(number, NodeId(1));
     world.apply(at_ms(0), complete).reply.expect("open");
 }
 
@@ -630,11 +582,6 @@ pub fn finish_probe(world: &mut World, number: u64, found: Probe) {
     let job = job.expect("a probe waits").id;
     let assign = Command::AssignJob(AssignJob::new(job, NodeId(1), at_ms(15_000)));
     world.apply(at_ms(0), assign).reply.expect("it waits");
-    let finish = Command::FinishJob(FinishJob {
-        job,
-        epoch: 1,
-        node: NodeId(1),
-        result: JobResult::Probe(Box::new(found)),
-    });
+    let finish = commands::finish_probe(job, 1, NodeId(1), found);
     world.apply(at_ms(0), finish).reply.expect("it runs");
 }

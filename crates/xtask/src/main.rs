@@ -6,7 +6,7 @@
 mod docs;
 mod headers;
 mod layout;
-mod numbers;
+mod levels;
 mod output;
 mod tree;
 
@@ -29,7 +29,7 @@ fn main() -> ExitCode {
 fn check(tree: &Tree) -> Vec<Complaint> {
     let mut complaints = headers::check(tree);
     complaints.extend(layout::check(tree));
-    complaints.extend(numbers::check(tree));
+    complaints.extend(levels::check(tree));
     complaints.extend(output::check(tree));
     complaints.sort();
     complaints
@@ -68,13 +68,13 @@ mod tests {
     fn violations_are_reported() {
         let tree = Tree::from_files([
             (
-                "node/core/src/edge.rs",
+                "node/storage/src/edge.rs",
                 "//! Pure: chooses the segments to keep.\n",
             ),
             ("node/render/src/lib.rs", "mod runner;\n"),
         ]);
         let complaints = headers::check(&tree);
         let rules: Vec<&str> = complaints.iter().map(|c| c.rule).collect();
-        assert_eq!(rules, ["pure-attribute", "header"]);
+        assert_eq!(rules, ["header", "pure-attribute"]);
     }
 }

@@ -18,7 +18,7 @@ use utoipa::openapi::{RefOr, Schema};
 use super::error::Error;
 use super::state::Api;
 use crate::access::permissions::Object;
-use crate::server::idempotency;
+use crate::server::idempotency_header;
 
 /// Maximum request body size in bytes, unless the route sets another limit. It has room for the
 /// largest group, drawing or set of fields, even in indented JSON with escaped text.
@@ -59,7 +59,7 @@ pub(super) enum Idempotency {
     /// The request changes nothing.
     Safe,
     /// A request with a key takes effect once. The handler must take new ids from
-    /// [`idempotency::new_id`].
+    /// [`idempotency_header::new_id`].
     Keyed,
     /// The key is ignored, for the given reason.
     Ignored(&'static str),
@@ -213,11 +213,14 @@ pub(super) fn router<S: Clone + Send + Sync + 'static>(
     for route in routes {
         let mut handler = route.handler;
         if route.declaration.idempotency == Idempotency::Keyed {
-            handler = handler.route_layer(from_fn(idempotency::once));
+            handler = handler.route_layer(from_fn(idempotency_header::once));
         }
         if route.declaration.idempotency != Idempotency::Safe {
             let is_in_steps = matches!(route.declaration.idempotency, Idempotency::Steps(_));
-            handler = handler.route_layer(from_fn_with_state(is_in_steps, idempotency::own_write));
+            handler = handler.route_layer(from_fn_with_state(
+                is_in_steps,
+                idempotency_header::own_write,
+            ));
         }
         let handler = handler.route_layer(DefaultBodyLimit::max(route.body_max_bytes));
         let methods = paths.entry(route.declaration.path).or_default();
@@ -254,8 +257,8 @@ impl AccessTable {
     /// The permission for a request that matched `path`; `None` if the path was never declared.
     pub(super) fn find(&self, method: &Method, path: &str) -> Option<RouteAccess> {
         let methods = self.0.get(path)?;
-        let of = |wanted: &Method| {
-            let found = methods.iter().find(|(method, _)| method == wanted);
+        let of = |target: &Method| {
+            let found = methods.iter().find(|(method, _)| method == target);
             found.map(|(_, permission)| *permission)
         };
         let declared = of(method).or_else(|| of(&Method::GET).filter(|_| method == Method::HEAD));

@@ -8,16 +8,16 @@ use std::time::Duration;
 use bytes::Bytes;
 use coordinator::raft::Handle;
 use metrics_exporter_prometheus::PrometheusHandle;
+use node_auth::oidc::Provider;
+use node_auth::password::Passwords;
 use node_base::config::shared::Shared;
 use node_base::runtime::Reading;
-use node_core::auth::oidc::Provider;
-use node_core::auth::password::Passwords;
-use node_core::blob;
-use node_core::edge::Edge;
 use node_ingest::watch_folder::Status;
 use node_notify::Mailer;
 use node_render::job_log;
 use node_render::preview::{rendering, uploading};
+use node_storage::blob;
+use node_storage::edge::Edge;
 use protocol::cluster::node_status::StatusReport;
 use protocol::id::{GenerationId, JobId, NodeId, UploadId};
 use protocol::job::Progress;
@@ -164,13 +164,13 @@ pub struct Api {
     /// Time since a quorum last confirmed that this node's catalogue is current.
     pub out_of_contact: Reading<Duration>,
     /// Why the cluster rejects this node, if it does.
-    pub trouble: watch::Receiver<Option<String>>,
+    pub trouble: node_cluster::RefusalReason,
     /// Cluster-wide settings from this node's configuration file; `None` without a file.
     pub file: watch::Receiver<Option<Shared>>,
     /// Why the cluster rejects this node's announcement, if it does.
     pub unannounced: watch::Receiver<Option<String>>,
     /// Nodes that appear to publish to a different origin than this one.
-    pub strangers: watch::Receiver<Vec<NodeId>>,
+    pub nodes_with_other_origin: watch::Receiver<Vec<NodeId>>,
     /// Warnings from services, as full sentences. They need an operator's attention but don't stop
     /// the node from serving.
     pub warnings: Vec<watch::Receiver<Vec<String>>>,
@@ -283,7 +283,7 @@ impl Api {
             disk_floor_bytes: 1 << 30,
             file: watch::channel(None).1,
             unannounced: watch::channel(None).1,
-            strangers: watch::channel(Vec::new()).1,
+            nodes_with_other_origin: watch::channel(Vec::new()).1,
             warnings: Vec::new(),
             last_backup: watch::channel(None).1,
             sweeping: SweepSettings {

@@ -14,8 +14,7 @@ use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use lettre::Address;
 use node_base::authority;
-use protocol::cluster::format_level::{FormatLevel, Only};
-use protocol::id::{MessageId, PersonId};
+use protocol::id::{MessageId, UserId};
 use protocol::time::{Span, Timestamp};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -39,7 +38,7 @@ const GIVEN_UP_AFTER: Span = Span::from_secs(3 * 86_400);
 /// The next email for a user.
 #[derive(Debug)]
 struct Outgoing {
-    person: PersonId,
+    user: UserId,
     due: Timestamp,
     last: MessageId,
     /// `None` if there is nothing left to send.
@@ -52,7 +51,7 @@ pub struct Service {
     catalog: Handle,
     mailer: Option<Mailer>,
     /// Users whose email was rejected, and when to retry.
-    refused: BTreeMap<PersonId, Timestamp>,
+    refused: BTreeMap<UserId, Timestamp>,
     warnings: watch::Sender<Vec<String>>,
 }
 
@@ -66,7 +65,7 @@ impl LeaderTask for Service {
     }
 
     async fn step(&mut self, catalog: &Handle) -> anyhow::Result<()> {
-        if catalog.is_clock_confirmed() && catalog.level() > FormatLevel::FIRST {
+        if catalog.is_clock_confirmed() && catalog.level().stores_users() {
             self.send_due(catalog.now()).await?;
         }
         Ok(())
@@ -120,12 +119,12 @@ impl Service {
         self.refused.retain(|_, again_at| *again_at > now);
         for outgoing in due(&self.catalog, &mailer, now) {
             let Outgoing {
-                person,
+                user,
                 due,
                 last,
                 letter,
             } = outgoing;
-            if self.refused.contains_key(&person) {
+            if self.refused.contains_key(&user) {
                 continue;
             }
             if let Some(letter) = letter {
@@ -140,14 +139,14 @@ impl Service {
                         return Err(error);
                     }
                     Err(error) if now < due + GIVEN_UP_AFTER => {
-                        warn!(%person, %error, "cannot send an email, will retry");
-                        self.refused.insert(person, now + REFUSED_PAUSE);
+                        warn!(person = %user, %error, "cannot send an email, will retry");
+                        self.refused.insert(user, now + REFUSED_PAUSE);
                         continue;
                     }
-                    Err(error) => warn!(%person, %error, "cannot send an email, giving up"),
+                    Err(error) => warn!(person = %user, %error, "cannot send an email, giving up"),
                 }
             }
-            self.propose(NotifyCommand::Mailed { person, last }).await?;
+            self.propose(NotifyCommand::Mailed { user, last }).await?;
         }
         self.warnings.send_replace(Vec::new());
         Ok(())
@@ -155,7 +154,7 @@ impl Service {
 
     async fn propose(&self, command: NotifyCommand) -> anyhow::Result<()> {
         self.catalog
-            .propose(Caller::Node, Command::Notify(Only(command)))
+            .propose(Caller::Node, Command::Notify(command))
             .await?;
         Ok(())
     }
@@ -165,12 +164,12 @@ fn due(catalog: &Handle, mailer: &Mailer, now: Timestamp) -> Vec<Outgoing> {
     catalog.read(|catalog| {
         let mails = catalog.mails(mailer.digest_hour());
         let due = mails.filter(|(_, due, _)| *due <= now);
-        let due = due.filter_map(|(person, due, notices)| {
+        let due = due.filter_map(|(user, due, notices)| {
             Some(Outgoing {
-                person,
+                user,
                 due,
                 last: notices.last()?.id,
-                letter: mail_template::about(catalog, person, notices, mailer.page()),
+                letter: mail_template::about(catalog, user, notices, mailer.page()),
             })
         });
         due.collect()

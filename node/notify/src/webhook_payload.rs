@@ -14,9 +14,9 @@ use base64::engine::general_purpose::STANDARD;
 use std::borrow::Cow;
 
 use catalog::Catalog;
+use catalog::legacy::wording::reword;
 use catalog::notify::event::{Event, EventDetail};
 use catalog::playback::Secret;
-use catalog::wording::reword;
 use protocol::fields::Fields;
 use protocol::id::{MarkerId, MessageId, ProjectId, ShareId, VideoId};
 use protocol::review_link::Decision;
@@ -70,7 +70,8 @@ struct Data<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     text: Option<Cow<'a, str>>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    verdict: Option<Decision>,
+    #[serde(rename = "verdict")]
+    approval: Option<Decision>,
     #[serde(skip_serializing_if = "Option::is_none")]
     share: Option<ShareId>,
     /// Title of the review link.
@@ -109,14 +110,14 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
     let project = catalog.project(event.project);
     // The video may have moved to another project, whose bins this receiver must not see.
     let video = event.video.and_then(|id| catalog.video(id));
-    let video = video.filter(|video| *video.project == event.project);
+    let video = video.filter(|video| video.project == event.project);
     let bins = video.into_iter().flat_map(|video| &video.labels.bins);
     let bins = bins.filter_map(|id| catalog.bin(*id));
     let version = video.and_then(|video| {
         let mut versions = catalog.versions(video.id).into_iter();
         versions
             .position(|id| id == video.id)
-            .map(|place| place + 1)
+            .map(|index| index + 1)
     });
     let mut data = Data {
         video: event.video,
@@ -126,7 +127,7 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
             name: project.map_or("Library", |project| project.name.as_str()),
         },
         bins: bins.map(|bin| bin.name.as_str()).collect(),
-        fields: (video.map(|video| &*video.fields)).filter(|fields| !fields.is_empty()),
+        fields: (video.map(|video| &video.fields)).filter(|fields| !fields.is_empty()),
         version,
         url: page.map(|page| match event.video {
             Some(video) => format!("{page}/videos/{video}"),
@@ -147,7 +148,7 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
                 (first.zip(data.frame)).map(|(first, frame)| first.saturating_add_unsigned(frame));
             data.text = Some(text.into());
         }
-        EventDetail::VerdictSet { decision } => data.verdict = Some(*decision),
+        EventDetail::ApprovalSet { decision } => data.approval = Some(*decision),
         EventDetail::ShareOpened { share } => {
             data.share = Some(*share);
             data.title = Some(&event.subject);
@@ -220,7 +221,7 @@ fn sentence(event: &Event, subject: &str, escaped: fn(&str) -> String) -> String
                 escaped(text)
             )
         }
-        EventDetail::VerdictSet { decision } => match decision {
+        EventDetail::ApprovalSet { decision } => match decision {
             Decision::Approved => format!("{author} approved {subject}."),
             Decision::NeedsChanges => format!("{author} requested changes to {subject}."),
         },

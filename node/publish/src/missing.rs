@@ -10,13 +10,13 @@ use catalog::render::generation::{Generation, Stage};
 use coordinator::raft::{self, Handle};
 use futures::stream::{self, StreamExt as _};
 use media::hls::{names, waveform};
-use node_core::origin::{self, Origin};
-use node_core::playlists;
+use node_storage::origin::{self, Origin};
+use node_storage::playlists;
 use protocol::id::GenerationId;
 use protocol::media::manifest::Object;
 use tracing::info;
 
-use super::growing;
+use super::growing_playlists;
 use super::service::Error;
 
 /// Number of published videos that are checked concurrently in a newly accepted origin.
@@ -37,13 +37,13 @@ pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<
         let published = catalog.generations_in(Stage::Published);
         published.map(Arc::clone).collect()
     });
-    let looks: Vec<_> = (published.iter())
+    let checks: Vec<_> = (published.iter())
         .map(|generation| check_complete(origin, generation))
         .collect();
-    let mut looks = stream::iter(looks).buffer_unordered(CHECKS_AT_ONCE);
+    let mut checks = stream::iter(checks).buffer_unordered(CHECKS_AT_ONCE);
     let mut lost = 0;
-    while let Some(look) = looks.next().await {
-        let (generation, is_whole) = look?;
+    while let Some(checked) = checks.next().await {
+        let (generation, is_whole) = checked?;
         if is_whole {
             continue;
         }
@@ -101,7 +101,7 @@ async fn has_files(
         if !has(&names::unit_manifest(unit)) {
             return Ok(false);
         }
-        let manifest = match growing::read(generation, unit, origin).await {
+        let manifest = match growing_playlists::read(generation, unit, origin).await {
             Ok(manifest) => manifest,
             Err(Error::Origin(error)) if !error.is_not_found() => return Err(error),
             Err(_) => return Ok(false),

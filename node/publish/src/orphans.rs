@@ -125,7 +125,7 @@ pub fn is_needed(needed: &BTreeSet<String>, name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use catalog::Command;
-    use catalog::access::caller::Caller;
+    use node_storage::blob::fixture::propose;
 
     use super::super::fixture;
     use super::*;
@@ -135,8 +135,8 @@ mod tests {
         let handle = fixture::library().await;
         let (video, generation) = fixture::probed(&handle, 1, "a.mov", b"original").await;
         let check = |key: &str, expect: Classification| {
-            let verdict = handle.read(|catalog| classify(catalog, key, "check"));
-            assert_eq!(verdict, expect, "{key}");
+            let decision = handle.read(|catalog| classify(catalog, key, "check"));
+            assert_eq!(decision, expect, "{key}");
         };
         let key = names::key(video, generation, "720p/000000-0123456789abcdef.m4s");
         check(&key, Classification::Keep);
@@ -165,10 +165,7 @@ mod tests {
             check(foreign, Classification::Foreign);
         }
         check("check/0190/once", Classification::Orphan(Reason::Check));
-        handle
-            .propose(Caller::Node, Command::DeleteVideo { video })
-            .await
-            .unwrap();
+        propose(&handle, Command::DeleteVideo { video }).await;
         // Retired generations are removed elsewhere, playlists first.
         check(&key, Classification::Retired);
     }

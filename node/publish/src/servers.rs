@@ -16,9 +16,9 @@ use catalog::library::video::Status;
 use media::hls::names;
 use media::hls::names::Kind;
 use node_base::config;
-use node_core::origin::Origin;
-use node_core::origin::check;
-use node_core::origin::check::Outcome;
+use node_storage::origin::Origin;
+use node_storage::origin::check;
+use node_storage::origin::check::Outcome;
 use object_store::azure::{AzureAccessKey, AzureAuthorizer, AzureCredential};
 use object_store::client::HttpRequestBody;
 use protocol::id::{BlobHash, GenerationId, VideoId};
@@ -201,8 +201,8 @@ async fn verify(origin: &Origin, video: VideoId, generation: GenerationId) -> us
         if Kind::of(key) == Some(Kind::Playlist) {
             let folder = key.rsplit_once('/').unwrap().0;
             for name in super::faults::named(std::str::from_utf8(&bytes).unwrap()) {
-                let wanted = format!("{folder}/{name}");
-                assert!(there.contains_key(&wanted), "{key} names {name}");
+                let target = format!("{folder}/{name}");
+                assert!(there.contains_key(&target), "{key} names {name}");
             }
         }
     }
@@ -312,9 +312,9 @@ async fn passes_the_check(kind: ServerKind, expect: &[(&str, Outcome)]) {
         let wrong = |name: &str| environment(name).map(|_| "d3Jvbmc=".to_owned());
         let report = check::run(&server.section(), Path::new("/"), &wrong, page).await;
         assert_eq!(report.failures(), 1, "{report:#?}");
-        let mend = report.steps[1].mend.as_deref().unwrap_or_default();
+        let remedy = report.steps[1].remedy.as_deref().unwrap_or_default();
         assert!(
-            mend.contains("AWS_SECRET_ACCESS_KEY") || mend.contains("AWS_ACCESS_KEY_ID"),
+            remedy.contains("AWS_SECRET_ACCESS_KEY") || remedy.contains("AWS_ACCESS_KEY_ID"),
             "{report:#?}"
         );
     }

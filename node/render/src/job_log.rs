@@ -12,7 +12,6 @@ use coordinator::raft;
 use futures::future::{BoxFuture, join_all};
 use node_base::runtime::now;
 use protocol::cluster::alpn::peer_name;
-use protocol::cluster::format_level::Since;
 use protocol::cluster::result::LogQuery;
 use protocol::http::job::LogLine;
 use protocol::id::{ClusterId, JobId, NodeId};
@@ -20,11 +19,8 @@ use protocol::time::Timestamp;
 use quinn::Connection;
 use tokio_util::sync::CancellationToken;
 use tracing::debug;
-use transport::Admit;
-use transport::DialError;
-use transport::Handler;
-use transport::Pool;
 use transport::stream;
+use transport::{Admit, DialError, Handler, Pool};
 
 /// Lines kept per job: a screen or two.
 const LINES_MAX: usize = 200;
@@ -130,7 +126,7 @@ impl Logs {
     }
 
     fn answer(&self, query: LogQuery) -> Vec<LogLine> {
-        let Some(worker) = *query.worker else {
+        let Some(worker) = query.worker else {
             return self.lines(query.job);
         };
         let kept = self.kept.lock().expect("no holder panics");
@@ -181,7 +177,7 @@ impl Reader {
     /// `node` is a remote node and does not respond. For a pool worker: no responding node has its
     /// log, and another one does not respond.
     pub async fn lines(&self, job: JobId, node: NodeId) -> Result<Vec<LogLine>, Error> {
-        let worker = Since(node.is_pool_worker().then_some(node));
+        let worker = node.is_pool_worker().then_some(node);
         let query = LogQuery { job, worker };
         if worker.is_none() {
             return self.fetch(node, query).await;
@@ -219,7 +215,7 @@ impl Reader {
         };
         let address = self.catalog.read(address).filter(|a| !a.is_empty());
         let address = address.ok_or(Error::Unknown)?;
-        let asked = async {
+        let request = async {
             let name = peer_name(node, *cluster);
             let connection = pool.connection(&address, &name).await?;
             let (mut send, mut receive) = connection.open_bi().await?;
@@ -228,7 +224,7 @@ impl Reader {
             drop(send.finish());
             Ok(stream::read_frame(&mut receive, FRAME_MAX, FRAME_WITHIN).await?)
         };
-        let answer = tokio::time::timeout(FETCH_TIMEOUT, asked).await;
+        let answer = tokio::time::timeout(FETCH_TIMEOUT, request).await;
         answer.unwrap_or(Err(Error::Silent))
     }
 }
@@ -312,9 +308,9 @@ mod tests {
     fn a_query_for_an_own_log_is_what_released_versions_send() {
         let query = LogQuery {
             job: job(1),
-            worker: Since(None),
+            worker: None,
         };
-        let level = protocol::cluster::format_level::FormatLevel::SECOND;
+        let level = protocol::format_level::FormatLevel::SECOND;
         assert_eq!(
             protocol::frame::encode(level, &query).unwrap(),
             protocol::frame::encode(level, &job(1)).unwrap()

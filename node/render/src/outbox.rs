@@ -4,14 +4,14 @@
 //! outbox is always complete, unless it has a lower [`Durability`]. It stays there until it is
 //! published. The scratch folder is disposable and is wiped at every start.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
 use catalog::command::UnitTotals;
+use durable::sync;
 use media::verify;
-use protocol::cluster::format_level::Since;
 use protocol::id::{GenerationId, JobId, NodeId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
@@ -176,7 +176,8 @@ pub(crate) fn totals(manifest: &Manifest) -> UnitTotals {
         objects: u32::try_from(count).unwrap_or(u32::MAX),
         size_bytes: manifest.size_bytes(),
         frames: manifest.frames.map_or(0, FrameRange::len),
-        bad_frames: Since(u32::try_from(manifest.bad_frames.len()).unwrap_or(u32::MAX)),
+        bad_frames: u32::try_from(manifest.bad_frames.len()).unwrap_or(u32::MAX),
+        ..Default::default()
     }
 }
 
@@ -211,11 +212,6 @@ fn sync_tree(folder: &Path) -> io::Result<()> {
         }
     }
     sync(folder)
-}
-
-/// Syncs a file or a folder.
-fn sync(path: &Path) -> io::Result<()> {
-    File::open(path)?.sync_all()
 }
 
 #[cfg(test)]

@@ -1,15 +1,14 @@
 //! Locks the data folder, and keeps out versions that cannot read its format.
 
-use std::fs::{self, DirBuilder, File, Permissions, TryLockError};
-use std::io::{self, Write as _};
-use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _};
+use std::fs::{self, File, Permissions, TryLockError};
+use std::io;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use protocol::cluster::format_level::FormatLevel;
-use rustix::fs::{CWD, RenameFlags, renameat_with};
+use protocol::format_level::FormatLevel;
 use serde::{Deserialize, Serialize};
 use tracing::warn;
 
@@ -19,9 +18,9 @@ const FORMAT: &str = "format.json";
 /// Name of the lock: a file at format level 1, and a folder at later levels. This keeps out
 /// binaries that support only level 1. They do not read [`FORMAT`], but they open the lock first
 /// and exit if it is a folder.
-const LOCK: &str = "lock";
+pub(crate) const LOCK: &str = "lock";
 /// The lock file inside the [`LOCK`] folder.
-const HELD: &str = "held";
+pub(crate) const HELD: &str = "held";
 
 /// Mode of a folder that only the node's user can enter.
 const PRIVATE: u32 = 0o700;
@@ -105,8 +104,8 @@ impl DataFolder {
         if known < level {
             write(&self.path, level)?;
         }
-        if level > FormatLevel::FIRST && !self.path.join(LOCK).is_dir() {
-            locks.push(lock_out_first_level(&self.path)?);
+        if level.stores_own_level() && !self.path.join(LOCK).is_dir() {
+            locks.push(crate::legacy::lock_out_first_level(&self.path)?);
         }
         Ok(())
     }
@@ -115,9 +114,9 @@ impl DataFolder {
 /// Creates the folder with mode 0700 unless it exists. Missing parents get the default mode.
 fn create(path: &Path) -> io::Result<()> {
     if let Some(parent) = path.parent() {
-        fs::create_dir_all(parent)?;
+        durable::create_dir_all(parent, 0o777)?;
     }
-    DirBuilder::new().recursive(true).mode(PRIVATE).create(path)
+    durable::create_dir_all(path, PRIVATE)
 }
 
 /// Restricts the catalogue's subfolders to the node's user in an existing data folder. The mode of
@@ -166,12 +165,8 @@ fn write(path: &Path, level: FormatLevel) -> io::Result<()> {
         level,
         program: env!("CARGO_PKG_VERSION").to_owned(),
     };
-    let beside = path.join("format.json.new");
-    let mut file = File::create(&beside)?;
-    file.write_all(&serde_json::to_vec_pretty(&format)?)?;
-    file.sync_all()?;
-    fs::rename(&beside, path.join(FORMAT))?;
-    File::open(path)?.sync_all()
+    let bytes = serde_json::to_vec_pretty(&format)?;
+    durable::replace(&path.join(FORMAT), &bytes, 0o666)
 }
 
 fn lock_file(path: &Path) -> io::Result<File> {
@@ -180,29 +175,6 @@ fn lock_file(path: &Path) -> io::Result<File> {
         return File::create(lock.join(HELD));
     }
     File::create(lock)
-}
-
-/// Replaces the lock file by a folder, and returns the locked file in it.
-fn lock_out_first_level(path: &Path) -> io::Result<File> {
-    let (lock, beside) = (path.join(LOCK), path.join("lock.new"));
-    match fs::remove_dir_all(&beside) {
-        Err(error) if error.kind() == io::ErrorKind::NotADirectory => fs::remove_file(&beside)?,
-        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
-        _ => {}
-    }
-    fs::create_dir(&beside)?;
-    let held = File::create(beside.join(HELD))?;
-    held.try_lock()?;
-    // Swap atomically, so that the lock path always exists and no other process can take it.
-    if renameat_with(CWD, &beside, CWD, &lock, RenameFlags::EXCHANGE).is_ok() {
-        fs::remove_file(&beside)?;
-    } else {
-        // Some network file systems cannot exchange two names.
-        fs::remove_file(&lock)?;
-        fs::rename(&beside, &lock)?;
-    }
-    File::open(path)?.sync_all()?;
-    Ok(held)
 }
 
 #[cfg(test)]

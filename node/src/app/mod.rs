@@ -4,7 +4,7 @@
 mod announce;
 pub(crate) mod binary_upgrade;
 mod contacts;
-mod data_folder;
+pub(crate) mod data_folder;
 mod deliveries;
 mod doctor;
 mod identity;
@@ -15,7 +15,6 @@ pub(crate) mod pool_worker;
 mod preview;
 pub(crate) mod recover;
 mod reload;
-pub(crate) mod restore;
 mod services;
 mod settings;
 mod slots;
@@ -31,7 +30,7 @@ use std::time::Duration;
 use anyhow::Context;
 use coordinator::raft;
 use node_base::config::{self, Config};
-use node_core::telemetry::metrics;
+use node_telemetry::metrics;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::signal::unix::{SignalKind, signal};
 use tracing::{info, warn};
@@ -41,10 +40,11 @@ use data_folder::DataFolder;
 use identity::identify;
 use services::Services;
 
+use crate::backups::restore;
+
 pub(crate) use data_folder::TooNew;
 pub(crate) use doctor::{GpuReport, check_origin, examine};
 pub(crate) use identity::{JoinToken, found, join_only};
-pub(crate) use restore::restore;
 
 /// Longest wait for a service that may be stuck in a hung mount. Their work resumes after a restart.
 const FEATURE_STOP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -65,7 +65,7 @@ pub(crate) struct App {
     /// The address of the web UI; `None` on a worker without the catalogue.
     pub(crate) url: Option<String>,
     catalog: raft::Handle,
-    statuses: node_core::node_status::Handle,
+    statuses: node_cluster::node_status::Handle,
     file: Option<PathBuf>,
     /// Declared after the endpoint to outlive it: the catalogue is closed on these threads.
     _threads: Threads,
@@ -136,7 +136,7 @@ impl App {
 
     /// The link that creates the first administrator; `None` once the cluster has users.
     pub(crate) fn setup_url(&self) -> Option<String> {
-        let has_users = self.catalog.read(catalog::Catalog::has_people);
+        let has_users = self.catalog.read(catalog::Catalog::has_users);
         let url = self.url.as_ref().filter(|_| !has_users)?;
         Some(format!("{url}{}", node_api::setup_path()?))
     }
@@ -155,11 +155,11 @@ impl App {
         let mut ended = Ended::Stopped;
         let stop = async {
             let restart = async {
-                let asked = match &mut restarts {
-                    Some(asked) => asked.wait_for(|asked| *asked).await.is_ok(),
+                let requested = match &mut restarts {
+                    Some(requested) => requested.wait_for(|requested| *requested).await.is_ok(),
                     None => false,
                 };
-                if !asked {
+                if !requested {
                     std::future::pending::<()>().await;
                 }
             };
@@ -214,17 +214,17 @@ fn url_to_open(config: &Config, node: &config::Node, bound: SocketAddr) -> Strin
 /// each viewer one, and the usual limit of 1024 exists only for programs that call `select`.
 fn allow_open_files() {
     let standing = getrlimit(Resource::Nofile);
-    let wanted = Rlimit {
+    let raised = Rlimit {
         current: standing.maximum,
         ..standing
     };
-    if let Err(error) = setrlimit(Resource::Nofile, wanted) {
+    if let Err(error) = setrlimit(Resource::Nofile, raised) {
         warn!(%error, "cannot raise the open file limit");
     }
 }
 
 /// Reads an environment variable; an empty one counts as unset.
-fn environment(name: &str) -> Option<String> {
+pub(crate) fn environment(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 

@@ -5,8 +5,8 @@
 //! file and the cluster last agreed. A value in the file that differs from this record was edited
 //! there and is proposed once; any other difference was made in the cluster and is kept.
 
-use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::fs;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use catalog::Catalog;
 use coordinator::raft::{self, Handle};
 use node_base::config::Config;
 use node_base::config::shared::{self, RULES, Shared};
-use node_core::cluster::settings::{self, RECORD};
+use node_cluster::settings::{self, RECORD};
 use protocol::id::ClusterId;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -58,12 +58,8 @@ impl Record {
     }
 
     fn save(&self, data_dir: &Path) -> io::Result<()> {
-        let path = data_dir.join(RECORD);
-        let beside = path.with_extension("json.new");
-        let mut file = File::create(&beside)?;
-        file.write_all(&serde_json::to_vec_pretty(self)?)?;
-        file.sync_all()?;
-        fs::rename(&beside, &path)
+        let bytes = serde_json::to_vec_pretty(self)?;
+        durable::replace(&data_dir.join(RECORD), &bytes, 0o666)
     }
 
     /// Returns the settings that were edited in the file since it last agreed with the cluster.
@@ -187,7 +183,7 @@ impl Service {
             cluster: self.cluster,
             agreed: self.config.clone(),
         });
-        self.note(&mut record, &self.config);
+        self.reconcile(&mut record, &self.config);
         self.keep(&record);
         Ok(record)
     }
@@ -200,17 +196,17 @@ impl Service {
         // The file is missing or incomplete: read it again at the next check.
         let Ok(Ok(config)) = read.await else { return };
         let file = config.shared();
-        if self.note(record, &file) {
+        if self.reconcile(record, &file) {
             self.keep(record);
         }
-        self.file.send_if_modified(|told| {
-            let is_new = told.as_ref() != Some(&file);
-            *told = Some(file);
+        self.file.send_if_modified(|current| {
+            let is_new = current.as_ref() != Some(&file);
+            *current = Some(file);
             is_new
         });
     }
 
-    fn note(&self, record: &mut Record, file: &Shared) -> bool {
+    fn reconcile(&self, record: &mut Record, file: &Shared) -> bool {
         record.agree(file, &self.catalog.read(shared::of_cluster))
     }
 

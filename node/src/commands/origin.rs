@@ -6,8 +6,8 @@ use clap::Subcommand;
 use node_base::authority::Identity;
 use node_cli::client::Client;
 use node_cli::{Error, Kind, Shared, examples};
-use node_core::origin::check::{Outcome, Report, Step};
-use node_core::origin::{Class, Origin as Store};
+use node_storage::origin::check::{Outcome, Report, Step};
+use node_storage::origin::{Class, Origin as Store};
 use protocol::http::cluster::origin::{BeginSweep, Sweep, Sweeps};
 
 use super::machine;
@@ -77,7 +77,8 @@ async fn check(shared: &Shared, args: &CheckArgs) -> Result<(), Error> {
         && let Some(step) = (report.steps.iter_mut()).find(|step| step.name == "data_folder")
     {
         step.outcome = Outcome::Warning;
-        step.mend = Some("if the node has another data folder, pass it with --data-dir".to_owned());
+        step.remedy =
+            Some("if the node has another data folder, pass it with --data-dir".to_owned());
     }
     print(shared, &report);
     let failures = report.failures();
@@ -131,8 +132,8 @@ pub(crate) fn print_step(shared: &Shared, step: &Step) {
         Outcome::Skipped => "-",
     };
     println!("  {outcome:<8} {:<18} {}", label(step.name), step.seen);
-    if let Some(mend) = &step.mend {
-        println!("  {:<27} hint: {mend}", "");
+    if let Some(remedy) = &step.remedy {
+        println!("  {:<27} hint: {remedy}", "");
     }
 }
 
@@ -232,8 +233,8 @@ fn print_sweep(shared: &Shared, sweep: &Sweep) {
             orphan.reason, orphan.size_bytes, orphan.key
         );
     }
-    for remark in &sweep.remarks {
-        println!("{remark}");
+    for notice in &sweep.notices {
+        println!("{notice}");
     }
     let went = if sweep.dry_run {
         "would be removed"

@@ -2,22 +2,22 @@
 
 use std::fmt;
 
-use bincode::{Decode, Encode};
+use crate::Record;
 
 /// Maximum size of a request in bytes.
 pub const REQUEST_BYTES: usize = 16 << 10;
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Request {
     /// The CA's certificate.
     pub ca_pem: String,
     /// Whether the sender wants the CA's private key. Otherwise it gets a certificate for the
     /// public key with which it connected.
-    pub wants_key: bool,
+    pub needs_key: bool,
 }
 
 /// The key or certificate in PEM format, or the reason for refusing it.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 pub struct Response(pub Result<String, String>);
 
 impl fmt::Debug for Response {

@@ -1,16 +1,15 @@
 //! Pure: the result of probing a source file: its container, tracks and timecode.
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::format_level::{FormatLevel, Since};
+use crate::Record;
 use crate::media::lead_in::LeadIn;
 use crate::media::programme::Programme;
 use crate::media::{FrameRate, Resolution};
 use crate::sequence::SequenceProbe;
 
 /// Technical properties of a source file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Probe {
     /// Short name of the container, such as `mp4`, `mov`, `mkv`, `webm`, `mxf`, `ts` or `avi`.
@@ -30,51 +29,62 @@ pub struct Probe {
     pub found: Found,
     /// Unusual properties of the file that are corrected for, such as a variable frame rate, in
     /// full sentences.
-    pub remarks: Vec<String>,
+    #[serde(rename = "remarks")]
+    pub notices: Vec<String>,
     /// The remarks which say that the video doesn't look or sound as the file specifies, or that
     /// a part of the file is left out.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Vec<String>))]
-    pub warnings: Since<3, Vec<String>>,
+    #[since(3)]
+    pub warnings: Vec<String>,
     /// Text subtitles in the order of the file. Bitmap subtitles are not supported.
     #[serde(default)]
     pub subtitles: Vec<SubtitleTrack>,
 }
 
 /// Details of a probe result that few clients need.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Found {
     /// Where the reel name was found: `tmcd` for the timecode track, `mxf` for the source package
     /// of an MXF file, or else the metadata key; `null` if there is no reel name.
     pub reel_source: Option<String>,
-    pub key_pictures: Keyframes,
+    #[serde(rename = "key_pictures")]
+    pub keyframes: Keyframes,
     /// Number of frames in the file if its frame rate is variable, otherwise `null`. Such a video
     /// is converted to a constant frame rate: each output frame shows the source frame that is
     /// visible at its time.
-    pub pictures: Option<u64>,
+    #[serde(rename = "pictures")]
+    pub source_frames: Option<u64>,
     /// When the file was recorded, and with which equipment.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Recording))]
-    pub recording: Since<2, Recording>,
+    #[since(2)]
+    pub recording: Recording,
     #[serde(skip)]
-    pub seeking: Since<3, Seeking>,
+    #[since(3)]
+    pub seeking: Seeking,
     /// Identifies the file as a possible part of a spanned recording.
     #[serde(skip)]
-    pub ends: Since<3, Option<Ends>>,
+    #[since(3)]
+    pub ends: Option<Ends>,
     /// Number of further files that were probed together with the original, as one recording.
     #[serde(skip)]
-    pub parts: Since<3, u32>,
+    #[since(3)]
+    pub parts: u32,
     #[serde(skip)]
-    pub lead_in: Since<3, LeadIn>,
+    #[since(3)]
+    pub lead_in: LeadIn,
     #[serde(skip)]
-    pub programme: Since<3, Programme>,
+    #[since(3)]
+    pub programme: Programme,
     #[serde(skip)]
-    pub sequence: Since<3, Option<Box<SequenceProbe>>>,
+    #[since(3)]
+    pub sequence: Option<Box<SequenceProbe>>,
 }
 
 /// What decides whether one file continues the recording in another.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub struct Ends {
     /// Hash of the tracks and their formats. A worker can join files that have the same.
     pub format: u64,
@@ -84,7 +94,7 @@ pub struct Ends {
 }
 
 /// How workers start in the middle of a source that format level 2 can only read from its start.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Seeking {
     /// Whether [`VideoTrack::random_access`] is set although older workers can't seek in the video.
     pub video: bool,
@@ -103,7 +113,7 @@ impl Seeking {
 
 /// Recording metadata: the time and location, the camera or audio recorder, and the slate
 /// information.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeRecording))]
 pub struct Recording {
     /// In RFC 3339 format. Has no offset if the file has no time zone.
@@ -138,46 +148,10 @@ impl Probe {
         self.has_sample_index() || !self.found.seeking.index.is_empty()
     }
 
-    /// Removes what the nodes of a cluster at format level `level` may not be able to use.
-    pub fn limit_to(&mut self, level: FormatLevel) {
-        if level < FormatLevel::THIRD {
-            self.remove_seeking();
-            if std::mem::take(&mut *self.found.lead_in).skips_frames() {
-                self.remarks.push(LeadIn::BELOW_LEVEL_3.to_owned());
-            }
-            if std::mem::take(&mut *self.found.programme) == Programme::Rewritten {
-                self.remarks.push(Programme::BELOW_LEVEL_3.to_owned());
-            }
-            self.remove_level_3_audio();
-            self.remove_geometry_and_alpha();
-            self.warnings.clear();
-            *self.found.ends = None;
-        }
-    }
-
     /// Removes the seek points, and random access if it depends on them.
     pub fn remove_seeking(&mut self) {
-        let seeking = std::mem::take(&mut *self.found.seeking);
+        let seeking = std::mem::take(&mut self.found.seeking);
         self.video.random_access &= !seeking.video;
-    }
-
-    /// Removes the crop, mirroring and alpha, which workers at format level 2 don't apply.
-    fn remove_geometry_and_alpha(&mut self) {
-        let geometry = std::mem::take(&mut *self.video.geometry);
-        let alpha = std::mem::take(&mut *self.video.alpha);
-        if !geometry.crop.is_empty() {
-            self.video.display = self.video.display_size();
-        }
-        let features = [
-            (!geometry.crop.is_empty(), "crop"),
-            (geometry.mirrored, "mirroring"),
-            (alpha == Alpha::Straight, "alpha channel"),
-        ];
-        for (_, name) in features.into_iter().filter(|(is_used, _)| *is_used) {
-            self.remarks.push(format!(
-                "The video's {name} is ignored, because it was added before the cluster was upgraded to format level 3."
-            ));
-        }
     }
 
     /// Whether the file is audio-only.
@@ -200,18 +174,18 @@ impl Probe {
 
     /// Whether the file is a single image without audio.
     pub fn is_still(&self) -> bool {
-        self.is_image_file() && self.pictures() == 1
+        self.is_image_file() && self.source_frames() == 1
     }
 
     /// Number of source frames that are displayed, before any conversion of the frame rate.
-    pub fn pictures(&self) -> u64 {
+    pub fn source_frames(&self) -> u64 {
         let own = self.frames_before_hold();
-        self.found.pictures.unwrap_or(own)
+        self.found.source_frames.unwrap_or(own)
     }
 }
 
 /// The keyframes of a video, at which decoding can start.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = KeyPictures))]
 pub struct Keyframes {
     pub count: u64,
@@ -246,7 +220,7 @@ impl Keyframes {
 }
 
 /// Whether a video track can be published without re-encoding, and where it can be cut.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Web {
     /// Numbers of the frames at which a segment can begin, in order: IDR frames after which no
@@ -260,7 +234,7 @@ pub struct Web {
 }
 
 /// The video track of a source file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct VideoTrack {
     /// Short name of the codec, such as `h264`, `hevc`, `vp9`, `av1`, `mpeg2`, `prores`, `dnxhd` or
@@ -301,21 +275,24 @@ pub struct VideoTrack {
     pub random_access: bool,
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Geometry))]
-    pub geometry: Since<3, Geometry>,
+    #[since(3)]
+    pub geometry: Geometry,
     /// How the alpha channel is stored. Frames with one are composited over black.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Alpha))]
-    pub alpha: Since<3, Alpha>,
+    #[since(3)]
+    pub alpha: Alpha,
     /// Number of frames at the end that repeat the last one, because the audio is longer than the
     /// video. They are included in `frames`.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = u64))]
-    pub held_frames: Since<3, u64>,
+    #[since(3)]
+    pub held_frames: u64,
 }
 
 /// How stored frames are displayed, in addition to their rotation and pixel aspect ratio. They are
 /// cropped, then mirrored, then rotated.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeGeometry))]
 pub struct Geometry {
     pub crop: Crop,
@@ -335,7 +312,7 @@ impl Geometry {
 }
 
 /// Pixels that are hidden at each edge of the stored frame.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeCrop))]
 pub struct Crop {
     pub left: u32,
@@ -376,7 +353,7 @@ pub fn display_size(visible: Resolution, (num, den): (u32, u32), rotation: u16) 
 }
 
 /// The kind of a video's alpha channel. Append only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeAlpha))]
 #[serde(rename_all = "snake_case")]
 pub enum Alpha {
@@ -430,15 +407,15 @@ impl VideoTrack {
             },
             hdr: false,
             random_access: true,
-            geometry: Since::default(),
-            alpha: Since::default(),
-            held_frames: Since::default(),
+            geometry: Geometry::default(),
+            alpha: Alpha::default(),
+            held_frames: 0,
         }
     }
 }
 
 /// An audio track of a source file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeAudioTrack))]
 pub struct AudioTrack {
     /// Short name of the codec, such as `aac`, `opus`, `pcm`, `ac3` or `mp3`.
@@ -461,7 +438,7 @@ pub struct AudioTrack {
 }
 
 /// A text subtitle track of a source file.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SubtitleTrack {
     /// Subtitle format: `ass`, `text`, `tx3g` or `webvtt`.
@@ -473,7 +450,7 @@ pub struct SubtitleTrack {
 }
 
 /// Colorimetry as code points of ITU-T H.273; 0 if the file does not specify it.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeColour))]
 pub struct Colour {
     pub primaries: u16,
@@ -485,7 +462,7 @@ pub struct Colour {
 }
 
 /// A start timecode and where it was found.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SourceTimecode {
     /// In the notation of SMPTE ST 12-1: `01:00:00:00`, or `01:00:00;00` with drop-frame counting.
@@ -499,6 +476,7 @@ pub struct SourceTimecode {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::format_level::FormatLevel;
 
     #[test]
     fn the_placeholder_track_is_as_long_as_the_audio() {
@@ -518,7 +496,7 @@ mod tests {
         let mut video = VideoTrack::plain(FrameRate::new(25, 1).unwrap(), 0);
         (video.coded, video.rotation) = (video.display, 90);
         (video.geometry.crop.top, video.geometry.mirrored) = (10, true);
-        *video.alpha = Alpha::Straight;
+        video.alpha = Alpha::Straight;
         video.display = video.display_size();
         let mut probe = Probe {
             container: "mov".to_owned(),
@@ -528,17 +506,17 @@ mod tests {
             timecode: None,
             reel: None,
             found: Found::default(),
-            remarks: Vec::new(),
-            warnings: Since::default(),
+            notices: Vec::new(),
+            warnings: Vec::new(),
             subtitles: Vec::new(),
         };
         probe.limit_to(FormatLevel::THIRD);
         assert_eq!(probe.video.display.to_string(), "80x160");
-        assert!(probe.remarks.is_empty());
+        assert!(probe.notices.is_empty());
         probe.limit_to(FormatLevel::SECOND);
         assert_eq!(probe.video.display.to_string(), "90x160");
-        assert_eq!(*probe.video.geometry, Geometry::default());
-        assert_eq!((*probe.video.alpha, probe.remarks.len()), (Alpha::None, 3));
+        assert_eq!(probe.video.geometry, Geometry::default());
+        assert_eq!((probe.video.alpha, probe.notices.len()), (Alpha::None, 3));
     }
 
     #[test]

@@ -5,10 +5,9 @@ pub mod overlays;
 mod part;
 pub mod template;
 
-use bincode::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
-use crate::cluster::format_level::Since;
+use crate::Record;
 use crate::id::BlobHash;
 use crate::media::Resolution;
 use crate::media::probe::{Probe, VideoTrack};
@@ -31,7 +30,7 @@ pub const LINES_MIN: u32 = 64;
 pub const LUT_SIZE_MAX: u8 = 65;
 
 /// Text burned into every frame.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct BurnIn {
@@ -42,7 +41,7 @@ pub struct BurnIn {
 }
 
 /// Settings for edit proxies. Each proxy keeps a copy of the preset that it was made with.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Preset {
     /// 1 to 40 characters of `a-z`, `0-9` and `-`.
@@ -60,20 +59,25 @@ pub struct Preset {
     /// Whether the video's colour transform is applied. Ignored if `lut` is set.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = bool))]
-    pub look: Since<2, bool>,
+    #[since(2)]
+    #[serde(rename = "look")]
+    pub colour_transform: bool,
     /// Whether the video's synced audio is added as extra tracks.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = bool))]
-    pub synced_sound: Since<2, bool>,
+    #[since(2)]
+    #[serde(rename = "synced_sound")]
+    pub synced_audio: bool,
     /// Text burn-ins, mask, logo and slate; `null` for none.
     #[serde(default)]
     #[cfg_attr(feature = "openapi", schema(value_type = Option<Overlays>))]
-    pub overlays: Since<3, Option<Box<Overlays>>>,
+    #[since(3)]
+    pub overlays: Option<Box<Overlays>>,
 }
 
 /// A three-dimensional colour lookup table (LUT): an output colour for each point of a grid of
 /// input colours. Red varies fastest.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct Lut {
     /// Display name.
     pub name: String,
@@ -86,7 +90,7 @@ pub struct Lut {
 /// Why a preset or a LUT cannot be used, as a clause.
 ///
 /// The catalogue copies these texts into replicated rejections, so they must never change.
-/// `catalog::wording` rewords them for display.
+/// `catalog::legacy::wording` rewords them for display.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     #[error("its name is not 1 to {NAME_MAX_BYTES} of a-z, 0-9 and -")]
@@ -101,10 +105,10 @@ pub enum Error {
     },
     #[error("a look has 2 to {LUT_SIZE_MAX} points an axis; this one has {0}")]
     LutSize(u64),
-    #[error("a look of {size} points an axis has {wanted} numbers; this one has {found}")]
+    #[error("a look of {size} points an axis has {expected} numbers; this one has {found}")]
     LutTable {
         size: u8,
-        wanted: usize,
+        expected: usize,
         found: usize,
     },
     #[error("its name is not a line of 1 to 100 characters")]
@@ -119,7 +123,7 @@ impl Preset {
     /// frames qualify: below format level 3, nodes verify that a proxy has one encoded frame for
     /// each stored one.
     pub fn encodes_repeats(&self, video: &VideoTrack) -> bool {
-        let has_held_frames = *video.held_frames > 0;
+        let has_held_frames = video.held_frames > 0;
         let counts_frames = (self.overlays.as_ref()).is_some_and(|it| it.text.counts_frames());
         if self.codec.is_review() || counts_frames {
             has_held_frames || video.variable_frame_rate
@@ -151,7 +155,7 @@ impl Preset {
         let frames = if self.encodes_repeats(&probe.video) {
             probe.video.frames
         } else {
-            probe.pictures()
+            probe.source_frames()
         };
         frames + self.slate_frames()
     }
@@ -169,9 +173,9 @@ impl Preset {
             lines: LINES_DEFAULT,
             lut: None,
             burn_in: BurnIn::default(),
-            look: Since(false),
-            synced_sound: Since(false),
-            overlays: Since(None),
+            colour_transform: false,
+            synced_audio: false,
+            overlays: None,
         }
     }
 
@@ -190,9 +194,9 @@ impl Preset {
     pub fn built_in_review() -> [Self; 2] {
         let preset = |name, overlays| Self {
             lines: 1080,
-            look: Since(true),
-            synced_sound: Since(true),
-            overlays: Since(overlays),
+            colour_transform: true,
+            synced_audio: true,
+            overlays,
             ..Self::plain(name, EditCodec::H264)
         };
         [
@@ -329,11 +333,11 @@ impl Lut {
         if !(2..=LUT_SIZE_MAX).contains(&self.size) {
             return Err(Error::LutSize(self.size.into()));
         }
-        let wanted = numbers(self.size);
-        if self.table.len() != wanted {
+        let expected = numbers(self.size);
+        if self.table.len() != expected {
             return Err(Error::LutTable {
                 size: self.size,
-                wanted,
+                expected,
                 found: self.table.len(),
             });
         }
@@ -358,7 +362,7 @@ fn check_lut_name(name: &str) -> Result<(), Error> {
 mod tests {
     use super::*;
     use crate::media::FrameRate;
-    use crate::media::probe::Colour;
+    use crate::media::probe::{Alpha, Colour, Geometry};
 
     fn video(width: u32, height: u32, field_order: &str) -> VideoTrack {
         let size = Resolution { width, height };
@@ -378,9 +382,9 @@ mod tests {
             colorimetry: String::new(),
             colour: Colour::default(),
             hdr: false,
-            geometry: Since::default(),
-            alpha: Since::default(),
-            held_frames: Since::default(),
+            geometry: Geometry::default(),
+            alpha: Alpha::default(),
+            held_frames: 0,
             random_access: false,
         }
     }
@@ -424,7 +428,7 @@ mod tests {
     #[test]
     fn a_review_file_has_the_displayed_shape() {
         let [preset, _] = Preset::built_in_review();
-        for ((width, height), wanted) in [
+        for ((width, height), expected) in [
             ((4096, 1716), "2578x1080"),
             ((2160, 3840), "1080x1920"),
             ((1024, 576), "1024x576"),
@@ -432,7 +436,7 @@ mod tests {
         ] {
             let mut video = video(720, 576, "tff");
             video.display = Resolution { width, height };
-            assert_eq!(preset.size(&video).unwrap().to_string(), wanted);
+            assert_eq!(preset.size(&video).unwrap().to_string(), expected);
         }
     }
 

@@ -2,16 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
-
 use super::{Error, LUT_SIZE_MAX, Lut};
+use crate::Record;
 use crate::id::BlobHash;
 
 /// Bytes of table data per part. The last part can be shorter.
 const PART_BYTES: usize = 48 << 10;
 
 /// One part of a LUT.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct LutPart {
     /// Hash of the whole LUT.
     pub lut: BlobHash,
@@ -74,11 +73,11 @@ impl LutPart {
             return Err(Error::LutSize(self.size.into()));
         }
         let before = usize::from(self.number) * PART_BYTES;
-        let wanted = self.whole_bytes().saturating_sub(before).min(PART_BYTES);
-        if wanted == 0 || self.table.len() != wanted {
+        let expected = self.whole_bytes().saturating_sub(before).min(PART_BYTES);
+        if expected == 0 || self.table.len() != expected {
             return Err(Error::LutTable {
                 size: self.size,
-                wanted: wanted / 2,
+                expected: expected / 2,
                 found: self.table.len() / 2,
             });
         }

@@ -5,7 +5,7 @@
 use super::card::{
     AUDIO_EXTENSIONS, RAW, VIDEO_EXTENSIONS, has_extension, is_sidecar_path, shortened, split, stem,
 };
-use crate::cluster::format_level::FormatLevel;
+use crate::format_level::FormatLevel;
 
 /// File extensions that are imported as videos from format level 3.
 const LEVEL_3_VIDEO_EXTENSIONS: [&str; 12] = [
@@ -49,10 +49,10 @@ pub enum Rules {
 impl Rules {
     /// The rules of a cluster at format level `level`.
     pub fn at(level: FormatLevel) -> Self {
-        if level < FormatLevel::THIRD {
-            Self::Level2
-        } else {
+        if level.imports_more_card_formats() {
             Self::Level3
+        } else {
+            Self::Level2
         }
     }
 

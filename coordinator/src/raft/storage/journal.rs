@@ -22,8 +22,6 @@ use std::ops::Range;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 
-use super::files;
-
 /// File name in sled's folder.
 pub(crate) const NAME: &str = "journal";
 /// Size of the file, enough for a few seconds of commits under full load. It is read in full on
@@ -100,8 +98,7 @@ impl Journal {
             }
             file.sync_all()?;
         }
-        std::fs::rename(&unfinished, &path)?;
-        files::sync_dir(dir)
+        durable::rename(&unfinished, &path)
     }
 
     /// Opens the file in `dir` and calls `each` with the changes of all frames from number `first`,
@@ -119,9 +116,9 @@ impl Journal {
         })?;
         let mut bytes = Vec::with_capacity(SIZE);
         io::Read::read_to_end(&mut &file, &mut bytes)?;
-        let mut wanted = 0..u64::MAX;
+        let mut indices = 0..u64::MAX;
         let mut offset = 0;
-        while let Some((found, changes)) = frame_at(&bytes, offset, &wanted) {
+        while let Some((found, changes)) = frame_at(&bytes, offset, &indices) {
             if offset == 0 && found > first {
                 return Err(Error::Hole(first));
             }
@@ -131,10 +128,10 @@ impl Journal {
                     each(read(&mut rest).ok_or(Error::Unknown(found))?)?;
                 }
             }
-            wanted = found + 1..found + 2;
+            indices = found + 1..found + 2;
             offset += blocks(HEADER + changes.len());
         }
-        let next = wanted.start.max(first);
+        let next = indices.start.max(first);
         // Check for a gap. Each frame is written only after the previous one was synced, so finding
         // a later frame means that a committed frame was lost.
         let later = next..next + (SIZE / BLOCK) as u64;
@@ -204,15 +201,15 @@ const fn blocks(bytes: usize) -> usize {
 }
 
 /// Returns the number and the changes of the frame at `offset`, if it is intact and its number is
-/// in `wanted`.
-fn frame_at<'a>(bytes: &'a [u8], offset: usize, wanted: &Range<u64>) -> Option<(u64, &'a [u8])> {
+/// in `indices`.
+fn frame_at<'a>(bytes: &'a [u8], offset: usize, indices: &Range<u64>) -> Option<(u64, &'a [u8])> {
     let (header, rest) = bytes.get(offset..)?.split_first_chunk::<HEADER>()?;
     let number = |range: Range<usize>| {
         let bytes = header[range].iter().rev();
         bytes.fold(0_u64, |sum, byte| sum << 8 | u64::from(*byte))
     };
     let length = usize::try_from(number(4..8)).ok()?;
-    if length == 0 || !wanted.contains(&number(8..16)) {
+    if length == 0 || !indices.contains(&number(8..16)) {
         return None;
     }
     let changes = rest.get(..length)?;

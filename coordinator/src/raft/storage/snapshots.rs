@@ -13,8 +13,9 @@ use std::sync::Mutex;
 use std::sync::mpsc::sync_channel;
 
 use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::Record;
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use tracing::{info, warn};
 
@@ -74,7 +75,7 @@ impl Snapshots {
     /// Opens the folder and loads its newest intact snapshot. Blocks.
     pub(crate) fn open(dir: &Path) -> Result<(Self, Option<Loaded>), OpenError> {
         let io = OpenError::io("read", dir);
-        files::create_dir(dir).map_err(OpenError::io("create", dir))?;
+        durable::create_dir_all(dir, 0o700).map_err(OpenError::io("create", dir))?;
         let mut kept = Vec::new();
         for entry in fs::read_dir(dir).map_err(&io)? {
             let path = entry.map_err(&io)?.path();
@@ -164,7 +165,7 @@ impl Snapshots {
         let loaded = load(&received.path)?;
         let path = self.dir.join(name(&loaded.meta));
         if received.path != path {
-            File::open(&received.path)?.sync_all()?;
+            durable::sync(&received.path)?;
             self.adopt(&received.path, &path, &loaded.meta)?;
         }
         self.keep_newest(1);
@@ -216,8 +217,7 @@ impl Snapshots {
     }
 
     fn adopt(&self, beside: &Path, path: &Path, meta: &SnapshotMeta) -> io::Result<()> {
-        fs::rename(beside, path)?;
-        files::sync_dir(&self.dir)?;
+        durable::rename(beside, path)?;
         let mut kept = self.kept.lock().expect("never poisoned");
         kept.retain(|other| other.path != path);
         kept.push(Kept {
@@ -267,7 +267,7 @@ fn position(path: &Path) -> Option<LogId> {
 }
 
 /// Log position of a snapshot.
-#[derive(Debug, Encode, Decode)]
+#[derive(Debug, Record)]
 struct Meta {
     last: Option<record::LogId>,
     membership: StoredMembership,
@@ -308,7 +308,7 @@ pub(crate) fn load(path: &Path) -> io::Result<Loaded> {
     load_from(Reader::open(path)?, path.metadata()?.len())
 }
 
-pub(super) fn load_from(mut reader: Reader, size_bytes: u64) -> io::Result<Loaded> {
+pub(crate) fn load_from(mut reader: Reader, size_bytes: u64) -> io::Result<Loaded> {
     let meta = reader.meta()?;
     let catalog = if size_bytes < PARALLEL_FROM_BYTES {
         Catalog::from_records(reader.batch(usize::MAX)?)
@@ -369,7 +369,7 @@ pub(crate) fn is_newer(error: &io::Error) -> bool {
     cause.is::<NewerFormat>() || matches!(cause.downcast_ref(), Some(codec::Error::Newer { .. }))
 }
 
-pub(super) fn damaged(why: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {
+pub(crate) fn damaged(why: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, why)
 }
 
@@ -393,14 +393,14 @@ impl Trailer {
     }
 }
 
-pub(super) struct Writer<'a> {
+pub(crate) struct Writer<'a> {
     file: BufWriter<&'a File>,
     block: Vec<u8>,
     totals: Trailer,
 }
 
 impl<'a> Writer<'a> {
-    pub(super) fn begin(file: &'a File) -> io::Result<Self> {
+    pub(crate) fn begin(file: &'a File) -> io::Result<Self> {
         let mut file = BufWriter::new(file);
         file.write_all(MAGIC)?;
         file.write_all(&FORMAT.to_le_bytes())?;
@@ -411,7 +411,7 @@ impl<'a> Writer<'a> {
         })
     }
 
-    pub(super) fn frame<T: Encode>(&mut self, level: FormatLevel, value: &T) -> io::Result<()> {
+    pub(crate) fn frame<T: Encode>(&mut self, level: FormatLevel, value: &T) -> io::Result<()> {
         let bytes = codec::encode_at(level, value).map_err(io::Error::other)?;
         let length = u32::try_from(bytes.len()).map_err(io::Error::other)?;
         self.totals.frames += 1;
@@ -443,7 +443,7 @@ impl<'a> Writer<'a> {
     }
 
     /// Writes the trailer and syncs the file; returns the number of records.
-    pub(super) fn finish(mut self) -> io::Result<u64> {
+    pub(crate) fn finish(mut self) -> io::Result<u64> {
         if !self.block.is_empty() {
             self.end_block()?;
         }
@@ -458,7 +458,7 @@ impl<'a> Writer<'a> {
     }
 }
 
-pub(super) struct Reader {
+pub(crate) struct Reader {
     file: Box<dyn Read + Send>,
     block: Vec<u8>,
     /// Read position within `block`.
@@ -468,11 +468,11 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    pub(super) fn open(path: &Path) -> io::Result<Self> {
+    pub(crate) fn open(path: &Path) -> io::Result<Self> {
         Self::new(Box::new(BufReader::new(File::open(path)?)))
     }
 
-    pub(super) fn new(mut file: Box<dyn Read + Send>) -> io::Result<Self> {
+    pub(crate) fn new(mut file: Box<dyn Read + Send>) -> io::Result<Self> {
         let mut magic = [0; 8];
         file.read_exact(&mut magic)?;
         let format = read_u32(&mut file)?;
@@ -491,7 +491,7 @@ impl Reader {
         })
     }
 
-    pub(super) fn meta(&mut self) -> io::Result<SnapshotMeta> {
+    pub(crate) fn meta(&mut self) -> io::Result<SnapshotMeta> {
         let meta: Meta = self.frame()?.ok_or_else(|| damaged("empty"))?;
         meta.try_into().map_err(damaged)
     }
@@ -509,7 +509,7 @@ impl Reader {
     }
 
     /// Returns the next frame; `None` at the end, where the trailer is checked.
-    pub(super) fn frame<T: Decode<()>>(&mut self) -> io::Result<Option<T>> {
+    pub(crate) fn frame<T: Decode<()>>(&mut self) -> io::Result<Option<T>> {
         if self.at == self.block.len() && !self.ended {
             self.next_block()?;
         }
@@ -533,9 +533,9 @@ impl Reader {
         codec::decode(&bytes).map(Some).map_err(damaged)
     }
 
-    fn fill(&mut self, mut wanted: &mut [u8]) -> io::Result<()> {
-        self.totals.bytes += wanted.len() as u64;
-        while !wanted.is_empty() {
+    fn fill(&mut self, mut out: &mut [u8]) -> io::Result<()> {
+        self.totals.bytes += out.len() as u64;
+        while !out.is_empty() {
             if self.at == self.block.len() {
                 self.next_block()?;
                 if self.ended {
@@ -543,10 +543,10 @@ impl Reader {
                 }
             }
             let there = &self.block[self.at..];
-            let count = there.len().min(wanted.len());
-            wanted[..count].copy_from_slice(&there[..count]);
+            let count = there.len().min(out.len());
+            out[..count].copy_from_slice(&there[..count]);
             self.at += count;
-            wanted = &mut wanted[count..];
+            out = &mut out[count..];
         }
         Ok(())
     }

@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::Record;
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
 use protocol::time::Timestamp;
 use tokio::sync::watch;
@@ -27,7 +27,7 @@ const GATHER: Duration = Duration::from_millis(5);
 const BYTES_MAX: usize = 512 << 10;
 
 /// A worker's request for updates.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct WorkPoll {
     /// Hashes of the records that the worker has, in the order in which it received them.
     pub(crate) has: Vec<BlobHash>,
@@ -35,11 +35,11 @@ pub(crate) struct WorkPoll {
     /// Log index of the last response.
     pub(crate) index: u64,
     /// Log index that the worker is waiting for.
-    pub(crate) wants: u64,
+    pub(crate) awaited: u64,
 }
 
 /// The response to a worker's request for updates.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct WorkUpdate {
     pub(crate) index: u64,
     pub(crate) at: Timestamp,
@@ -103,8 +103,8 @@ impl Handle {
                 }
             }
             let leader = self.leader();
-            let wants_index = question.wants > question.index;
-            let is_seen = wants_index && index >= question.wants;
+            let awaits_index = question.awaited > question.index;
+            let is_seen = awaits_index && index >= question.awaited;
             let is_news = leader != question.leader
                 || !records.iter().map(|(hash, _)| hash).eq(&question.has);
             if is_seen || is_news || Instant::now() >= end {
@@ -116,7 +116,7 @@ impl Handle {
                     new: lacking(records, &question.has),
                 });
             }
-            let changed = if wants_index {
+            let changed = if awaits_index {
                 timeout(CHECK_INTERVAL, changes.changed()).await
             } else {
                 timeout(CHECK_INTERVAL, woken.changed()).await

@@ -6,7 +6,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use protocol::cluster::format_level::Since;
 use protocol::cluster::node_status::StatusReport;
 use protocol::cluster::throughput::Throughput;
 use protocol::id::{NodeId, VideoId};
@@ -84,7 +83,7 @@ impl Machine {
         let throughput = self.throughput.lock().expect("no panic").clone();
         StatusReport {
             link_bytes_per_s: self.link_bytes_per_s.load(Ordering::Relaxed),
-            throughputs: Since(throughput.into_iter().collect()),
+            throughputs: throughput.into_iter().collect(),
             ..status_report(id, at)
         }
     }

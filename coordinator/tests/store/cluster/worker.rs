@@ -6,14 +6,15 @@ use std::time::Duration;
 use catalog::access::caller::Caller;
 use catalog::access::users::{CreateUser, UserCommand};
 use catalog::cluster::node::{Node, Role};
-use catalog::cluster::pool::{AdmitWorker, ChangePool, Departure, PoolCommand};
+use catalog::cluster::pool::{Departure, PoolCommand};
 use catalog::{Command, Rejection, Reply};
 use coordinator::raft::{Error, Eviction, Handle, Peer, RemoteOptions, open_remote};
-use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since, Version};
 use protocol::cluster::raft::{Answer, Kind, Request};
-use protocol::id::{BlobHash, NodeId, PersonId};
+use protocol::format_level::{FormatLevel, FormatLevels, Version};
+use protocol::id::{BlobHash, NodeId, UserId};
 use protocol::time::Timestamp;
 use testkit::cluster::voter;
+use testkit::commands;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
@@ -27,23 +28,20 @@ fn announced(id: u64, role: Role) -> Command {
         program: "0.2.0".to_owned(),
         levels: FormatLevels::OWN,
     };
-    Command::AnnounceNode {
-        node: Box::new(Node {
-            role,
-            version: version.to_string(),
-            ..*node
-        }),
-    }
+    commands::announce(Node {
+        role,
+        version: version.to_string(),
+        ..*node
+    })
 }
 
 fn administrator(number: u64) -> Command {
-    Command::People(Only(UserCommand::CreateUser(CreateUser {
-        person: PersonId::derived(Timestamp::from_millis(1), number, 0),
+    Command::Users(UserCommand::CreateUser(CreateUser {
+        user: UserId::derived(Timestamp::from_millis(1), number, 0),
         name: format!("admin {number}"),
-        full_name: String::new(),
         is_admin: true,
-        invitation: None,
-    })))
+        ..Default::default()
+    }))
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -146,7 +144,7 @@ fn thin_worker(id: NodeId, name: &str) -> Node {
     Node {
         name: name.to_owned(),
         role: Role::Worker,
-        no_replica: Since(true),
+        no_replica: true,
         ..voter(id)
     }
 }
@@ -189,27 +187,13 @@ async fn a_clone_of_a_running_worker_is_evicted_but_a_restart_is_not() {
 async fn a_pool_worker_is_restricted_without_users_and_learns_of_its_removal() {
     let cluster = newest_cluster().await;
     let (leader, token) = (cluster.at(1), BlobHash::of(b"token"));
-    let pool = |command| Command::Pool(Only(command));
-    let create = PoolCommand::CreateToken {
-        pool: ChangePool {
-            name: "night".to_owned(),
-            site: None,
-            projects: None,
-            workers_max: None,
-        },
-        token,
-        expires_at: None,
-    };
+    let pool = |command| Command::Pool(command);
+    let create = commands::create_pool_token("night", None, token);
     leader
         .propose(Caller::Node, pool(create))
         .await
         .expect("created");
-    let admit = PoolCommand::AdmitWorker(AdmitWorker {
-        token,
-        key: BlobHash::of(b"key"),
-        host: "blade".to_owned(),
-        levels: FormatLevels::OWN,
-    });
+    let admit = commands::admit_worker(token, BlobHash::of(b"key"), "blade");
     let Ok(Reply::NodeAdmitted { node, .. }) = leader.propose(Caller::Node, pool(admit)).await
     else {
         panic!("not admitted");

@@ -1,6 +1,6 @@
 //! Pure: the studio's name and logo, which guests see.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 
 use crate::Catalog;
 use crate::limits::{self, count};
@@ -11,14 +11,14 @@ pub const LOGO_MAX_BYTES: usize = 48 << 10;
 const STUDIO_MAX_CHARS: usize = 100;
 
 /// An empty name or logo means that there is none.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Branding {
     pub studio: String,
     pub logo: Vec<u8>,
 }
 
 /// Changes the branding. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SetBranding {
     pub studio: Option<String>,
     pub logo: Option<Vec<u8>>,
@@ -37,7 +37,7 @@ pub fn logo_type(logo: &[u8]) -> Option<&'static str> {
 
 impl Catalog {
     pub fn branding(&self) -> &Branding {
-        &self.people.branding
+        &self.branding
     }
 
     pub(super) fn set_branding(&mut self, command: SetBranding) -> Result<Reply, Rejection> {
@@ -54,7 +54,7 @@ impl Catalog {
         }
         let size = count(new.logo.len());
         limits::at_most("the logo's size in bytes", size, count(LOGO_MAX_BYTES))?;
-        self.people.branding = new;
+        *self.branding = new;
         Ok(Reply::Done)
     }
 }

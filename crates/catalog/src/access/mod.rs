@@ -1,12 +1,12 @@
 //! Pure: authentication, users, projects, permissions and the audit log.
 
+pub mod account;
 pub mod api_token;
 pub mod audit_action;
 pub mod audit_log;
 pub(crate) mod authorize;
 pub mod branding;
 pub mod caller;
-pub(crate) mod proposal;
 mod revocation;
 pub mod users;
 pub(crate) mod worker_commands;

@@ -3,14 +3,10 @@
 //! A worker can be a laptop that its owner takes home, or a machine of a shared render farm. Access
 //! to that machine must not allow anyone to act on behalf of users or other nodes.
 
-use protocol::cluster::format_level::Only;
 use protocol::id::{GenerationId, NodeId};
 use protocol::job::Unit;
 use protocol::media::probe_check;
 
-use crate::Catalog;
-use crate::Command;
-use crate::Request;
 use crate::cluster::ca::{CaCommand, Confirm};
 use crate::cluster::membership::ClusterCommand;
 use crate::cluster::pool::PoolCommand;
@@ -18,6 +14,7 @@ use crate::command::JobResult;
 use crate::library::in_place::InPlaceCommand;
 use crate::playback::DeliveryCommand;
 use crate::render::generation::UnitState;
+use crate::{Catalog, Command, Request};
 
 impl Catalog {
     /// Whether node `worker` is allowed to propose `request`.
@@ -28,7 +25,7 @@ impl Catalog {
         let is_own = request.id.is_none_or(|id| id.session.node == worker) && request.by.is_none();
         if worker.is_pool_worker() {
             is_own && request.once.is_none() && self.is_of_pool_worker(worker, &request.command)
-        } else if self.has_people() {
+        } else if self.has_users() {
             is_own && self.is_of_worker(worker, &request.command)
         } else {
             !matches!(request.command, Command::Pool(_))
@@ -37,7 +34,7 @@ impl Catalog {
 
     fn is_of_pool_worker(&self, worker: NodeId, command: &Command) -> bool {
         let node = match command {
-            Command::Pool(Only(PoolCommand::RemoveWorker { node, .. })) => return *node == worker,
+            Command::Pool(PoolCommand::RemoveWorker { node, .. }) => return *node == worker,
             Command::AnnounceNode { node } => Some(node.id),
             Command::RenewLease(renew) => Some(renew.node),
             Command::FinishJob(finish) => match &finish.result {
@@ -45,7 +42,7 @@ impl Catalog {
                 JobResult::Unit(_) => None,
             },
             Command::FailJob(fail) => Some(fail.node),
-            Command::ReleaseJob(release) => *release.node,
+            Command::ReleaseJob(release) => release.node,
             _ => None,
         };
         node == Some(worker) && !self.was_removed_from_pool(worker)
@@ -57,7 +54,7 @@ impl Catalog {
             Command::RenewLease(renew) => renew.node == worker,
             Command::FinishJob(finish) => finish.node == worker,
             Command::FailJob(fail) => fail.node == worker,
-            Command::ReleaseJob(release) => match *release.node {
+            Command::ReleaseJob(release) => match release.node {
                 Some(node) => node == worker,
                 // Refuse only if the job is running on another node. If it isn't running at all,
                 // this replica may not have applied the assignment yet.
@@ -69,7 +66,7 @@ impl Catalog {
             }
             Command::LoseUnit(lose) => self.is_unit_of(worker, lose.generation, lose.unit),
             Command::Delivery(
-                DeliveryCommand::WantUnit(_) | DeliveryCommand::RequestSegment(_),
+                DeliveryCommand::RequestUnit(_) | DeliveryCommand::RequestSegment(_),
             ) => true,
             // A worker with a replica serves viewers, and can find a cached segment missing.
             Command::Delivery(DeliveryCommand::LoseGeneration { generation }) => {
@@ -77,13 +74,13 @@ impl Catalog {
             }
             Command::Cluster(ClusterCommand::AddCopy(copy)) => copy.node == worker,
             Command::Cluster(ClusterCommand::DropCopy(copy)) => copy.node == worker,
-            Command::Cluster(ClusterCommand::MarkDamaged(Only(copy))) => copy.node == worker,
-            Command::Cluster(ClusterCommand::RetireCopy(Only(copy))) => copy.node == worker,
-            Command::Cluster(ClusterCommand::HoldsCaKey(Only(report))) => report.node == worker,
-            Command::Cluster(ClusterCommand::Ca(Only(
+            Command::Cluster(ClusterCommand::MarkDamaged(copy)) => copy.node == worker,
+            Command::Cluster(ClusterCommand::RetireCopy(copy)) => copy.node == worker,
+            Command::Cluster(ClusterCommand::HoldsCaKey(report)) => report.node == worker,
+            Command::Cluster(ClusterCommand::Ca(
                 CaCommand::RecordKey { node, .. } | CaCommand::Confirm(Confirm { node, .. }),
-            ))) => *node == worker,
-            Command::InPlace(Only(InPlaceCommand::Mount(mount))) => mount.node == worker,
+            )) => *node == worker,
+            Command::InPlace(InPlaceCommand::Mount(mount)) => mount.node == worker,
             _ => false,
         }
     }

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, FormatLevels};
+use protocol::Record;
+use protocol::format_level::{FormatLevel, FormatLevels};
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
@@ -16,7 +16,7 @@ use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
 
 /// Raises the cluster's format level by one.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct RaiseLevel {
     pub to: FormatLevel,
     /// Nodes that have promised to support the new format level from now on.
@@ -43,10 +43,9 @@ impl Catalog {
             .filter(move |node| !node.version().levels.contains(level))
     }
 
-    /// Whether the next format level can begin without the workers that are offline. Binaries that
-    /// support format level 3 stop with an explanation if they return to a newer cluster.
+    /// Whether the next format level can begin without the workers that are offline.
     pub fn raises_level_without_workers(&self) -> bool {
-        self.level >= FormatLevel::THIRD
+        self.level.upgrades_without_workers()
     }
 
     /// The members that must always support the next format level before it begins.
@@ -116,21 +115,16 @@ impl Catalog {
 
 #[cfg(test)]
 mod tests {
-    use protocol::cluster::format_level::Only;
 
     use super::*;
     use crate::{Command, Stamp};
 
     fn raise(catalog: &mut Catalog, to: u8, nodes: &[u64]) -> Result<Reply, Rejection> {
-        let stamp = Stamp {
-            index: 1,
-            sequence: 0,
-            at: Timestamp::default(),
-        };
-        let command = Command::RaiseLevel(Only(RaiseLevel {
+        let stamp = Stamp::new(1, Timestamp::default());
+        let command = Command::RaiseLevel(RaiseLevel {
             to: FormatLevel::new(to),
             nodes: nodes.iter().copied().map(NodeId).collect(),
-        }));
+        });
         catalog.apply(stamp, command).reply
     }
 

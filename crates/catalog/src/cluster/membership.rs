@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
+use protocol::Record;
+use protocol::format_level::FormatLevels;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
@@ -24,7 +24,7 @@ const TOKEN_KEPT: Span = Span::from_secs(24 * 3600);
 const ADDRESS_MAX_BYTES: usize = 255;
 
 /// Changes to the cluster membership and to the copies of originals. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum ClusterCommand {
     /// Creates a join token.
@@ -32,7 +32,7 @@ pub enum ClusterCommand {
     /// Admits a machine that has a token.
     AdmitNode(AdmitNode) = 1,
     /// Sets the site, role and address of a node.
-    PlaceNode(PlaceNode) = 2,
+    UpdateNode(UpdateNode) = 2,
     /// Stops or resumes assigning work to a node.
     DrainNode(DrainNode) = 3,
     /// Permanently removes a node from the cluster.
@@ -42,23 +42,29 @@ pub enum ClusterCommand {
     /// Removes the record of a copy.
     DropCopy(DropCopy) = 6,
     /// Revokes a join token that has not been used.
-    RevokeToken(Only<3, BlobHash>) = 7,
+    #[since(3)]
+    RevokeToken(BlobHash) = 7,
     /// Removes a node even if it has the only copy of some originals, which are then lost.
-    RemoveLostNode(Only<3, NodeId>) = 8,
+    #[since(3)]
+    RemoveLostNode(NodeId) = 8,
     /// Flags copies that are damaged or missing on disk.
-    MarkDamaged(Only<3, MarkDamaged>) = 9,
+    #[since(3)]
+    MarkDamaged(MarkDamaged) = 9,
     /// Removes the record of a surplus copy.
-    RetireCopy(Only<3, RetireCopy>) = 10,
+    #[since(3)]
+    RetireCopy(RetireCopy) = 10,
     /// Records whether a node has the CA key.
-    HoldsCaKey(Only<4, HoldsCaKey>) = 11,
+    #[since(4)]
+    HoldsCaKey(HoldsCaKey) = 11,
     /// Starts or continues a rotation of the CA.
-    Ca(Only<4, CaCommand>) = 12,
+    #[since(4)]
+    Ca(CaCommand) = 12,
 }
 
 impl ClusterCommand {
-    /// Describes the change for the audit log, before it is applied. Empty below format level 4.
+    /// Describes the change for the audit log, before it is applied.
     pub(crate) fn subject(&self, catalog: &Catalog) -> String {
-        if catalog.level() < FormatLevel::FOURTH {
+        if !catalog.level().describes_cluster_changes() {
             return String::new();
         }
         let name = |id: NodeId| (catalog.node(id)).map_or("", |node| node.name.as_str());
@@ -67,23 +73,23 @@ impl ClusterCommand {
                 format!("created a join token for a {}", token.role.as_str())
             }
             Self::RevokeToken(_) => "revoked a join token".to_owned(),
-            Self::PlaceNode(place) => match catalog.node(place.node) {
-                Some(node) if node.role != place.role => {
-                    format!("made {} a {}", node.name, place.role.as_str())
+            Self::UpdateNode(update) => match catalog.node(update.node) {
+                Some(node) if node.role != update.role => {
+                    format!("made {} a {}", node.name, update.role.as_str())
                 }
-                _ => format!("changed the site or address of {}", name(place.node)),
+                _ => format!("changed the site or address of {}", name(update.node)),
             },
             Self::DrainNode(drain) if drain.draining => format!("drained {}", name(drain.node)),
             Self::DrainNode(drain) => format!("put {} back into service", name(drain.node)),
             Self::RemoveNode { node } => format!("removed {}", name(*node)),
-            Self::RemoveLostNode(Only(node)) => format!("removed {} as lost", name(*node)),
+            Self::RemoveLostNode(node) => format!("removed {} as lost", name(*node)),
             _ => String::new(),
         }
     }
 }
 
 /// Creates a single-use join token, identified by the hash of its secret.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct CreateToken {
     pub token: BlobHash,
     pub role: Role,
@@ -91,7 +97,7 @@ pub struct CreateToken {
 }
 
 /// Admits a machine with a token and assigns its node id.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct AdmitNode {
     pub token: BlobHash,
     /// Hash of the machine's public key.
@@ -100,12 +106,13 @@ pub struct AdmitNode {
     pub site: String,
     pub address: String,
     /// The format levels that the machine's binary supports.
-    pub levels: Since<2, FormatLevels>,
+    #[since(2)]
+    pub levels: FormatLevels,
 }
 
 /// Sets a node's site, role and address to the values in `cluster.toml`.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
-pub struct PlaceNode {
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct UpdateNode {
     pub node: NodeId,
     pub site: String,
     pub role: Role,
@@ -113,14 +120,14 @@ pub struct PlaceNode {
 }
 
 /// Stops or resumes assigning work to a node.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct DrainNode {
     pub node: NodeId,
     pub draining: bool,
 }
 
 /// The node has a copy of the original, verified by hashing it on its own disk.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AddCopy {
     pub video: VideoId,
     pub blob: BlobHash,
@@ -128,7 +135,7 @@ pub struct AddCopy {
 }
 
 /// The node no longer needs the copy that it made to render in-place media.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct DropCopy {
     pub video: VideoId,
     pub blob: BlobHash,
@@ -136,7 +143,7 @@ pub struct DropCopy {
 }
 
 /// A join token, identified by the hash of its secret.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Token {
     pub hash: BlobHash,
     pub role: Role,
@@ -146,7 +153,7 @@ pub struct Token {
 
 /// Records which machine used a join token, so that the same machine can repeat its request if the
 /// reply was lost.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct TokenUse {
     pub node: NodeId,
     pub key: BlobHash,
@@ -165,10 +172,10 @@ pub struct NodeSpec {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Difference {
     /// The node's site, role or address differs from `cluster.toml`.
-    Place {
+    Changed {
         name: String,
         node: NodeId,
-        wanted: NodeSpec,
+        desired: NodeSpec,
         before: Role,
     },
     /// `cluster.toml` lists a machine that has not joined.
@@ -177,10 +184,10 @@ pub enum Difference {
     NotInFile { name: String },
 }
 
-/// Compares the nodes in `cluster.toml` (`wanted`) with the nodes of the cluster.
-pub fn differences(catalog: &Catalog, wanted: &[NodeSpec]) -> Vec<Difference> {
+/// Compares the nodes in `cluster.toml` (`desired`) with the nodes of the cluster.
+pub fn differences(catalog: &Catalog, desired: &[NodeSpec]) -> Vec<Difference> {
     let mut found = Vec::new();
-    for machine in wanted {
+    for machine in desired {
         let name = machine.name.clone();
         match catalog
             .permanent_members()
@@ -192,18 +199,18 @@ pub fn differences(catalog: &Catalog, wanted: &[NodeSpec]) -> Vec<Difference> {
                     || node.site != bounded_site(node, &machine.site)
                     || node.address != machine.address =>
             {
-                found.push(Difference::Place {
+                found.push(Difference::Changed {
                     name,
                     node: node.id,
-                    wanted: machine.clone(),
+                    desired: machine.clone(),
                     before: node.role,
                 });
             }
             Some(_) => {}
         }
     }
-    let is_wanted = |node: &Node| wanted.iter().any(|machine| machine.name == node.name);
-    for node in catalog.permanent_members().filter(|node| !is_wanted(node)) {
+    let is_listed = |node: &Node| desired.iter().any(|machine| machine.name == node.name);
+    for node in catalog.permanent_members().filter(|node| !is_listed(node)) {
         let name = node.name.clone();
         found.push(Difference::NotInFile { name });
     }
@@ -252,17 +259,17 @@ impl Catalog {
         match command {
             ClusterCommand::CreateToken(command) => self.create_token(context, command),
             ClusterCommand::AdmitNode(command) => self.admit_node(context, command),
-            ClusterCommand::PlaceNode(command) => self.place_node(context, command),
+            ClusterCommand::UpdateNode(command) => self.update_node(context, command),
             ClusterCommand::DrainNode(command) => self.drain_node(context, command),
             ClusterCommand::RemoveNode { node } => self.remove_node(context, node, false),
-            ClusterCommand::RemoveLostNode(Only(node)) => self.remove_node(context, node, true),
-            ClusterCommand::MarkDamaged(Only(command)) => self.mark_damaged(context, &command),
-            ClusterCommand::RetireCopy(Only(command)) => self.retire_copy(context, &command),
-            ClusterCommand::HoldsCaKey(Only(report)) => self.report_ca_key(report),
-            ClusterCommand::Ca(Only(command)) => self.change_ca(context, command),
+            ClusterCommand::RemoveLostNode(node) => self.remove_node(context, node, true),
+            ClusterCommand::MarkDamaged(command) => self.mark_damaged(context, &command),
+            ClusterCommand::RetireCopy(command) => self.retire_copy(context, &command),
+            ClusterCommand::HoldsCaKey(report) => self.report_ca_key(report),
+            ClusterCommand::Ca(command) => self.change_ca(context, command),
             ClusterCommand::AddCopy(command) => self.add_copy(context, command),
             ClusterCommand::DropCopy(command) => self.drop_copy(context, command),
-            ClusterCommand::RevokeToken(Only(token)) => self.revoke_join_token(token),
+            ClusterCommand::RevokeToken(token) => self.revoke_join_token(token),
         }
     }
 
@@ -279,7 +286,7 @@ impl Catalog {
         self.tokens
             .retain(|_, token| token.expires_at + TOKEN_KEPT > context.at);
         let mut counted = self.tokens.len();
-        if self.level() >= FormatLevel::THIRD && counted >= TOKENS_MAX {
+        if self.level().manages_join_tokens() && counted >= TOKENS_MAX {
             // Expired tokens are kept only for a clearer error message, so make room.
             self.tokens.retain(|_, token| token.expires_at > context.at);
             counted = self
@@ -357,7 +364,7 @@ impl Catalog {
             return Err(refused("expired; make another"));
         }
         let role = known.role;
-        self.check_levels(levels.0)?;
+        self.check_levels(levels)?;
         check_address(&address)?;
         self.check_name(&name, None)?;
         self.check_room_for_node()?;
@@ -377,10 +384,10 @@ impl Catalog {
         Ok(Reply::NodeAdmitted { node, role })
     }
 
-    fn place_node(
+    fn update_node(
         &mut self,
         context: &mut Context,
-        command: PlaceNode,
+        command: UpdateNode,
     ) -> Result<Reply, Rejection> {
         let before = self.permanent_member_or_refuse(command.node)?;
         check_address(&command.address)?;
@@ -507,6 +514,7 @@ mod tests {
     use super::*;
     use crate::invariant;
     use crate::{Command, Stamp};
+    use protocol::format_level::FormatLevel;
 
     struct World {
         catalog: Catalog,
@@ -516,11 +524,7 @@ mod tests {
     impl World {
         fn at(&mut self, millis: i64, command: ClusterCommand) -> Result<Reply, Rejection> {
             self.index += 1;
-            let stamp = Stamp {
-                index: self.index,
-                sequence: 0,
-                at: Timestamp::from_millis(millis),
-            };
+            let stamp = Stamp::new(self.index, Timestamp::from_millis(millis));
             let reply = self.catalog.apply(stamp, Command::Cluster(command)).reply;
             assert_eq!(invariant::check(&self.catalog), Vec::new());
             reply
@@ -554,7 +558,7 @@ mod tests {
             name: name.to_owned(),
             site: "here".to_owned(),
             address: "127.0.0.1:1".to_owned(),
-            levels: Since::default(),
+            levels: FormatLevels::default(),
         })
     }
 
@@ -606,11 +610,7 @@ mod tests {
             world.at(1, admit(1, 1, "b")).expect("admitted");
             world.catalog.level = level;
             for number in 1..TOKENS_MAX {
-                let stamp = Stamp {
-                    index: 1,
-                    sequence: 0,
-                    at: Timestamp::from_millis(1),
-                };
+                let stamp = Stamp::new(1, Timestamp::from_millis(1));
                 let made = world
                     .catalog
                     .apply(stamp, Command::Cluster(numbered(number, 1000)));
@@ -629,7 +629,7 @@ mod tests {
     #[test]
     fn a_join_token_can_be_revoked_until_it_is_used() {
         let mut world = world();
-        let revoke = |number| ClusterCommand::RevokeToken(Only(token(number)));
+        let revoke = |number| ClusterCommand::RevokeToken(token(number));
         world.at(1, create(1, Role::Worker)).expect("made");
         assert_eq!(world.at(2, revoke(1)), Ok(Reply::Done));
         assert!(text(world.at(3, admit(1, 1, "b"))).contains("does not recognise"));
@@ -663,13 +663,13 @@ mod tests {
     fn the_last_voter_cannot_be_removed() {
         let mut world = world();
         let node = NodeId(1);
-        let place = ClusterCommand::PlaceNode(PlaceNode {
+        let update = ClusterCommand::UpdateNode(UpdateNode {
             node,
             site: String::new(),
             role: Role::Learner,
             address: String::new(),
         });
-        assert!(text(world.at(1, place)).contains("last voter"));
+        assert!(text(world.at(1, update)).contains("last voter"));
         assert!(text(world.at(1, ClusterCommand::RemoveNode { node })).contains("last voter"));
     }
 
@@ -678,18 +678,18 @@ mod tests {
         let mut world = world();
         world.at(1, create(1, Role::Learner)).expect("made");
         world.at(2, admit(1, 1, "b")).expect("admitted");
-        let wanted = |name: &str, role| NodeSpec {
+        let desired = |name: &str, role| NodeSpec {
             name: name.to_owned(),
             site: "here".to_owned(),
             role,
             address: "127.0.0.1:1".to_owned(),
         };
-        let file = [wanted("b", Role::Voter), wanted("c", Role::Voter)];
+        let file = [desired("b", Role::Voter), desired("c", Role::Voter)];
         let found = differences(&world.catalog, &file);
         assert!(matches!(
             &found[..],
             [
-                Difference::Place { node: NodeId(2), before: Role::Learner, .. },
+                Difference::Changed { node: NodeId(2), before: Role::Learner, .. },
                 Difference::NotJoined { name: c },
                 Difference::NotInFile { name: a },
             ] if c == "c" && a == "a"

@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, ProxyId, VideoId};
 use protocol::job::Unit;
 use protocol::preset::Lut;
@@ -19,8 +19,8 @@ use super::node::{Node, Role};
 use super::pool::{Pool, PoolRecord};
 use super::settings::Settings;
 use crate::Catalog;
-use crate::editing::audio_sync::{AudioSyncRecord, SyncedSound};
-use crate::editing::colour_transform::{Look, TransformScope};
+use crate::editing::audio_sync::{AudioSyncRecord, SyncedAudio};
+use crate::editing::colour_transform::{ColourTransform, TransformScope};
 use crate::editing::lut;
 use crate::editing::proxy::{Proxy, ProxyRecord};
 use crate::editing::subclip::Clip;
@@ -47,8 +47,8 @@ pub struct OwnWork {
     proxies: BTreeMap<ProxyId, Arc<Proxy>>,
     luts: BTreeMap<BlobHash, Arc<Lut>>,
     logos: BTreeMap<BlobHash, Arc<[u8]>>,
-    looks: BTreeMap<TransformScope, Look>,
-    sounds: BTreeMap<(VideoId, VideoId), SyncedSound>,
+    colour_transforms: BTreeMap<TransformScope, ColourTransform>,
+    synced_audio: BTreeMap<(VideoId, VideoId), SyncedAudio>,
     folders: BTreeMap<String, Folder>,
     pool: Vec<PoolRecord>,
     ca: CaState,
@@ -88,15 +88,18 @@ impl OwnWork {
             settings: self.settings.clone(),
             at: Timestamp::default(),
         };
-        let level =
-            (self.level > FormatLevel::FIRST).then_some(Record::FormatLevel(Only(self.level)));
+        let level = (self.level.stores_own_level()).then_some(Record::FormatLevel(self.level));
         // Videos come first, because the other records are indexed by video.
         let videos = self.videos.values().map(|v| Record::Video((**v).clone()));
         let generations = self.generations.values();
         let luts = self.luts.values();
-        let audio_tracks = self.sounds.values().copied().map(AudioSyncRecord::Pair);
+        let audio_tracks = self
+            .synced_audio
+            .values()
+            .copied()
+            .map(AudioSyncRecord::Pair);
         let folders = self.folders.values().cloned().map(InPlaceRecord::Folder);
-        let looks = self.looks.clone().into_iter();
+        let transforms = self.colour_transforms.clone().into_iter();
         (std::iter::once(head).chain(level).chain(videos))
             .chain(generations.map(OwnPart::record))
             .chain(self.jobs.values().map(|j| Record::Job((**j).clone())))
@@ -109,14 +112,11 @@ impl OwnWork {
                 luts.flat_map(|lut| lut::records_of(lut, self.level))
                     .map(Record::Proxy),
             )
-            .chain(
-                (self.logos.values())
-                    .map(|png| Record::Proxy(ProxyRecord::Logo(Only(png.to_vec())))),
-            )
-            .chain(folders.map(|folder| Record::InPlace(Only(folder))))
-            .chain(audio_tracks.map(|pair| Record::SyncedSound(Only(pair))))
-            .chain(looks.map(|look| Record::Look(Only(look))))
-            .chain(self.pool.iter().map(|p| Record::Pool(Only(p.clone()))))
+            .chain((self.logos.values()).map(|png| Record::Proxy(ProxyRecord::Logo(png.to_vec()))))
+            .chain(folders.map(Record::InPlace))
+            .chain(audio_tracks.map(Record::SyncedAudio))
+            .chain(transforms.map(|(scope, transform)| Record::ColourTransform(scope, transform)))
+            .chain(self.pool.iter().map(|p| Record::Pool(p.clone())))
             .chain(self.ca.record())
             .collect()
     }
@@ -132,7 +132,10 @@ impl OwnWork {
         for holder in catalog.holders(video) {
             self.take_node(catalog, holder);
         }
-        let folder = video.in_place.as_deref().map(|place| place.folder.as_str());
+        let folder = video
+            .in_place
+            .as_deref()
+            .map(|location| location.folder.as_str());
         if let Some(folder) = folder.and_then(|name| catalog.folder(name)) {
             self.folders.insert(folder.name.clone(), folder.clone());
         }
@@ -149,7 +152,8 @@ impl OwnWork {
         }
         self.take_frames(catalog, job);
         if let Some(pair) = catalog.recording_of_job(job) {
-            self.sounds.insert((pair.video, pair.recording), *pair);
+            self.synced_audio
+                .insert((pair.video, pair.recording), *pair);
             self.take_video(catalog, pair.recording);
         }
         let Kind::Unit { generation, unit } = job.kind else {
@@ -159,11 +163,12 @@ impl OwnWork {
         // A LUT can take over a megabyte, so only the jobs that apply one get it.
         let applies_lut = unit == Unit::Proxy || catalog.recipe_of_job(job).is_some();
         let video = catalog.video(job.video).filter(|_| applies_lut);
-        if let Some((look, Some(of))) = video.and_then(|video| catalog.look(video)) {
-            if let Look::Lut(lut) = &look {
+        if let Some((transform, Some(of))) = video.and_then(|video| catalog.colour_transform(video))
+        {
+            if let ColourTransform::Lut(lut) = &transform {
                 self.take_lut(catalog, *lut);
             }
-            self.looks.insert(of, look);
+            self.colour_transforms.insert(of, transform);
         }
     }
 
@@ -215,10 +220,8 @@ impl OwnWork {
             self.pool.push(PoolRecord::Pool(Pool {
                 name: pool.name.clone(),
                 site: pool.site.clone(),
-                projects: None,
-                workers_max: None,
                 created_at: pool.created_at,
-                tokens: BTreeMap::new(),
+                ..Default::default()
             }));
             self.pool.push(PoolRecord::Worker(worker.clone()));
         }
@@ -235,9 +238,9 @@ impl OwnWork {
                 let video = Arc::make_mut(video);
                 video.labels = Labels::default();
                 video.slots = BTreeSet::new();
-                video.rules = Since::default();
-                video.fields = Since::default();
-                video.annotation = Since::default();
+                video.rules = BTreeMap::new();
+                video.fields = BTreeMap::default();
+                video.annotation = crate::library::annotation::Annotation::default();
             }
         }
     }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use protocol::preset::{Lut, LutPart};
 use protocol::time::{Span, Timestamp};
@@ -18,9 +18,6 @@ use crate::outcome::{Rejection, Reply};
 
 /// Size of the largest LUT, in points per axis, that always fits into one command and one record.
 pub const WHOLE_SIZE_MAX: u8 = 19;
-
-/// The limit on the number of LUTs at format levels 1 and 2.
-const LUTS_BELOW_LEVEL_3: usize = 16;
 
 /// How long an incomplete LUT is kept after its most recent part arrived.
 const UNFINISHED_KEPT: Span = Span::from_secs(600);
@@ -51,11 +48,11 @@ impl Luts {
     /// Stores a part, and assembles the LUT if this was the last one. Returns whether all parts
     /// have arrived.
     pub(crate) fn load_part(&mut self, at: Timestamp, part: LutPart) -> bool {
-        let (hash, wanted) = (part.lut, part.count());
+        let (hash, expected) = (part.lut, part.count());
         let unfinished = self.unfinished.entry(hash).or_default();
         unfinished.at = at;
         unfinished.parts.insert(part.number, part);
-        if unfinished.parts.len() < wanted {
+        if unfinished.parts.len() < expected {
             return false;
         }
         if let Some(lut) = Lut::joined(&unfinished.parts) {
@@ -79,7 +76,7 @@ impl Luts {
         let whole = whole.flat_map(move |lut| records_of(lut, level));
         let unfinished = self.unfinished.values().flat_map(|lut| {
             let parts = lut.parts.values().cloned();
-            parts.map(|part| ProxyRecord::LutPart(Only((lut.at, part))))
+            parts.map(|part| ProxyRecord::LutPart(lut.at, part))
         });
         whole.chain(unfinished)
     }
@@ -88,14 +85,12 @@ impl Luts {
 /// The records of one LUT at format level `level`.
 pub(crate) fn records_of(lut: &Lut, level: FormatLevel) -> Vec<ProxyRecord> {
     // At format level 1, every LUT arrived in a single command, so it fits into one record.
-    if level == FormatLevel::FIRST || lut.size <= WHOLE_SIZE_MAX {
+    if !level.has_large_luts() || lut.size <= WHOLE_SIZE_MAX {
         return vec![ProxyRecord::Lut(lut.clone())];
     }
     let parts = lut.parts().into_iter();
     let at = Timestamp::default();
-    parts
-        .map(|part| ProxyRecord::LutPart(Only((at, part))))
-        .collect()
+    parts.map(|part| ProxyRecord::LutPart(at, part)).collect()
 }
 
 impl Catalog {
@@ -182,10 +177,10 @@ impl Catalog {
             .chain(unfinished.map(|part| part.size))
             .chain([size])
             .collect();
-        let limit = if self.level() >= FormatLevel::THIRD {
+        let limit = if self.level().allows_more_luts() {
             limits::LUTS_MAX
         } else {
-            LUTS_BELOW_LEVEL_3
+            crate::legacy::limits::LUTS_BELOW_LEVEL_3
         };
         limits::at_most("the number of looks", count(sizes.len()), count(limit))?;
         // 16 LUTs of the largest size are far below this limit, so it only affects level 3.
@@ -229,12 +224,8 @@ mod tests {
     }
 
     fn send(catalog: &mut Catalog, secs: i64, part: LutPart) -> Result<Reply, Rejection> {
-        let stamp = Stamp {
-            index: 1,
-            sequence: 0,
-            at: Timestamp::from_millis(secs * 1000),
-        };
-        let command = ProxyCommand::SaveLutPart(Only(part));
+        let stamp = Stamp::new(1, Timestamp::from_millis(secs * 1000));
+        let command = ProxyCommand::SaveLutPart(part);
         catalog.apply(stamp, Command::Proxy(command)).reply
     }
 

@@ -6,8 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::Record;
 use protocol::id::{BlobHash, NodeId, ProjectId, VideoId};
 use protocol::job::Priority;
 use protocol::time::Timestamp;
@@ -29,7 +28,7 @@ const FOLDERS_MAX: usize = 1_000;
 const NAME_MAX_CHARS: usize = 200;
 
 /// The location of an in-place original.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct InPlace {
     /// Name of the folder.
     pub folder: String,
@@ -40,22 +39,25 @@ pub struct InPlace {
     pub is_hashed: bool,
     pub missing: Option<Missing>,
     /// Hash of the media data, which a metadata edit doesn't change.
-    pub essence: Since<3, Option<BlobHash>>,
+    #[since(3)]
+    pub essence: Option<BlobHash>,
     /// The video that owns the path, if two videos share the file.
-    pub follows: Since<3, Option<VideoId>>,
+    #[since(3)]
+    pub follows: Option<VideoId>,
     /// Whether the file is an archived object, which can't be read until it is restored.
-    pub is_archived: Since<3, bool>,
+    #[since(3)]
+    pub is_archived: bool,
 }
 
 /// When and why an in-place file went missing.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Missing {
     pub since: Timestamp,
     pub why: Loss,
 }
 
 /// Why an in-place file is missing. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Loss {
     /// The path no longer exists, and no matching file was found elsewhere.
@@ -65,7 +67,7 @@ pub enum Loss {
 }
 
 /// The size and modification time of a file, used to detect changes.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct FileState {
     pub size_bytes: u64,
     pub modified_ns: i64,
@@ -90,7 +92,7 @@ impl FileState {
 }
 
 /// A folder on external storage whose files appear as videos in the library.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Folder {
     /// Unique in the cluster.
     pub name: String,
@@ -99,7 +101,7 @@ pub struct Folder {
 }
 
 /// A file whose video was deleted. Scans ignore the file until it changes.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct IgnoredFile {
     pub folder: String,
     pub path: String,
@@ -107,7 +109,7 @@ pub struct IgnoredFile {
 }
 
 /// Changes to in-place media, reported by the nodes that mount its folders. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum InPlaceCommand {
     /// A node has gained or lost access to a folder.
@@ -124,27 +126,29 @@ pub enum InPlaceCommand {
     /// Files have been read and hashed.
     Hashed { files: Vec<HashedFile> } = 4,
     /// Files were added or changed. Each is linked to the video with its footage, or gets a new one.
-    Added(Only<3, NewFiles>) = 5,
+    #[since(3)]
+    Added(NewFiles) = 5,
     /// The unread object of this video is archived. Hashing it clears the mark.
-    Archived(Only<3, VideoId>) = 6,
+    #[since(3)]
+    Archived(VideoId) = 6,
 }
 
 /// Reports whether a node can read a folder.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Mount {
     pub folder: String,
     pub node: NodeId,
     pub is_mounted: bool,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct FoundFiles {
     pub folder: String,
     pub files: Vec<FoundFile>,
 }
 
 /// Reports that the original of `video` is at `path`. Creates the video if its id is new.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct FoundFile {
     pub video: VideoId,
     pub path: String,
@@ -152,16 +156,17 @@ pub struct FoundFile {
 }
 
 /// The content hash of a file. The file had `state` both before and after it was read.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct HashedFile {
     pub video: VideoId,
     pub state: FileState,
     pub hash: BlobHash,
-    pub essence: Since<3, Option<BlobHash>>,
+    #[since(3)]
+    pub essence: Option<BlobHash>,
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum InPlaceRecord {
     Folder(Folder) = 0,
@@ -218,29 +223,29 @@ impl InPlaceTables {
 impl Video {
     /// The state of the in-place file, if it was present at the last scan.
     pub fn state_in_place(&self) -> Option<FileState> {
-        let place = self.in_place.as_deref()?;
-        place.missing.is_none().then_some(FileState {
+        let location = self.in_place.as_deref()?;
+        location.missing.is_none().then_some(FileState {
             size_bytes: self.size_bytes,
-            modified_ns: place.modified_ns,
+            modified_ns: location.modified_ns,
         })
     }
 
     /// Whether the original is an in-place file that has not been hashed yet.
     pub fn is_unread(&self) -> bool {
-        let place = self.in_place.as_deref();
-        place.is_some_and(|place| !place.is_hashed)
+        let location = self.in_place.as_deref();
+        location.is_some_and(|location| !location.is_hashed)
     }
 
     /// Whether the original is an archived object in a bucket.
     pub fn is_archived(&self) -> bool {
-        let place = self.in_place.as_deref();
-        place.is_some_and(|place| *place.is_archived && place.missing.is_none())
+        let location = self.in_place.as_deref();
+        location.is_some_and(|location| location.is_archived && location.missing.is_none())
     }
 
     /// Whether the original is an in-place file without an essence hash.
     pub fn lacks_essence(&self) -> bool {
-        let place = self.in_place.as_deref();
-        place.is_some_and(|place| place.essence.is_none())
+        let location = self.in_place.as_deref();
+        location.is_some_and(|location| location.essence.is_none())
     }
 }
 
@@ -260,13 +265,13 @@ impl Catalog {
         folder: &str,
         path: Option<&str>,
     ) -> impl Iterator<Item = &'a Video> {
-        let found = self.index.places.after(folder, path);
+        let found = self.index.in_place.after(folder, path);
         found.filter_map(|id| self.video(id).map(AsRef::as_ref))
     }
 
     /// The video whose original is at `path` in a folder.
     pub fn video_in_folder(&self, folder: &str, path: &str) -> Option<&Video> {
-        let id = self.index.places.find(folder, path)?;
+        let id = self.index.in_place.find(folder, path)?;
         self.video(id).map(AsRef::as_ref)
     }
 
@@ -278,8 +283,8 @@ impl Catalog {
     /// The nodes that store a copy of the original or can read it from external storage.
     pub fn holders(&self, video: &Video) -> Vec<NodeId> {
         let mut holders = video.copies.clone();
-        if let Some(place) = video.in_place.as_deref().filter(|it| it.missing.is_none())
-            && let Some(folder) = self.folder(&place.folder)
+        if let Some(location) = video.in_place.as_deref().filter(|it| it.missing.is_none())
+            && let Some(folder) = self.folder(&location.folder)
         {
             let others = folder
                 .nodes
@@ -292,8 +297,8 @@ impl Catalog {
 
     /// Number of copies of the original that the cluster should store. In-place media is copied
     /// only if its project sets a number of copies or requires a site.
-    pub fn copies_wanted(&self, video: &Video) -> u32 {
-        self.copies_for(*video.project, video.source())
+    pub fn copies_required(&self, video: &Video) -> u32 {
+        self.copies_for(video.project, video.source())
     }
 
     pub(crate) fn change_in_place(
@@ -310,12 +315,12 @@ impl Catalog {
                 check_number(files.len())?;
                 self.folder_or_refuse(&folder)?;
                 for file in files {
-                    let (id, there) = (file.video, self.index.places.find(&folder, &file.path));
+                    let (id, there) = (file.video, self.index.in_place.find(&folder, &file.path));
                     is_changed |= self.file_found(context, &folder, file);
                     affected.extend(there.into_iter().chain([id]));
                 }
             }
-            InPlaceCommand::Added(Only(NewFiles { folder, files })) => {
+            InPlaceCommand::Added(NewFiles { folder, files }) => {
                 check_number(files.len())?;
                 self.folder_or_refuse(&folder)?;
                 for file in files {
@@ -336,7 +341,7 @@ impl Catalog {
                 }
                 is_changed = true;
             }
-            InPlaceCommand::Archived(Only(id)) => return self.file_archived(context, id),
+            InPlaceCommand::Archived(id) => return self.file_archived(context, id),
             InPlaceCommand::Hashed { files } => {
                 check_number(files.len())?;
                 for file in files {
@@ -356,11 +361,13 @@ impl Catalog {
 
     fn file_archived(&mut self, context: &mut Context, id: VideoId) -> Result<Reply, Rejection> {
         let mut video = self.video_or_refuse(id)?;
-        let place = video.in_place.as_deref_mut();
-        let Some(place) = place.filter(|place| !place.is_hashed && !*place.is_archived) else {
+        let location = video.in_place.as_deref_mut();
+        let Some(location) =
+            location.filter(|location| !location.is_hashed && !location.is_archived)
+        else {
             return Ok(Reply::Already);
         };
-        *place.is_archived = true;
+        location.is_archived = true;
         self.put_video(context, video);
         Ok(Reply::Done)
     }
@@ -418,7 +425,7 @@ impl Catalog {
         if check_path(&path).is_err() {
             return false;
         }
-        let there = self.index.places.find(folder, &path);
+        let there = self.index.in_place.find(folder, &path);
         if let Some(there) = there.filter(|there| *there != id) {
             let known = self.video(there).and_then(|video| video.state_in_place());
             if known == Some(state) {
@@ -427,44 +434,45 @@ impl Catalog {
             }
             self.file_lost(context, folder, there, Loss::Replaced);
         }
-        let mut place = InPlace {
+        let mut location = InPlace {
             folder: folder.to_owned(),
             path,
             modified_ns: state.modified_ns,
-            is_hashed: false,
-            missing: None,
-            essence: Since(None),
-            follows: Since(None),
-            is_archived: Since(false),
+            ..Default::default()
         };
         if let Ok(mut video) = self.video_or_refuse(id) {
             let Some(known) = video.in_place.as_deref() else {
                 return false;
             };
-            place.is_hashed = known.is_hashed;
-            *place.essence = *known.essence;
-            *place.is_archived = *known.is_archived;
-            if *known == place || video.size_bytes != state.size_bytes {
+            location.is_hashed = known.is_hashed;
+            location.essence = known.essence;
+            location.is_archived = known.is_archived;
+            if *known == location || video.size_bytes != state.size_bytes {
                 return false;
             }
-            video.in_place = Since(Some(Box::new(place)));
+            video.in_place = Some(Box::new(location));
             self.put_with_followers(context, video);
             return true;
         }
-        if self.original(id).is_some() || self.left_out(folder, &place.path) == Some(state) {
+        if self.original(id).is_some() || self.left_out(folder, &location.path) == Some(state) {
             return false;
         }
-        self.add_in_place(context, id, place, state.size_bytes)
+        self.add_in_place(context, id, location, state.size_bytes)
     }
 
     fn add_in_place(
         &mut self,
         context: &mut Context,
         id: VideoId,
-        place: InPlace,
+        location: InPlace,
         size_bytes: u64,
     ) -> bool {
-        let filename = place.path.rsplit('/').next().unwrap_or_default().to_owned();
+        let filename = location
+            .path
+            .rsplit('/')
+            .next()
+            .unwrap_or_default()
+            .to_owned();
         let project = context.project();
         let is_there = project == ProjectId::LIBRARY || self.project(project).is_some();
         if !is_there || limits::check_filename(&filename, &self.settings).is_err() {
@@ -474,7 +482,7 @@ impl Catalog {
             size_bytes,
             blob: Some(placeholder_hash(id)),
             status: Status::Probing,
-            in_place: Since(Some(Box::new(place))),
+            in_place: Some(Box::new(location)),
             ..Video::new(id, filename, project, context.at)
         };
         self.put_video(context, video);
@@ -491,19 +499,19 @@ impl Catalog {
         let Ok(mut video) = self.video_or_refuse(id) else {
             return false;
         };
-        let Some(place) = video.in_place.as_deref_mut() else {
+        let Some(location) = video.in_place.as_deref_mut() else {
             return false;
         };
         // Never change `Replaced` back to `Gone`: the path now belongs to another file.
         let is_recorded = |missing: Missing| missing.why == why || missing.why == Loss::Replaced;
-        if place.folder != folder
-            || place.follows.is_some()
-            || place.missing.is_some_and(is_recorded)
+        if location.folder != folder
+            || location.follows.is_some()
+            || location.missing.is_some_and(is_recorded)
         {
             return false;
         }
-        let since = place.missing.map_or(context.at, |missing| missing.since);
-        place.missing = Some(Missing { since, why });
+        let since = location.missing.map_or(context.at, |missing| missing.since);
+        location.missing = Some(Missing { since, why });
         self.put_with_followers(context, video);
         true
     }
@@ -538,17 +546,17 @@ impl Catalog {
         if video.state_in_place() != Some(state) || !(video.is_unread() || adds_essence) {
             return false;
         }
-        if let Some(place) = video.in_place.as_deref()
-            && place.is_hashed
+        if let Some(location) = video.in_place.as_deref()
+            && location.is_hashed
             && video.blob != Some(hash)
         {
             // The file was overwritten without a change to its size or time.
-            return self.file_lost(context, &place.folder, video.id, Loss::Replaced);
+            return self.file_lost(context, &location.folder, video.id, Loss::Replaced);
         }
-        if let Some(place) = video.in_place.as_deref_mut() {
-            place.is_hashed = true;
-            place.essence = essence;
-            *place.is_archived = false;
+        if let Some(location) = video.in_place.as_deref_mut() {
+            location.is_hashed = true;
+            location.essence = essence;
+            location.is_archived = false;
         }
         video.blob = Some(hash);
         self.put_with_followers(context, video);
@@ -558,27 +566,27 @@ impl Catalog {
     /// Makes scans ignore the file of a deleted video. The file stays on external storage, and the
     /// next scan must not import it again.
     pub(crate) fn ignore_file(&mut self, video: &Video) {
-        if let Some((storage, path)) = video.sequence().and_then(Sequence::place)
+        if let Some((storage, path)) = video.sequence().and_then(Sequence::location)
             && let Some(contents) = video.sequence().and_then(|it| it.contents.as_ref())
         {
             let files = self.in_place.left_out.entry(storage.to_owned());
             files.or_default().insert(path, contents.state());
         }
-        let place = video.in_place.as_deref();
-        let place = place.filter(|place| place.follows.is_none());
-        if let (Some(state), Some(place)) = (video.state_in_place(), place) {
-            let files = self.in_place.left_out.entry(place.folder.clone());
-            files.or_default().insert(place.path.clone(), state);
+        let location = video.in_place.as_deref();
+        let location = location.filter(|location| location.follows.is_none());
+        if let (Some(state), Some(location)) = (video.state_in_place(), location) {
+            let files = self.in_place.left_out.entry(location.folder.clone());
+            files.or_default().insert(location.path.clone(), state);
         }
         self.promote_follower(video.id);
     }
 
     /// Stops ignoring a file once it has a video again.
     pub(crate) fn stop_ignoring(&mut self, video: &Video) {
-        let place = video.in_place.as_deref();
-        let place = place.filter(|place| place.missing.is_none());
-        let place = place.map(|place| (place.folder.as_str(), place.path.clone()));
-        let Some((folder, path)) = place.or_else(|| video.sequence()?.place()) else {
+        let location = video.in_place.as_deref();
+        let location = location.filter(|location| location.missing.is_none());
+        let location = location.map(|location| (location.folder.as_str(), location.path.clone()));
+        let Some((folder, path)) = location.or_else(|| video.sequence()?.location()) else {
             return;
         };
         let Some(files) = self.in_place.left_out.get_mut(folder) else {
@@ -592,15 +600,15 @@ impl Catalog {
 
     /// Marks a restored video as replaced if another file took its path while it was in the trash.
     pub(crate) fn settle_in_place(&self, video: &mut Video) {
-        let Some(place) = video.in_place.as_deref_mut() else {
+        let Some(location) = video.in_place.as_deref_mut() else {
             return;
         };
-        *place.follows = None;
-        let taken = self.index.places.find(&place.folder, &place.path);
+        location.follows = None;
+        let taken = self.index.in_place.find(&location.folder, &location.path);
         if taken.is_some() {
-            let since = place.missing.map_or(self.at, |missing| missing.since);
+            let since = location.missing.map_or(self.at, |missing| missing.since);
             let why = Loss::Replaced;
-            place.missing = Some(Missing { since, why });
+            location.missing = Some(Missing { since, why });
         }
     }
 

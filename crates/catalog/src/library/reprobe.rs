@@ -3,7 +3,6 @@
 //! The video keeps playing and keeps its frame numbers. Only the timecode, reel, recording metadata,
 //! colour tags and byte offsets are taken from the new probe.
 
-use protocol::cluster::format_level::FormatLevel;
 use protocol::job::Priority;
 use protocol::media::probe::Probe;
 
@@ -48,7 +47,7 @@ impl Catalog {
     }
 
     fn keeps_probe(&self, video: &Video) -> bool {
-        self.level() >= FormatLevel::THIRD
+        self.level().relinks_in_place_media()
             && video.in_place.is_some()
             && (video.published.is_some() || video.building.is_some())
     }
@@ -90,7 +89,13 @@ fn has_other_colours(old: &Probe, new: &Probe) -> bool {
 /// `old` with the metadata of `new`. `None` if they number the frames differently, which can happen
 /// if `old` is from an earlier version.
 fn refreshed(old: &Probe, new: Probe) -> Option<Probe> {
-    let timing = |probe: &Probe| (probe.video.frames, probe.video.frame_rate, probe.pictures());
+    let timing = |probe: &Probe| {
+        (
+            probe.video.frames,
+            probe.video.frame_rate,
+            probe.source_frames(),
+        )
+    };
     if timing(old) != timing(&new) {
         return None;
     }

@@ -9,8 +9,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::Record;
 use protocol::id::{BinId, ProjectId, VideoId};
 
 use super::bins::VIDEOS_PER_BIN_MAX;
@@ -34,14 +33,14 @@ pub const TAGS_MAX: usize = 10_000;
 pub const BINS_PER_VIDEO_MAX: usize = 32;
 
 /// Tags and bins of a video.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Labels {
     pub tags: SortedSet<String>,
     pub bins: SortedSet<BinId>,
 }
 
 /// Changes tags and bins of many videos at once; deleted videos are skipped.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct SetLabels {
     pub videos: Vec<VideoId>,
     pub add_tags: Vec<String>,
@@ -92,7 +91,7 @@ impl Catalog {
         let (_, spellings) = projects.find(|(of, _)| *of == project)?;
         let name = tag.to_lowercase();
         let same = spellings.keys().find(|known| known.to_lowercase() == name);
-        let composed = || (self.level() > FormatLevel::FIRST).then(|| spellings.keys().next());
+        let composed = || (self.level().normalises_tags()).then(|| spellings.keys().next());
         same.or_else(|| composed().flatten()).map(String::as_str)
     }
 
@@ -126,7 +125,7 @@ impl Catalog {
             count(LABELLED_MAX),
         )?;
         let listed = videos.iter().filter_map(|id| self.videos.get(id));
-        let mut projects: BTreeSet<ProjectId> = listed.map(|video| *video.project).collect();
+        let mut projects: BTreeSet<ProjectId> = listed.map(|video| video.project).collect();
         if projects.is_empty() {
             // Fall back to the default project, so that the tags are validated even if none of the
             // videos exists.
@@ -140,7 +139,7 @@ impl Catalog {
         let mut changed = Vec::new();
         for id in videos.iter().collect::<BTreeSet<_>>() {
             // Sidecar files of cards are in no list of videos, so they have no tags or bins.
-            let Some(video) = self.videos.get(id).filter(|video| !video.is_kept) else {
+            let Some(video) = self.media_file(*id) else {
                 continue;
             };
             let foreign = add_bins.iter().filter_map(|bin| self.bin(*bin));
@@ -157,7 +156,7 @@ impl Catalog {
             for bin in &remove_bins {
                 labels.bins.remove(bin);
             }
-            labels.tags.extend(self.spelled(*video.project, &add_tags));
+            labels.tags.extend(self.spelled(video.project, &add_tags));
             labels.bins.extend(add_bins.iter().copied());
             limits::at_most(
                 "the video's number of tags",
@@ -170,7 +169,7 @@ impl Catalog {
                 count(BINS_PER_VIDEO_MAX),
             )?;
             if labels != video.labels {
-                let mut video = (**video).clone();
+                let mut video = video.clone();
                 video.labels = labels;
                 changed.push(video);
             }

@@ -1,6 +1,6 @@
 //! Pure: the events that are sent to webhooks.
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{MarkerId, ProjectId, ShareId, VideoId};
 use protocol::review_link::Decision;
 use protocol::time::Timestamp;
@@ -17,7 +17,7 @@ const TEXT_MAX_BYTES: usize = 500;
 const NAME_MAX_BYTES: usize = 300;
 
 /// An event for webhooks. It holds copies of the names as they were when the event happened.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Event {
     pub at: Timestamp,
     pub project: ProjectId,
@@ -30,14 +30,14 @@ pub struct Event {
 }
 
 /// The type and details of an event. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum EventDetail {
     VideoReady = 0,
     VideoFailed { why: String } = 1,
     CommentCreated { marker: MarkerId, text: String } = 2,
     CommentResolved { marker: MarkerId, text: String } = 3,
-    VerdictSet { decision: Decision } = 4,
+    ApprovalSet { decision: Decision } = 4,
     VersionAdded = 5,
     ShareOpened { share: ShareId } = 6,
     Test = 7,
@@ -50,7 +50,7 @@ impl EventDetail {
             Self::VideoFailed { .. } => EventKind::VideoFailed,
             Self::CommentCreated { .. } => EventKind::CommentCreated,
             Self::CommentResolved { .. } => EventKind::CommentResolved,
-            Self::VerdictSet { .. } => EventKind::VerdictSet,
+            Self::ApprovalSet { .. } => EventKind::ApprovalSet,
             Self::VersionAdded => EventKind::VersionAdded,
             Self::ShareOpened { .. } => EventKind::ShareOpened,
             Self::Test => EventKind::Test,
@@ -63,7 +63,7 @@ impl EventDetail {
             | Self::CommentCreated { text, .. }
             | Self::CommentResolved { text, .. } => limits::cut(text, TEXT_MAX_BYTES),
             Self::VideoReady
-            | Self::VerdictSet { .. }
+            | Self::ApprovalSet { .. }
             | Self::VersionAdded
             | Self::ShareOpened { .. }
             | Self::Test => {}
@@ -89,7 +89,7 @@ impl Catalog {
         };
         let event = Event {
             at: context.at,
-            project: *video.project,
+            project: video.project,
             video: Some(video.id),
             subject: video.filename.clone(),
             author: author.to_owned(),
@@ -137,10 +137,10 @@ impl Catalog {
             .by
             .as_ref()
             .and_then(crate::access::authorize::account);
-        let Some(token) = account.and_then(|account| self.api_tokens.get(&account)) else {
+        let Some(account) = account.and_then(|hash| self.accounts.get(&hash)) else {
             return String::new();
         };
-        let user = (*token.person).and_then(|id| self.person(id));
-        user.map_or_else(|| token.name.clone(), |user| user.shown().to_owned())
+        let user = account.user().and_then(|id| self.user(id));
+        user.map_or_else(|| account.name.clone(), |user| user.shown().to_owned())
     }
 }

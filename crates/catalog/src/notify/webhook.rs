@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{MessageId, ProjectId, WebhookId};
 use protocol::time::{Span, Timestamp};
 use protocol::webhook::{EventKind, Format};
@@ -38,7 +38,7 @@ const BACKOFF_SECS: [u64; 6] = [5, 30, 120, 600, 1_800, 3_600];
 const GONE: u16 = 410;
 
 /// The URL that messages are sent to. Some URLs contain a secret, so `Debug` shows only the host.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 pub struct TargetUrl(pub String);
 
 impl TargetUrl {
@@ -57,7 +57,7 @@ impl fmt::Debug for TargetUrl {
 }
 
 /// A URL that subscribes to events.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Webhook {
     pub id: WebhookId,
     pub url: TargetUrl,
@@ -78,7 +78,7 @@ pub struct Webhook {
 }
 
 /// Why a webhook is disabled. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Off {
     ByHand = 0,
@@ -91,7 +91,7 @@ pub enum Off {
 }
 
 /// Failed attempts since the last successful delivery.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Failing {
     pub since: Timestamp,
     pub last_at: Timestamp,
@@ -99,7 +99,7 @@ pub struct Failing {
 }
 
 /// A message to a webhook.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Delivery {
     pub webhook: WebhookId,
     pub message: MessageId,
@@ -111,7 +111,7 @@ pub struct Delivery {
 }
 
 /// The state of a message to a webhook. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum DeliveryState {
     Waiting = 0,
@@ -120,7 +120,7 @@ pub enum DeliveryState {
 }
 
 /// The result of a delivery attempt. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Answer {
     /// The HTTP status code.
@@ -137,7 +137,7 @@ impl Answer {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CreateWebhook {
     pub webhook: WebhookId,
     pub url: TargetUrl,
@@ -148,7 +148,7 @@ pub struct CreateWebhook {
 }
 
 /// Changes a webhook. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct ChangeWebhook {
     pub webhook: WebhookId,
     pub url: Option<TargetUrl>,
@@ -158,7 +158,7 @@ pub struct ChangeWebhook {
 }
 
 /// Records a receiver's response to a message.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Answered {
     pub webhook: WebhookId,
     pub message: MessageId,
@@ -215,8 +215,14 @@ impl Catalog {
 
     /// Whether an account can view and change the webhooks of a project, or the cluster-wide ones
     /// if `project` is `None`.
-    pub fn can_manage_webhooks(&self, rights: &Permissions, project: Option<ProjectId>) -> bool {
-        project.map_or(rights.is_admin, |project| self.manages(rights, project))
+    pub fn can_manage_webhooks(
+        &self,
+        permissions: &Permissions,
+        project: Option<ProjectId>,
+    ) -> bool {
+        project.map_or(permissions.is_admin, |project| {
+            self.manages(permissions, project)
+        })
     }
 
     pub(super) fn create_webhook(
@@ -344,8 +350,8 @@ impl Catalog {
         let mut webhook = self.webhook_or_refuse(id)?;
         check_on(&webhook)?;
         let found = self.notify.deliveries.get_mut(&id).and_then(|queue| {
-            let place = queue.iter().position(|one| one.message == message)?;
-            Some((queue.remove(place)?, queue))
+            let index = queue.iter().position(|one| one.message == message)?;
+            Some((queue.remove(index)?, queue))
         });
         let Some((delivery, queue)) = found else {
             return Err(Rejection::NotFound {
@@ -416,15 +422,15 @@ impl Catalog {
     pub(super) fn queue_webhook_messages(&mut self, context: &mut Context, event: &Event) {
         let project = self.project(event.project);
         let is_sealed = project.is_some_and(|project| project.is_sealed);
-        let wants = |webhook: &&Webhook| {
+        let is_subscribed = |webhook: &&Webhook| {
             let of_project = match webhook.project {
                 Some(project) => project == event.project,
                 None => !is_sealed,
             };
             of_project && webhook.off.is_none() && webhook.kinds.contains(&event.what.kind())
         };
-        let told: Vec<Webhook> = self.webhooks().filter(wants).cloned().collect();
-        for mut webhook in told {
+        let subscribed: Vec<Webhook> = self.webhooks().filter(is_subscribed).cloned().collect();
+        for mut webhook in subscribed {
             self.enqueue(context, &mut webhook, event.clone());
             self.put_webhook(context, webhook);
         }

@@ -2,12 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, JobId, NodeId, VideoId};
 
 use crate::Catalog;
-use crate::access::api_token::Charge;
 use crate::context::Context;
 use crate::library::tags::{BINS_PER_VIDEO_MAX, TAGS_PER_VIDEO_MAX};
 use crate::library::video::Video;
@@ -15,6 +13,7 @@ use crate::render::job::{Job, Phase, State};
 use crate::review::review_link::ShareItem;
 use crate::sequence::unavailable::FRAMES_UNAVAILABLE;
 use crate::upload::card::SLOTS_PER_VIDEO_MAX;
+use crate::upload::quota::Charge;
 
 /// The failure codes of jobs that can't get their original.
 const ORIGINAL_MISSING: &str = "original_missing";
@@ -56,7 +55,7 @@ impl Catalog {
         if let Some(open) = upload.upload {
             self.remove_upload(context, open);
             video.upload = Some(open);
-            video.is_upload_terminated = Since(false);
+            video.is_upload_terminated = false;
         }
         // Only the owner of a video can query its upload.
         if let Some(charge) = charge {
@@ -66,10 +65,10 @@ impl Catalog {
                 ..charge
             });
         }
-        if video.is_kept {
-            self.update_is_kept(context, video);
-        } else {
+        if video.is_media() {
             self.put_video(context, video);
+        } else {
+            self.reclassify_file(context, video);
         }
         Some(id)
     }
@@ -82,7 +81,7 @@ impl Catalog {
         blob: BlobHash,
         nodes: &[NodeId],
     ) -> Vec<VideoId> {
-        if self.level() < FormatLevel::THIRD || nodes.is_empty() {
+        if !self.level().manages_copies() || nodes.is_empty() {
             return Vec::new();
         }
         let lost = self.originals_of_blob(&blob);
@@ -141,7 +140,7 @@ impl Catalog {
     /// Whether `job` can't succeed, because the original that it reads is lost.
     pub(crate) fn needs_lost_original(&self, job: &Job) -> bool {
         let mut inputs = self.inputs_of(job);
-        self.level() >= FormatLevel::THIRD
+        self.level().manages_copies()
             && inputs.any(|file| file.in_place.is_none() && self.lacks_original(file))
     }
 
@@ -166,9 +165,9 @@ impl Catalog {
         if let Some(pack) = file.pack().filter(|_| !self.lacks_original(file)) {
             jobs.extend(self.job_ids_of_video(pack.sequence));
         }
-        for slot in file.slots.iter().filter(|_| file.is_kept) {
+        for slot in file.slots.iter().filter(|_| !file.is_media()) {
             let clips = self.clips_of(slot).map(|(_, clip)| clip);
-            for clip in clips.filter(|clip| *clip.shown_from == Some(file.id)) {
+            for clip in clips.filter(|clip| clip.shown_from == Some(file.id)) {
                 jobs.extend(self.job_ids_of_video(clip.id));
             }
         }
@@ -191,9 +190,9 @@ impl Catalog {
 fn merged(video: &Video, upload: &Video) -> Option<Video> {
     let mut video = video.clone();
     video.slots.extend(upload.slots.iter().cloned());
-    *video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
+    video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
     video.annotation.merge(&upload.annotation);
-    if !video.is_kept {
+    if video.is_media() {
         let labels = &upload.labels;
         video.labels.tags.extend(labels.tags.iter().cloned());
         video.labels.bins.extend(labels.bins.iter().copied());

@@ -3,7 +3,6 @@
 use crate::command::{FailJob, FinishJob, ReleaseJob};
 use std::sync::Arc;
 
-use protocol::cluster::format_level::FormatLevel;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, NodeId};
 use protocol::job::{Priority, Unit};
@@ -186,13 +185,13 @@ impl Catalog {
             self.retry_render(context, job, failure);
             return Ok(Reply::Done);
         }
-        let verdict = retry::after_failure(
+        let decision = retry::after_failure(
             failure.class,
             job.failed_attempts,
             self.settings.max_attempts,
             self.settings.retry_backoff,
         );
-        match verdict {
+        match decision {
             RetryDecision::Again { after } => {
                 job.wait(context.at + after);
                 self.put_job(context, job);
@@ -226,7 +225,7 @@ impl Catalog {
         let Some((&mut lease_until, _)) = job.attempt_mut(node) else {
             return Ok(Reply::Already);
         };
-        let loss = if self.level() >= FormatLevel::THIRD && context.at < lease_until {
+        let loss = if self.level().forgives_released_jobs() && context.at < lease_until {
             Loss::Released
         } else {
             Loss::Lease
@@ -294,13 +293,13 @@ impl Catalog {
                 return;
             }
         };
-        let verdict = retry::after_loss(
+        let decision = retry::after_loss(
             job.lost_attempts,
             free,
             self.settings.max_lost_attempts,
             self.settings.retry_backoff,
         );
-        match verdict {
+        match decision {
             RetryDecision::Again { after } => {
                 job.wait(context.at + after);
                 self.put_job(context, job);
@@ -466,14 +465,14 @@ impl Catalog {
             Unit::Clip | Unit::Proxy => 0,
             Unit::Audio(_) | Unit::Stills | Unit::Subtitles => return Ok(()),
         };
-        let wanted = usize::try_from(number)
+        let expected = usize::try_from(number)
             .ok()
             .and_then(|number| generation.pieces.get(number))
             .map_or(0, |piece| piece.len());
-        if totals.frames != wanted {
+        if totals.frames != expected {
             return Err(Rejection::WrongState {
                 what: format!("the result of {unit}"),
-                state: format!("{} frames long instead of {wanted}", totals.frames),
+                state: format!("{} frames long instead of {expected}", totals.frames),
             });
         }
         Ok(())

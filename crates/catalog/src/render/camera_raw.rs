@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::failure::Failure;
 use protocol::id::VideoId;
 use protocol::upload::card;
@@ -31,7 +30,7 @@ impl Catalog {
     /// If `video` is the camera proxy of a raw file, returns that file and its path on the card.
     pub fn raw_original_of(&self, video: &Video) -> Option<(&Slot, &Arc<Video>)> {
         let mut clips = video.slots.iter().flat_map(|slot| self.clips_of(slot));
-        clips.find(|(slot, clip)| clip.is_kept && card::is_raw(&slot.path))
+        clips.find(|(slot, clip)| !clip.is_media() && card::is_raw(&slot.path))
     }
 
     /// Whether `path` is the first file of a raw clip that the nodes have a decoder for.
@@ -61,12 +60,12 @@ impl Catalog {
             .filter(|video| video.probe.is_none() && UNDECODABLE.contains(&failure.code.as_str()));
         let Some(found) = found else { return false };
         let proxy = found.slots.iter().find_map(|slot| self.proxy_of(slot));
-        let is_tried = |proxy: &VideoId| *found.shown_from == Some(*proxy);
+        let is_tried = |proxy: &VideoId| found.shown_from == Some(*proxy);
         let Some(proxy) = proxy.filter(|it| !is_tried(it) && !self.needs_approval(*it, id)) else {
             return false;
         };
         let mut video = (**found).clone();
-        video.shown_from = Since(Some(proxy));
+        video.shown_from = Some(proxy);
         video.failure = None;
         for job in self.job_ids_of_video(id) {
             self.remove_job(context, job);
@@ -80,10 +79,10 @@ impl Catalog {
     /// If the newly uploaded file is a camera proxy, starts rendering the raw clips that it belongs
     /// to from that proxy.
     pub(crate) fn proxy_arrived(&mut self, context: &mut Context, proxy: VideoId) {
-        if self.level() < FormatLevel::new(2) {
+        if !self.level().imports_audio_and_raw() {
             return;
         }
-        let Some(proxy) = self.videos.get(&proxy).filter(|proxy| proxy.is_kept) else {
+        let Some(proxy) = self.videos.get(&proxy).filter(|proxy| !proxy.is_media()) else {
             return;
         };
         let clips = proxy.slots.iter().flat_map(|slot| self.clips_of(slot));
@@ -91,8 +90,8 @@ impl Catalog {
         for clip in clips {
             if let Some(failure) = &clip.failure {
                 self.fall_back_to_camera_proxy(context, clip.id, failure);
-            } else if clip.is_kept {
-                self.update_is_kept(context, clip);
+            } else if !clip.is_media() {
+                self.reclassify_file(context, clip);
             }
         }
     }
@@ -101,7 +100,7 @@ impl Catalog {
     fn proxy_of(&self, clip: &Slot) -> Option<VideoId> {
         let files = self.files_from(clip, card::proxy_path_prefixes(&clip.path));
         let mut proxies = files.filter(|(slot, file)| {
-            file.is_kept && file.blob.is_some() && card::is_proxy_of(&slot.path, &clip.path)
+            !file.is_media() && file.blob.is_some() && card::is_proxy_of(&slot.path, &clip.path)
         });
         proxies.next().map(|(_, proxy)| proxy.id)
     }

@@ -5,9 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only};
-use protocol::id::{CommentId, MarkerId, PersonId};
+use protocol::Record;
+use protocol::id::{CommentId, MarkerId, UserId};
 use protocol::time::{Span, Timestamp};
 
 use super::ReviewCommand;
@@ -29,16 +28,16 @@ pub const INBOX_NAMES_MAX: usize = 500;
 const MARKED_MAX: usize = 4 * INBOX_ITEMS_MAX;
 
 /// The owner of an inbox. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Reader {
-    User(PersonId) = 0,
+    User(UserId) = 0,
     /// In a cluster without users: the name under which the reader comments; may be empty.
     Named(String) = 1,
 }
 
 /// A top-level comment or a reply. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Post {
     Comment(MarkerId) = 0,
@@ -46,7 +45,7 @@ pub enum Post {
 }
 
 /// The items that a reader has read.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ReadState {
     /// Items up to this time are read, and later ones are unread.
     pub until: Timestamp,
@@ -57,7 +56,7 @@ pub struct ReadState {
 pub(super) type InboxTable = BTreeMap<Reader, ReadState>;
 
 /// Marks items as read or unread.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct MarkRead {
     pub reader: Reader,
     /// Marks all items up to this time as read, before `posts` are marked.
@@ -68,7 +67,7 @@ pub struct MarkRead {
 
 impl From<MarkRead> for Command {
     fn from(command: MarkRead) -> Self {
-        Self::Review(ReviewCommand::MarkRead(Only(command)))
+        Self::Review(ReviewCommand::MarkRead(command))
     }
 }
 
@@ -87,10 +86,10 @@ pub struct Item<'a> {
 }
 
 impl Catalog {
-    /// The recent comments and replies by others that `rights` can see, newest first.
+    /// The recent comments and replies by others that `permissions` can see, newest first.
     pub fn inbox<'a>(
         &'a self,
-        rights: &'a Permissions,
+        permissions: &'a Permissions,
         reader: &'a Reader,
     ) -> impl Iterator<Item = Item<'a>> {
         let (state, start) = (self.read_state(reader), self.inbox_start());
@@ -100,7 +99,7 @@ impl Catalog {
             let (marker, text, author, by) = match post {
                 Post::Comment(id) => {
                     let marker = self.marker(id).filter(|marker| self.is_news(marker))?;
-                    (marker, &marker.text, &marker.author, *marker.by)
+                    (marker, &marker.text, &marker.author, marker.by)
                 }
                 Post::Reply(id) => {
                     let reply = self.comment(id).filter(|it| !self.is_copied_reply(it))?;
@@ -108,16 +107,16 @@ impl Catalog {
                         self.marker(reply.marker)?,
                         &reply.text,
                         &reply.author,
-                        *reply.by,
+                        reply.by,
                     )
                 }
             };
             let is_own = match reader {
-                Reader::User(user) => by == Some(AuthorId::Person(*user)),
+                Reader::User(user) => by == Some(AuthorId::User(*user)),
                 Reader::Named(name) => by.is_none() && author == name,
             };
             let video = self.video(marker.video)?;
-            (!is_own && rights.sees(*video.project)).then(|| Item {
+            (!is_own && permissions.sees(video.project)).then(|| Item {
                 post,
                 at,
                 video,
@@ -126,7 +125,7 @@ impl Catalog {
                 author,
                 is_by_guest: matches!(by, Some(AuthorId::Guest(_))),
                 // Earlier format levels store no read state, so an unread item would stay unread.
-                is_read: self.level < FormatLevel::THIRD
+                is_read: !self.level.stores_read_state()
                     || (at <= state.until) != state.exceptions.contains(&(at, post)),
             })
         })
@@ -148,7 +147,7 @@ impl Catalog {
         let state = stored(reader).or_else(|| match reader {
             // A new user starts without a backlog.
             Reader::User(user) => Some(ReadState {
-                until: self.person(*user)?.created_at - Span::from_millis(1),
+                until: self.user(*user)?.created_at - Span::from_millis(1),
                 exceptions: BTreeSet::new(),
             }),
             // Readers enter a name with their first comment, and keep what they read before.
@@ -173,7 +172,7 @@ impl Catalog {
             state.until >= start || state.exceptions.last().is_some_and(|(at, _)| *at >= start)
         };
         match &reader {
-            Reader::User(user) if self.person(*user).is_none() => {
+            Reader::User(user) if self.user(*user).is_none() => {
                 let what = format!("person {user}");
                 return Err(Rejection::NotFound { what });
             }
@@ -216,7 +215,7 @@ impl Catalog {
         Ok(Reply::Done)
     }
 
-    pub(crate) fn forget_inbox_of(&mut self, user: PersonId) {
+    pub(crate) fn forget_inbox_of(&mut self, user: UserId) {
         self.reviews.inboxes.remove(&Reader::User(user));
     }
 }

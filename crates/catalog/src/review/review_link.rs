@@ -7,9 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{Only, Since};
-use protocol::id::{BinId, ClipId, GuestId, PersonId, ProjectId, ShareId, StringoutId, VideoId};
+use protocol::Record;
+use protocol::id::{BinId, ClipId, GuestId, ProjectId, ShareId, StringoutId, UserId, VideoId};
 use protocol::review_link::Download;
 use protocol::time::Timestamp;
 
@@ -34,7 +33,7 @@ const VISITS_MAX: usize = 500;
 const GUEST_NAME_MAX_CHARS: usize = 80;
 
 /// The unguessable part of a link's URL. Stored unhashed, so that users can copy the link again.
-#[derive(Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, Copy, PartialEq, Eq, Record)]
 pub struct ShareSecret(pub [u8; 16]);
 
 impl fmt::Debug for ShareSecret {
@@ -44,17 +43,17 @@ impl fmt::Debug for ShareSecret {
 }
 
 /// The hash of a link's password as a PHC string.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
-pub struct PassphraseHash(pub String);
+#[derive(Clone, PartialEq, Eq, Record)]
+pub struct LinkPasswordHash(pub String);
 
-impl fmt::Debug for PassphraseHash {
+impl fmt::Debug for LinkPasswordHash {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("PassphraseHash")
     }
 }
 
 /// An item that a review link shows. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum ShareItem {
     Video(VideoId) = 0,
@@ -66,7 +65,7 @@ pub enum ShareItem {
 }
 
 /// A review link.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Share {
     pub id: ShareId,
     pub secret: ShareSecret,
@@ -75,21 +74,22 @@ pub struct Share {
     /// A message shown above the videos; may be empty.
     pub welcome: String,
     pub items: Vec<ShareItem>,
-    pub passphrase: Option<PassphraseHash>,
+    pub password: Option<LinkPasswordHash>,
     /// Expiry time; `None` if the link never expires.
     pub ends_at: Option<Timestamp>,
     /// When the link was disabled.
     pub ended_at: Option<Timestamp>,
     pub comments: bool,
-    pub verdicts: bool,
+    pub approvals: bool,
     pub downloads: BTreeSet<Download>,
     pub created_at: Timestamp,
-    pub created_by: Option<PersonId>,
-    pub options: Since<3, ShareOptions>,
+    pub created_by: Option<UserId>,
+    #[since(3)]
+    pub options: ShareOptions,
 }
 
 /// The settings of a review link that need format level 3.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ShareOptions {
     pub stringouts: Vec<StringoutId>,
     /// Whether guests get a render of each subclip instead of access to its video.
@@ -105,7 +105,7 @@ impl ShareOptions {
 }
 
 /// Changes [`ShareOptions`]. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeShareOptions {
     pub stringouts: Option<Vec<StringoutId>>,
     pub restricts_subclips: Option<bool>,
@@ -125,7 +125,7 @@ impl ChangeShareOptions {
 }
 
 /// A guest's viewing activity on one link.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Visit {
     pub share: ShareId,
     pub guest: GuestId,
@@ -138,7 +138,7 @@ pub struct Visit {
 }
 
 /// The shared playback position while a link's guests watch together.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Leading {
     pub share: ShareId,
     /// Name of the guest who controls playback.
@@ -152,7 +152,7 @@ pub struct Leading {
 }
 
 /// Changes to review links. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum ShareCommand {
     Create(Box<CreateShare>) = 0,
@@ -168,42 +168,44 @@ pub enum ShareCommand {
 }
 
 /// Creates a review link in the request's project.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CreateShare {
     pub share: ShareId,
     pub secret: ShareSecret,
     pub title: String,
     pub welcome: String,
     pub items: Vec<ShareItem>,
-    pub passphrase: Option<PassphraseHash>,
+    pub password: Option<LinkPasswordHash>,
     pub ends_at: Option<Timestamp>,
     pub comments: bool,
-    pub verdicts: bool,
+    pub approvals: bool,
     pub downloads: BTreeSet<Download>,
-    pub options: Since<3, ShareOptions>,
+    #[since(3)]
+    pub options: ShareOptions,
 }
 
 /// Changes a review link. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeShare {
     pub share: ShareId,
     pub title: Option<String>,
     pub welcome: Option<String>,
     pub items: Option<Vec<ShareItem>>,
     /// `Some(None)` removes the password. After a change, guests must enter the new one.
-    pub passphrase: Option<Option<PassphraseHash>>,
+    pub password: Option<Option<LinkPasswordHash>>,
     pub ends_at: Option<Option<Timestamp>>,
     /// `true` disables the link immediately, and `false` enables it again.
     pub is_ended: Option<bool>,
     pub comments: Option<bool>,
-    pub verdicts: Option<bool>,
+    pub approvals: Option<bool>,
     pub downloads: Option<BTreeSet<Download>>,
-    pub options: Since<3, ChangeShareOptions>,
+    #[since(3)]
+    pub options: ChangeShareOptions,
 }
 
 /// Sets the playback position that the link's other guests follow. A `video` of `None` stops
 /// leading.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Lead {
     pub share: ShareId,
     pub guest: GuestId,
@@ -297,11 +299,10 @@ impl Catalog {
 
     /// Whether a link currently shows a video.
     pub fn shares_video(&self, share: &Share, id: VideoId) -> bool {
-        let Some(video) = self.video(id) else {
+        let Some(video) = self.media_file(id) else {
             return false;
         };
-        *video.project == share.project
-            && !video.is_kept
+        video.project == share.project
             && share.items.iter().any(|item| match item {
                 ShareItem::Video(named) => *named == id,
                 ShareItem::Clip(_) if share.options.restricts_subclips => false,
@@ -379,11 +380,11 @@ impl Catalog {
             title: command.title,
             welcome: command.welcome,
             items: command.items,
-            passphrase: command.passphrase,
+            password: command.password,
             ends_at: command.ends_at,
             ended_at: None,
             comments: command.comments,
-            verdicts: command.verdicts,
+            approvals: command.approvals,
             downloads: command.downloads,
             created_at: context.at,
             created_by: self.calling_user(context),
@@ -404,14 +405,14 @@ impl Catalog {
         let old = self.share_or_refuse(command.share)?;
         let mut share = old.clone();
         let has_new_items = command.items.is_some() || command.options.stringouts.is_some();
-        share.options = Since(command.options.0.applied_to(share.options.0));
+        share.options = command.options.applied_to(share.options);
         share.title = command.title.unwrap_or(share.title);
         share.welcome = command.welcome.unwrap_or(share.welcome);
         share.items = command.items.unwrap_or(share.items);
-        share.passphrase = command.passphrase.unwrap_or(share.passphrase);
+        share.password = command.password.unwrap_or(share.password);
         share.ends_at = command.ends_at.unwrap_or(share.ends_at);
         share.comments = command.comments.unwrap_or(share.comments);
-        share.verdicts = command.verdicts.unwrap_or(share.verdicts);
+        share.approvals = command.approvals.unwrap_or(share.approvals);
         share.downloads = command.downloads.unwrap_or(share.downloads);
         match command.is_ended {
             Some(true) => share.ended_at = share.ended_at.or(Some(context.at)),
@@ -448,7 +449,7 @@ impl Catalog {
         if is_past && share.ended_at.is_none() {
             return Err(refused("the link's end", "in the past"));
         }
-        if let Some(PassphraseHash(hash)) = &share.passphrase {
+        if let Some(LinkPasswordHash(hash)) = &share.password {
             limits::at_most(
                 "the passphrase's number of bytes",
                 count(hash.len()),
@@ -491,11 +492,11 @@ impl Catalog {
 
     /// The project that a link item belongs to.
     pub fn project_of_item(&self, item: ShareItem) -> Option<ProjectId> {
-        let of_video = |id: VideoId| Some(*self.video(id)?.project);
+        let of_video = |id: VideoId| Some(self.video(id)?.project);
         match item {
             ShareItem::Video(id) | ShareItem::NewestOf(id) => of_video(id),
             ShareItem::Clip(id) => of_video(self.clip(id)?.video),
-            ShareItem::Bin(id) => Some(*self.bin(id)?.project),
+            ShareItem::Bin(id) => Some(self.bin(id)?.project),
         }
     }
 
@@ -674,7 +675,7 @@ impl Catalog {
         let shows = |share: &&Share| video.is_some_and(|video| self.shows_frames_of(share, video));
         let may = share.filter(shows).is_some_and(allows);
         may.then_some(()).ok_or_else(|| {
-            Rejection::Denied(Only("this link does not allow it, or has ended".to_owned()))
+            Rejection::Denied("this link does not allow it, or has ended".to_owned())
         })
     }
 

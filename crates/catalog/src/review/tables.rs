@@ -1,9 +1,8 @@
 //! Pure: the records of review links, versions, approvals, drawings and inboxes.
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
+use protocol::Record;
 
-use super::approval::{ApprovalTable, Verdict};
+use super::approval::{Approval, ApprovalTable};
 use super::carry_comments::{Carry, CarryTable};
 use super::drawing::{Stroke, StrokeTable};
 use super::inbox::{InboxTable, ReadState, Reader};
@@ -15,26 +14,27 @@ use super::version::{Stack, StackTables};
 pub(crate) struct ReviewTables {
     pub(super) shares: ShareTables,
     pub(super) stacks: StackTables,
-    pub(super) verdicts: ApprovalTable,
+    pub(super) approvals: ApprovalTable,
     pub(super) strokes: StrokeTable,
     pub(super) carries: CarryTable,
-    pub(super) asked: ApprovalRequestTable,
+    pub(super) requests: ApprovalRequestTable,
     pub(super) inboxes: InboxTable,
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum ReviewRecord {
     Share(Share) = 0,
     Visit(Visit) = 1,
     Leading(Leading) = 2,
     Stack(Stack) = 3,
-    Verdict(Verdict) = 4,
+    Approval(Approval) = 4,
     Stroke(Stroke) = 5,
     Carry(Carry) = 6,
-    Asked(RequestApproval) = 7,
-    Inbox(Only<3, (Reader, ReadState)>) = 8,
+    ApprovalRequest(RequestApproval) = 7,
+    #[since(3)]
+    Inbox(Reader, ReadState) = 8,
 }
 
 impl ReviewTables {
@@ -44,10 +44,14 @@ impl ReviewTables {
         let visits = shares.visits.values().cloned().map(ReviewRecord::Visit);
         let leading = shares.leading.values().cloned();
         let stacks = self.stacks.all().cloned().map(ReviewRecord::Stack);
-        let approvals = self.verdicts.values().cloned().map(ReviewRecord::Verdict);
+        let approvals = self.approvals.values().cloned().map(ReviewRecord::Approval);
         let strokes = self.strokes.values().cloned().map(ReviewRecord::Stroke);
         let carries = self.carries.values().cloned().map(ReviewRecord::Carry);
-        let asked = self.asked.values().cloned().map(ReviewRecord::Asked);
+        let requests = self
+            .requests
+            .values()
+            .cloned()
+            .map(ReviewRecord::ApprovalRequest);
         let inboxes = self.inboxes.clone().into_iter();
         links
             .chain(visits)
@@ -56,8 +60,8 @@ impl ReviewTables {
             .chain(approvals)
             .chain(strokes)
             .chain(carries)
-            .chain(asked)
-            .chain(inboxes.map(Only).map(ReviewRecord::Inbox))
+            .chain(requests)
+            .chain(inboxes.map(|(reader, state)| ReviewRecord::Inbox(reader, state)))
     }
 
     pub(crate) fn load(&mut self, record: ReviewRecord) {
@@ -70,9 +74,9 @@ impl ReviewTables {
                 self.shares.leading.insert(leading.share, leading);
             }
             ReviewRecord::Stack(stack) => self.stacks.put(stack),
-            ReviewRecord::Verdict(approval) => {
+            ReviewRecord::Approval(approval) => {
                 let key = (approval.video, approval.reviewer.clone());
-                self.verdicts.insert(key, approval);
+                self.approvals.insert(key, approval);
             }
             ReviewRecord::Stroke(stroke) => {
                 self.strokes.insert((stroke.marker, stroke.id), stroke);
@@ -80,12 +84,12 @@ impl ReviewTables {
             ReviewRecord::Carry(carry) => {
                 self.carries.insert(carry.to, carry);
             }
-            ReviewRecord::Inbox(Only((reader, state))) => {
+            ReviewRecord::Inbox(reader, state) => {
                 self.inboxes.insert(reader, state);
             }
-            ReviewRecord::Asked(asked) => {
-                let key = (asked.video, asked.reviewer.clone());
-                self.asked.insert(key, asked);
+            ReviewRecord::ApprovalRequest(request) => {
+                let key = (request.video, request.reviewer.clone());
+                self.requests.insert(key, request);
             }
         }
     }

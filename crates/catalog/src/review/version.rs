@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::id::{PersonId, StackId, VideoId};
+use protocol::Record;
+use protocol::id::{StackId, UserId, VideoId};
 use protocol::name::folded;
 
 use super::ReviewRecord;
@@ -20,14 +20,14 @@ use crate::outcome::{Effect, Rejection, Reply};
 const VERSIONS_MAX: usize = 200;
 
 /// The versions of a video, oldest first.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Stack {
     pub id: StackId,
     pub videos: Vec<VideoId>,
 }
 
 /// Inserts a video, along with its own versions, as the next version after `onto`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AddVersion {
     pub video: VideoId,
     pub onto: VideoId,
@@ -137,7 +137,7 @@ impl Catalog {
             return Vec::new();
         };
         let own: BTreeSet<VideoId> = self.versions(video).into_iter().collect();
-        let similar = self.videos_like(*new.project, &stem.replace('\u{0}', " "));
+        let similar = self.videos_like(new.project, &stem.replace('\u{0}', " "));
         let mut found: Vec<(u32, VideoId)> = similar
             .iter()
             .filter(|other| !own.contains(&other.id) && self.newest_version(other.id) == other.id)
@@ -178,9 +178,9 @@ impl Catalog {
         }
         let before = target.videos.clone();
         target.videos.retain(|id| !coming.contains(id));
-        let place = target.videos.iter().position(|id| *id == onto);
-        let place = place.map_or(target.videos.len(), |place| place + 1);
-        target.videos.splice(place..place, coming.iter().copied());
+        let index = target.videos.iter().position(|id| *id == onto);
+        let index = index.map_or(target.videos.len(), |index| index + 1);
+        target.videos.splice(index..index, coming.iter().copied());
         if target.videos == before {
             return Ok(Reply::Already);
         }
@@ -202,7 +202,7 @@ impl Catalog {
         if let Some(newest) = coming.last().filter(|_| !is_together) {
             self.begin_carry(onto, *newest);
             let awaited = self.awaited(*newest).into_iter();
-            let users: Vec<PersonId> = awaited.filter_map(|one| one.person).collect();
+            let users: Vec<UserId> = awaited.filter_map(|one| one.user).collect();
             self.notify_reviewers(context, *newest, users);
         }
         Ok(Reply::Done)
@@ -220,8 +220,8 @@ impl Catalog {
         if videos.len() >= VERSIONS_MAX {
             return;
         }
-        let place = videos.iter().position(|other| *other == next);
-        videos.insert(place.unwrap_or(0), video);
+        let index = videos.iter().position(|other| *other == next);
+        videos.insert(index.unwrap_or(0), video);
         let id = self.reviews.stacks.of(next).map_or(id, |stack| stack.id);
         self.reviews.stacks.put(Stack {
             id,
@@ -233,8 +233,8 @@ impl Catalog {
     /// Moves `video` above the next `count` versions, which must be in the trash.
     pub(crate) fn raise_version(&mut self, video: VideoId, count: usize) {
         if let Some(mut stack) = self.reviews.stacks.of(video).cloned() {
-            let place = stack.videos.iter().take_while(|id| **id != video).count();
-            stack.videos[place..=place + count].rotate_left(1);
+            let index = stack.videos.iter().take_while(|id| **id != video).count();
+            stack.videos[index..=index + count].rotate_left(1);
             self.reviews.stacks.put(stack);
         }
     }

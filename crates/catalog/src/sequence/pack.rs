@@ -2,20 +2,19 @@
 //!
 //! A pack stays in the library while its sequence is in the trash, and is deleted with it.
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::Record;
 use protocol::http::library::original::SafetyState;
 use protocol::id::{ProjectId, VideoId};
 
 use super::command::{MergePacks, PACKS_AT_ONCE};
 use super::refusal;
 use crate::Catalog;
-use crate::access::api_token::Charge;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::placement::Holding;
+use crate::upload::quota::Charge;
 
 /// Packs below this size are merged.
 pub(super) const SMALL_BYTES: u64 = 256 << 20;
@@ -26,7 +25,7 @@ const MERGED_BYTES: u64 = 4 << 30;
 const REASON_BYTES: usize = 300;
 
 /// The part of a file's record that only a pack has.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Pack {
     pub sequence: VideoId,
     /// The order in which the packs were completed; 0 during the upload. The frames of a higher
@@ -36,7 +35,7 @@ pub struct Pack {
 }
 
 /// How far a pack has got. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum PackState {
     Uploading = 0,
@@ -59,7 +58,7 @@ impl Video {
         self.pack.as_deref()
     }
 
-    pub(super) fn is_pack_in(&self, state: &PackState) -> bool {
+    pub fn is_pack_in(&self, state: &PackState) -> bool {
         self.pack().is_some_and(|pack| pack.state == *state)
     }
 
@@ -118,7 +117,7 @@ impl Catalog {
         let most = sources().map(|it| count(it.intact_copies().count())).max();
         let is_safe = |holding| self.safety_state(&holding, &|_| true) == SafetyState::Safe;
         most.is_some_and(|most| {
-            count(pack.intact_copies().count()) >= most.min(self.copies_wanted(pack).into())
+            count(pack.intact_copies().count()) >= most.min(self.copies_required(pack).into())
         }) && Holding::of(pack).is_some_and(is_safe)
     }
 
@@ -164,7 +163,7 @@ impl Catalog {
             let state = "on external storage, so frames can't be uploaded to it";
             return Err(refusal(&video.filename, state));
         }
-        Ok(*video.project)
+        Ok(video.project)
     }
 
     /// Gives a pack whose upload is complete its place in the order.
@@ -242,12 +241,12 @@ impl Catalog {
             size_bytes: merge.size_bytes,
             blob: Some(merge.blob),
             copies: vec![merge.node],
-            is_kept: true,
-            pack: Since(Some(Box::new(pack))),
+            is_stored_only: true,
+            pack: Some(Box::new(pack)),
             ..Video::new(
                 merge.pack,
                 format!("{}.tar", merge.pack),
-                *video.project,
+                video.project,
                 context.at,
             )
         };

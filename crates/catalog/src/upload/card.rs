@@ -8,11 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::Record;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::card::{self, Place, Rules};
+use protocol::upload::card::{self, CardLocation, Rules};
 
 use crate::Catalog;
 use crate::context::Context;
@@ -32,7 +31,7 @@ pub const CARD_NAME_MAX_CHARS: usize = 255;
 pub const SLOTS_PER_VIDEO_MAX: usize = 32;
 
 /// A folder uploaded as a whole.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Card {
     pub id: CardId,
     /// Display name: the name of the folder.
@@ -42,9 +41,11 @@ pub struct Card {
     pub empty: BTreeSet<String>,
     /// Number of files that it must have to be complete, including empty ones. `None` if the client
     /// that last added a path didn't send a count.
-    pub files: Since<3, Option<u32>>,
+    #[since(3)]
+    pub files: Option<u32>,
     /// The paths at which a client's folder has other content than the card, each with its hash.
-    pub expected: Since<3, BTreeMap<String, BlobHash>>,
+    #[since(3)]
+    pub expected: BTreeMap<String, BlobHash>,
 }
 
 impl Card {
@@ -58,13 +59,13 @@ impl Card {
     fn expect_files(&mut self, declared: Option<u32>, stored: usize) {
         if let Some(declared) = declared {
             let stored = u32::try_from(stored).unwrap_or(u32::MAX);
-            *self.files = (*self.files).max(Some(declared.max(stored)));
+            self.files = self.files.max(Some(declared.max(stored)));
         }
     }
 }
 
 /// The path of a file on a card.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct Slot {
     pub card: CardId,
     /// Relative to the card's folder, separated by `/`.
@@ -72,16 +73,16 @@ pub struct Slot {
 }
 
 impl Slot {
-    pub(crate) fn of(place: &Place) -> Self {
+    pub(crate) fn of(location: &CardLocation) -> Self {
         Self {
-            card: place.card,
-            path: place.path.clone(),
+            card: location.card,
+            path: location.path.clone(),
         }
     }
 }
 
 /// Changes to cards. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum CardCommand {
     /// Adds a file to a card.
@@ -90,15 +91,16 @@ pub enum CardCommand {
     /// trash.
     Delete { card: CardId } = 1,
     /// Renames a card, because its folder was renamed.
-    Rename(Only<3, (CardId, String)>) = 2,
+    #[since(3)]
+    Rename(CardId, String) = 2,
 }
 
 /// Adds a file to a card and creates the card if needed.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct AddFile {
     /// `None` for an empty file.
     pub video: Option<VideoId>,
-    pub place: Place,
+    pub location: CardLocation,
 }
 
 impl Catalog {
@@ -147,21 +149,18 @@ impl Catalog {
     pub(crate) fn displaced_by(&self, command: &CardCommand) -> (BTreeSet<VideoId>, bool) {
         match command {
             CardCommand::File(file) => {
-                let before = self.file_at(&Slot::of(&file.place));
+                let before = self.file_at(&Slot::of(&file.location));
                 let before = before
                     .filter(|id| Some(*id) != file.video)
                     .and_then(|id| self.video(id));
-                let before = before
-                    .filter(|video| video.is_kept && !video.is_part() && video.slots.len() == 1);
+                let before = before.filter(|video| video.is_sidecar() && video.slots.len() == 1);
                 (before.map(|video| video.id).into_iter().collect(), false)
             }
-            CardCommand::Rename(_) => (BTreeSet::new(), false),
+            CardCommand::Rename(..) => (BTreeSet::new(), false),
             CardCommand::Delete { card } => {
                 let files = self.files_of_card(*card).map(|(_, file)| file);
                 let (own, others): (Vec<&Arc<Video>>, Vec<_>) = files.partition(|file| {
-                    file.is_kept
-                        && !file.is_part()
-                        && file.slots.iter().all(|slot| slot.card == *card)
+                    file.is_sidecar() && file.slots.iter().all(|slot| slot.card == *card)
                 });
                 let is_gone = !own.is_empty() && others.is_empty();
                 (own.iter().map(|file| file.id).collect(), is_gone)
@@ -177,19 +176,22 @@ impl Catalog {
         match command {
             CardCommand::File(command) => self.add_file(context, command),
             CardCommand::Delete { card } => self.delete_card(context, card),
-            CardCommand::Rename(Only((card, name))) => self.rename_card(context, card, name),
+            CardCommand::Rename(card, name) => self.rename_card(context, card, name),
         }
     }
 
     fn add_file(&mut self, context: &mut Context, command: AddFile) -> Result<Reply, Rejection> {
-        let AddFile { video: id, place } = command;
-        let Place {
+        let AddFile {
+            video: id,
+            location,
+        } = command;
+        let CardLocation {
             card,
             name,
             path,
-            files: Since(declared),
-            expected: Since(expected),
-        } = place;
+            files: declared,
+            expected,
+        } = location;
         limits::check_line("the card's name", &name, CARD_NAME_MAX_CHARS)?;
         card::check_path(&path).map_err(|_| Rejection::WrongState {
             what: "the path".to_owned(),
@@ -237,14 +239,12 @@ impl Catalog {
                 id: card,
                 name,
                 created_at: context.at,
-                empty: BTreeSet::new(),
-                files: Since(None),
-                expected: Since::default(),
+                ..Default::default()
             }
         };
 
         let replaced = before.and_then(|id| self.video(id));
-        let replaces_sidecar = replaced.is_some_and(|file| file.is_kept);
+        let replaces_sidecar = replaced.is_some_and(|file| !file.is_media());
         // The card was uploaded before, and this file has changed since.
         if let Some(before) = before {
             self.leave_card(context, before, &slot);
@@ -252,7 +252,7 @@ impl Catalog {
         let is_new_path = !updated.empty.remove(&slot.path) && before.is_none();
         // A client that sends no count may have more new files than this one.
         if is_new_path && declared.is_none() {
-            *updated.files = None;
+            updated.files = None;
         }
         updated.expect_files(declared, stored + usize::from(is_new_path));
         updated.expected.remove(&slot.path);
@@ -262,7 +262,7 @@ impl Catalog {
         self.cards.insert(card, Arc::new(updated));
         if let Some(mut video) = video {
             video.slots.insert(slot.clone());
-            let rules = self.rules_for(video.is_kept || replaces_sidecar);
+            let rules = self.rules_for(!video.is_media() || replaces_sidecar);
             self.apply_card_rules(context, video, rules);
             self.expect_content(&slot, expected);
             self.make_audio_sidecars(context, &slot);
@@ -302,7 +302,7 @@ impl Catalog {
 
     /// Applies the file count that came with a file that the card already has.
     pub(super) fn raise_file_count(&mut self, id: CardId, declared: Option<u32>) -> Reply {
-        let Some(card) = self.card(id).filter(|card| *card.files < declared) else {
+        let Some(card) = self.card(id).filter(|card| card.files < declared) else {
             return Reply::Already;
         };
         let mut card = card.clone();
@@ -343,8 +343,7 @@ impl Catalog {
             // A folder named `Sub` can hold proxies outside a camera's own folders too.
             return self.clips_of(slot).next().is_none();
         }
-        // Format level 1 treats audio and raw files as sidecars.
-        if self.level() < FormatLevel::new(2) {
+        if !self.level().imports_audio_and_raw() {
             return false;
         }
         if rules.is_audio(&slot.path) {
@@ -378,22 +377,21 @@ impl Catalog {
         let audio_files = audio_files.filter(|(path, _)| rules.is_audio_of(path, &clip.path));
         let audio_files: Vec<VideoId> = audio_files.map(|(_, id)| id).collect();
         for id in audio_files {
-            if let Some(audio) = self.videos.get(&id).filter(|audio| !audio.is_kept) {
-                let audio = (**audio).clone();
-                self.update_is_kept(context, audio);
+            if let Some(audio) = self.media_file(id).cloned() {
+                self.reclassify_file(context, audio);
             }
         }
     }
 
     /// Decides whether a file is a video or a sidecar file that is only stored.
-    pub(crate) fn update_is_kept(&mut self, context: &mut Context, video: Video) {
-        let rules = self.rules_for(video.is_kept);
+    pub(crate) fn reclassify_file(&mut self, context: &mut Context, video: Video) {
+        let rules = self.rules_for(!video.is_media());
         self.apply_card_rules(context, video, rules);
     }
 
     /// The newer rules don't apply to a stored sidecar file, so that an upgrade changes none.
-    fn rules_for(&self, was_kept: bool) -> Rules {
-        if was_kept {
+    fn rules_for(&self, was_stored_only: bool) -> Rules {
+        if was_stored_only {
             Rules::Level2
         } else {
             Rules::at(self.level())
@@ -401,14 +399,13 @@ impl Catalog {
     }
 
     fn apply_card_rules(&mut self, context: &mut Context, mut video: Video, rules: Rules) {
-        let was_kept = video.is_kept;
+        let was_media = video.is_media();
         let is_library_item = |slot| self.is_library_item(slot, rules);
         // A file that was probed successfully stays a video.
-        let is_kept =
+        video.is_stored_only =
             video.is_part() || (video.probe.is_none() && !video.slots.iter().any(is_library_item));
-        video.is_kept = is_kept;
-        let (id, is_whole) = (video.id, video.blob.is_some());
-        if is_kept {
+        let (id, is_media, is_whole) = (video.id, video.is_media(), video.blob.is_some());
+        if !is_media {
             video.failure = None;
             video.labels = Labels::default();
             for job in self.job_ids_of_video(id) {
@@ -416,7 +413,7 @@ impl Catalog {
             }
         }
         self.put_video(context, video);
-        if was_kept && !is_kept && is_whole {
+        if !was_media && is_media && is_whole {
             let job = context.job_id();
             self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
         }
@@ -449,7 +446,7 @@ impl Catalog {
         };
         let mut video = (**video).clone();
         video.slots.remove(slot);
-        if video.is_kept && video.slots.is_empty() && !video.is_part() {
+        if video.is_sidecar() && video.slots.is_empty() {
             self.trash_card_file(context, id, slot.card);
         } else {
             self.put_video(context, video);
@@ -471,27 +468,27 @@ mod tests {
     use super::*;
     use crate::Command;
     use crate::outcome::Stamp;
+    use protocol::format_level::FormatLevel;
 
     /// Adds empty files with the given counts, and returns the card's count after each.
     fn counts(files: &[(&str, Option<u32>)]) -> Vec<Option<u32>> {
         let mut catalog = Catalog::at_level(FormatLevel::THIRD);
         let card = CardId::of_key("A001");
         let add = |(index, (path, files)): (u64, &(&str, Option<u32>))| {
-            let place = Place {
+            let location = CardLocation {
                 card,
                 name: "A001".to_owned(),
                 path: (*path).to_owned(),
-                files: Since(*files),
-                expected: Since::default(),
+                files: *files,
+                expected: None,
             };
-            let stamp = Stamp {
-                index,
-                sequence: 0,
-                at: Timestamp::default(),
-            };
-            let add = CardCommand::File(AddFile { video: None, place });
+            let stamp = Stamp::new(index, Timestamp::default());
+            let add = CardCommand::File(AddFile {
+                video: None,
+                location,
+            });
             catalog.apply(stamp, Command::Card(add)).reply.unwrap();
-            *catalog.card(card).unwrap().files
+            catalog.card(card).unwrap().files
         };
         (1..).zip(files).map(add).collect()
     }

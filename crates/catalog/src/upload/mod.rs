@@ -4,11 +4,11 @@ mod admission;
 pub mod card;
 pub mod link;
 pub mod offline;
+pub mod quota;
 pub mod resume;
 pub mod span;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
+use protocol::Record;
 use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;
@@ -18,17 +18,18 @@ use super::command::{Command, CompleteUpload};
 use super::context::Context;
 use super::limits::{self, count};
 use super::outcome::{Rejection, Reply};
-use crate::access::api_token::{AccessCommand, OpenCharged};
+use crate::access::api_token::AccessCommand;
 use crate::access::authorize::safeguard::denied;
 use crate::access::users::Permission;
 use crate::library::trash::TrashCommand;
 use crate::library::video::Video;
 use crate::render::job::{Job, Kind};
 use crate::sequence::pack::{Pack, PackState};
+use quota::OpenCharged;
 use resume::{IngestCommand, Mirror, OpenWithKey};
 
 /// An open upload; deleted when it is complete.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Upload {
     pub id: UploadId,
     pub video: VideoId,
@@ -45,7 +46,7 @@ pub struct Upload {
 }
 
 /// Opens an upload and creates its video in state `uploading`.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct OpenUpload {
     pub upload: UploadId,
     pub video: VideoId,
@@ -54,12 +55,13 @@ pub struct OpenUpload {
     /// The node that receives the chunks.
     pub node: NodeId,
     /// Set if the file is a pack with frames of this image sequence.
-    pub sequence: Since<3, Option<VideoId>>,
+    #[since(3)]
+    pub sequence: Option<VideoId>,
 }
 
 impl OpenUpload {
     /// The command that opens the upload. `key` identifies the file, so that the upload can be
-    /// resumed on another node; `token` is the API token that the file is charged to.
+    /// resumed on another node; `token` is the account that the file is charged to.
     ///
     /// The command's variant depends on which of the two are given.
     pub fn into_command(self, key: Option<FileKey>, token: Option<BlobHash>) -> Command {
@@ -115,7 +117,7 @@ impl Catalog {
             count(self.uploads.len() + 1),
             count(limits::UPLOADS_MAX),
         )?;
-        let project = match *command.sequence {
+        let project = match command.sequence {
             Some(sequence) => self.project_for_pack(sequence)?,
             None => context.project(),
         };
@@ -155,8 +157,7 @@ impl Catalog {
                 node,
                 opened_at: at,
                 key,
-                mirror: None,
-                donor: None,
+                ..Default::default()
             },
         );
         self.put_video(
@@ -164,8 +165,8 @@ impl Catalog {
             Video {
                 size_bytes,
                 upload: Some(upload),
-                is_kept: pack.is_some(),
-                pack: Since(pack.map(Box::new)),
+                is_stored_only: pack.is_some(),
+                pack: pack.map(Box::new),
                 ..Video::new(video, filename, project, at)
             },
         );
@@ -219,12 +220,12 @@ impl Catalog {
         video.blob = Some(blob);
         video.copies = copies;
         self.number_pack(&mut video);
-        let (id, is_kept) = (video.id, video.is_kept);
+        let (id, is_media) = (video.id, video.is_media());
         if let Some(upload) = video.upload {
             self.remove_upload(context, upload);
         }
         self.put_video(context, video);
-        if !is_kept {
+        if is_media {
             let job = context.job_id();
             self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
         }
@@ -235,11 +236,11 @@ impl Catalog {
     /// Whether the account that started an upload can still add videos to its project. If not, the
     /// video goes to the trash, where a manager can find it.
     fn can_keep_upload(&self, video: VideoId) -> bool {
-        let project = self.video(video).map(|video| *video.project);
+        let project = self.video(video).map(|video| video.project);
         let (Some(project), Some(owner)) = (project, self.owner(video)) else {
             return true;
         };
-        !self.has_people() || self.permits(&self.rights(&owner), Permission::Edit, project)
+        !self.has_users() || self.permits(&self.permissions(&owner), Permission::Edit, project)
     }
 
     pub(super) fn abort_upload(

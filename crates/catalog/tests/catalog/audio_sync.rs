@@ -4,7 +4,6 @@
 
 use std::collections::BTreeMap;
 
-use catalog::cluster::format_level::RaiseLevel;
 use catalog::command::Command;
 use catalog::editing::audio_sync::conflict::{self, Conflict};
 use catalog::editing::audio_sync::search::Search;
@@ -15,10 +14,11 @@ use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::{Job, Kind, State};
 use catalog::{Catalog, Rejection, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
-use protocol::id::{NodeId, VideoId};
+use protocol::format_level::FormatLevel;
+use protocol::id::VideoId;
 use protocol::media::FrameRate;
 use protocol::media::probe::{Probe, VideoTrack};
+use testkit::commands;
 use testkit::world::{
     World, add, at_ms, complete, finish_probe, node, preset, probe, proxy_id, rendered, video_id,
 };
@@ -36,8 +36,7 @@ impl Library {
             world: World::default(),
             now: 0,
         };
-        let node = Box::new(node(1));
-        library.apply(Command::AnnounceNode { node }).expect("new");
+        library.apply(commands::announce(node(1))).expect("new");
         library
     }
 
@@ -94,23 +93,23 @@ impl Library {
     }
 
     fn change(&mut self, command: AudioSyncCommand) -> Result<Reply, Rejection> {
-        self.apply(Command::SyncedSound(Only(command)))
+        self.apply(Command::SyncedAudio(command))
     }
 
     fn find(&mut self, recording: u64, video: u64, is_sure: bool) {
-        self.find_by(recording, video, FoundBy::Listening, is_sure);
+        self.find_by(recording, video, FoundBy::Waveform, is_sure);
     }
 
     fn find_by(&mut self, recording: u64, video: u64, found_by: FoundBy, is_sure: bool) {
         let found = AudioSyncCommand::Found(AudioMatches {
             recording: video_id(recording),
             until: video_id(video),
-            places: vec![AudioMatch {
+            matches: vec![AudioMatch {
                 video: video_id(video),
                 start_ns: -SECOND,
                 found_by,
                 is_sure,
-                conflict: Since(None),
+                conflict: None,
             }],
         });
         assert_eq!(self.change(found), Ok(Reply::Done));
@@ -243,8 +242,8 @@ fn a_video_plays_with_the_first_recording_that_is_sure() {
     assert_eq!(done, Ok(Reply::Done));
     assert_eq!(library.used(1), Some(video_id(2)));
     assert_eq!(library.settle(1, 2, None, Choice::Use), Ok(Reply::Already));
-    let pair = library.world.catalog.synced_sound(video_id(1), video_id(2));
-    assert_eq!(pair.map(|pair| pair.state), Some(SyncState::Right));
+    let pair = library.world.catalog.synced_audio(video_id(1), video_id(2));
+    assert_eq!(pair.map(|pair| pair.state), Some(SyncState::Accepted));
     library.settle(1, 2, None, Choice::Keep).expect("known");
     assert_eq!(library.used(1), None);
 }
@@ -271,7 +270,7 @@ fn automatic_sync_does_not_override_a_users_choice() {
         .catalog
         .active_recording(video_id(1))
         .expect("used");
-    assert_eq!((pair.start_ns, pair.found_by), (SECOND, FoundBy::Person));
+    assert_eq!((pair.start_ns, pair.found_by), (SECOND, FoundBy::User));
 }
 
 #[test]
@@ -281,7 +280,7 @@ fn edit_proxies_with_the_recording_are_made_again_when_it_changes() {
     library.record(2);
     for (number, name) in [(1, "camera"), (2, "synced")] {
         let preset = protocol::preset::Preset {
-            synced_sound: Since(name == "synced"),
+            synced_audio: name == "synced",
             ..preset(name, 540)
         };
         let create = ProxyCommand::Create(CreateProxy {
@@ -339,7 +338,7 @@ fn audio_sync_survives_the_trash_but_not_a_deletion() {
     library.find(2, 1, true);
     let recording = video_id(2);
     let trash = |library: &mut Library, command| {
-        let command = Command::Trash(Only(command));
+        let command = Command::Trash(command);
         library.apply(command).expect("there");
     };
     trash(&mut library, TrashCommand::Put { video: recording });
@@ -349,7 +348,7 @@ fn audio_sync_survives_the_trash_but_not_a_deletion() {
     library
         .apply(Command::DeleteVideo { video: recording })
         .expect("there");
-    let pair = library.world.catalog.synced_sound(video_id(1), recording);
+    let pair = library.world.catalog.synced_audio(video_id(1), recording);
     assert_eq!(pair, None);
 }
 
@@ -357,8 +356,7 @@ fn audio_sync_survives_the_trash_but_not_a_deletion() {
 fn with_two_recordings() -> Library {
     let mut library = Library::new();
     for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
-        let nodes = [NodeId(1)].into();
-        let raise = Command::RaiseLevel(Only(RaiseLevel { to, nodes }));
+        let raise = commands::raise_level(to);
         library.apply(raise).expect("the node supports it");
     }
     library.shoot(1);
@@ -369,16 +367,16 @@ fn with_two_recordings() -> Library {
 
 #[test]
 fn a_waveform_match_takes_precedence_in_either_order() {
-    let (timecode, waveform) = ((2, FoundBy::Timecode), (3, FoundBy::Listening));
+    let (timecode, waveform) = ((2, FoundBy::Timecode), (3, FoundBy::Waveform));
     for order in [[timecode, waveform], [waveform, timecode]] {
         let mut library = with_two_recordings();
         for (recording, found_by) in order {
             library.find_by(recording, 1, found_by, true);
         }
         assert_eq!(library.used(1), Some(video_id(3)));
-        let pair = library.world.catalog.synced_sound(video_id(1), video_id(2));
+        let pair = library.world.catalog.synced_audio(video_id(1), video_id(2));
         assert_eq!(
-            pair.map(|pair| (pair.state, *pair.conflict)),
+            pair.map(|pair| (pair.state, pair.conflict)),
             Some((SyncState::Doubtful, Some(Conflict::OtherRecording)))
         );
     }

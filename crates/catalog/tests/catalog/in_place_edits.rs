@@ -1,31 +1,24 @@
 //! In-place files whose metadata is edited, or that are archived.
 
-use catalog::command::{AssignJob, FinishJob, JobResult};
-use catalog::library::in_place::{FileState, FoundFile, HashedFile, InPlaceCommand, Mount};
+use catalog::Command;
+use catalog::command::AssignJob;
+use catalog::library::in_place::{FileState, FoundFile, HashedFile, InPlaceCommand};
 use catalog::library::relink::{Fingerprint, NewFile, NewFiles};
 use catalog::library::video::Video;
 use catalog::render::job::{Job, Kind, State};
-use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::media::probe::Probe;
+use testkit::commands;
 use testkit::world::{World, at_ms, blob, node, probe, video_id};
 
 struct Storage(World);
 
 impl Storage {
     fn new() -> Self {
-        let mut storage = Self(World {
-            catalog: Catalog::at_level(FormatLevel::THIRD),
-            log: Vec::new(),
-        });
-        let node = Box::new(node(1));
-        storage.apply(Command::AnnounceNode { node });
-        storage.change(InPlaceCommand::Mount(Mount {
-            folder: "san".to_owned(),
-            node: NodeId(1),
-            is_mounted: true,
-        }));
+        let mut storage = Self(World::at_level(FormatLevel::THIRD));
+        storage.apply(commands::announce(node(1)));
+        storage.change(commands::mount("san", NodeId(1)));
         storage
     }
 
@@ -46,7 +39,7 @@ impl Storage {
     }
 
     fn change(&mut self, command: InPlaceCommand) {
-        self.apply(Command::InPlace(Only(command)));
+        self.apply(Command::InPlace(command));
     }
 
     /// Reports a revision of the file. All revisions have the same essence.
@@ -62,10 +55,10 @@ impl Storage {
             essence_end: 1,
             prefix: None,
         });
-        self.change(InPlaceCommand::Added(Only(NewFiles {
+        self.change(InPlaceCommand::Added(NewFiles {
             folder: "san".to_owned(),
             files: vec![NewFile { file, fingerprint }],
-        })));
+        }));
     }
 
     fn queued_probe(&self) -> Job {
@@ -78,12 +71,12 @@ impl Storage {
         let job = self.queued_probe();
         let assign = AssignJob::new(job.id, NodeId(1), at_ms(60_000));
         self.apply(Command::AssignJob(assign));
-        self.apply(Command::FinishJob(FinishJob {
-            job: job.id,
-            epoch: job.epoch + 1,
-            node: NodeId(1),
-            result: JobResult::Probe(Box::new(found)),
-        }));
+        self.apply(commands::finish_probe(
+            job.id,
+            job.epoch + 1,
+            NodeId(1),
+            found,
+        ));
     }
 
     fn video(&self) -> Video {
@@ -144,13 +137,13 @@ fn a_probe_with_other_frames_or_without_a_result_changes_nothing() {
 fn an_object_is_archived_until_it_is_read() {
     let mut storage = Storage::new();
     storage.write(1, false);
-    storage.change(InPlaceCommand::Archived(Only(video_id(1))));
+    storage.change(InPlaceCommand::Archived(video_id(1)));
     assert!(storage.video().is_archived());
     let files = vec![HashedFile {
         video: video_id(1),
         state: state(1),
         hash: blob(1),
-        essence: Since(None),
+        essence: None,
     }];
     storage.change(InPlaceCommand::Hashed { files });
     assert!(!storage.video().is_archived());

@@ -1,7 +1,7 @@
 //! Paged lists contain every item once and in order, even if the library changes between pages.
 
-use catalog::command::RenameVideo;
 use std::collections::BTreeSet;
+use testkit::commands;
 
 use catalog::command::Command;
 use catalog::library::bins::{CreateBin, RenameBin};
@@ -12,7 +12,6 @@ use catalog::render::job::Phase;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{CreateComment, CreateMarker};
 use proptest::prelude::*;
-use protocol::cluster::format_level::Since;
 use protocol::id::{ProjectId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::probe::SourceTimecode;
@@ -53,9 +52,8 @@ fn file(world: &mut World, number: u64) {
     let command = ReviewCommand::Label(SetLabels {
         videos: vec![video_id(number), video_id(999)],
         add_tags: tags.iter().map(|tag| (*tag).to_owned()).collect(),
-        remove_tags: Vec::new(),
         add_bins: vec![bin_id(number % 2)],
-        remove_bins: Vec::new(),
+        ..Default::default()
     });
     world
         .apply(at_ms(0), Command::Review(command))
@@ -65,15 +63,8 @@ fn file(world: &mut World, number: u64) {
 
 fn bins(world: &mut World) {
     for number in 0..2 {
-        let create = ReviewCommand::CreateBin(CreateBin {
-            bin: bin_id(number),
-            name: format!("Bin {number}"),
-            parent: Since(None),
-        });
-        world
-            .apply(at_ms(0), Command::Review(create))
-            .reply
-            .expect("new");
+        let create = commands::create_bin(bin_id(number), format!("Bin {number}"), None);
+        world.apply(at_ms(0), create).reply.expect("new");
     }
 }
 
@@ -82,10 +73,7 @@ fn change(world: &mut World, changes: &[(u64, Option<usize>)]) {
     for &(number, name) in changes {
         let video = video_id(number);
         let command = match name {
-            Some(name) => Command::RenameVideo(RenameVideo {
-                video,
-                filename: NAMES[name].to_owned(),
-            }),
+            Some(name) => commands::rename(video, NAMES[name]),
             None => Command::DeleteVideo { video },
         };
         world.apply(at_ms(100), command);
@@ -96,12 +84,7 @@ fn change(world: &mut World, changes: &[(u64, Option<usize>)]) {
 fn library(names: &[usize]) -> World {
     let mut world = World::default();
     let machine = node(1);
-    world.apply(
-        at_ms(0),
-        Command::AnnounceNode {
-            node: Box::new(machine),
-        },
-    );
+    world.apply(at_ms(0), commands::announce(machine));
     bins(&mut world);
     for (number, name) in (0..).zip(names) {
         // Two videos share a millisecond.
@@ -214,7 +197,7 @@ fn fits(video: &Video, query: &VideoQuery) -> bool {
         |tag: &String| (video.labels.tags.iter()).any(|t| t.to_lowercase() == tag.to_lowercase());
     query.tags.iter().all(has)
         && query.bin.is_none_or(|bin| video.labels.bins.contains(&bin))
-        && query.rate.is_none_or(|wanted| rate == Some(wanted))
+        && query.rate.is_none_or(|filter| rate == Some(filter))
         && query.from.is_none_or(|from| video.created_at >= from)
         && query.to.is_none_or(|to| video.created_at < to)
         && (query.site.as_ref()).is_none_or(|site| site == "here" && !video.copies.is_empty())
@@ -291,16 +274,16 @@ proptest! {
         let mut world = library(&names);
         change(&mut world, &changes);
         world.assert_invariants();
-        let wanted = expected(&world, &query);
+        let matching = expected(&world, &query);
         let total = world.catalog.page_of_videos(&query).total;
-        prop_assert_eq!(total, wanted.len() as u64);
-        prop_assert_eq!(walk(&mut world, &query, |_| ()), &wanted[..]);
+        prop_assert_eq!(total, matching.len() as u64);
+        prop_assert_eq!(walk(&mut world, &query, |_| ()), &matching[..]);
         let page = world.catalog.page_of_videos(&VideoQuery { offset, ..query.clone() });
         let there: Vec<_> = page.items.iter().map(|video| video.id).collect();
-        let from = offset.min(wanted.len());
-        let end = (from + query.limit).min(wanted.len());
-        prop_assert_eq!(there, &wanted[from..end]);
-        prop_assert_eq!(page.next.is_some(), end < wanted.len());
+        let from = offset.min(matching.len());
+        let end = (from + query.limit).min(matching.len());
+        prop_assert_eq!(there, &matching[from..end]);
+        prop_assert_eq!(page.next.is_some(), end < matching.len());
     }
 
     #[test]
@@ -374,6 +357,7 @@ fn tags_have_one_spelling_and_bins_and_facets_are_counted() {
             remove_tags: vec!["DAY".to_owned()],
             add_bins: bin.map(bin_id).into_iter().collect(),
             remove_bins: vec![bin_id(0)],
+            ..Default::default()
         })
     };
     assert!(review(label(u64::try_from(LABELLED_MAX).unwrap() + 1, 0, None)).is_err());
@@ -409,13 +393,14 @@ fn composed_and_decomposed_tags_and_bins_are_found_as_one() {
             remove_tags: owned(remove),
             add_bins: vec![],
             remove_bins: vec![],
+            ..Default::default()
         })
     };
     let create = |number, name: &str| {
         ReviewCommand::CreateBin(CreateBin {
             bin: bin_id(number),
             name: name.to_owned(),
-            parent: Since(None),
+            ..Default::default()
         })
     };
     // Released binaries treat different Unicode normalisations of a name as different names, so
@@ -511,16 +496,13 @@ fn words_are_found_wherever_they_were_written() {
         frames: FrameRange { start: 0, end: 1 },
         colour: Colour::Red,
         text: "Too dark at the harbour".to_owned(),
-        author: String::new(),
-        is_shared: Since::default(),
-        carried: Since::default(),
+        ..Default::default()
     }));
     review(ReviewCommand::CreateComment(CreateComment {
         comment: comment_id(1),
         marker: marker_id(1),
         text: "Graded".to_owned(),
-        author: String::new(),
-        is_shared: Since::default(),
+        ..Default::default()
     }));
     let find = |world: &World, text: &str| {
         let query = VideoQuery {

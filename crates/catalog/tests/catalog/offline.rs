@@ -1,32 +1,28 @@
 //! Tests how uploads and sign-ins from a disconnected site are shown and imported.
 
 use catalog::access::api_token::{AccessCommand, CreateApiToken, ReplaceSecret};
-use catalog::access::caller::{Actor, Principal};
-use catalog::access::users::{
-    self, ChangeProject, CreateProject, SetPassword, UserCommand, account_of,
-};
+use catalog::access::users::{self, ChangeProject, SetPassword, UserCommand, account_of};
 use catalog::cluster::membership::ClusterCommand;
-use catalog::command::CompleteUpload;
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::Status;
 use catalog::render::generation::UnitState;
 use catalog::render::job::State;
-use catalog::upload::OpenUpload;
 use catalog::upload::offline::{
     ADOPT_WITHIN, CardReport, EmptyFile, File, HoldReason, Item, SignIn,
 };
 use catalog::{Catalog, Command, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, NodeId, ProjectId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::world::{
     at_ms, blob, card_id, node, offline_file, probe, totals, upload_id, video_id,
 };
+use testkit::{commands, samples};
 
-use crate::users::{ADMIN, EDITOR, World, create, is_denied, member, person, project};
+use crate::users::{ADMIN, EDITOR, World, create, is_denied, member, project, user};
 
 const MANAGER: u64 = 4;
 
@@ -35,52 +31,39 @@ fn studio() -> World {
     let mut world = World::default();
     world.catalog = Catalog::at_level(FormatLevel::THIRD);
     for number in 1..=2 {
-        let node = Box::new(node(number));
         world
-            .apply(None, Command::AnnounceNode { node })
+            .apply(None, commands::announce(node(number)))
             .expect("a valid node");
     }
-    world.people(create(ADMIN, true));
-    world.people(UserCommand::CreateProject(CreateProject {
-        project: project(1),
-        name: "Coast".to_owned(),
-    }));
+    world.users(create(ADMIN, true));
+    world.users(commands::create_project(project(1), "Coast"));
     for (user, role) in [
         (EDITOR, AccessLevel::Editor),
         (MANAGER, AccessLevel::Manager),
     ] {
-        world.people(create(user, false));
-        world.people(member(1, user, role));
+        world.users(create(user, false));
+        world.users(member(1, user, role));
     }
     world
 }
 
 /// An upload by the editor.
 fn file(number: u64) -> File {
-    let account = account_of(person(EDITOR));
+    let account = account_of(user(EDITOR));
     File {
-        by: Some(Actor {
-            who: Principal::Account(account),
-            project: project(1),
-        }),
+        by: Some(commands::actor(account, project(1))),
         token: Some(account),
         ..offline_file(number)
     }
 }
 
-fn place(path: &str) -> Place {
-    Place {
-        card: card_id(1),
-        name: "A001".to_owned(),
-        path: path.to_owned(),
-        files: Since(None),
-        expected: Since::default(),
-    }
+fn location(path: &str) -> CardLocation {
+    samples::location(card_id(1), path)
 }
 
 fn card_file(number: u64, path: &str) -> File {
     File {
-        place: Some(place(path)),
+        location: Some(location(path)),
         ..file(number)
     }
 }
@@ -119,36 +102,25 @@ fn sync(world: &mut World, file: File) -> Reply {
 }
 
 fn trash(command: TrashCommand) -> Command {
-    Command::Trash(Only(command))
+    Command::Trash(command)
 }
 
 fn open(world: &mut World) {
-    let open = OpenUpload {
-        upload: upload_id(1),
-        video: video_id(1),
-        filename: "1.mov".to_owned(),
-        size_bytes: file(1).size_bytes,
-        node: NodeId(1),
-        sequence: Since(None),
-    };
+    let open = commands::upload(1, "1.mov", file(1).size_bytes, NodeId(1));
     let open = open.into_command(None, file(1).token);
     world.by(EDITOR, open).expect("an editor can upload");
 }
 
 fn complete_elsewhere(world: &mut World, content: u64) {
     open(world);
-    let complete = CompleteUpload {
-        upload: upload_id(1),
-        blob: blob(content),
-        node: NodeId(2),
-    };
-    (world.apply(None, Command::CompleteUpload(complete))).expect("the upload is open");
+    let complete = commands::complete_upload(upload_id(1), blob(content), NodeId(2));
+    (world.apply(None, complete)).expect("the upload is open");
 }
 
 /// The editor's charged bytes, and the number of uploads in the audit log.
 fn accounted(catalog: &Catalog) -> (u64, usize) {
     let account = catalog
-        .api_token(&account_of(person(EDITOR)))
+        .account(&account_of(user(EDITOR)))
         .expect("the editor has an account");
     let entries = catalog.audit_entries_after(0);
     let uploads = entries.filter(|entry| entry.action == "video.upload");
@@ -174,7 +146,7 @@ fn an_upload_is_imported_once_whatever_the_catalogue_knew() {
         assert_eq!(sync(&mut world, file(1)), Reply::Done);
         assert_eq!(sync(&mut world, file(1)), Reply::Already);
         let video = world.catalog.video(video_id(1)).unwrap();
-        assert_eq!((video.blob, *video.project), (Some(blob(1)), project(1)));
+        assert_eq!((video.blob, video.project), (Some(blob(1)), project(1)));
         assert!(video.copies.contains(&NodeId(1)));
         assert_eq!(world.catalog.videos().count(), 1);
         assert_eq!(world.catalog.jobs().count(), 1);
@@ -240,10 +212,10 @@ fn an_upload_that_is_no_longer_permitted_is_held() {
             ..ChangeProject::default()
         })
     };
-    let (person, project) = (person(EDITOR), project(1));
+    let (user, project) = (user(EDITOR), project(1));
     for (command, expected) in [
         (member(1, EDITOR, None), HoldReason::NoPermission),
-        (UserCommand::RemoveUser { person }, HoldReason::Revoked),
+        (UserCommand::RemoveUser { user }, HoldReason::Revoked),
         (change(Some(9), None), HoldReason::ProjectQuota),
         (change(None, Some(true)), HoldReason::ProjectArchived),
         (
@@ -252,7 +224,7 @@ fn an_upload_that_is_no_longer_permitted_is_held() {
         ),
     ] {
         let mut world = studio();
-        world.people(command);
+        world.users(command);
         let file = rendered(&world.catalog, 301, 0);
         sync(&mut world, file);
         assert_eq!(reason(&world), Some(expected));
@@ -269,13 +241,13 @@ fn a_token_keeps_its_quota_when_its_secret_is_rotated() {
             token: blob(50),
             name: "robot".to_owned(),
             quota_bytes: Some(quota_bytes),
-            scope: Since(None),
+            ..Default::default()
         });
-        let rotate = AccessCommand::ReplaceSecret(Only(ReplaceSecret {
+        let rotate = AccessCommand::ReplaceSecret(ReplaceSecret {
             name: "robot".to_owned(),
             token: blob(51),
             previous_until: at_ms(0),
-        }));
+        });
         for command in [create, rotate] {
             world.apply(None, Command::Access(command)).unwrap();
         }
@@ -289,17 +261,17 @@ fn a_token_keeps_its_quota_when_its_secret_is_rotated() {
 #[test]
 fn only_a_manager_restores_a_held_upload_with_its_card() {
     let mut world = studio();
-    world.people(member(1, EDITOR, None));
+    world.users(member(1, EDITOR, None));
     sync(&mut world, card_file(1, "CLIP/1.XML"));
     let empty = EmptyFile {
-        place: place("EMPTY"),
+        location: location("EMPTY"),
         by: file(1).by,
         at: at_ms(0),
         node: NodeId(1),
     };
     sync_item(&mut world, 1, &Item::EmptyFile(empty));
     assert_eq!(world.catalog.cards().count(), 0);
-    world.people(member(1, EDITOR, AccessLevel::Editor));
+    world.users(member(1, EDITOR, AccessLevel::Editor));
     let restore = trash(TrashCommand::Restore { video: video_id(1) });
     assert!(is_denied(&world.by(EDITOR, restore.clone())));
     world.by(MANAGER, restore).unwrap();
@@ -313,11 +285,11 @@ fn only_a_manager_restores_a_held_upload_with_its_card() {
 fn an_upload_to_a_removed_project_is_restored_to_the_default_project() {
     let mut world = studio();
     let (project, video) = (project(1), video_id(1));
-    world.people(UserCommand::RemoveProject { project });
+    world.users(UserCommand::RemoveProject { project });
     sync(&mut world, file(1));
     (world.by(ADMIN, trash(TrashCommand::Restore { video }))).unwrap();
     let video = world.catalog.video(video).unwrap();
-    assert_eq!(*video.project, ProjectId::LIBRARY);
+    assert_eq!(video.project, ProjectId::LIBRARY);
 }
 
 #[test]
@@ -342,12 +314,16 @@ fn a_recording_is_never_replaced_but_an_older_sidecar_file_is() {
 
 /// Reports that the client's `INDEX.XML` has the content `number`.
 fn report(world: &mut World, number: u64, at: Timestamp) {
-    let place = Place {
-        expected: Since(Some(blob(number))),
-        ..place("INDEX.XML")
+    let location = CardLocation {
+        expected: Some(blob(number)),
+        ..location("INDEX.XML")
     };
     let node = NodeId(1);
-    sync_item(world, 1, &Item::CardReport(CardReport { place, at, node }));
+    sync_item(
+        world,
+        1,
+        &Item::CardReport(CardReport { location, at, node }),
+    );
 }
 
 /// Whether the first file of the card is outdated.
@@ -365,13 +341,13 @@ fn the_same_content_at_the_same_path_is_merged() {
         let mut world = studio();
         sync(&mut world, card_file(1, path));
         if !is_permitted {
-            world.people(member(1, EDITOR, None));
+            world.users(member(1, EDITOR, None));
         }
         let same = Item::File(File {
             blob: Some(blob(1)),
-            place: Some(Place {
-                files: Since(Some(3)),
-                ..place(path)
+            location: Some(CardLocation {
+                files: Some(3),
+                ..location(path)
             }),
             ..file(2)
         });
@@ -382,7 +358,7 @@ fn the_same_content_at_the_same_path_is_merged() {
             (catalog.cards().count(), catalog.references(&blob(1))),
             (1, 1)
         );
-        assert_eq!(*catalog.card(card_id(1)).unwrap().files, Some(3));
+        assert_eq!(catalog.card(card_id(1)).unwrap().files, Some(3));
         assert_eq!(catalog.merged_into(video_id(2)), Some(video_id(1)));
         assert_eq!(
             catalog.video(video_id(1)).unwrap().copies,
@@ -417,7 +393,7 @@ fn a_file_is_outdated_until_its_newest_held_version_is_restored() {
     for (path, cards) in [("INDEX.XML", 1), ("1.MP4", 3)] {
         let mut world = studio();
         sync(&mut world, card_file(1, path));
-        world.people(member(1, EDITOR, None));
+        world.users(member(1, EDITOR, None));
         for number in [2, 3] {
             sync(&mut world, card_file(number, path));
         }
@@ -463,7 +439,7 @@ fn only_the_missing_units_are_queued() {
     let adopted = catalog.generation(planned.id).unwrap();
     assert_eq!(adopted.audio_kbps, planned.audio_kbps);
     assert_eq!(adopted.pieces, planned.pieces);
-    assert_eq!(*adopted.rendered_offline_on, Some(NodeId(1)));
+    assert_eq!(adopted.rendered_offline_on, Some(NodeId(1)));
     let is_rendered = |state: &&UnitState| matches!(state, UnitState::Rendered { .. });
     let rendered = adopted.units.values().filter(is_rendered).count();
     assert_eq!(rendered, planned.units.len() - 2);
@@ -477,12 +453,12 @@ fn only_the_missing_units_are_queued() {
 fn an_adoption_in_several_steps_delays_the_jobs_and_keeps_the_video_playable() {
     let mut world = studio();
     let item = Item::File(rendered(&world.catalog, 1501, 0));
-    let Command::Offline(Only(steps)) = item.commands(NodeId(1), true, true).remove(0) else {
+    let Command::Offline(steps) = item.commands(NodeId(1), true, true).remove(0) else {
         panic!("another command");
     };
     assert_eq!(steps.len(), 3);
     for step in steps.into_iter().take(2) {
-        (world.apply(None, Command::Offline(Only(vec![step])))).unwrap();
+        (world.apply(None, Command::Offline(vec![step]))).unwrap();
         let mut view = world.catalog.clone();
         let until = view.at() + ADOPT_WITHIN;
         assert!(view.jobs().count() > 0 && view.jobs().all(|job| job.not_before == until));
@@ -512,7 +488,7 @@ fn the_commands_for_a_very_long_video_fit_into_log_entries() {
 #[test]
 fn a_view_shows_a_render_without_permission_jobs_or_audit_entries() {
     let mut world = studio();
-    world.people(member(1, EDITOR, None));
+    world.users(member(1, EDITOR, None));
     let mut view = world.catalog.clone();
     let mut unfinished = file(1);
     unfinished.blob = None;
@@ -541,24 +517,23 @@ fn a_view_shows_a_render_without_permission_jobs_or_audit_entries() {
 fn a_session_syncs_once_and_only_with_an_unchanged_password() {
     let set_password = |password: &str| {
         UserCommand::SetPassword(SetPassword {
-            person: person(EDITOR),
+            user: user(EDITOR),
             password: password.to_owned(),
             invitation: None,
         })
     };
     let mut world = studio();
-    world.people(set_password("first"));
+    world.users(set_password("first"));
     let credential = blob(60);
     let item = Item::SignIn(SignIn {
         session: users::SignIn {
             credential,
-            person: person(EDITOR),
+            user: user(EDITOR),
             label: "Firefox".to_owned(),
             valid_until: at_ms(1000),
-            is_by_directory: false,
-            sso_session: Since(None),
+            ..Default::default()
         },
-        password: SignIn::fingerprint(world.catalog.person(person(EDITOR)).unwrap()).unwrap(),
+        password: SignIn::fingerprint(world.catalog.user(user(EDITOR)).unwrap()).unwrap(),
         at: at_ms(0),
         node: NodeId(1),
     });
@@ -567,10 +542,10 @@ fn a_session_syncs_once_and_only_with_an_unchanged_password() {
         world.catalog.credential(&credential).is_some()
     };
     let mut changed = world.clone();
-    changed.people(set_password("second"));
+    changed.users(set_password("second"));
     assert!(!is_signed_in_after_sync(&mut changed));
     assert!(is_signed_in_after_sync(&mut world));
-    world.people(UserCommand::SignOut { credential });
+    world.users(UserCommand::SignOut { credential });
     assert!(!is_signed_in_after_sync(&mut world));
 }
 
@@ -578,7 +553,7 @@ fn a_session_syncs_once_and_only_with_an_unchanged_password() {
 fn an_import_repairs_a_lost_original_instead_of_adding_a_video() {
     let mut world = studio();
     complete_elsewhere(&mut world, 2);
-    let remove = ClusterCommand::RemoveLostNode(Only(NodeId(2)));
+    let remove = ClusterCommand::RemoveLostNode(NodeId(2));
     world.apply(None, Command::Cluster(remove)).unwrap();
     let catalog = &world.catalog;
     assert!(catalog.lacks_original(catalog.video(video_id(1)).unwrap()));

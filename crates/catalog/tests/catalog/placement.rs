@@ -6,20 +6,18 @@ use catalog::access::users::{ChangeProject, CreateProject, UserCommand};
 use catalog::cluster::ca::HoldsCaKey;
 use catalog::cluster::membership::{AddCopy, ClusterCommand, DrainNode};
 use catalog::cluster::node::Node;
-use catalog::cluster::pool::{ChangePool, PoolCommand};
-use catalog::command::CompleteUpload;
 use catalog::library::query::VideoQuery;
 use catalog::library::video::Status;
 use catalog::placement::{MarkDamaged, RetireCopy, SafetyFilter, SiteRulesChange};
 use catalog::render::job::Phase;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Catalog, Command, Rejection, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::http::cluster::node::NodeRemoval;
 use protocol::http::library::original::{CopyShortfall, OriginalSafety, SafetyState};
 use protocol::id::{NodeId, ProjectId};
-use protocol::upload::card::Place;
 use testkit::world::{World, add, at_ms, blob, card_id, complete, node, upload_id, video_id};
+use testkit::{commands, samples};
 
 use crate::users::{create, project};
 
@@ -37,18 +35,15 @@ impl Studio {
     }
 
     fn at(level: FormatLevel) -> Self {
-        let mut studio = Self(World {
-            catalog: Catalog::at_level(level),
-            log: Vec::new(),
-        });
+        let mut studio = Self(World::at_level(level));
         for (id, site) in [(1, "berlin"), (2, "berlin"), (3, "lyon")] {
-            let node = Box::new(Node {
+            let node = Node {
                 site: site.to_owned(),
                 address: format!("node-{id}:7443"),
                 ..node(id)
-            });
+            };
             studio
-                .apply(Command::AnnounceNode { node })
+                .apply(commands::announce(node))
                 .expect("a valid node");
         }
         studio.users(create(0, true)).expect("a valid user");
@@ -66,7 +61,7 @@ impl Studio {
     }
 
     fn users(&mut self, command: UserCommand) -> Result<Reply, Rejection> {
-        self.apply(Command::People(Only(command)))
+        self.apply(Command::Users(command))
     }
 
     fn cluster(&mut self, command: ClusterCommand) -> Result<Reply, Rejection> {
@@ -77,11 +72,11 @@ impl Studio {
         let set = |sites: &[&str]| sites.iter().copied().map(str::to_owned).collect();
         self.users(UserCommand::ChangeProject(ChangeProject {
             project: ProjectId::LIBRARY,
-            sites: Since(SiteRulesChange {
+            sites: SiteRulesChange {
                 originals: Some(set(required)),
                 excluded: Some(set(excluded)),
                 renditions: None,
-            }),
+            },
             ..ChangeProject::default()
         }))
     }
@@ -94,17 +89,17 @@ impl Studio {
 
     fn damage(&mut self, node: u64) {
         let (node, blobs) = (NodeId(node), vec![blob(1)]);
-        let mark = ClusterCommand::MarkDamaged(Only(MarkDamaged { node, blobs }));
+        let mark = ClusterCommand::MarkDamaged(MarkDamaged { node, blobs });
         self.cluster(mark).expect("a valid copy");
     }
 
     fn retire(&mut self, node: u64, keepers: &[u64]) -> bool {
-        let retire = ClusterCommand::RetireCopy(Only(RetireCopy {
+        let retire = ClusterCommand::RetireCopy(RetireCopy {
             video: video_id(1),
             blob: blob(1),
             node: NodeId(node),
             keepers: keepers.iter().copied().map(NodeId).collect(),
-        }));
+        });
         self.cluster(retire).is_ok()
     }
 
@@ -120,7 +115,7 @@ impl Studio {
 
     fn report_ca_key(&mut self, node: u64) {
         let (node, holds) = (NodeId(node), true);
-        let report = ClusterCommand::HoldsCaKey(Only(HoldsCaKey { node, holds }));
+        let report = ClusterCommand::HoldsCaKey(HoldsCaKey { node, holds });
         self.cluster(report).expect("a member");
     }
 
@@ -128,14 +123,14 @@ impl Studio {
         let node = NodeId(1);
         let refused = self.cluster(ClusterCommand::RemoveNode { node });
         assert!(refused.is_err_and(|why| why.to_string().contains("--lost")));
-        let remove = ClusterCommand::RemoveLostNode(Only(node));
+        let remove = ClusterCommand::RemoveLostNode(node);
         self.cluster(remove).expect("the node is lost");
     }
 
     /// Completes upload 2 with the content of video 1.
     fn finish_second_upload(&mut self) -> Reply {
         let (upload, blob, node) = (upload_id(2), blob(1), NodeId(2));
-        let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+        let complete = commands::complete_upload(upload, blob, node);
         self.apply(complete).expect("the upload is open")
     }
 
@@ -264,17 +259,8 @@ fn a_pool_token_is_outdated_once_the_voters_in_it_are_gone() {
     // Below format level 4, a token is only known to list the oldest node.
     for (level, last_listed) in [(FormatLevel::THIRD, 1), (FormatLevel::FOURTH, 3)] {
         let mut studio = Studio::at(level);
-        let create = PoolCommand::CreateToken {
-            pool: ChangePool {
-                name: "night".to_owned(),
-                site: None,
-                projects: None,
-                workers_max: None,
-            },
-            token: blob(9),
-            expires_at: None,
-        };
-        studio.apply(Command::Pool(Only(create))).unwrap();
+        let create = commands::create_pool_token("night", None, blob(9));
+        studio.apply(Command::Pool(create)).unwrap();
         let new = Box::new(node(4));
         studio.apply(Command::AnnounceNode { node: new }).unwrap();
         studio.copy(4);
@@ -338,15 +324,9 @@ fn uploading_a_lost_original_repairs_its_video() {
     assert_eq!(studio.0.catalog.count_of_jobs(Phase::Failed), 1);
 
     add(&mut studio.0, 2, "a.mov", 0);
-    let place = Place {
-        card: card_id(1),
-        name: "A001".to_owned(),
-        path: "a.mov".to_owned(),
-        files: Since(None),
-        expected: Since::default(),
-    };
+    let location = samples::location(card_id(1), "a.mov");
     let video = Some(video_id(2));
-    let file = Command::Card(CardCommand::File(AddFile { video, place }));
+    let file = Command::Card(CardCommand::File(AddFile { video, location }));
     studio.apply(file).unwrap();
     let video = video_id(1);
     assert_eq!(

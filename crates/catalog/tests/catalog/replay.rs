@@ -3,12 +3,12 @@
 use catalog::invariant;
 use catalog::library::trash::TrashCommand;
 use catalog::snapshot::Record;
-use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Stamp};
 use proptest::prelude::*;
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::time::Span;
+use testkit::commands;
 use testkit::world::{World, at_ms, bytes_of, some_command};
 
 type Step = (u8, u16, u8, i16);
@@ -79,7 +79,7 @@ proptest! {
             let before: Vec<Record> = world.catalog.records().collect();
             let at = world.catalog.at();
             for command in [TrashCommand::Put { video }, TrashCommand::Restore { video }] {
-                prop_assert!(world.apply(at, Command::Trash(Only(command))).reply.is_ok());
+                prop_assert!(world.apply(at, Command::Trash(command)).reply.is_ok());
                 world.assert_invariants();
                 let is_back = command == TrashCommand::Restore { video };
                 prop_assert_eq!(world.catalog.video(video).is_some(), is_back);
@@ -156,14 +156,7 @@ proptest! {
 #[test]
 fn a_broken_catalogue_is_noticed() {
     let mut world = World::default();
-    let open = Command::OpenUpload(OpenUpload {
-        upload: testkit::world::upload_id(1),
-        video: testkit::world::video_id(1),
-        filename: "a.mp4".to_owned(),
-        size_bytes: 1,
-        node: protocol::id::NodeId(1),
-        sequence: protocol::cluster::format_level::Since(None),
-    });
+    let open = commands::open(1, "a.mp4", 1, protocol::id::NodeId(1));
     world.apply(at_ms(0), open);
     world.assert_invariants();
     let without_upload = (world.catalog.records()).filter(|r| !matches!(r, Record::Upload(_)));

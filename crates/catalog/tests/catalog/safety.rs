@@ -10,27 +10,27 @@ use catalog::access::users::{
 };
 use catalog::editing::bulk_add::Addition;
 use catalog::editing::proxy::ProxyCommand;
-use catalog::library::bins::CreateBin;
 use catalog::library::tags::SetLabels;
 use catalog::library::trash::{KEPT_FOR, TrashCommand};
 use catalog::review::ReviewCommand;
-use catalog::review::comment::{CreateComment, WITHDRAWN_TEXT};
+use catalog::review::comment::WITHDRAWN_TEXT;
 use catalog::review::drawing::{Draw, POINTS_PER_VIDEO_MAX};
 use catalog::review::review_link::{ShareCommand, ShareItem};
 use catalog::review::version::AddVersion;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Command, Rejection, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{GuestId, ProjectId, StackId, StrokeId, VideoId};
 use protocol::preset::Lut;
 use protocol::review_link::{Point, Shape};
 use protocol::role::AccessLevel;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::world::{at_ms, bin_id, blob, card_id, comment_id, marker_id};
+use testkit::{commands, samples};
 
 use crate::model::generate::{new_marker, new_share};
-use crate::model::{Proposer, Studio, user};
-use crate::users::{is_denied, member, person, project};
+use crate::model::{Proposer, Studio, actor};
+use crate::users::{is_denied, member, project, user};
 
 const ADMIN: u64 = 0;
 const VIEWER: u64 = 1;
@@ -52,16 +52,16 @@ fn at_both_levels() -> [Studio; 2] {
 
 impl Studio {
     fn by(&mut self, number: u64, command: Command) -> Result<Reply, Rejection> {
-        self.apply(Some(user(number, OPEN)), command)
+        self.apply(Some(actor(number, OPEN)), command)
     }
 
     /// The audit log entries that a user can see, oldest first.
     fn log(&self, number: u64) -> Vec<String> {
-        let rights = self.catalog.rights(&account_of(person(number)));
+        let permissions = self.catalog.permissions(&account_of(user(number)));
         let entries = self
             .catalog
             .audit_entries_after(0)
-            .filter(|entry| self.catalog.can_see_entry(&rights, entry));
+            .filter(|entry| self.catalog.can_see_entry(&permissions, entry));
         entries
             .map(|entry| format!("{} {}", entry.action, self.catalog.subject_of(entry)))
             .collect()
@@ -83,11 +83,8 @@ impl Studio {
             share: new.share,
             guest: GuestId::derived(at_ms(0), 1, 1),
         };
-        self.by(
-            EDITOR,
-            Command::Share(Only(ShareCommand::Create(Box::new(new)))),
-        )
-        .expect("accepted");
+        self.by(EDITOR, Command::Share(ShareCommand::Create(Box::new(new))))
+            .expect("accepted");
         Actor {
             who,
             project: project(OPEN),
@@ -96,37 +93,31 @@ impl Studio {
 
     fn token(&mut self, by: Option<Actor>, of: u64) -> Result<Actor, Rejection> {
         let projects = Some([(project(of), AccessLevel::Editor)].into());
-        let scope = Since(Some(Scope {
+        let scope = Some(Scope {
             projects,
             valid_until: None,
-        }));
+        });
         let create = CreateApiToken {
             token: blob(7),
             name: "robot".to_owned(),
-            quota_bytes: None,
             scope,
+            ..Default::default()
         };
         self.apply(by, Command::Access(AccessCommand::CreateToken(create)))?;
-        Ok(Actor {
-            who: Principal::Account(blob(7)),
-            project: project(of),
-        })
+        Ok(commands::actor(blob(7), project(of)))
     }
 }
 
 fn trash(command: TrashCommand) -> Command {
-    Command::Trash(Only(command))
+    Command::Trash(command)
 }
 
-fn people(command: UserCommand) -> Command {
-    Command::People(Only(command))
+fn users(command: UserCommand) -> Command {
+    Command::Users(command)
 }
 
 fn move_to(video: VideoId, to: u64) -> Command {
-    people(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video],
-        to: project(to),
-    }))
+    users(commands::move_video(video, project(to)))
 }
 
 fn comment(video: VideoId) -> Command {
@@ -134,13 +125,7 @@ fn comment(video: VideoId) -> Command {
 }
 
 fn reply() -> Command {
-    Command::Review(ReviewCommand::CreateComment(CreateComment {
-        comment: comment_id(1),
-        marker: marker_id(1),
-        text: "Internal".to_owned(),
-        author: String::new(),
-        is_shared: Since(false),
-    }))
+    commands::create_comment(comment_id(1), marker_id(1), "Internal")
 }
 
 fn delete_comment() -> Command {
@@ -150,11 +135,11 @@ fn delete_comment() -> Command {
 }
 
 fn renew() -> Command {
-    Command::Access(AccessCommand::ReplaceSecret(Only(ReplaceSecret {
+    Command::Access(AccessCommand::ReplaceSecret(ReplaceSecret {
         name: "robot".to_owned(),
         token: blob(8),
         previous_until: at_ms(0),
-    })))
+    }))
 }
 
 fn drawing(number: u64, points: usize) -> Draw {
@@ -245,14 +230,14 @@ fn an_empty_card_file_needs_the_permission_to_edit_and_replaces_no_recording() {
     for mut studio in at_both_levels() {
         let raw = studio.upload(OPEN, Some("A001.braw"));
         let empty = |path: &str| {
-            let place = Place {
-                files: Since(None),
-                expected: Since::default(),
-                card: card_id(OPEN),
+            let location = CardLocation {
                 name: "card".to_owned(),
-                path: path.to_owned(),
+                ..samples::location(card_id(OPEN), path)
             };
-            Command::Card(CardCommand::File(AddFile { video: None, place }))
+            Command::Card(CardCommand::File(AddFile {
+                video: None,
+                location,
+            }))
         };
         assert!(is_denied(&studio.by(VIEWER, empty("e.txt"))));
         assert!(is_denied(&studio.by(OUTSIDER, empty("A001.braw"))));
@@ -271,7 +256,7 @@ fn a_guest_who_deletes_a_comment_leaves_the_replies_of_the_team() {
         studio.must(guest, delete_comment());
         let kept = studio.catalog.marker(marker_id(1)).unwrap();
         assert_eq!(
-            (kept.text.as_str(), *kept.is_shared),
+            (kept.text.as_str(), kept.is_shared),
             (WITHDRAWN_TEXT, false)
         );
         assert!(studio.catalog.comment(comment_id(1)).is_some());
@@ -280,7 +265,7 @@ fn a_guest_who_deletes_a_comment_leaves_the_replies_of_the_team() {
             studio
                 .by(
                     MANAGER,
-                    trash(TrashCommand::RestoreThread(Only((video, marker_id(1))))),
+                    trash(TrashCommand::RestoreThread(video, marker_id(1))),
                 )
                 .unwrap();
             assert_eq!(studio.catalog.marker(marker_id(1)).unwrap().text, "n1x");
@@ -297,17 +282,17 @@ fn a_deleted_thread_can_be_restored_and_is_kept_by_a_lock() {
     studio.by(EDITOR, reply()).unwrap();
     studio.by(MANAGER, delete_comment()).unwrap();
     assert!(studio.catalog.comment(comment_id(1)).is_none());
-    let thread = Only((video, marker_id(1)));
+    let thread = marker_id(1);
     assert!(
         studio
-            .by(MANAGER, trash(TrashCommand::DeleteThread(thread)))
+            .by(MANAGER, trash(TrashCommand::DeleteThread(video, thread)))
             .is_err()
     );
     assert!(is_denied(
-        &studio.by(EDITOR, trash(TrashCommand::RestoreThread(thread)))
+        &studio.by(EDITOR, trash(TrashCommand::RestoreThread(video, thread)))
     ));
     studio
-        .by(REVIEWER, trash(TrashCommand::RestoreThread(thread)))
+        .by(REVIEWER, trash(TrashCommand::RestoreThread(video, thread)))
         .unwrap();
     assert!(studio.catalog.comment(comment_id(1)).is_some());
 }
@@ -323,26 +308,15 @@ fn a_stack_moves_whole_and_a_move_back_restores_bins_and_links() {
             stack: StackId::derived(at_ms(0), 1, 1),
         };
         studio
-            .by(
-                EDITOR,
-                Command::Review(ReviewCommand::AddVersion(Only(add))),
-            )
+            .by(EDITOR, Command::Review(ReviewCommand::AddVersion(add)))
             .unwrap();
     }
-    let bin = CreateBin {
-        bin: bin_id(1),
-        name: "Selects".to_owned(),
-        parent: Since(None),
-    };
-    studio
-        .by(EDITOR, Command::Review(ReviewCommand::CreateBin(bin)))
-        .unwrap();
+    let bin = commands::create_bin(bin_id(1), "Selects", None);
+    studio.by(EDITOR, bin).unwrap();
     let labels = SetLabels {
         videos: videos.into(),
-        add_tags: Vec::new(),
-        remove_tags: Vec::new(),
         add_bins: vec![bin_id(1)],
-        remove_bins: Vec::new(),
+        ..Default::default()
     };
     studio
         .by(EDITOR, Command::Review(ReviewCommand::Label(labels)))
@@ -373,7 +347,7 @@ fn a_stack_moves_whole_and_a_move_back_restores_bins_and_links() {
 fn a_sealed_project_stays_hidden_from_administrators_when_closed_or_removed() {
     for mut studio in at_both_levels() {
         let change = |is_closed, is_sealed| {
-            people(UserCommand::ChangeProject(ChangeProject {
+            users(UserCommand::ChangeProject(ChangeProject {
                 project: project(SEALED),
                 is_closed: Some(is_closed),
                 is_sealed,
@@ -388,7 +362,7 @@ fn a_sealed_project_stays_hidden_from_administrators_when_closed_or_removed() {
             studio
                 .by(
                     MANAGER,
-                    people(UserCommand::RemoveProject {
+                    users(UserCommand::RemoveProject {
                         project: project(SEALED),
                     }),
                 )
@@ -401,7 +375,7 @@ fn a_sealed_project_stays_hidden_from_administrators_when_closed_or_removed() {
 #[test]
 fn an_administrators_ways_into_a_sealed_project_are_refused_or_logged_there() {
     let mut studio = studio();
-    assert!(studio.token(Some(user(ADMIN, OPEN)), SEALED).is_err());
+    assert!(studio.token(Some(actor(ADMIN, OPEN)), SEALED).is_err());
     studio.token(None, SEALED).unwrap();
     studio.by(ADMIN, renew()).unwrap();
     let invitation = Invitation {
@@ -411,8 +385,8 @@ fn an_administrators_ways_into_a_sealed_project_are_refused_or_logged_there() {
     studio
         .by(
             ADMIN,
-            people(UserCommand::Invite(Invite {
-                person: person(EDITOR),
+            users(UserCommand::Invite(Invite {
+                user: user(EDITOR),
                 invitation,
             })),
         )
@@ -430,9 +404,9 @@ fn a_manager_of_the_library_sees_no_entries_about_the_cluster() {
             unreachable!()
         };
         set.project = ProjectId::LIBRARY;
-        studio.people(UserCommand::SetMember(set));
+        studio.users(UserCommand::SetMember(set));
         studio
-            .by(ADMIN, Command::AuditCommand(Only(AuditCommand::Backup)))
+            .by(ADMIN, Command::AuditCommand(AuditCommand::Backup))
             .unwrap();
         let lut = Box::new(Lut {
             name: "day".to_owned(),
@@ -455,7 +429,7 @@ fn a_large_lut_is_authorised_and_logged_like_a_small_one() {
         table: vec![60_000; 33 * 33 * 33 * 3],
     };
     for part in lut.parts() {
-        let save = Command::Proxy(ProxyCommand::SaveLutPart(Only(part)));
+        let save = Command::Proxy(ProxyCommand::SaveLutPart(part));
         assert!(is_denied(&studio.by(MANAGER, save.clone())));
         studio.by(ADMIN, save).unwrap();
     }
@@ -466,11 +440,11 @@ fn a_large_lut_is_authorised_and_logged_like_a_small_one() {
 fn removing_a_user_removes_the_name_from_the_audit_log() {
     for mut studio in at_both_levels() {
         studio
-            .by(ADMIN, people(crate::users::create(9, false)))
+            .by(ADMIN, users(crate::users::create(9, false)))
             .unwrap();
         assert_eq!(studio.log(ADMIN), ["person.create person9@studio.example"]);
         studio
-            .by(ADMIN, people(UserCommand::RemoveUser { person: person(9) }))
+            .by(ADMIN, users(UserCommand::RemoveUser { user: user(9) }))
             .unwrap();
         assert_eq!(
             studio.log(ADMIN),
@@ -514,7 +488,7 @@ fn drawings_are_limited_per_video_and_a_refused_one_takes_its_comment_along() {
         let mut add = |number, points| {
             let addition =
                 Addition::Marker(new_marker(number, video), vec![drawing(number, points)]);
-            studio.by(REVIEWER, Command::Add(Only(vec![addition])))
+            studio.by(REVIEWER, Command::Add(vec![addition]))
         };
         assert!(add(0, 0).is_err());
         let fit = (POINTS_PER_VIDEO_MAX / 8_000) as u64;
@@ -530,7 +504,7 @@ fn drawings_are_limited_per_video_and_a_refused_one_takes_its_comment_along() {
 fn a_project_with_only_card_files_is_not_empty() {
     for mut studio in at_both_levels() {
         studio.upload(LOCKED, Some("A001.braw"));
-        let remove = people(UserCommand::RemoveProject {
+        let remove = users(UserCommand::RemoveProject {
             project: project(LOCKED),
         });
         assert!(studio.by(MANAGER, remove).is_err());
@@ -543,7 +517,7 @@ fn sidecar_files_move_with_their_video() {
         let [video, own, other] =
             ["C01.mov", "C01M01.xml", "C010.xml"].map(|path| studio.upload(OPEN, Some(path)));
         studio.by(MANAGER, move_to(video, SEALED)).unwrap();
-        let projects = [own, other].map(|id| *studio.catalog.video(id).unwrap().project);
+        let projects = [own, other].map(|id| studio.catalog.video(id).unwrap().project);
         assert_eq!(projects, [project(SEALED), project(OPEN)]);
     }
 }
@@ -558,7 +532,7 @@ fn a_link_to_the_newest_version_outlives_the_version_that_it_was_created_for() {
         onto,
         stack: StackId::derived(at_ms(0), 1, 1),
     };
-    studio.must(None, Command::Review(ReviewCommand::AddVersion(Only(add))));
+    studio.must(None, Command::Review(ReviewCommand::AddVersion(add)));
     studio.must(None, Command::DeleteVideo { video: onto });
     let link = studio.catalog.shares().next().unwrap();
     assert_eq!(studio.catalog.shared(link), [(video, None)]);
@@ -573,7 +547,7 @@ fn purging_the_newest_version_leaves_the_one_before_in_the_library() {
         onto,
         stack: StackId::derived(at_ms(0), 1, 1),
     };
-    studio.must(None, Command::Review(ReviewCommand::AddVersion(Only(add))));
+    studio.must(None, Command::Review(ReviewCommand::AddVersion(add)));
     studio.must(None, trash(TrashCommand::Put { video }));
     studio.must(None, trash(TrashCommand::Delete { video }));
     assert_eq!(catalog::invariant::check(&studio.catalog), []);

@@ -2,11 +2,11 @@
 //!
 //! No node is overloaded, no job is forgotten, and equal views give equal plans.
 
-use catalog::command::{CompleteUpload, FailJob, FinishJob, PublishUnit};
+use catalog::command::FinishJob;
 use std::collections::{BTreeMap, BTreeSet};
+use testkit::commands;
 
 use catalog::Catalog;
-use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::node::Role;
 use catalog::command::{Command, JobResult};
 use catalog::library::video::Status;
@@ -18,18 +18,17 @@ use catalog::render::scheduler::view::{
 };
 use catalog::render::scheduler::{Decision, Forecast, View, plan};
 use catalog::snapshot::Record;
-use catalog::upload::OpenUpload;
 use proptest::prelude::*;
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::cluster::node_status::PauseReason;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::FailureClass;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::time::{Span, Timestamp};
 use testkit::world::{World, at_ms, failure, fresh_reports, node, result_of};
 
-const CLASSES: [Class; 3] = [Class::Interactive, Class::Sound, Class::Bulk];
+const CLASSES: [Class; 3] = [Class::Interactive, Class::Audio, Class::Bulk];
 
 pub(crate) fn waiting_because(view: &View, job: JobId, now: Timestamp) -> Vec<String> {
     catalog::render::scheduler::waiting_because(view, &Forecast::of(view, now), job, now)
@@ -74,7 +73,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         class,
         work: match class {
             Class::Interactive => Work::Stills,
-            Class::Sound => Work::Audio,
+            Class::Audio => Work::Audio,
             Class::Bulk | Class::Requested | Class::Prefetch => Work::Piece,
         },
         result_bytes: 0,
@@ -92,7 +91,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         reads_origin: false,
         pools: Vec::new(),
         excluded_sites: BTreeSet::new(),
-        wanted: false,
+        is_awaited: false,
         project: Project::Common,
         priority: Priority::Normal,
     }
@@ -188,7 +187,7 @@ fn count(load: &mut Load, class: Class, by: i32) {
         Class::Requested => &mut load.requested,
         Class::Prefetch => &mut load.prefetch,
         Class::Interactive => &mut load.interactive,
-        Class::Sound => &mut load.sound,
+        Class::Audio => &mut load.audio,
         Class::Bulk => &mut load.bulk,
     };
     *count = count.saturating_add_signed(by);
@@ -258,8 +257,8 @@ fn fits(load: Load, slots: u16) -> bool {
     load.total() == 0
         || slots > 0
             && load.bulk <= slots
-            && load.sound <= slots.div_ceil(2)
-            && load.bulk + load.sound <= slots + 1
+            && load.audio <= slots.div_ceil(2)
+            && load.bulk + load.audio <= slots + 1
             && load.total() <= slots + 2
 }
 
@@ -340,11 +339,11 @@ proptest! {
 fn light_work_runs_beside_a_render_and_renders_do_not_pile_up() {
     let jobs = vec![
         waiting(1, 1, Class::Bulk),
-        waiting(2, 1, Class::Sound),
+        waiting(2, 1, Class::Audio),
         waiting(3, 1, Class::Interactive),
         waiting(4, 2, Class::Bulk),
         waiting(5, 2, Class::Interactive),
-        waiting(6, 2, Class::Sound),
+        waiting(6, 2, Class::Audio),
     ];
     let view = view(vec![node_view(1, 1)], jobs);
     let got = assigned(&view, at_ms(0));
@@ -401,8 +400,8 @@ fn a_video_that_has_failed_does_not_hold_up_others() {
     assert_eq!(assigned(&idle, at_ms(0)), [(1, 1)]);
     broken.priority = Priority::High;
     let jobs = vec![broken, waiting(2, 2, Class::Bulk)];
-    let asked_for = view(vec![node_view(1, 1)], jobs);
-    assert_eq!(assigned(&asked_for, at_ms(0)), [(1, 1)]);
+    let requested = view(vec![node_view(1, 1)], jobs);
+    assert_eq!(assigned(&requested, at_ms(0)), [(1, 1)]);
 }
 
 #[test]
@@ -439,7 +438,7 @@ fn pieces_requested_by_viewers_go_first() {
         .map(|number| waiting(number, 1, Class::Bulk))
         .collect();
     jobs.push(waiting(6, 2, Class::Bulk));
-    jobs[3].wanted = true;
+    jobs[3].is_awaited = true;
     let one = view(vec![node_view(1, 1)], jobs.clone());
     assert_eq!(assigned(&one, at_ms(1)), [(4, 1)]);
     // The remaining jobs are assigned fairly.
@@ -602,28 +601,16 @@ fn a_waiting_job_says_what_it_waits_for() {
 fn whatever_nodes_do_all_videos_become_ready() {
     let mut world = World::default();
     for id in 1..=3 {
-        let node = Box::new(node(id));
-        world.apply(at_ms(0), Command::AnnounceNode { node });
+        world.apply(at_ms(0), commands::announce(node(id)));
     }
     for number in 0..12 {
         let (upload, video) = (
             testkit::world::upload_id(number),
             testkit::world::video_id(number),
         );
-        let open = Command::OpenUpload(OpenUpload {
-            upload,
-            video,
-            filename: format!("{number}.mp4"),
-            size_bytes: 1000,
-            node: NodeId(1),
-            sequence: protocol::cluster::format_level::Since(None),
-        });
+        let open = commands::open_upload(upload, video, format!("{number}.mp4"), 1000, NodeId(1));
         world.apply(at_ms(0), open).reply.unwrap();
-        let complete = Command::CompleteUpload(CompleteUpload {
-            upload,
-            blob: testkit::world::blob(number),
-            node: NodeId(1),
-        });
+        let complete = commands::complete_upload(upload, testkit::world::blob(number), NodeId(1));
         world.apply(at_ms(0), complete).reply.unwrap();
     }
 
@@ -649,18 +636,10 @@ fn whatever_nodes_do_all_videos_become_ready() {
                 // The node disappeared; the lease will expire.
                 0 => continue,
                 // Fail each job at most once, so that it doesn't run out of attempts.
-                1 if job.failed_attempts == 0 => Command::FailJob(FailJob {
-                    job: job.id,
-                    epoch: job.epoch,
-                    node,
-                    failure: failure(FailureClass::Crashed),
-                }),
-                _ => Command::FinishJob(FinishJob {
-                    job: job.id,
-                    epoch: job.epoch,
-                    node,
-                    result: result_of(&world.catalog, &job),
-                }),
+                1 if job.failed_attempts == 0 => {
+                    commands::fail_job(job.id, job.epoch, node, failure(FailureClass::Crashed))
+                }
+                _ => commands::finish_job(job.id, job.epoch, node, result_of(&world.catalog, &job)),
             };
             let unit = matches!(
                 &command,
@@ -673,11 +652,7 @@ fn whatever_nodes_do_all_videos_become_ready() {
             if let (true, catalog::render::job::Kind::Unit { generation, unit }) = (unit, job.kind)
             {
                 let epoch = job.epoch;
-                let publish = Command::PublishUnit(PublishUnit {
-                    generation,
-                    unit,
-                    epoch,
-                });
+                let publish = commands::publish_unit(generation, unit, epoch);
                 world.apply(now, publish).reply.expect("rendered");
                 // Try to publish after every unit. The command is refused until the last unit is
                 // published.
@@ -695,27 +670,15 @@ fn whatever_nodes_do_all_videos_become_ready() {
 #[test]
 fn a_flood_of_renders_does_not_hide_a_probe() {
     let mut world = World::default();
-    let node = Box::new(node(1));
-    world.apply(at_ms(0), Command::AnnounceNode { node });
+    world.apply(at_ms(0), commands::announce(node(1)));
     for number in 0..1200_u64 {
         let (upload, video) = (
             testkit::world::upload_id(number),
             VideoId::derived(at_ms(0), number, 9),
         );
-        let open = Command::OpenUpload(OpenUpload {
-            upload,
-            video,
-            filename: "a.mp4".to_owned(),
-            size_bytes: 1,
-            node: NodeId(1),
-            sequence: protocol::cluster::format_level::Since(None),
-        });
+        let open = commands::open_upload(upload, video, "a.mp4", 1, NodeId(1));
         world.apply(at_ms(0), open).reply.unwrap();
-        let complete = Command::CompleteUpload(CompleteUpload {
-            upload,
-            blob: testkit::world::blob(number),
-            node: NodeId(1),
-        });
+        let complete = commands::complete_upload(upload, testkit::world::blob(number), NodeId(1));
         world.apply(at_ms(0), complete).reply.unwrap();
     }
     let view = View::of(
@@ -741,7 +704,7 @@ fn a_flood_of_renders_does_not_hide_a_probe() {
 fn hardware_comes_first_for_what_gains_from_it() {
     let mut fast = node_view(2, 1);
     fast.megapixels_per_s = 400;
-    let jobs = vec![waiting(1, 1, Class::Bulk), waiting(2, 1, Class::Sound)];
+    let jobs = vec![waiting(1, 1, Class::Bulk), waiting(2, 1, Class::Audio)];
     let view = view(vec![node_view(1, 1), fast], jobs);
     // The piece goes to the hardware encoder. Audio doesn't benefit from it and goes to the less
     // busy node.
@@ -805,12 +768,12 @@ fn an_av1_piece_waits_for_a_node_that_has_the_encoder() {
 #[test]
 fn audio_waits_for_a_node_that_has_a_huge_original() {
     let nodes_of = |source_bytes: u64, holder_renders: bool, holder_audio_jobs: u32| {
-        let mut job = waiting(1, 1, Class::Sound);
+        let mut job = waiting(1, 1, Class::Audio);
         job.copies = vec![NodeId(1)];
         job.source_bytes = source_bytes;
         let mut holder = node_view(1, 2);
         holder.can_encode = holder_renders;
-        holder.load.sound = holder_audio_jobs;
+        holder.load.audio = holder_audio_jobs;
         let nodes = vec![holder, node_view(2, 2)];
         let assigned = assigned(&view(nodes, vec![job]), at_ms(0));
         assigned
@@ -827,9 +790,7 @@ fn audio_waits_for_a_node_that_has_a_huge_original() {
 #[test]
 fn a_piece_needs_its_share_of_the_original() {
     let mut world = World::default();
-    let announced = Command::AnnounceNode {
-        node: Box::new(node(1)),
-    };
+    let announced = commands::announce(node(1));
     world.apply(at_ms(0), announced).reply.unwrap();
     testkit::world::add(&mut world, 1, "a.mov", 0);
     testkit::world::complete(&mut world, 1);
@@ -850,21 +811,17 @@ fn a_piece_needs_its_share_of_the_original() {
     world.catalog = Catalog::from_records(records.collect::<Vec<_>>());
     // At format level 1, nodes fetch the whole file.
     assert_eq!(largest(&world.catalog, Class::Bulk), Some(100));
-    let raise = Command::RaiseLevel(Only(RaiseLevel {
-        to: FormatLevel::new(2),
-        nodes: [NodeId(1)].into(),
-    }));
+    let raise = commands::raise_level(FormatLevel::new(2));
     world.apply(at_ms(0), raise).reply.unwrap();
     let largest_piece = largest(&world.catalog, Class::Bulk).unwrap();
     assert!(largest_piece < 10, "{largest_piece}");
-    assert_eq!(largest(&world.catalog, Class::Sound), Some(100));
+    assert_eq!(largest(&world.catalog, Class::Audio), Some(100));
 }
 
 #[test]
 fn an_urgent_video_is_not_hidden_by_many_others() {
     let mut world = World::default();
-    let node = Box::new(node(1));
-    let announced = world.apply(at_ms(0), Command::AnnounceNode { node });
+    let announced = world.apply(at_ms(0), commands::announce(node(1)));
     announced.reply.expect("a new node");
     for number in 1..=1100 {
         testkit::world::add(&mut world, number, "a.mov", 1000);
@@ -948,7 +905,7 @@ fn resting_and_barred_nodes_are_explained() {
     busy.load.bulk = 1;
     let mut view = view(
         vec![off, used, barred, busy],
-        vec![job.clone(), waiting(2, 2, Class::Sound)],
+        vec![job.clone(), waiting(2, 2, Class::Audio)],
     );
     assert_eq!(assigned(&view, at_ms(0)), [(2, 3)], "other work it gets");
     let reasons = waiting_because(&view, job.id, at_ms(0));

@@ -5,17 +5,15 @@
 //! subclip's file. A line that starts with `is` checks the state. All invariants are checked after
 //! every line.
 
-use catalog::access::api_token::{AccessCommand, CreateApiToken, OpenCharged, SetQuota};
+use catalog::access::api_token::{AccessCommand, CreateApiToken, SetQuota};
 use catalog::cluster::membership::{ClusterCommand, DrainNode};
 use catalog::command::{
-    AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, PublishUnit,
-    ReleaseJob, RenameVideo, RenewLease,
+    AssignJob, ChangeClip, Command, CompleteUpload, CreateClip, FailJob, FinishJob, JobResult,
+    LoseUnit, ReleaseJob, RenewLease, UnitTotals,
 };
-use catalog::command::{Command, JobResult, UnitTotals};
-use catalog::editing::proxy::{CreateProxy, ProxyCommand, Status};
+use catalog::editing::proxy::{ProxyCommand, Status};
 use catalog::library::query::VideoQuery;
-use catalog::library::tags::SetLabels;
-use catalog::playback::{DeliveryCommand, WantUnit};
+use catalog::playback::{DeliveryCommand, RequestUnit};
 use catalog::render::generation::Stage;
 use catalog::render::job::{Job, Kind};
 use catalog::render::priority::{PriorityCommand, SetPriority};
@@ -26,11 +24,11 @@ use catalog::review::comment::{
 use catalog::review::{OrderClips, ReviewCommand};
 use catalog::upload::OpenUpload;
 use catalog::upload::card::{AddFile, CardCommand};
+use catalog::upload::quota::OpenCharged;
 use catalog::upload::resume::{
     AdoptOriginal, Gathered, IngestCommand, Mirror, MirrorUpload, MoveUpload, OpenWithKey,
 };
 use catalog::{Outcome, Rejection, Reply};
-use protocol::cluster::format_level::Since;
 use protocol::failure::FailureClass;
 use protocol::id::{ClipId, GenerationId, JobId, NodeId, ProxyId, VideoId};
 use protocol::job::{Priority, Progress, Unit};
@@ -38,11 +36,11 @@ use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
-use protocol::upload::card::Place;
 use testkit::world::{
     World, at_ms, blob, card_id, clip_id, comment_id, failure, file_key, marker_id, node, preset,
     probe, proxy_id, upload_id, video_id,
 };
+use testkit::{commands, samples};
 
 #[track_caller]
 fn check(script: &str) -> World {
@@ -80,6 +78,7 @@ fn answer_of(outcome: &Outcome) -> String {
         Err(Rejection::WrongState { state, .. }) => state.clone(),
         Err(Rejection::Limit { limit, .. }) => format!("limit {limit}"),
         Err(Rejection::Denied(_)) => "denied".to_owned(),
+        Err(Rejection::Coded(reason)) => format!("{reason:?}"),
     }
 }
 
@@ -89,7 +88,7 @@ fn state_of(world: &World, what: &str) -> String {
         return catalog.generations_in(Stage::Retired).count().to_string();
     }
     if let Some(name) = what.strip_prefix("used:") {
-        let mut tokens = catalog.api_tokens();
+        let mut tokens = catalog.accounts();
         return tokens
             .find(|token| token.name == name)
             .map_or_else(|| "gone".to_owned(), |token| token.used_bytes.to_string());
@@ -231,7 +230,7 @@ fn access_of(words: &[&str]) -> AccessCommand {
             token: token(words[1]),
             name: words[2].to_owned(),
             quota_bytes: quota(3),
-            scope: Since(None),
+            ..Default::default()
         }),
         "revoke" => AccessCommand::RevokeToken {
             name: words[1].to_owned(),
@@ -248,7 +247,7 @@ fn access_of(words: &[&str]) -> AccessCommand {
                 filename: words[4].to_owned(),
                 size_bytes: words[5].parse().expect("a size"),
                 node: node_id(words[6]),
-                sequence: Since(None),
+                ..Default::default()
             },
             key: None,
         }),
@@ -261,11 +260,9 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
     match words[0] {
         "announce" => {
             let node = node(node_id(words[1]).0);
-            Command::AnnounceNode {
-                node: Box::new(node),
-            }
+            commands::announce(node)
         }
-        "want" => Command::Delivery(DeliveryCommand::WantUnit(WantUnit {
+        "want" => Command::Delivery(DeliveryCommand::RequestUnit(RequestUnit {
             generation: generation(world, words[1]),
             unit: unit_of(words[1]),
         })),
@@ -279,14 +276,13 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             settings.max_lost_attempts = words[1].parse().expect("a number");
             Command::SetSettings { settings }
         }
-        "open" => Command::OpenUpload(OpenUpload {
-            upload: upload_id(number(words[1])),
-            video: video(words[2]),
-            filename: words[3].replace('_', " "),
-            size_bytes: words[4].parse().expect("a size"),
-            node: node_id(words[5]),
-            sequence: Since(None),
-        }),
+        "open" => commands::open_upload(
+            upload_id(number(words[1])),
+            video(words[2]),
+            words[3].replace('_', " "),
+            words[4].parse().expect("a size"),
+            node_id(words[5]),
+        ),
         "open-key" => Command::Ingest(IngestCommand::Open(OpenWithKey {
             open: OpenUpload {
                 upload: upload_id(number(words[1])),
@@ -294,7 +290,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
                 filename: words[3].to_owned(),
                 size_bytes: 1000,
                 node: node_id(words[4]),
-                sequence: Since(None),
+                ..Default::default()
             },
             key: file_key(number(words[5])),
         })),
@@ -324,21 +320,9 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         })),
         "file" => Command::Card(CardCommand::File(AddFile {
             video: (words[1] != "empty").then(|| video(words[1])),
-            place: Place {
-                files: Since(None),
-                expected: Since::default(),
-                card: card_id(number(words[2])),
-                name: "A001".to_owned(),
-                path: words[3].to_owned(),
-            },
+            location: samples::location(card_id(number(words[2])), words[3]),
         })),
-        "tag" => Command::Review(ReviewCommand::Label(SetLabels {
-            videos: vec![video(words[1])],
-            add_tags: vec![words[2].to_owned()],
-            remove_tags: Vec::new(),
-            add_bins: Vec::new(),
-            remove_bins: Vec::new(),
-        })),
+        "tag" => commands::add_tag(video(words[1]), words[2]),
         "uncard" => Command::Card(CardCommand::Delete {
             card: card_id(number(words[1])),
         }),
@@ -388,7 +372,8 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
                 frames: words
                     .get(4)
                     .map_or(0, |frames| frames.parse().expect("frames")),
-                bad_frames: Since(0),
+                bad_frames: 0,
+                ..Default::default()
             }),
         }),
         "fail" => Command::FailJob(FailJob {
@@ -404,7 +389,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             job: job(world, words[1]),
             epoch: epoch(2),
             reason: "test".to_owned(),
-            node: Since(None),
+            ..Default::default()
         }),
         "retry" => Command::RetryJob {
             job: job(world, words[1]),
@@ -420,11 +405,9 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         "cancel" => Command::CancelJob {
             job: job(world, words[1]),
         },
-        "publish" if words[1].contains('/') => Command::PublishUnit(PublishUnit {
-            generation: generation(world, words[1]),
-            unit: unit_of(words[1]),
-            epoch: epoch(2),
-        }),
+        "publish" if words[1].contains('/') => {
+            commands::publish_unit(generation(world, words[1]), unit_of(words[1]), epoch(2))
+        }
         "publish" => Command::PublishGeneration {
             generation: generation(world, words[1]),
         },
@@ -436,10 +419,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             unit: unit_of(words[1]),
             epoch: epoch(2),
         }),
-        "rename" => Command::RenameVideo(RenameVideo {
-            video: video(words[1]),
-            filename: words[2].to_owned(),
-        }),
+        "rename" => commands::rename(video(words[1]), words[2]),
         "delete" => Command::DeleteVideo {
             video: video(words[1]),
         },
@@ -452,6 +432,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
             name: words[3].replace('_', " "),
             frames: range(words[4]),
             mode: mode(words[5]),
+            ..Default::default()
         }),
         "name" => Command::ChangeClip(ChangeClip {
             clip: clip(words[1]),
@@ -471,11 +452,7 @@ fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
         "render" => Command::RenderClip {
             clip: clip(words[1]),
         },
-        "proxy" => Command::Proxy(ProxyCommand::Create(CreateProxy {
-            proxy: proxy(words[1]),
-            video: video(words[2]),
-            preset: words[3].to_owned(),
-        })),
+        "proxy" => commands::create_proxy(proxy(words[1]), video(words[2]), words[3]),
         "unproxy" => Command::Proxy(ProxyCommand::Delete {
             proxy: proxy(words[1]),
         }),
@@ -503,28 +480,18 @@ fn review_command_of(verb: &str, words: &[&str]) -> ReviewCommand {
             colour: Colour::Green,
             text: text(3),
             author: "ruth".to_owned(),
-            is_shared: Since::default(),
-            carried: Since::default(),
+            ..Default::default()
         }),
         "say" => ReviewCommand::ChangeMarker(ChangeMarker {
             marker: marker_id(number(words[0])),
-            frames: None,
-            colour: None,
             text: Some(text(1)),
-            resolved: None,
-            by: String::new(),
-            previous: Since(None),
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         "resolve" => ReviewCommand::ChangeMarker(ChangeMarker {
             marker: marker_id(number(words[0])),
-            frames: None,
-            colour: None,
-            text: None,
             resolved: Some(words.get(1) != Some(&"no")),
             by: "ruth".to_owned(),
-            previous: Since(None),
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         "unpin" => ReviewCommand::DeleteMarker {
             marker: marker_id(number(words[0])),
@@ -534,13 +501,12 @@ fn review_command_of(verb: &str, words: &[&str]) -> ReviewCommand {
             marker: marker_id(number(words[1])),
             text: text(2),
             author: "jan".to_owned(),
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         "correct" => ReviewCommand::ChangeComment(ChangeComment {
-            is_shared: Since(None),
             comment: comment_id(number(words[0])),
             text: text(1),
-            previous: Since(None),
+            ..Default::default()
         }),
         "retract" => ReviewCommand::DeleteComment {
             comment: comment_id(number(words[0])),
@@ -627,23 +593,23 @@ fn markers_have_threads_and_go_with_their_video() {
 #[test]
 fn markers_and_comments_have_their_limits() {
     let mut world = check_after_rendering("4s pin m0 v1 1-2 x");
-    let mut note = |words: &str| {
+    let mut run = |words: &str| {
         let words: Vec<&str> = words.split(' ').collect();
         let command = Command::Review(review_command_of(words[0], &words[1..]));
         answer_of(&world.apply(at_ms(5000), command))
     };
     for number in 1..MARKERS_PER_VIDEO_MAX {
-        assert_eq!(note(&format!("pin m{number} v1 1-2 x")), "done");
+        assert_eq!(run(&format!("pin m{number} v1 1-2 x")), "done");
     }
-    assert_eq!(note("pin m9999 v1 1-2 x"), "limit 2000");
+    assert_eq!(run("pin m9999 v1 1-2 x"), "limit 2000");
     for number in 0..COMMENTS_PER_MARKER_MAX {
-        assert_eq!(note(&format!("answer t{number} m0 x")), "done");
+        assert_eq!(run(&format!("answer t{number} m0 x")), "done");
     }
-    assert_eq!(note("answer t9999 m0 x"), "limit 200");
-    assert_eq!(note(&format!("say m0 {}", "é".repeat(4001))), "limit 4000");
-    assert_eq!(note("say m0 a\u{7}b"), "not printable");
+    assert_eq!(run("answer t9999 m0 x"), "limit 200");
+    assert_eq!(run(&format!("say m0 {}", "é".repeat(4001))), "limit 4000");
+    assert_eq!(run("say m0 a\u{7}b"), "not printable");
     let long = "x".repeat(4000);
-    let all = (1..MARKERS_PER_VIDEO_MAX).map(|number| note(&format!("say m{number} {long}")));
+    let all = (1..MARKERS_PER_VIDEO_MAX).map(|number| run(&format!("say m{number} {long}")));
     assert_eq!(all.filter(|answer| answer == "limit 4194304").count(), 951);
     world.assert_invariants();
 }
@@ -1386,11 +1352,11 @@ fn a_proxy_keeps_the_preset_that_it_was_asked_for_with() {
         4s proxy p3 v1 own => not found
         ",
     );
-    let told = |name: &str| {
+    let preset_of = |name: &str| {
         let proxy = world.catalog.proxy(proxy(name)).expect("it was made");
         (proxy.preset.version, proxy.preset.lines)
     };
-    assert_eq!((told("p1"), told("p2")), ((1, 540), (2, 270)));
+    assert_eq!((preset_of("p1"), preset_of("p2")), ((1, 540), (2, 270)));
 }
 
 #[test]
@@ -1418,12 +1384,7 @@ fn viewers_can_only_request_pending_pieces() {
     // The probe reports the video as seekable, so it is split into pieces.
     let mut facts = probe(1280, 720, 3000, true);
     facts.video.random_access = true;
-    let probed = Command::FinishJob(FinishJob {
-        job: job(&world, "v1/probe"),
-        epoch: 1,
-        node: NodeId(1),
-        result: JobResult::Probe(Box::new(facts)),
-    });
+    let probed = commands::finish_probe(job(&world, "v1/probe"), 1, NodeId(1), facts);
     world.apply(at_ms(3000), probed);
     for line in [
         "4s want v1/piece-0001 => done",
@@ -1442,19 +1403,19 @@ fn viewers_can_only_request_pending_pieces() {
         assert_eq!(answer_of(&world.apply(at, command)), expected, "{line}");
         world.assert_invariants();
     }
-    let wanted = |world: &World, secs: i64| -> Vec<Unit> {
+    let requested = |world: &World, secs: i64| -> Vec<Unit> {
         let piece_requests = world.catalog.piece_requests().iter();
         let live = piece_requests.filter(|wish| at_ms(secs * 1000) <= wish.until);
         live.map(|wish| wish.unit).collect()
     };
     // The catalogue keeps the two newest requests per video, each for a minute after it was last
     // made.
-    assert_eq!(wanted(&world, 10), [Unit::Piece(2), Unit::Piece(3)]);
-    assert_eq!(wanted(&world, 67), [Unit::Piece(3)]);
-    assert_eq!(wanted(&world, 68), []);
+    assert_eq!(requested(&world, 10), [Unit::Piece(2), Unit::Piece(3)]);
+    assert_eq!(requested(&world, 67), [Unit::Piece(3)]);
+    assert_eq!(requested(&world, 68), []);
     let job = find_job(&world, "v1/piece-0003").expect("it waits");
-    assert!(world.catalog.is_wanted(job, at_ms(60_000)));
-    assert!(!world.catalog.is_wanted(job, at_ms(68_000)));
+    assert!(world.catalog.is_awaited(job, at_ms(60_000)));
+    assert!(!world.catalog.is_awaited(job, at_ms(68_000)));
     let assign = command_of(&world, at_ms(8000), &["assign", "v1/piece-0003", "a"]);
     world.apply(at_ms(8000), assign);
     world.assert_invariants();
@@ -1517,11 +1478,11 @@ fn the_priority_of_one_piece_applies_to_the_whole_render() {
     let priorities: Vec<_> = waiting.map(|job| (job.kind, job.priority)).collect();
     assert!(priorities.len() > 2);
     for (kind, priority) in priorities {
-        let wanted = if kind == Kind::Probe {
+        let expected = if kind == Kind::Probe {
             Priority::High
         } else {
             Priority::Low
         };
-        assert_eq!(priority, wanted, "{kind:?}");
+        assert_eq!(priority, expected, "{kind:?}");
     }
 }

@@ -1,23 +1,24 @@
 //! Spanned recordings: the files of one recording on a card become one video.
 
-use catalog::command::{AssignJob, CreateClip, FailJob, FinishJob, JobResult};
+use catalog::Command;
+use catalog::command::{AssignJob, CreateClip, FailJob};
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::{Status, Video};
 use catalog::playback::DeliveryCommand;
 use catalog::render::job::{Job, Kind, State};
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::span::SetClipMetadata;
-use catalog::{Catalog, Command};
 use proptest::prelude::*;
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::FormatLevel;
 use protocol::id::{NodeId, VideoId};
 use protocol::media::FrameRange;
 use protocol::media::probe::Ends;
 use protocol::subclip::Mode;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::span::ClipMetadata;
 use testkit::world::{World, add, at_ms, card_id, clip_id, complete, node, probe, video_id};
+use testkit::{commands, samples};
 
 const CHAPTERS: [&str; 4] = [
     "GX010007.MP4",
@@ -36,13 +37,9 @@ struct Card {
 
 impl Card {
     fn new() -> Self {
-        let world = World {
-            catalog: Catalog::at_level(FormatLevel::THIRD),
-            log: Vec::new(),
-        };
+        let world = World::at_level(FormatLevel::THIRD);
         let mut card = Self { world, files: None };
-        let node = Box::new(node(1));
-        card.apply(Command::AnnounceNode { node });
+        card.apply(commands::announce(node(1)));
         card
     }
 
@@ -76,21 +73,21 @@ impl Card {
     }
 
     fn trash(&mut self, command: TrashCommand) {
-        self.apply(Command::Trash(Only(command)));
+        self.apply(Command::Trash(command));
     }
 
     fn begin(&mut self, number: u64, path: &str) {
         let name = path.rsplit('/').next().expect("a name");
         add(&mut self.world, number, name, 1000);
-        let place = Place {
-            files: Since(self.files),
-            expected: Since::default(),
-            card: card_id(1),
-            name: "A001".to_owned(),
-            path: path.to_owned(),
+        let location = CardLocation {
+            files: self.files,
+            ..samples::location(card_id(1), path)
         };
         let video = Some(video_id(number));
-        self.apply(Command::Card(CardCommand::File(AddFile { video, place })));
+        self.apply(Command::Card(CardCommand::File(AddFile {
+            video,
+            location,
+        })));
     }
 
     fn upload(&mut self, number: u64, path: &str) {
@@ -132,15 +129,15 @@ impl Card {
     fn probe_with(&mut self, job: &Job, ends: Option<Ends>) {
         let inputs = self.world.catalog.inputs_of(job).count() as u64;
         let mut found = probe(1920, 1080, FRAMES * inputs, true);
-        found.found.ends = Since(ends.filter(|_| inputs == 1));
-        found.found.parts = Since(u32::try_from(inputs - 1).expect("few"));
+        found.found.ends = ends.filter(|_| inputs == 1);
+        found.found.parts = u32::try_from(inputs - 1).expect("few");
         self.assign(job);
-        self.apply(Command::FinishJob(FinishJob {
-            job: job.id,
-            epoch: job.epoch + 1,
-            node: NodeId(1),
-            result: JobResult::Probe(Box::new(found)),
-        }));
+        self.apply(commands::finish_probe(
+            job.id,
+            job.epoch + 1,
+            NodeId(1),
+            found,
+        ));
     }
 
     fn probe(&mut self, job: &Job) {
@@ -177,6 +174,7 @@ impl Card {
             name: "select".to_owned(),
             frames: FrameRange { start: 10, end: 20 },
             mode: Mode::Encode,
+            ..Default::default()
         }));
     }
 }
@@ -247,7 +245,7 @@ fn a_cancelled_join_can_be_retried_from_any_file() {
         assert_eq!(card.queued_probes().count(), 0);
         let warning = card.video(3).span().warning.as_deref();
         assert!(warning.is_some_and(|text| text.contains("`reelmesh render`")));
-        let retry = DeliveryCommand::RetryJoin(Only(video_id(number)));
+        let retry = DeliveryCommand::RetryJoin(video_id(number));
         card.apply(Command::Delivery(retry));
         card.probe_all();
         assert_eq!(card.parts(1), ids(&[2, 3]));
@@ -268,14 +266,14 @@ fn a_probe_that_lacks_a_file_joins_nothing() {
     let mut card = Card::joining();
     let job = card.probe_of(1);
     let mut found = probe(1920, 1080, 2 * FRAMES, true);
-    found.found.parts = Since(1);
+    found.found.parts = 1;
     card.assign(&job);
-    card.apply(Command::FinishJob(FinishJob {
-        job: job.id,
-        epoch: job.epoch + 1,
-        node: NodeId(1),
-        result: JobResult::Probe(Box::new(found)),
-    }));
+    card.apply(commands::finish_probe(
+        job.id,
+        job.epoch + 1,
+        NodeId(1),
+        found,
+    ));
     assert_eq!(card.frames(1), FRAMES);
     assert_eq!(
         card.world.catalog.files_to_rejoin(video_id(1)),
@@ -327,14 +325,14 @@ fn a_p2_clip_waits_for_the_audio_that_its_metadata_lists() {
     card.probe_all();
     let unread = card.world.catalog.unread_clip_metadata();
     assert_eq!(unread.map(|file| file.id).collect::<Vec<_>>(), ids(&[2]));
-    card.apply(Command::ClipMetadata(Only(SetClipMetadata {
+    card.apply(Command::ClipMetadata(SetClipMetadata {
         file: video_id(2),
         metadata: ClipMetadata {
             clip: Some(1),
             links: Vec::new(),
             audio_files: 2,
         },
-    })));
+    }));
     assert!(card.due_probes().is_empty());
     card.upload(4, "CONTENTS/AUDIO/0001AB01.MXF");
     card.probe_all();
@@ -347,7 +345,7 @@ fn a_part_is_deleted_with_its_video_and_not_before() {
     let (video, part) = (video_id(1), video_id(2));
     card.apply(Command::Card(CardCommand::Delete { card: card_id(1) }));
     card.trash(TrashCommand::Put { video });
-    let put = Command::Trash(Only(TrashCommand::Put { video: part }));
+    let put = Command::Trash(TrashCommand::Put { video: part });
     for command in [put, Command::DeleteVideo { video: part }] {
         assert!(card.world.apply(at_ms(1000), command).reply.is_err());
     }

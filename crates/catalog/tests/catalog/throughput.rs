@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::Command;
-use catalog::cluster::format_level::RaiseLevel;
 use catalog::render::job::{Class, Job, Kind, Placement, SpeedBasis, Work};
 use catalog::render::scheduler::estimate::Workload;
 use catalog::render::scheduler::view::{EncoderFamily, Gpus, NodeView, WaitingJob};
@@ -11,13 +10,14 @@ use catalog::render::scheduler::{Decision, View, placed_because, plan};
 use proptest::collection::vec;
 use proptest::test_runner::TestRunner;
 use proptest::{option, prop_assert, prop_assert_eq};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::cluster::throughput::Processor::{self, Cpu, Gpu};
 use protocol::cluster::throughput::{Product, SourceKind, Throughput};
+use protocol::format_level::FormatLevel;
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{JobId, NodeId};
 use protocol::job::Priority;
 use protocol::time::{Span, Timestamp};
+use testkit::commands;
 use testkit::world::{self, World, at_ms, fresh_reports, video_id};
 
 use crate::scheduler::{carried_out, node_view, view, waiting, waiting_because};
@@ -337,12 +337,9 @@ fn cluster(level: u8) -> World {
         .reply
         .expect("the node is valid");
     for to in 2..=level {
-        let raise = RaiseLevel {
-            to: FormatLevel::new(to),
-            nodes: [NodeId(1)].into(),
-        };
+        let raise = commands::raise_level(FormatLevel::new(to));
         world
-            .apply(at_ms(0), Command::RaiseLevel(Only(raise)))
+            .apply(at_ms(0), raise)
             .reply
             .expect("all nodes support the level");
     }
@@ -365,7 +362,7 @@ fn view_with_gpu(world: &World, state: Option<GpuState>) -> View {
     });
     let now = world.catalog.at();
     let mut reports = fresh_reports(&world.catalog, now);
-    reports.get_mut(&NodeId(1)).expect("node 1 reports").gpus = Since(gpu.into_iter().collect());
+    reports.get_mut(&NodeId(1)).expect("node 1 reports").gpus = gpu.into_iter().collect();
     View::of(&world.catalog, &reports, now)
 }
 
@@ -431,7 +428,7 @@ fn placements_are_recorded_and_explained() {
     let explain = |cpu_speed, gpu_speed, family| {
         let mut view = farm(vec![gpu_node(1, cpu_speed, gpu_speed)], 1);
         view.families = [(video_id(1), [family].into())].into();
-        let placement = Since(Some(placements(&view, at_ms(0))[0].1));
+        let placement = Some(placements(&view, at_ms(0))[0].1);
         let job = Job {
             placement,
             ..jobs[0].clone()

@@ -2,17 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use catalog::access::api_token::{AccessCommand, CreateApiToken, OpenCharged, Scope, SetScope};
+use catalog::access::api_token::{AccessCommand, CreateApiToken, Scope, SetScope};
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{
-    ChangeProject, ChangeUser, CreateProject, CreateUser, Group, Identity, Invitation, Invite,
-    Member, MoveVideos, Permission, SetMember, SetPassword, SignIn, SsoSignIn, UserCommand,
-    account_of,
+    ChangeProject, ChangeUser, CreateUser, Group, Identity, Invitation, Invite, Member, MoveVideos,
+    Permission, SetMember, SetPassword, SignIn, SsoSignIn, UserCommand, account_of,
 };
-use catalog::command::{CompleteUpload, RenameVideo};
 use catalog::editing::proxy::ProxyCommand;
-use catalog::library::bins::{CreateBin, MoveBin};
+use catalog::library::bins::MoveBin;
 use catalog::library::query::VideoQuery;
 use catalog::library::saved_search::SaveSearch;
 use catalog::library::tags::SetLabels;
@@ -20,13 +18,13 @@ use catalog::library::trash::TrashCommand;
 use catalog::render::job::Class;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::CreateMarker;
-use catalog::upload::OpenUpload;
+use catalog::upload::quota::OpenCharged;
 use catalog::{Catalog, Command, Rejection, Reply, Stamp, invariant};
 use proptest::prelude::*;
-use protocol::cluster::format_level::{Only, Since};
-use protocol::id::{BlobHash, GroupId, NodeId, PersonId, ProjectId, SearchId, VideoId};
+use protocol::id::{BlobHash, GroupId, NodeId, ProjectId, SearchId, UserId, VideoId};
 use protocol::role::AccessLevel;
-use testkit::world::{at_ms, bin_id, blob, bytes_of, marker_id, upload_id, video_id};
+use testkit::commands;
+use testkit::world::{at_ms, bin_id, blob, bytes_of, marker_id, video_id};
 
 #[derive(Clone, Default)]
 pub(crate) struct World {
@@ -34,8 +32,8 @@ pub(crate) struct World {
     index: u64,
 }
 
-pub(crate) fn person(number: u64) -> PersonId {
-    PersonId::derived(at_ms(0), number, 20)
+pub(crate) fn user(number: u64) -> UserId {
+    UserId::derived(at_ms(0), number, 20)
 }
 
 pub(crate) fn project(number: u64) -> ProjectId {
@@ -51,20 +49,15 @@ pub(crate) const EDITOR: u64 = 2;
 
 pub(crate) fn create(number: u64, is_admin: bool) -> UserCommand {
     UserCommand::CreateUser(CreateUser {
-        person: person(number),
+        user: user(number),
         name: format!("person{number}@studio.example"),
-        full_name: String::new(),
         is_admin,
-        invitation: None,
+        ..Default::default()
     })
 }
 
 pub(crate) fn member(of: u64, number: u64, level: impl Into<Option<AccessLevel>>) -> UserCommand {
-    UserCommand::SetMember(SetMember {
-        project: project(of),
-        member: Member::Person(person(number)),
-        level: level.into(),
-    })
+    commands::set_member(project(of), user(number), level.into())
 }
 
 impl World {
@@ -72,17 +65,17 @@ impl World {
     /// the first project.
     pub(crate) fn studio() -> Self {
         let mut world = Self::default();
-        world.people(create(ADMIN, true));
+        world.users(create(ADMIN, true));
         for number in 1..=2 {
-            world.people(UserCommand::CreateProject(CreateProject {
-                project: project(number),
-                name: format!("Film {number}"),
-            }));
+            world.users(commands::create_project(
+                project(number),
+                format!("Film {number}"),
+            ));
             world.upload(number, project(number));
         }
         for (number, level) in (1..).zip(AccessLevel::ALL) {
-            world.people(create(number, false));
-            world.people(member(1, number, level));
+            world.users(create(number, false));
+            world.users(member(1, number, level));
         }
         world
     }
@@ -93,19 +86,15 @@ impl World {
         command: Command,
     ) -> Result<Reply, Rejection> {
         self.index += 1;
-        let stamp = Stamp {
-            index: self.index,
-            sequence: 0,
-            at: at_ms(i64::try_from(self.index).expect("few")),
-        };
+        let stamp = Stamp::new(self.index, at_ms(i64::try_from(self.index).expect("few")));
         let reply = self.catalog.apply_by(stamp, by, command).reply;
         assert_eq!(invariant::check(&self.catalog), Vec::new());
         reply
     }
 
     /// Applies a user management command as the node itself, which needs no permission.
-    pub(crate) fn people(&mut self, command: UserCommand) {
-        let done = self.apply(None, Command::People(Only(command)));
+    pub(crate) fn users(&mut self, command: UserCommand) {
+        let done = self.apply(None, Command::Users(command));
         done.expect("accepted");
     }
 
@@ -114,35 +103,21 @@ impl World {
             who: Principal::Machine(NodeId(1)),
             project,
         };
-        let open = Command::OpenUpload(OpenUpload {
-            upload: upload_id(number),
-            video: video_id(number),
-            filename: format!("{number}.mov"),
-            size_bytes: 1,
-            node: NodeId(1),
-            sequence: Since(None),
-        });
+        let open = commands::open(number, format!("{number}.mov"), 1, NodeId(1));
         self.apply(Some(by), open).expect("opened");
-        let complete = Command::CompleteUpload(CompleteUpload {
-            upload: upload_id(number),
-            blob: blob(number),
-            node: NodeId(1),
-        });
+        let complete = commands::complete(number, NodeId(1));
         self.apply(None, complete).expect("completed");
     }
 
     pub(crate) fn by(&mut self, number: u64, command: Command) -> Result<Reply, Rejection> {
-        let by = Actor {
-            who: Principal::Account(account_of(person(number))),
-            project: project(1),
-        };
+        let by = commands::actor(account_of(user(number)), project(1));
         self.apply(Some(by), command)
     }
 
     fn sees(&self, account: &BlobHash) -> Vec<VideoId> {
-        let rights = self.catalog.rights(account);
+        let permissions = self.catalog.permissions(account);
         let query = VideoQuery {
-            projects: self.catalog.visible(&rights),
+            projects: self.catalog.visible(&permissions),
             limit: 10,
             ..VideoQuery::default()
         };
@@ -152,14 +127,11 @@ impl World {
 }
 
 fn rename(number: u64, to: &str) -> Command {
-    Command::RenameVideo(RenameVideo {
-        video: video_id(number),
-        filename: to.to_owned(),
-    })
+    commands::rename(video_id(number), to)
 }
 
 pub(crate) fn is_denied(reply: &Result<Reply, Rejection>) -> bool {
-    matches!(reply, Err(Rejection::Denied(_)))
+    matches!(reply, Err(why) if why.kind() == catalog::rejection::Kind::Denied)
 }
 
 #[test]
@@ -176,13 +148,13 @@ fn each_role_includes_the_permissions_of_the_one_below() {
     ];
     for (act, least) in acts {
         for number in 1..=4 {
-            let rights = world.catalog.rights(&account_of(person(number)));
-            let may = world.catalog.permits(&rights, act, project(1));
+            let permissions = world.catalog.permissions(&account_of(user(number)));
+            let may = world.catalog.permits(&permissions, act, project(1));
             assert_eq!(may, number > least, "{act:?} by {number}");
-            assert!(!world.catalog.permits(&rights, act, project(2)));
-            assert!(!world.catalog.permits(&rights, act, ProjectId::LIBRARY));
+            assert!(!world.catalog.permits(&permissions, act, project(2)));
+            assert!(!world.catalog.permits(&permissions, act, ProjectId::LIBRARY));
         }
-        let admin = world.catalog.rights(&account_of(person(ADMIN)));
+        let admin = world.catalog.permissions(&account_of(user(ADMIN)));
         assert!(world.catalog.permits(&admin, act, project(2)));
     }
 }
@@ -197,13 +169,10 @@ fn permissions_are_checked_when_a_change_is_applied() {
         is_denied(&world.by(editor, rename(2, "b.mov"))),
         "another project"
     );
-    world.people(member(1, editor, AccessLevel::Viewer));
+    world.users(member(1, editor, AccessLevel::Viewer));
     assert!(is_denied(&world.by(editor, rename(1, "b.mov"))));
     assert!(!is_denied(&world.by(ADMIN, rename(2, "c.mov"))));
-    let unknown = Actor {
-        who: Principal::Account(blob(77)),
-        project: project(1),
-    };
+    let unknown = commands::actor(blob(77), project(1));
     assert!(is_denied(&world.apply(Some(unknown), rename(1, "d.mov"))));
     // Commands from the node itself, such as those for rendering, need no permission.
     assert_eq!(world.apply(None, rename(1, "e.mov")), Ok(Reply::Done));
@@ -213,33 +182,30 @@ fn permissions_are_checked_when_a_change_is_applied() {
 fn lists_have_the_videos_of_own_projects() {
     let mut world = World::studio();
     world.upload(3, ProjectId::LIBRARY);
-    assert_eq!(world.sees(&account_of(person(1))), [video_id(1)]);
-    assert_eq!(world.sees(&account_of(person(ADMIN))).len(), 3);
+    assert_eq!(world.sees(&account_of(user(1))), [video_id(1)]);
+    assert_eq!(world.sees(&account_of(user(ADMIN))).len(), 3);
     let team = Group {
         id: group(1),
         name: "Sound".to_owned(),
-        members: [person(1)].into(),
-        directory_name: None,
+        members: [user(1)].into(),
+        ..Default::default()
     };
-    world.people(UserCommand::PutGroup {
+    world.users(UserCommand::PutGroup {
         group: team.clone(),
     });
-    world.people(UserCommand::SetMember(SetMember {
+    world.users(UserCommand::SetMember(SetMember {
         project: project(2),
         member: Member::Group(group(1)),
         level: Some(AccessLevel::Reviewer),
     }));
-    assert_eq!(world.sees(&account_of(person(1))).len(), 2);
+    assert_eq!(world.sees(&account_of(user(1))).len(), 2);
     let members = BTreeSet::new();
-    world.people(UserCommand::PutGroup {
+    world.users(UserCommand::PutGroup {
         group: Group { members, ..team },
     });
-    assert_eq!(world.sees(&account_of(person(1))), [video_id(1)]);
-    world.people(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video_id(1)],
-        to: project(2),
-    }));
-    assert_eq!(world.sees(&account_of(person(1))), []);
+    assert_eq!(world.sees(&account_of(user(1))), [video_id(1)]);
+    world.users(commands::move_video(video_id(1), project(2)));
+    assert_eq!(world.sees(&account_of(user(1))), []);
 }
 
 #[test]
@@ -249,23 +215,22 @@ fn unscoped_tokens_see_everything_and_scoped_ones_their_projects() {
         Command::Access(AccessCommand::CreateToken(CreateApiToken {
             token: blob(token),
             name: name.to_owned(),
-            quota_bytes: None,
-            scope: Since(None),
+            ..Default::default()
         }))
     };
     world.apply(None, make(100, "old")).expect("made");
     world.apply(None, make(101, "new")).expect("made");
-    let scope = AccessCommand::SetScope(Only(SetScope {
+    let scope = AccessCommand::SetScope(SetScope {
         name: "new".to_owned(),
         scope: Some(Scope {
             projects: Some([(project(2), AccessLevel::Viewer)].into()),
             valid_until: Some(at_ms(50_000)),
         }),
-    }));
+    });
     world.apply(None, Command::Access(scope)).expect("limited");
     assert_eq!(world.sees(&blob(100)).len(), 2);
     assert_eq!(world.sees(&blob(101)), [video_id(2)]);
-    assert!(!world.catalog.rights(&blob(100)).is_admin);
+    assert!(!world.catalog.permissions(&blob(100)).is_admin);
     assert!(
         world
             .catalog
@@ -279,7 +244,7 @@ fn unscoped_tokens_see_everything_and_scoped_ones_their_projects() {
             .is_none()
     );
     // A user's account hash is not a credential, so it doesn't authenticate.
-    let account = account_of(person(1));
+    let account = account_of(user(1));
     assert_eq!(world.catalog.authenticate(&account, at_ms(0)), None);
 }
 
@@ -294,15 +259,15 @@ fn sealed_and_closed_projects_are_hidden() {
             ..ChangeProject::default()
         })
     };
-    world.people(change(Some(true), None));
-    assert_eq!(world.sees(&account_of(person(ADMIN))), [video_id(2)]);
-    assert_eq!(world.sees(&account_of(person(1))), [video_id(1)]);
-    world.people(change(None, Some(true)));
-    assert_eq!(world.sees(&account_of(person(4))), []);
-    let open = Command::People(Only(change(None, Some(false))));
+    world.users(change(Some(true), None));
+    assert_eq!(world.sees(&account_of(user(ADMIN))), [video_id(2)]);
+    assert_eq!(world.sees(&account_of(user(1))), [video_id(1)]);
+    world.users(change(None, Some(true)));
+    assert_eq!(world.sees(&account_of(user(4))), []);
+    let open = Command::Users(change(None, Some(false)));
     assert!(is_denied(&world.by(3, open.clone())));
     assert_eq!(world.by(4, open), Ok(Reply::Done), "its manager opens it");
-    assert_eq!(world.sees(&account_of(person(4))), [video_id(1)]);
+    assert_eq!(world.sees(&account_of(user(4))), [video_id(1)]);
 }
 
 #[test]
@@ -316,8 +281,8 @@ fn a_locked_project_keeps_its_originals() {
             ..ChangeProject::default()
         })
     };
-    world.people(lock(1_000_000));
-    let trash = |command| Command::Trash(Only(command));
+    world.users(lock(1_000_000));
+    let trash = |command| Command::Trash(command);
     assert_eq!(
         world.by(3, trash(TrashCommand::Put { video })),
         Ok(Reply::Done)
@@ -328,33 +293,19 @@ fn a_locked_project_keeps_its_originals() {
         let refused = world.by(number, forever.clone()).expect_err("locked");
         assert!(refused.to_string().contains("locked"), "{refused}");
     }
-    let shorter = world.apply(None, Command::People(Only(lock(1))));
+    let shorter = world.apply(None, Command::Users(lock(1)));
     assert!(shorter.is_err(), "a lock is only extended");
 }
 
 #[test]
 fn bins_belong_to_a_project() {
     let mut world = World::studio();
-    let bin = |number, name: &str| {
-        Command::Review(ReviewCommand::CreateBin(CreateBin {
-            bin: bin_id(number),
-            name: name.to_owned(),
-            parent: Since(None),
-        }))
-    };
+    let bin = |number, name: &str| commands::create_bin(bin_id(number), name, None);
     assert_eq!(world.by(3, bin(1, "Day 1")), Ok(Reply::Done));
     // A bin in another project can have the same name. Refusing it would reveal that the first bin
     // exists.
     assert_eq!(world.apply(None, bin(2, "Day 1")), Ok(Reply::Done));
-    let add = |bin| {
-        Command::Review(ReviewCommand::Label(SetLabels {
-            videos: vec![video_id(1)],
-            add_tags: Vec::new(),
-            remove_tags: Vec::new(),
-            add_bins: vec![bin_id(bin)],
-            remove_bins: Vec::new(),
-        }))
-    };
+    let add = |bin| commands::add_to_bin(video_id(1), bin_id(bin));
     assert_eq!(world.by(3, add(1)), Ok(Reply::Done));
     assert!(world.by(3, add(2)).is_err());
 }
@@ -371,23 +322,21 @@ fn the_audit_log_records_changes_and_reveals_gaps() {
         frames: protocol::media::FrameRange { start: 0, end: 1 },
         colour: protocol::marker::Colour::Red,
         text: "x".to_owned(),
-        author: String::new(),
-        is_shared: Since::default(),
-        carried: Since::default(),
+        ..Default::default()
     }));
     assert!(
         world.by(2, pin).is_err(),
         "not probed yet, so nothing is written"
     );
     let put = TrashCommand::Put { video: video_id(1) };
-    world.by(4, Command::Trash(Only(put))).expect("deleted");
+    world.by(4, Command::Trash(put)).expect("deleted");
     let entries: Vec<_> = world
         .catalog
         .audit_entries_before(None)
         .take(2)
         .map(|entry| (entry.who, entry.action.as_str(), entry.subject.as_str()))
         .collect();
-    let who = |number| Principal::Account(account_of(person(number)));
+    let who = |number| Principal::Account(account_of(user(number)));
     assert_eq!(
         entries,
         [
@@ -403,7 +352,7 @@ fn the_audit_log_records_changes_and_reveals_gaps() {
         .expect("one")
         .number;
     let records = world.catalog.records().filter(|record| {
-        !matches!(record, catalog::snapshot::Record::History(Only(entry)) if entry.number == last - 1)
+        !matches!(record, catalog::snapshot::Record::AuditEntry(entry) if entry.number == last - 1)
     });
     assert_eq!(Catalog::from_records(records).broken_seals(), [last]);
 }
@@ -417,38 +366,37 @@ fn an_invitation_works_once_and_a_new_password_signs_out() {
     };
     let invite = |number| {
         UserCommand::Invite(Invite {
-            person: person(number),
+            user: user(number),
             invitation,
         })
     };
     let choose = |number| {
-        Command::People(Only(UserCommand::SetPassword(SetPassword {
-            person: person(number),
+        Command::Users(UserCommand::SetPassword(SetPassword {
+            user: user(number),
             password: "$argon2id$".to_owned(),
             invitation: Some(invitation.hash),
-        })))
+        }))
     };
     let sign_in = |number| {
         UserCommand::SignIn(SignIn {
             credential: blob(60),
-            person: person(number),
+            user: user(number),
             label: "Firefox".to_owned(),
             valid_until: at_ms(2_000_000),
-            is_by_directory: false,
-            sso_session: Since(None),
+            ..Default::default()
         })
     };
-    world.people(invite(1));
+    world.users(invite(1));
     assert!(world.apply(None, choose(2)).is_err(), "it is another's");
     assert_eq!(world.apply(None, choose(1)), Ok(Reply::Done));
     assert!(world.apply(None, choose(1)).is_err(), "used");
-    world.people(sign_in(1));
-    let account = account_of(person(1));
+    world.users(sign_in(1));
+    let account = account_of(user(1));
     assert_eq!(
         world.catalog.authenticate(&blob(60), at_ms(0)),
         Some(account)
     );
-    world.people(invite(1));
+    world.users(invite(1));
     world.apply(None, choose(1)).expect("chosen again");
     assert_eq!(world.catalog.authenticate(&blob(60), at_ms(0)), None);
 }
@@ -462,7 +410,7 @@ fn enter(number: u64) -> SsoSignIn {
         },
         join: None,
         invitation: None,
-        new: person(number + 50),
+        new: user(number + 50),
         name: format!("person{number}@studio.example"),
         full_name: "Ida".to_owned(),
         groups: None,
@@ -473,26 +421,26 @@ fn enter(number: u64) -> SsoSignIn {
 #[test]
 fn single_sign_on_adds_users_but_never_takes_over_an_account() {
     let mut world = World::studio();
-    let by_directory = |enter| Command::People(Only(UserCommand::SsoSignIn(enter)));
+    let by_sso = |enter| Command::Users(UserCommand::SsoSignIn(enter));
     // An existing account with the same name is not taken over; its owner has to link it first.
-    let taken = world.apply(None, by_directory(enter(1)));
+    let taken = world.apply(None, by_sso(enter(1)));
     assert!(matches!(taken, Err(Rejection::Exists { .. })), "{taken:?}");
     let connect = SsoSignIn {
-        join: Some(person(1)),
+        join: Some(user(1)),
         ..enter(1)
     };
-    assert_eq!(world.apply(None, by_directory(connect)), Ok(Reply::Done));
+    assert_eq!(world.apply(None, by_sso(connect)), Ok(Reply::Done));
     let other = SsoSignIn {
-        join: Some(person(2)),
+        join: Some(user(2)),
         ..enter(1)
     };
-    assert!(world.apply(None, by_directory(other)).is_err());
-    world.people(UserCommand::PutGroup {
+    assert!(world.apply(None, by_sso(other)).is_err());
+    world.users(UserCommand::PutGroup {
         group: Group {
             id: group(1),
             name: "Sound".to_owned(),
-            members: BTreeSet::new(),
-            directory_name: Some("snd".to_owned()),
+            sso_name: Some("snd".to_owned()),
+            ..Default::default()
         },
     });
     let says = |groups: Option<&[&str]>, is_admin| SsoSignIn {
@@ -501,45 +449,45 @@ fn single_sign_on_adds_users_but_never_takes_over_an_account() {
         ..enter(9)
     };
     let team = |world: &World| world.catalog.group(group(1)).expect("there").members.len();
-    let admin = |world: &World| world.catalog.person(person(59)).expect("there").is_admin;
+    let admin = |world: &World| world.catalog.user(user(59)).expect("there").is_admin;
     for (groups, is_admin, members, is_now_admin) in [
         (Some(&["snd", "x"][..]), Some(true), 1, true),
         (None, None, 1, true),
         (Some(&["x"][..]), Some(false), 0, false),
     ] {
-        let entered = world.apply(None, by_directory(says(groups, is_admin)));
+        let entered = world.apply(None, by_sso(says(groups, is_admin)));
         assert_eq!(entered, Ok(Reply::Done));
         assert_eq!((team(&world), admin(&world)), (members, is_now_admin));
     }
     // Locally created administrators keep their role, regardless of the identity provider's claims.
     let first = SsoSignIn {
-        join: Some(person(ADMIN)),
+        join: Some(user(ADMIN)),
         is_admin: Some(false),
         ..enter(ADMIN)
     };
-    assert_eq!(world.apply(None, by_directory(first)), Ok(Reply::Done));
-    let first = world.catalog.person(person(ADMIN)).expect("there");
+    assert_eq!(world.apply(None, by_sso(first)), Ok(Reply::Done));
+    let first = world.catalog.user(user(ADMIN)).expect("there");
     assert!(first.is_admin);
 }
 
 #[test]
 fn the_identity_provider_revokes_only_its_own_sessions() {
     let mut world = World::studio();
-    let sign_in = |credential, is_by_directory| {
+    let sign_in = |credential, is_sso| {
         UserCommand::SignIn(SignIn {
             credential: blob(credential),
-            person: person(59),
+            user: user(59),
             label: "Firefox".to_owned(),
             valid_until: at_ms(2_000_000),
-            is_by_directory,
-            sso_session: Since(None),
+            is_sso,
+            ..Default::default()
         })
     };
-    world.people(UserCommand::SsoSignIn(enter(9)));
-    world.people(sign_in(1, true));
-    world.people(sign_in(2, false));
+    world.users(UserCommand::SsoSignIn(enter(9)));
+    world.users(sign_in(1, true));
+    world.users(sign_in(2, false));
     let identity = enter(9).identity;
-    world.people(UserCommand::SsoSignOut { identity });
+    world.users(UserCommand::SsoSignOut { identity });
     let is_in = |secret| {
         world
             .catalog
@@ -560,41 +508,26 @@ fn a_project_has_a_quota_and_copies_of_its_own() {
             ..ChangeProject::default()
         })
     };
-    world.people(change(1, 3));
+    world.users(change(1, 3));
     assert_eq!(world.catalog.bytes_in_project(project(1)), 1);
     assert_eq!(world.catalog.copies_in(project(1)), 3);
     assert_eq!(world.catalog.copies_in(project(2)), 2);
-    let moved = |from, to| {
-        Command::People(Only(UserCommand::MoveVideos(MoveVideos {
-            videos: vec![video_id(from)],
-            to: project(to),
-        })))
-    };
+    let moved = |from, to| Command::Users(commands::move_video(video_id(from), project(to)));
     let full = world.apply(None, moved(2, 1));
     assert!(matches!(full, Err(Rejection::Limit { .. })), "{full:?}");
     assert_eq!(world.apply(None, moved(1, 1)), Ok(Reply::Already));
     // Videos in the trash don't count towards the quota.
     let put = TrashCommand::Put { video: video_id(1) };
-    world
-        .apply(None, Command::Trash(Only(put)))
-        .expect("deleted");
+    world.apply(None, Command::Trash(put)).expect("deleted");
     assert_eq!(world.apply(None, moved(2, 1)), Ok(Reply::Done));
-    world.people(change(0, 0));
+    world.users(change(0, 0));
     assert_eq!(world.catalog.copies_in(project(1)), 2);
 }
 
 #[test]
 fn projects_do_not_learn_how_others_write_a_tag() {
     let mut world = World::studio();
-    let tag = |video, tag: &str| {
-        Command::Review(ReviewCommand::Label(SetLabels {
-            videos: vec![video_id(video)],
-            add_tags: vec![tag.to_owned()],
-            remove_tags: Vec::new(),
-            add_bins: Vec::new(),
-            remove_bins: Vec::new(),
-        }))
-    };
+    let tag = |video, tag: &str| commands::add_tag(video_id(video), tag);
     for (video, name) in [(1, "Secret"), (2, "SECRET"), (1, "secret")] {
         drop(world.apply(None, tag(video, name)));
     }
@@ -619,23 +552,18 @@ fn projects_do_not_learn_how_others_write_a_tag() {
     let both = Command::Review(ReviewCommand::Label(SetLabels {
         videos: vec![video_id(3), video_id(4)],
         add_tags: vec!["seCRet".to_owned()],
-        remove_tags: Vec::new(),
-        add_bins: Vec::new(),
-        remove_bins: Vec::new(),
+        ..Default::default()
     }));
     world.apply(None, both).expect("labelled");
     assert_eq!([tags(&world, 3), tags(&world, 4)], [["Secret"], ["SECRET"]]);
     let put = TrashCommand::Put { video: video_id(3) };
     let restore = TrashCommand::Restore { video: video_id(3) };
     for command in [put, restore] {
-        let command = Command::Trash(Only(command));
+        let command = Command::Trash(command);
         world.apply(None, command).expect("deleted and restored");
     }
     assert_eq!(tags(&world, 3), ["Secret"]);
-    world.people(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video_id(3)],
-        to: project(2),
-    }));
+    world.users(commands::move_video(video_id(3), project(2)));
     assert_eq!(tags(&world, 3), ["SECRET"]);
 }
 
@@ -648,11 +576,11 @@ fn no_project_hides_the_waiting_jobs_of_another_one() {
     let of_project = |world: &World, most| {
         let jobs = world.catalog.waiting_jobs(Class::Interactive, most);
         let videos = jobs.filter_map(|job| world.catalog.video(job.video));
-        let projects: Vec<_> = videos.map(|video| *video.project).collect();
+        let projects: Vec<_> = videos.map(|video| video.project).collect();
         [1, 2].map(|one| projects.iter().filter(|of| **of == project(one)).count())
     };
     assert_eq!(of_project(&world, 8), [4, 1]);
-    world.people(UserCommand::MoveVideos(MoveVideos {
+    world.users(UserCommand::MoveVideos(MoveVideos {
         videos: (3..6).map(video_id).collect(),
         to: project(2),
     }));
@@ -664,18 +592,18 @@ fn no_project_hides_the_waiting_jobs_of_another_one() {
 fn saved_searches_belong_to_a_project() {
     let mut world = World::studio();
     let save = |number, name: &str| {
-        Command::Review(ReviewCommand::SaveSearch(Only(SaveSearch {
+        Command::Review(ReviewCommand::SaveSearch(SaveSearch {
             search: SearchId::derived(at_ms(0), number, 30),
             name: name.to_owned(),
             query: "q=night".to_owned(),
-        })))
+        }))
     };
     assert_eq!(world.by(EDITOR + 1, save(1, "Night")), Ok(Reply::Done));
     assert!(is_denied(&world.by(EDITOR - 1, save(2, "Day"))));
     let same = world.by(EDITOR + 1, save(2, "nIGHT"));
     assert!(matches!(same, Err(Rejection::Exists { .. })), "{same:?}");
     let delete = |number| {
-        let search = Only(SearchId::derived(at_ms(0), number, 30));
+        let search = SearchId::derived(at_ms(0), number, 30);
         Command::Review(ReviewCommand::DeleteSearch { search })
     };
     assert!(world.by(EDITOR + 1, delete(2)).is_err());
@@ -703,9 +631,9 @@ fn the_preset_of_a_project_stays() {
         })
     };
     world.apply(None, Command::Proxy(save)).expect("saved");
-    world.people(preset("dailies"));
+    world.users(preset("dailies"));
     assert!(world.apply(None, delete()).is_err());
-    world.people(preset(""));
+    world.users(preset(""));
     world.apply(None, delete()).expect("deleted");
 }
 
@@ -714,37 +642,24 @@ fn an_upload_of_a_user_who_lost_access_goes_to_the_trash() {
     let mut world = World::studio();
     let open = |number| {
         Command::Access(AccessCommand::OpenUpload(OpenCharged {
-            token: account_of(person(3)),
-            open: OpenUpload {
-                upload: upload_id(number),
-                video: video_id(number),
-                filename: format!("{number}.mov"),
-                size_bytes: 1,
-                node: NodeId(1),
-                sequence: Since(None),
-            },
+            token: account_of(user(3)),
+            open: commands::upload(number, format!("{number}.mov"), 1, NodeId(1)),
             key: None,
         }))
     };
-    let complete = |number| {
-        Command::CompleteUpload(CompleteUpload {
-            upload: upload_id(number),
-            blob: blob(number),
-            node: NodeId(1),
-        })
-    };
+    let complete = |number| commands::complete(number, NodeId(1));
     world.by(3, open(7)).expect("an editor uploads");
     world.by(3, open(8)).expect("an editor uploads");
     world.apply(None, complete(7)).expect("complete");
-    world.people(member(1, 3, None));
+    world.users(member(1, 3, None));
     world.apply(None, complete(8)).expect("complete");
     assert!(world.catalog.video(video_id(7)).is_some());
     assert!(world.catalog.video(video_id(8)).is_none());
     assert!(world.catalog.trashed(video_id(8)).is_some());
     // Removing a user aborts their upload immediately.
-    world.people(member(1, 3, AccessLevel::Editor));
+    world.users(member(1, 3, AccessLevel::Editor));
     world.by(3, open(9)).expect("an editor uploads");
-    world.people(UserCommand::RemoveUser { person: person(3) });
+    world.users(UserCommand::RemoveUser { user: user(3) });
     assert!(world.apply(None, complete(9)).is_err());
     assert!(world.catalog.video(video_id(9)).is_none());
 }
@@ -752,13 +667,12 @@ fn an_upload_of_a_user_who_lost_access_goes_to_the_trash() {
 #[test]
 fn a_restored_backup_has_no_sessions() {
     let mut world = World::studio();
-    world.people(UserCommand::SignIn(SignIn {
+    world.users(UserCommand::SignIn(SignIn {
         credential: blob(60),
-        person: person(1),
+        user: user(1),
         label: "Firefox".to_owned(),
         valid_until: at_ms(2_000_000),
-        is_by_directory: false,
-        sso_session: Since(None),
+        ..Default::default()
     }));
     let is_in = |catalog: &Catalog| catalog.authenticate(&blob(60), at_ms(0)).is_some();
     assert!(is_in(&world.catalog));
@@ -769,17 +683,13 @@ fn a_restored_backup_has_no_sessions() {
 fn bins_are_inside_each_other() {
     let mut world = World::studio();
     let create = |number, name: &str, parent: Option<u64>| {
-        Command::Review(ReviewCommand::CreateBin(CreateBin {
-            bin: bin_id(number),
-            name: name.to_owned(),
-            parent: Since(parent.map(bin_id)),
-        }))
+        commands::create_bin(bin_id(number), name, parent.map(bin_id))
     };
     let into = |number, parent: Option<u64>| {
-        Command::Review(ReviewCommand::MoveBin(Only(MoveBin {
+        Command::Review(ReviewCommand::MoveBin(MoveBin {
             bin: bin_id(number),
             parent: parent.map(bin_id),
-        })))
+        }))
     };
     for (number, name, parent) in [
         (1, "Day 1", None),
@@ -793,13 +703,7 @@ fn bins_are_inside_each_other() {
     assert!(world.by(3, into(4, Some(1))).is_err(), "the name is taken");
     assert!(world.by(3, into(1, Some(3))).is_err(), "inside itself");
     assert_eq!(world.by(3, into(2, Some(1))), Ok(Reply::Done));
-    let label = Command::Review(ReviewCommand::Label(SetLabels {
-        videos: vec![video_id(1)],
-        add_tags: Vec::new(),
-        remove_tags: Vec::new(),
-        add_bins: vec![bin_id(4)],
-        remove_bins: Vec::new(),
-    }));
+    let label = commands::add_to_bin(video_id(1), bin_id(4));
     assert_eq!(world.by(3, label), Ok(Reply::Done));
     let query = |bin| VideoQuery {
         bin: Some(bin_id(bin)),
@@ -826,7 +730,7 @@ fn archiving_audit_log_entries_keeps_the_hash_chain_intact() {
         entries.next().expect("one").number
     };
     let last = newest(&world);
-    let archive = |last| Command::AuditCommand(Only(AuditCommand::Archived { last }));
+    let archive = |last| Command::AuditCommand(AuditCommand::Archived { last });
     assert_eq!(world.apply(None, archive(last - 2)), Ok(Reply::Done));
     assert_eq!(world.apply(None, archive(last - 2)), Ok(Reply::Already));
     assert_eq!(world.catalog.audit_entries_before(None).count(), 2);
@@ -853,17 +757,13 @@ fn some_command((verb, pick, twist): (u8, u8, u8)) -> UserCommand {
         }),
         0 | 1 => create(id, twist.is_multiple_of(2)),
         2 => UserCommand::ChangeUser(ChangeUser {
-            person: person(id),
-            name: None,
-            full_name: None,
+            user: user(id),
             is_admin: flag(0),
             is_disabled: flag(2),
+            ..Default::default()
         }),
-        3 => UserCommand::RemoveUser { person: person(id) },
-        4 => UserCommand::CreateProject(CreateProject {
-            project: project(of),
-            name: format!("Film {}", twist % 4),
-        }),
+        3 => UserCommand::RemoveUser { user: user(id) },
+        4 => commands::create_project(project(of), format!("Film {}", twist % 4)),
         5 => UserCommand::RemoveProject {
             project: project(of),
         },
@@ -871,14 +771,15 @@ fn some_command((verb, pick, twist): (u8, u8, u8)) -> UserCommand {
             group: Group {
                 id: group(of),
                 name: format!("Group {of}"),
-                members: (0..id).map(person).collect(),
-                directory_name: twist.is_multiple_of(2).then(|| format!("group{of}")),
+                members: (0..id).map(user).collect(),
+                sso_name: twist.is_multiple_of(2).then(|| format!("group{of}")),
+                ..Default::default()
             },
         },
         7 => UserCommand::SetMember(SetMember {
             project: project(of),
             member: if twist.is_multiple_of(2) {
-                Member::Person(person(id))
+                Member::User(user(id))
             } else {
                 Member::Group(group(of))
             },
@@ -902,12 +803,12 @@ proptest! {
     ) {
         let (mut world, mut other) = (World::default(), World::default());
         for step in steps {
-            let command = Command::People(Only(some_command(step)));
+            let command = Command::Users(some_command(step));
             drop(world.apply(None, command.clone()));
             drop(other.apply(None, command));
-            let mut people = world.catalog.people();
-            let is_admin = |one: &catalog::access::users::Person| one.is_admin && !one.is_disabled;
-            prop_assert!(!world.catalog.has_people() || people.any(is_admin));
+            let mut users = world.catalog.users();
+            let is_admin = |one: &catalog::access::users::User| one.is_admin && !one.is_disabled;
+            prop_assert!(!world.catalog.has_users() || users.any(is_admin));
         }
         prop_assert_eq!(bytes_of(&world.catalog), bytes_of(&other.catalog));
         prop_assert_eq!(Catalog::from_records(world.catalog.records()), world.catalog);

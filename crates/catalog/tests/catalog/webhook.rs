@@ -12,7 +12,6 @@ use catalog::notify::webhook::{
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{ChangeMarker, CreateMarker};
 use catalog::{Catalog, Command, Rejection, Reply, Stamp};
-use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{MessageId, NodeId, WebhookId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
@@ -40,7 +39,7 @@ fn create(number: u64, of: Option<u64>) -> Command {
 }
 
 fn notify(command: NotifyCommand) -> Command {
-    Command::Notify(Only(command))
+    Command::Notify(command)
 }
 
 fn turn(number: u64, is_on: bool) -> Command {
@@ -61,21 +60,17 @@ fn pin(number: u64, video: u64, text: &str) -> Command {
         colour: Colour::Red,
         text: text.to_owned(),
         author: "Ana".to_owned(),
-        is_shared: Since::default(),
-        carried: Since::default(),
+        ..Default::default()
     }))
 }
 
 fn change_marker(number: u64, text: Option<&str>, resolved: Option<bool>) -> Command {
     Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
         marker: marker_id(number),
-        frames: None,
-        colour: None,
         text: text.map(str::to_owned),
         resolved,
         by: "Jan".to_owned(),
-        previous: Since::default(),
-        is_shared: Since::default(),
+        ..Default::default()
     }))
 }
 
@@ -97,11 +92,7 @@ impl Studio {
 
     fn apply_unchecked(&mut self, command: Command) -> Result<Reply, Rejection> {
         self.index += 1;
-        let stamp = Stamp {
-            index: self.index,
-            sequence: 0,
-            at: self.now,
-        };
+        let stamp = Stamp::new(self.index, self.now);
         let by = Actor {
             who: Principal::Machine(NodeId(1)),
             project: project(1),
@@ -192,8 +183,8 @@ fn a_webhook_receives_the_events_of_its_project_in_order() {
     studio.answer(200);
     studio.answer(200);
     let video = video_id(1);
-    studio.done(Command::Trash(Only(TrashCommand::Put { video })));
-    studio.done(Command::Trash(Only(TrashCommand::Restore { video })));
+    studio.done(Command::Trash(TrashCommand::Put { video }));
+    studio.done(Command::Trash(TrashCommand::Restore { video }));
     assert_eq!(studio.waiting(), []);
 }
 
@@ -285,7 +276,7 @@ fn managers_have_webhooks_for_their_project_only() {
         is_sealed: Some(true),
         ..ChangeProject::default()
     });
-    world.people(seal);
+    world.users(seal);
     world.apply(None, pin(1, 1, "secret")).expect("pinned");
     let waits = |number| world.catalog.deliveries(webhook_id(number)).count();
     assert_eq!((waits(1), waits(2)), (1, 0), "a sealed project");
@@ -307,7 +298,7 @@ fn addresses_are_those_of_the_web_and_never_logged() {
     let mut studio = Studio::new();
     assert!(!format!("{:?}", create(1, None)).contains("secret/path"));
     for bad in ["", "ftp://a/b", "https://", "https:///x", "file:///etc"] {
-        let Command::Notify(Only(NotifyCommand::CreateWebhook(mut new))) = create(1, None) else {
+        let Command::Notify(NotifyCommand::CreateWebhook(mut new)) = create(1, None) else {
             unreachable!()
         };
         new.url = TargetUrl(bad.to_owned());

@@ -53,7 +53,7 @@ fn sprites(sheets: &[&Sheet], end_ns: u64) -> Option<Sprites> {
             if let Some(before) = cells.last_mut() {
                 before.end_ms = start_ms;
             }
-            let (x, y) = sheet.place(index);
+            let (x, y) = sheet.position(index);
             cells.push(Sprite {
                 frame: cell.frame,
                 start_ms,
@@ -132,27 +132,20 @@ fn json(value: &impl serde::Serialize) -> String {
 #[cfg(test)]
 mod tests {
     use protocol::id::BlobHash;
-    use protocol::media::Resolution;
     use protocol::media::manifest::{Cell, Object, PeakLevel, Peaks};
+    use testkit_base::samples;
 
     use super::*;
 
     fn object(name: &str) -> Object {
-        Object {
-            name: name.to_owned(),
-            size_bytes: 9,
-            blake3: BlobHash::from_bytes([7; 32]),
-        }
+        samples::object(name, 9, BlobHash::from_bytes([7; 32]))
     }
 
     fn sheet(name: &str, frames: std::ops::Range<u64>) -> Manifest {
         Manifest {
             sheets: vec![Sheet {
                 object: object(name),
-                cell: Resolution {
-                    width: 192,
-                    height: 108,
-                },
+                cell: samples::resolution(192, 108),
                 columns: 2,
                 cells: frames
                     .map(|second| Cell {

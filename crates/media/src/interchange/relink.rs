@@ -67,7 +67,7 @@ pub fn rules(pair: &Pair<'_>) -> Vec<Rule> {
         size(original, proxy),
         pixel_aspect(original, proxy),
         colour(original, proxy),
-        pictures(pair.proxy),
+        frames_match(pair.proxy),
     ]
 }
 
@@ -93,9 +93,9 @@ pub fn rules_with_slate(pair: &Pair<'_>) -> Vec<Rule> {
 pub fn editors(rules: &[Rule]) -> Vec<Editor> {
     let broken = |insisted: bool, program: &Nle| -> Vec<String> {
         let broken = rules.iter().filter(|rule| !rule.holds);
-        let wanted =
+        let expected =
             broken.filter(|rule| program.requires.contains(&rule.rule.as_str()) == insisted);
-        wanted.map(|rule| rule.rule.clone()).collect()
+        expected.map(|rule| rule.rule.clone()).collect()
     };
     let editor = |program: &Nle| {
         let blocked_by = broken(true, program);
@@ -296,7 +296,7 @@ fn colour(original: &Probe, proxy: &Probe) -> Rule {
     )
 }
 
-fn pictures(proxy: &Proxy) -> Rule {
+fn frames_match(proxy: &Proxy) -> Rule {
     rule(
         "pictures",
         proxy.alike == proxy.decoded && proxy.decoded > 0,
@@ -309,8 +309,8 @@ fn pictures(proxy: &Proxy) -> Rule {
 #[cfg(test)]
 mod tests {
     use protocol::id::BlobHash;
-    use protocol::media::manifest::Object;
     use testkit_base::probe::{ProbeBuilder, stereo_track};
+    use testkit_base::samples;
 
     use super::*;
 
@@ -366,11 +366,7 @@ mod tests {
 
     fn proxy(facts: Probe) -> Proxy {
         Proxy {
-            object: Object {
-                name: "proxy.mov".to_owned(),
-                size_bytes: 1,
-                blake3: BlobHash::of(b""),
-            },
+            object: samples::object("proxy.mov", 1, BlobHash::of(b"")),
             decoded: facts.video.frames,
             alike: facts.video.frames,
             facts,

@@ -1,8 +1,8 @@
 //! Renders sample sources on a GPU and in software, and compares the results.
 
+use protocol::media::VideoCodec;
 use std::time::Instant;
 
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
 use protocol::gpu::{Comparison, Gpu, Stages};
 use protocol::media::manifest::Track;
@@ -99,8 +99,8 @@ fn generate(
         name: format!("{height}p"),
         resolution: Resolution { width, height },
         video_kbps,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: VideoCodec::H264,
     });
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let task = LadderTask {

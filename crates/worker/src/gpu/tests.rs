@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use proptest::prelude::*;
 use proptest::sample::select;
-use protocol::cluster::format_level::Since;
 use protocol::gpu::{Api, Decoder, Filters, Gpu, GpuEncoder, Stages};
 use protocol::media::probe::{Colour, Probe, VideoTrack};
 use protocol::media::{FrameRange, Rendition, Resolution, VideoCodec};
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{ClipTask, Encoder, LadderTask, StillsTask, Task, Urgency};
+use protocol::worker::{ClipTask, Encoder, LadderTask, StillsTask, Task};
 use testkit_base::probe::ProbeBuilder;
+use testkit_base::samples;
 
 use super::plan::{fixed_interval, scaling_steps, stages, unused_because};
 use crate::encode::encoder::RateControl;
@@ -88,29 +88,19 @@ fn make_hdr(video: &mut VideoTrack) {
 }
 
 fn ladder(probe: Probe) -> LadderTask {
-    let rendition = |(width, height)| Rendition {
-        name: format!("{height}p"),
-        resolution: size(width, height),
-        video_kbps: 2000,
-        skipped: Since(0),
-        codec: Since::default(),
-    };
+    let rendition =
+        |(width, height)| samples::rendition(format!("{height}p"), size(width, height), 2000);
     LadderTask {
         cells: Some(thumbnails::sprites::pipeline::plan(&probe)),
-        probe,
-        frames: FrameRange { start: 0, end: 300 },
-        renditions: [(1920, 1080), (1280, 720), (640, 360)]
-            .map(rendition)
-            .into(),
-        kept: None,
-        cuts: Vec::new(),
-        first_segment: 0,
-        keys: Vec::new(),
-        gop_frames: 50,
         segment_frames: 150,
-        threads: 2,
-        by_index: false,
-        urgency: Urgency::Background,
+        ..samples::ladder_task(
+            probe,
+            FrameRange { start: 0, end: 300 },
+            [(1920, 1080), (1280, 720), (640, 360)]
+                .map(rendition)
+                .into(),
+            50,
+        )
     }
 }
 
@@ -213,7 +203,7 @@ fn crop_mirroring_and_alpha_are_applied_in_software() {
     );
     let (text, decodes) = describe(|video| video.geometry.mirrored = true);
     assert!(decodes && text.contains("video-direction=horiz"), "{text}");
-    let (text, decodes) = describe(|video| *video.alpha = protocol::media::probe::Alpha::Straight);
+    let (text, decodes) = describe(|video| video.alpha = protocol::media::probe::Alpha::Straight);
     assert!(!decodes && text.contains("composite=true"), "{text}");
 }
 
@@ -291,7 +281,7 @@ fn an_encoder_without_keyframe_requests_needs_an_even_interval() {
         .as_mut()
         .expect("an encoder")
         .keyframes_on_request = false;
-    task.renditions[2].skipped = Since(1);
+    task.renditions[2].skipped = 1;
     let fixed = text(&task, Some(&gpu));
     assert!(
         fixed.contains("key-int-max=50 ") && fixed.contains("key-int-max=25 "),
@@ -343,13 +333,8 @@ fn other_tasks_use_the_stages_that_suit_them() {
     };
     let clip = |format, mode| {
         Task::Clip(ClipTask {
-            probe: source(format),
-            recording: None,
-            size_bytes: 1 << 20,
-            frames: FrameRange { start: 3, end: 90 },
-            mode,
             encoder: Some(Encoder::X264),
-            threads: 2,
+            ..samples::clip_task(source(format), FrameRange { start: 3, end: 90 }, mode)
         })
     };
     assert_eq!(used(clip(DECODED[0], Mode::Encode)), (true, true, 1));
@@ -393,7 +378,7 @@ proptest! {
         }
         (video.rotation, video.colour.full_range) = (rotation, is_full_range);
         if has_av1 {
-            let codec = Since(VideoCodec::Av1);
+            let codec = VideoCodec::Av1;
             task.renditions.insert(2, Rendition { codec, ..task.renditions[1].clone() });
         }
         let mut gpu = gpu(api);

@@ -8,7 +8,6 @@ use std::path::Path;
 use std::time::Duration;
 
 use gst::prelude::*;
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
 use protocol::gpu::{Api, Decoder, Filters, Gpu, GpuEncoder};
 use protocol::media::{Rendition, Resolution, VideoCodec};
@@ -452,8 +451,8 @@ fn rendition(codec: VideoCodec) -> Rendition {
         name: "trial".to_owned(),
         resolution: SIZE,
         video_kbps: 2000,
-        skipped: Since(0),
-        codec: Since(codec),
+        skipped: 0,
+        codec,
     }
 }
 

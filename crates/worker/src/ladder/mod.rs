@@ -56,11 +56,11 @@ pub(super) fn run(
     let (mut manifest, _) = run_pipeline(&rest, &pipeline, input, output, progress, false, begun)?;
     if opening.is_whole {
         manifest.tracks.extend(opening.tracks);
-        let place = |track: &Track| {
+        let index = |track: &Track| {
             task.all()
                 .position(|rendition| rendition.name == track.name)
         };
-        manifest.tracks.sort_by_key(place);
+        manifest.tracks.sort_by_key(index);
         manifest.captions.extend(opening.captions);
     }
     Ok(manifest)
@@ -371,11 +371,11 @@ impl Rung {
         let data = buffer
             .map_readable()
             .map_err(|error| internal(&error.to_string()))?;
-        let data = match *self.rendition.codec {
+        let data = match self.rendition.codec {
             VideoCodec::H264 => with_captions(buffer, &data),
             VideoCodec::Av1 => av1::sample(&data),
         };
-        let sync = is_sync_sample(sample, *self.rendition.codec);
+        let sync = is_sync_sample(sample, self.rendition.codec);
         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
         let state = state
             .as_mut()
@@ -423,7 +423,7 @@ impl Rung {
                 colour,
             })
         };
-        match *self.rendition.codec {
+        match self.rendition.codec {
             VideoCodec::H264 => {
                 let avcc = caps
                     .get::<gst::Buffer>("codec_data")

@@ -403,14 +403,14 @@ pub(crate) fn output_colorimetry(video: &VideoTrack) -> String {
 
 /// Crops the odd last column or row if that alone gives the rendition's size.
 fn crop_to_even(video: &VideoTrack, rendition: &Rendition) -> String {
-    let (display, wanted) = (video.display, rendition.resolution);
+    let (display, target) = (video.display, rendition.resolution);
     let square = video.pixel_aspect.0 == video.pixel_aspect.1;
-    let is_larger = display.width >= wanted.width && display.height >= wanted.height;
-    if square && is_larger && display != wanted && display.even() == wanted {
+    let is_larger = display.width >= target.width && display.height >= target.height;
+    if square && is_larger && display != target && display.even() == target {
         format!(
             "videocrop right={} bottom={} ! ",
-            display.width - wanted.width,
-            display.height - wanted.height,
+            display.width - target.width,
+            display.height - target.height,
         )
     } else {
         String::new()
@@ -434,9 +434,9 @@ pub(crate) fn scale(rendition: &Rendition, is_8_bit: bool) -> String {
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
-    use protocol::cluster::format_level::Since;
     use protocol::media::{FrameRange, Resolution};
     use testkit_base::probe::ProbeBuilder;
+    use testkit_base::samples;
 
     pub(crate) fn probe() -> Probe {
         ProbeBuilder::new(1920, 1080, 1800)
@@ -445,13 +445,7 @@ pub(crate) mod tests {
     }
 
     fn rendition(name: &str, width: u32, height: u32, video_kbps: u32) -> Rendition {
-        Rendition {
-            name: name.to_owned(),
-            resolution: Resolution { width, height },
-            video_kbps,
-            skipped: Since(0),
-            codec: Since::default(),
-        }
+        samples::rendition(name, Resolution { width, height }, video_kbps)
     }
 
     fn text(probe: &Probe, renditions: &[Rendition], threads: u16) -> String {
@@ -516,18 +510,15 @@ pub(crate) mod tests {
         let part = in_software(&probe(), &ladder, &ladder[2..], keys, threads);
         let text = part.expect("offered").text;
         let steps = ["height=1080", "height=720", "height=360", "name=encoder0"];
-        let places: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
-        assert!(places[0].is_some() && places.is_sorted(), "{text}");
+        let positions: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
+        assert!(positions[0].is_some() && positions.is_sorted(), "{text}");
         assert_eq!(text.matches("x264enc").count(), 1, "{text}");
     }
 
     #[test]
     fn odd_rotated_and_interlaced_frames_are_corrected() {
         let mut probe = probe();
-        probe.video.display = Resolution {
-            width: 1079,
-            height: 1919,
-        };
+        probe.video.display = samples::resolution(1079, 1919);
         probe.video.rotation = 90;
         probe.video.field_order = "tff".to_owned();
         let text = text(&probe, &[rendition("1080p", 1078, 1918, 5000)], 2);
@@ -537,9 +528,9 @@ pub(crate) mod tests {
             "videocrop right=1 bottom=1",
             "width=1078,height=1918",
         ];
-        let places: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
-        assert!(places.iter().all(Option::is_some), "{text}");
-        assert!(places.is_sorted(), "{text}");
+        let positions: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
+        assert!(positions.iter().all(Option::is_some), "{text}");
+        assert!(positions.is_sorted(), "{text}");
     }
 
     #[test]
@@ -564,9 +555,9 @@ pub(crate) mod tests {
             "reelmeshtosdr ! tee name=tee0",
             "height=360",
         ];
-        let places: Vec<_> = steps.iter().map(|step| progressive.find(step)).collect();
-        assert!(places.iter().all(Option::is_some), "{progressive}");
-        assert!(places.is_sorted(), "{progressive}");
+        let positions: Vec<_> = steps.iter().map(|step| progressive.find(step)).collect();
+        assert!(positions.iter().all(Option::is_some), "{progressive}");
+        assert!(positions.is_sorted(), "{progressive}");
         assert_eq!(progressive.matches(Pipeline::TO_SDR).count(), 1);
         // The deinterlacer supports 8 bits only.
         probe.video.field_order = "tff".to_owned();
@@ -588,13 +579,7 @@ pub(crate) mod tests {
         (video.codec, video.chroma) = ("prores".to_owned(), "4:2:2".to_owned());
         video.bit_depth = 10;
         change(video);
-        let size = turned(
-            Resolution {
-                width: 1920,
-                height: 1080,
-            },
-            video.rotation,
-        );
+        let size = turned(samples::resolution(1920, 1080), video.rotation);
         text(
             &probe,
             &[rendition("1080p", size.width, size.height, 5000)],
@@ -610,8 +595,8 @@ pub(crate) mod tests {
             "reelmeshscale ! video/x-raw,format=I420,width=1920,height=1080",
             "videoflip video-direction=90r ! tee",
         ];
-        let places: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
-        assert!(places[0].is_some() && places.is_sorted(), "{text}");
+        let positions: Vec<_> = steps.iter().map(|step| text.find(step)).collect();
+        assert!(positions[0].is_some() && positions.is_sorted(), "{text}");
         let text = from_prores(|video| video.coded.width = 2880);
         assert!(
             text.contains("avdec_prores") && text.contains(steps[1]),
@@ -643,10 +628,7 @@ pub(crate) mod tests {
     fn anamorphic_frames_are_scaled_and_not_cropped() {
         let mut probe = probe();
         probe.video.pixel_aspect = (64, 45);
-        probe.video.display = Resolution {
-            width: 1025,
-            height: 577,
-        };
+        probe.video.display = samples::resolution(1025, 577);
         let text = text(&probe, &[rendition("576p", 1024, 576, 1500)], 2);
         assert!(!text.contains("videocrop"), "{text}");
     }
@@ -667,19 +649,13 @@ pub(crate) mod tests {
     fn an_on_demand_task_has_the_regular_interval_only_if_all_its_gops_do() {
         let interval = |end, keys: &[u64]| {
             KeyframeInterval::of(&LadderTask {
-                probe: probe(),
-                frames: FrameRange { start: 60, end },
-                renditions: Vec::new(),
-                kept: None,
                 cuts: vec![60],
                 first_segment: 1,
                 keys: keys.to_vec(),
-                gop_frames: 60,
                 segment_frames: 180,
-                threads: 2,
-                cells: None,
                 by_index: true,
                 urgency: Urgency::Prefetch,
+                ..samples::ladder_task(probe(), FrameRange { start: 60, end }, Vec::new(), 60)
             })
         };
         assert_eq!(interval(130, &[60, 120]), KeyframeInterval::fixed(60));

@@ -3,37 +3,39 @@
 use protocol::media::probe::AudioTrack;
 
 use super::codec::audio_name;
-use super::index::{Index, Sound};
-use super::remarks::Remarks;
+use super::index::{Audio, Index};
+use super::notices::Notices;
 use super::scan::{Kind, Scan, Stream};
+use crate::container::bits::Bits;
 use crate::elements::is_audio_decodable;
 
 /// The codec name of a track without samples, which a demuxer doesn't expose.
 const EMPTY: &str = "empty";
 
 /// The audio tracks, combining metadata from the index and from the streams.
-pub(super) fn tracks(scan: &Scan, index: Option<&Index>, remarks: &mut Remarks) -> Vec<AudioTrack> {
+pub(super) fn tracks(scan: &Scan, index: Option<&Index>, notices: &mut Notices) -> Vec<AudioTrack> {
     let streams = || scan.of_kind(Kind::Audio);
     let tracks: Vec<AudioTrack> = match index {
         // List every track in the index, so that track positions do not depend on the demuxer.
         Some(index) if !index.patches.is_empty() => {
-            let stream = |sound: &Sound| streams().find(|stream| stream.track == Some(sound.track));
-            let tracks = index.sound.iter();
+            let stream =
+                |indexed: &Audio| streams().find(|stream| stream.track == Some(indexed.track));
+            let tracks = index.audio.iter();
             tracks
-                .map(|sound| track(stream(sound), Some(sound)))
+                .map(|indexed| track(stream(indexed), Some(indexed)))
                 .collect()
         }
         Some(index) => {
             // Match tracks by position only if the index and the demuxer report the same number of
             // them.
-            let matches = index.sound.len() == streams().count();
-            let sound = |position: usize| index.sound.get(position).filter(|_| matches);
+            let matches = index.audio.len() == streams().count();
+            let indexed = |position: usize| index.audio.get(position).filter(|_| matches);
             let streams = streams().enumerate();
             streams
                 .map(|(position, stream)| {
-                    let mut sounds = index.sound.iter();
-                    let by_id = sounds.find(|sound| stream.track == Some(sound.track));
-                    let mut track = track(Some(stream), by_id.or_else(|| sound(position)));
+                    let mut candidates = index.audio.iter();
+                    let by_id = candidates.find(|indexed| stream.track == Some(indexed.track));
+                    let mut track = track(Some(stream), by_id.or_else(|| indexed(position)));
                     // The index of a fragmented file doesn't cover the fragments.
                     if !index.locates_samples() {
                         track.duration_ns = duration_ns(stream);
@@ -50,7 +52,7 @@ pub(super) fn tracks(scan: &Scan, index: Option<&Index>, remarks: &mut Remarks) 
                 EMPTY => "it contains no audio".to_owned(),
                 codec => format!("its codec ({codec}) is not supported"),
             };
-            remarks.warn(format!("Audio track {number} was skipped because {why}."));
+            notices.warn(format!("Audio track {number} was skipped because {why}."));
         }
     }
     tracks
@@ -60,7 +62,7 @@ fn duration_ns(stream: &Stream) -> u64 {
     stream.span.map_or(0, |(first, last)| last - first)
 }
 
-fn track(stream: Option<&Stream>, indexed: Option<&Sound>) -> AudioTrack {
+fn track(stream: Option<&Stream>, indexed: Option<&Audio>) -> AudioTrack {
     let none = gst::Caps::new_empty();
     let container = stream.map_or(&none, |stream| &stream.caps);
     let caps = stream
@@ -199,41 +201,32 @@ fn aac_header(config: &[u8]) -> Option<(u32, u16)> {
     const PARAMETRIC_STEREO: u32 = 29;
     /// Sync word of a backward-compatible extension, which older decoders take for padding.
     const SYNC_EXTENSION: u32 = 0x2b7;
-    let mut at = 0;
-    let mut bits = |count: usize| -> Option<u32> {
-        let mut value = 0;
-        for _ in 0..count {
-            let byte = config.get(at / 8)?;
-            value = value << 1 | u32::from(byte >> (7 - at % 8) & 1);
-            at += 1;
-        }
-        Some(value)
-    };
-    let object_type = bits(5)?;
-    let mut rate = match bits(4)? {
-        15 => bits(24)?,
+    let mut bits = Bits::new(config);
+    let object_type = bits.read(5)?;
+    let mut rate = match bits.read(4)? {
+        15 => bits.read(24)?,
         number => *AAC_RATES.get(usize::try_from(number).ok()?)?,
     };
-    let mut channels = match bits(4)? {
+    let mut channels = match bits.read(4)? {
         count @ 1..=6 => count,
         7 => 8,
         // The channels are described in a program config element.
         _ => return None,
     };
     if object_type == SBR || object_type == PARAMETRIC_STEREO {
-        rate = match bits(4)? {
-            15 => bits(24)?,
+        rate = match bits.read(4)? {
+            15 => bits.read(24)?,
             number => *AAC_RATES.get(usize::try_from(number).ok()?)?,
         };
         if object_type == PARAMETRIC_STEREO {
             channels = 2;
         }
-    } else if bits(3) == Some(0)
-        && bits(11) == Some(SYNC_EXTENSION)
-        && bits(5) == Some(SBR)
-        && bits(1) == Some(1)
+    } else if bits.read(3) == Some(0)
+        && bits.read(11) == Some(SYNC_EXTENSION)
+        && bits.read(5) == Some(SBR)
+        && bits.read(1) == Some(1)
     {
-        let number = usize::try_from(bits(4)?).ok()?;
+        let number = usize::try_from(bits.read(4)?).ok()?;
         rate = AAC_RATES.get(number).copied().unwrap_or(rate);
     }
     Some((rate, u16::try_from(channels).ok()?))

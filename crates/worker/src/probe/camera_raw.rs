@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use gst::prelude::*;
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
 use protocol::media::Resolution;
 use protocol::media::probe::{
-    AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack, Web, display_size,
+    Alpha, AudioTrack, Found, Geometry, Keyframes, Probe, Recording, SourceTimecode, VideoTrack,
+    Web, display_size,
 };
 use protocol::media::timecode::Timecode;
 
@@ -71,9 +71,9 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             hdr: video_format::is_hdr(colour),
             colorimetry: video_format::colorimetry_name(colour),
             colour,
-            geometry: Since::default(),
-            alpha: Since::default(),
-            held_frames: Since::default(),
+            geometry: Geometry::default(),
+            alpha: Alpha::default(),
+            held_frames: 0,
             random_access: true,
         },
         audio: audio.collect::<Result<_, _>>()?,
@@ -83,23 +83,18 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             source: "tag".to_owned(),
         }),
         found: Found {
-            seeking: Since::default(),
-            ends: Since(None),
-            parts: Since(0),
-            sequence: Since(None),
-            lead_in: Since::default(),
-            programme: Since::default(),
+            parts: 0,
             reel_source: reel.as_ref().map(|_| format.to_owned()),
-            key_pictures: Keyframes::of(keyframes(frames), frames),
-            pictures: None,
-            recording: Since(Recording {
+            keyframes: Keyframes::of(keyframes(frames), frames),
+            recording: Recording {
                 camera: text("camera"),
                 ..Recording::default()
-            }),
+            },
+            ..Default::default()
         },
         reel,
-        remarks: Vec::new(),
-        warnings: Since::default(),
+        notices: Vec::new(),
+        warnings: Vec::new(),
         subtitles: Vec::new(),
     })
 }

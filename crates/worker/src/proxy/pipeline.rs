@@ -10,12 +10,12 @@
     clippy::iter_over_hash_type
 )]
 
+use protocol::media::VideoCodec;
 use std::fmt::Write as _;
 
 use gst_video::VideoFormat;
-use protocol::cluster::format_level::Since;
 use protocol::gpu::Gpu;
-use protocol::media::probe::{AudioTrack, Colour, Probe, VideoTrack};
+use protocol::media::probe::{AudioTrack, Colour, Geometry, Probe, VideoTrack};
 use protocol::media::{Rendition, Resolution};
 use protocol::preset::template::Values;
 use protocol::preset::{EditCodec, Lut, Preset};
@@ -55,7 +55,7 @@ pub(crate) struct Plan {
     /// [`Pipeline::encoder_input`] at run time.
     pub(crate) video: Pipeline,
     /// One pipeline per audio track, in track order. Each outputs samples to sink 0.
-    pub(crate) sound: Vec<PcmTrackPlan>,
+    pub(crate) audio: Vec<PcmTrackPlan>,
     pub(crate) recording: Option<Box<Recording>>,
     /// The tracks of the synced external audio recording.
     pub(crate) recorded: Vec<PcmTrackPlan>,
@@ -152,7 +152,7 @@ pub(crate) fn plan(task: &ProxyTask, gpu: Option<&Gpu>) -> Result<Plan, Error> {
         size: *size,
         lanes,
         video,
-        sound: audio,
+        audio,
         recorded,
         recording: recording.clone(),
         readback: readback(preset.codec, *threads),
@@ -241,7 +241,7 @@ fn review_format(source: &VideoTrack, size: Resolution) -> VideoTrack {
         display: size,
         pixel_aspect: (1, 1),
         rotation: 0,
-        geometry: Since::default(),
+        geometry: Geometry::default(),
         field_order: "progressive".to_owned(),
         bit_depth: 8,
         chroma: "4:2:0".to_owned(),
@@ -269,8 +269,8 @@ fn review_video(task: &ProxyTask, format: &VideoTrack) -> Result<Pipeline, Error
         name: String::new(),
         resolution: task.size,
         video_kbps: 0,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: VideoCodec::H264,
     };
     let text = format!(
         "{} ! {} ! {}identity name={} silent=true ! {QUEUE} ! {}identity silent=true ! {}identity name={} silent=true ! {QUEUE} ! identity name={} silent=true  {} ! appsink name={} sync=false async=false max-buffers=8",
@@ -349,7 +349,7 @@ fn scaler(video: &VideoTrack) -> &'static str {
 }
 
 /// The source's colorimetry, in limited range.
-pub(super) fn colour_codes(video: &VideoTrack, codec: EditCodec) -> Colour {
+pub(crate) fn colour_codes(video: &VideoTrack, codec: EditCodec) -> Colour {
     let mut codes = colour::limited(video);
     // DNxHR cannot signal the SD matrix, so decoders assume BT.709.
     if codec == EditCodec::DnxhrLb && codes.matrix != 9 {
@@ -391,7 +391,7 @@ pub(crate) fn pcm_track_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Error>
     let tracks = (0..).zip(&probe.audio);
     let decodable = tracks.filter(|(_, track)| is_audio_decodable(&track.codec));
     decodable
-        .map(|(position, track)| sound(probe, position, track))
+        .map(|(position, track)| audio(probe, position, track))
         .collect()
 }
 
@@ -405,7 +405,7 @@ fn mixed_track_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Error> {
             sample_rate: crate::audio::pipeline::SAMPLE_RATE,
             ..track.clone()
         };
-        Ok(sound(probe, position, &resampled)?.as_float())
+        Ok(audio(probe, position, &resampled)?.as_float())
     };
     let tracks = (0..).zip(&probe.audio);
     let tracks = tracks.filter(|(position, _)| mixed.contains(position));
@@ -413,7 +413,7 @@ fn mixed_track_plans(probe: &Probe) -> Result<Vec<PcmTrackPlan>, Error> {
 }
 
 /// Decodes an audio track, preserving its channels, sample rate and bit depth.
-fn sound(probe: &Probe, number: u16, track: &AudioTrack) -> Result<PcmTrackPlan, Error> {
+fn audio(probe: &Probe, number: u16, track: &AudioTrack) -> Result<PcmTrackPlan, Error> {
     let sample_bits = if track.sample_bits > 16 { 24 } else { 16 };
     let format = if sample_bits == 24 { "S24BE" } else { "S16LE" };
     let (rate, channels) = (track.sample_rate, track.channels);

@@ -3,7 +3,6 @@
 //! The catalogue replaces the frame rate, the length and the transform according to the settings.
 
 use frames::{Frame, Metadata};
-use protocol::cluster::format_level::Since;
 use protocol::failure::Failure;
 use protocol::media::probe::{Colour, Found, Keyframes, Probe, VideoTrack, Web, display_size};
 use protocol::media::{FrameRate, Resolution};
@@ -85,12 +84,12 @@ fn describe(frame: Frame, number: FrameNumber, range: NumberRange) -> Result<Pro
         timecode: None,
         reel: None,
         found: Found {
-            key_pictures: Keyframes::of(keyframes(frames), frames),
-            sequence: Since(Some(Box::new(settings(metadata, number, range.first)))),
+            keyframes: Keyframes::of(keyframes(frames), frames),
+            sequence: Some(Box::new(settings(metadata, number, range.first))),
             ..Found::default()
         },
-        remarks: warnings.clone(),
-        warnings: Since(warnings),
+        notices: warnings.clone(),
+        warnings,
         subtitles: Vec::new(),
     })
 }

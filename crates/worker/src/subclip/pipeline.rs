@@ -6,8 +6,9 @@
     clippy::iter_over_hash_type
 )]
 
-use protocol::cluster::format_level::Since;
 use protocol::gpu::Gpu;
+use protocol::media::VideoCodec;
+use protocol::media::lead_in::LeadIn;
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
 use protocol::subclip::Mode;
@@ -82,7 +83,7 @@ pub(crate) struct SequentialRead {
     /// Outputs coded frames, one in each buffer, to sink 0; `None` if they cannot be copied.
     pub(crate) remux: Option<Pipeline>,
     /// One entry per audio track, in file order.
-    pub(crate) sound: Vec<PcmTrackPlan>,
+    pub(crate) audio: Vec<PcmTrackPlan>,
     /// Encodes frames directly from the file, if the mode requires encoding. It has one rendition,
     /// and frame numbers count from the start of the file.
     pub(crate) encode: Option<Encode>,
@@ -136,7 +137,7 @@ fn sequential_read(task: &ClipTask, gpu: Option<&Gpu>) -> Result<SequentialRead,
     let encode = encodes(task).then(|| ladder(probe, task, gpu));
     Ok(SequentialRead {
         remux: remux.transpose()?,
-        sound: pcm_track_plans(probe)?,
+        audio: pcm_track_plans(probe)?,
         encode: encode.transpose()?,
     })
 }
@@ -149,7 +150,7 @@ fn sequential_read(task: &ClipTask, gpu: Option<&Gpu>) -> Result<SequentialRead,
 fn encode(task: &ClipTask, gpu: Option<&Gpu>) -> Result<Encode, Error> {
     let probe = &task.probe;
     let mut cut = probe.clone();
-    cut.found.lead_in = Since::default();
+    cut.found.lead_in = LeadIn::default();
     if !has_sample_tables(probe) {
         // The video is remuxed to MOV first.
         "mov".clone_into(&mut cut.container);
@@ -180,8 +181,8 @@ pub(crate) fn ladder_task(probe: &Probe, task: &ClipTask) -> LadderTask {
         name: "clip".to_owned(),
         resolution: probe.video.display.even(),
         video_kbps: bit_rate(probe, task.size_bytes),
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: VideoCodec::H264,
     }];
     let mut cut = probe.clone();
     cut.video.frames = frames.len();
@@ -278,21 +279,13 @@ fn bit_rate(probe: &Probe, size_bytes: u64) -> u32 {
 #[cfg(test)]
 mod tests {
     use protocol::media::{FrameRate, Resolution};
-    use protocol::worker::Encoder;
+    use testkit_base::samples;
 
     use super::*;
     use crate::ladder::pipeline::tests::probe;
 
     fn task(probe: Probe) -> ClipTask {
-        ClipTask {
-            probe,
-            recording: None,
-            size_bytes: 1 << 20,
-            frames: FrameRange { start: 3, end: 9 },
-            mode: Mode::Encode,
-            encoder: Some(Encoder::X264),
-            threads: 2,
-        }
+        samples::clip_task(probe, FrameRange { start: 3, end: 9 }, Mode::Encode)
     }
 
     #[test]

@@ -92,7 +92,7 @@ fn ladder_for_range(ladder: &Encode, task: &ClipTask) -> Encode {
     let mut ladder = ladder.clone();
     ladder.task.frames = task.frames;
     // Held frames follow the end of the file, so seek to it if possible.
-    ladder.task.by_index |= *task.probe.video.held_frames > 0 && task.probe.video.random_access;
+    ladder.task.by_index |= task.probe.video.held_frames > 0 && task.probe.video.random_access;
     ladder.task.by_index |= task.probe.sequence().is_some();
     // Count keyframes from the in point, because the encoder ignores a keyframe request that
     // closely follows another.
@@ -115,7 +115,7 @@ fn decode_audio(
 ) -> Result<ExportAudio, Failure> {
     let mut audio = ExportAudio::default();
     let input = Input::new(input, &task.probe);
-    for track in &pipelines.sound {
+    for track in &pipelines.audio {
         audio.add(track, input, 0, part(task), scratch)?;
     }
     if let Some(recording) = &task.recording {

@@ -6,26 +6,27 @@
 use std::path::{Path, PathBuf};
 
 use media::verify;
-use protocol::cluster::format_level::Since;
 use protocol::media::manifest::{Manifest, Proxy};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Rendition};
 use protocol::preset::Preset;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::{LadderTask, Request, Task, Urgency};
+use protocol::worker::Task;
+use testkit_base::samples;
 
 use super::numbered::{NUMBERS, Numbered, read, set};
 use super::probe::probe;
-use super::subclips::{cut, grey, sound_of};
+use super::render::joined;
+use super::subclips::{audio_of, cut, grey};
 
 type Checked = Result<(), String>;
 
 /// `Err` with both values unless they are equal.
-fn same<T: PartialEq + std::fmt::Debug>(what: &str, wanted: &T, found: &T) -> Checked {
-    if wanted == found {
+fn same<T: PartialEq + std::fmt::Debug>(what: &str, expected: &T, found: &T) -> Checked {
+    if expected == found {
         Ok(())
     } else {
-        Err(format!("{what}: {found:?} instead of {wanted:?}"))
+        Err(format!("{what}: {found:?} instead of {expected:?}"))
     }
 }
 
@@ -82,15 +83,7 @@ pub(crate) fn proxy_with_lut(
     let folder = tempfile::tempdir().expect("a temporary folder");
     let task = worker::proxy::pipeline::task(facts, preset, lut, 2).map_err(|e| e.to_string())?;
     let task = Task::Proxy(Box::new(task));
-    let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
-    let request = Request {
-        input: text(source),
-        parts: Vec::new(),
-        filename: "A001_C002.mov".to_owned(),
-        output: text(folder.path()),
-        task: task.clone(),
-        gpu: None,
-    };
+    let request = samples::request(source, "A001_C002.mov", folder.path(), task.clone());
     worker::render(&request, &mut |_| ())
         .map_err(|failure| format!("{}: {} {}", failure.code, failure.message, failure.detail))?;
     let manifest: Manifest =
@@ -110,7 +103,7 @@ struct Expected<'a> {
 /// Checks a file with `ffprobe`, which shares no code with ours; `scripts/setup.sh test` installs
 /// it. The other independent reader is GStreamer's demuxer, which all comparisons of frames and
 /// samples below use.
-fn independent(path: &Path, wanted: &Expected<'_>) -> Checked {
+fn independent(path: &Path, expected: &Expected<'_>) -> Checked {
     let output = std::process::Command::new("ffprobe")
         .args([
             "-v",
@@ -141,16 +134,16 @@ fn independent(path: &Path, wanted: &Expected<'_>) -> Checked {
             .filter(|stream| stream["codec_type"] == kind)
             .collect()
     };
-    let facts = wanted.facts;
+    let facts = expected.facts;
     let video = of("video");
     let video = video.first().ok_or("ffprobe finds no video")?;
     let text = |value: &serde_json::Value| value.as_str().unwrap_or_default().to_owned();
     let frames = text(&video["nb_read_frames"]);
-    same("frames by ffprobe", &wanted.frames.to_string(), &frames)?;
-    if !facts.video.variable_frame_rate && wanted.frames > 1 {
+    same("frames by ffprobe", &expected.frames.to_string(), &frames)?;
+    if !facts.video.variable_frame_rate && expected.frames > 1 {
         let rate = facts.video.frame_rate;
-        let wanted = format!("{}/{}", rate.num(), rate.den());
-        same("rate by ffprobe", &wanted, &text(&video["r_frame_rate"]))?;
+        let expected = format!("{}/{}", rate.num(), rate.den());
+        same("rate by ffprobe", &expected, &text(&video["r_frame_rate"]))?;
     }
     let orders = match facts.video.field_order.as_str() {
         "tff" => ["tt", "tb"],
@@ -161,25 +154,25 @@ fn independent(path: &Path, wanted: &Expected<'_>) -> Checked {
     if !order.is_empty() && !orders.contains(&order.as_str()) {
         return Err(format!("field order by ffprobe: {order}"));
     }
-    let wanted = facts
+    let expected = facts
         .timecode
         .as_ref()
         .map(|timecode| timecode.text.clone());
     let timecode = text(&video["tags"]["timecode"]);
     same(
         "timecode by ffprobe",
-        &wanted.unwrap_or_default(),
+        &expected.unwrap_or_default(),
         &timecode,
     )?;
     let channels: Vec<u64> = (of("audio").iter())
         .map(|stream| stream["channels"].as_u64().unwrap_or(0))
         .collect();
-    let wanted: Vec<u64> = facts
+    let expected: Vec<u64> = facts
         .audio
         .iter()
         .map(|track| track.channels.into())
         .collect();
-    same("channels by ffprobe", &wanted, &channels)
+    same("channels by ffprobe", &expected, &channels)
 }
 
 fn presets() -> Vec<Preset> {
@@ -192,17 +185,17 @@ fn check_proxy(case: &Numbered, path: &Path, source: &Probe, preset: &Preset) ->
     let frames = made.facts.video.frames;
     let facts = &made.facts;
     independent(&file, &Expected { frames, facts })?;
-    let wanted = match &made.frame_map {
+    let expected = match &made.frame_map {
         Some(map) => {
             check_map(source, map)?;
             counted(map.iter().map(|number| u64::from(*number)))
         }
         None => counted(0..case.frames),
     };
-    same("frame numbers", &wanted, &numbers(&file, 0))?;
+    same("frame numbers", &expected, &numbers(&file, 0))?;
     let found = &made.facts;
     same("codec", &preset.codec.family(), &found.video.codec.as_str())?;
-    same("frames", &(wanted.len() as u64), &found.video.frames)?;
+    same("frames", &(expected.len() as u64), &found.video.frames)?;
     // Matroska rounds timestamps to milliseconds, and renditions keep the rounded rate.
     if source.container != "mkv" {
         same("rate", &source.video.frame_rate, &found.video.frame_rate)?;
@@ -264,19 +257,19 @@ fn check_audio(
             let sample = (frame * den * u64::from(track.sample_rate) + num / 2) / num;
             usize::try_from(sample * u64::from(track.channels) * 2).expect("small")
         };
-        let mut wanted = sound_of(path, number);
-        wanted.resize(wanted.len().max(at(end)), 0);
-        let wanted = &wanted[at(start)..at(end)];
-        let heard = sound_of(file, number);
-        let differs = wanted
+        let mut expected = audio_of(path, number);
+        expected.resize(expected.len().max(at(end)), 0);
+        let expected = &expected[at(start)..at(end)];
+        let heard = audio_of(file, number);
+        let differs = expected
             .iter()
             .zip(&heard)
             .position(|(one, other)| one != other);
-        if heard.len() != wanted.len() || differs.is_some() {
+        if heard.len() != expected.len() || differs.is_some() {
             return Err(format!(
                 "sound track {number}: {} bytes instead of {}, the first other one at {differs:?}",
                 heard.len(),
-                wanted.len()
+                expected.len()
             ));
         }
     }
@@ -292,7 +285,7 @@ fn check_map(source: &Probe, map: &[u32]) -> Checked {
         &(map.len() as u64),
     )?;
     same("the first source frame", &Some(&0), &map.first())?;
-    let last = u32::try_from(source.pictures() - 1).expect("small");
+    let last = u32::try_from(source.source_frames() - 1).expect("small");
     same("the last source frame", &Some(&last), &map.last())
 }
 
@@ -306,66 +299,33 @@ fn check_rendition(
     let folder = tempfile::tempdir().expect("a temporary folder");
     let display = source.video.display;
     let part = (display.height / 120).max(1);
-    let low = Rendition {
-        name: "low".to_owned(),
-        resolution: protocol::media::Resolution {
-            width: display.width / part,
-            height: display.height / part,
-        }
-        .even(),
-        video_kbps: 800,
-        skipped: Since(0),
-        codec: Since::default(),
-    };
+    let low = samples::rendition(
+        "low",
+        samples::resolution(display.width / part, display.height / part).even(),
+        800,
+    );
     let slower = Rendition {
         name: "slower".to_owned(),
-        skipped: Since(2),
+        skipped: 2,
         ..low.clone()
     };
     let renditions = vec![low, slower];
     let gop_frames = u32::try_from(source.video.frame_rate.frames_in_ms(500)).expect("small");
-    let task = Task::Ladder(LadderTask {
-        probe: source.clone(),
-        frames: FrameRange {
+    let task = Task::Ladder(samples::ladder_task(
+        source.clone(),
+        FrameRange {
             start: 0,
             end: source.video.frames,
         },
         renditions,
         gop_frames,
-        segment_frames: gop_frames * 2,
-        kept: None,
-        cuts: Vec::new(),
-        first_segment: 0,
-        keys: Vec::new(),
-        cells: None,
-        threads: 2,
-        by_index: false,
-        urgency: Urgency::Background,
-    });
-    let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
-    let request = Request {
-        input: text(path),
-        parts: Vec::new(),
-        filename: "A001_C002.mov".to_owned(),
-        output: text(folder.path()),
-        task: task.clone(),
-        gpu: None,
-    };
+    ));
+    let request = samples::request(path, "A001_C002.mov", folder.path(), task.clone());
     worker::render(&request, &mut |_| ())
         .map_err(|failure| format!("{}: {}", failure.code, failure.detail))?;
     let manifest = verify::unit(folder.path(), &task).map_err(|error| error.to_string())?;
-    let [whole, slower] = [0, 1].map(|number| {
-        let track = &manifest.tracks[number];
-        let read = |name: &str| std::fs::read(folder.path().join(name)).expect("it is there");
-        let mut bytes = read(&track.init.name);
-        for segment in &track.segments {
-            bytes.extend(read(&segment.object.name));
-        }
-        let path = folder.path().join(format!("{}.mp4", track.name));
-        std::fs::write(&path, bytes).expect("it can be written");
-        path
-    });
-    let wanted = match &manifest.frame_map {
+    let [whole, slower] = [0, 1].map(|number| joined(folder.path(), &manifest.tracks[number]));
+    let expected = match &manifest.frame_map {
         Some(map) => {
             check_map(source, map)?;
             counted(map.iter().map(|number| u64::from(*number)))
@@ -374,11 +334,11 @@ fn check_rendition(
     };
     same(
         "frame numbers",
-        &wanted,
+        &expected,
         &numbers(&whole, source.video.rotation),
     )?;
     let gop_frames = usize::try_from(gop_frames).expect("small");
-    let fewer = wanted
+    let fewer = expected
         .chunks(gop_frames)
         .flat_map(|gop| gop.iter().step_by(3));
     same(
@@ -408,9 +368,9 @@ fn check_for_browsers(source: &Probe, rung: &Path) -> Checked {
     same("chroma", &"4:2:0", &video.chroma.as_str())?;
     same("high dynamic range", &false, &video.hdr)?;
     let shape = |size: protocol::media::Resolution| f64::from(size.width) / f64::from(size.height);
-    let (wanted, found) = (shape(source.video.display), shape(video.display));
-    if (wanted / found - 1.0).abs() > 0.02 {
-        return Err(format!("shape: {found} instead of {wanted}"));
+    let (expected, found) = (shape(source.video.display), shape(video.display));
+    if (expected / found - 1.0).abs() > 0.02 {
+        return Err(format!("shape: {found} instead of {expected}"));
     }
     if source.video.hdr {
         same("colours", &"bt709", &video.colorimetry.as_str())?;
@@ -445,40 +405,40 @@ fn check_clips(case: &Numbered, path: &Path, source: &Probe, map: Option<&[u32]>
             // rotation 0.
             let encoded = probe(&file).is_ok_and(|facts| facts.video.rotation == 0);
             let turned = if encoded { source.video.rotation } else { 0 };
-            let mut wanted = counted(frames.start..frames.end);
+            let mut expected = counted(frames.start..frames.end);
             if let Some(map) = map {
-                let seen = wanted.iter().flatten();
+                let seen = expected.iter().flatten();
                 let seen =
                     seen.map(|frame| u64::from(map[usize::try_from(*frame).expect("small")]));
-                wanted = counted(seen);
+                expected = counted(seen);
                 // An instant subclip copies each source frame once with its duration, instead of
                 // repeating it.
                 if mode == Mode::Instant {
-                    wanted.dedup();
+                    expected.dedup();
                 }
             }
             // GStreamer 1.22 mishandles some edit lists. If the numbers differ, decode again with
             // `shown_grey`, which applies the edit list itself.
-            if numbers(&file, turned) != wanted {
+            if numbers(&file, turned) != expected {
                 let found: Vec<_> = (super::subclips::shown_grey(&file).iter())
                     .map(|frame| read(frame, turned))
                     .collect();
-                same(&label, &wanted, &found)?;
+                same(&label, &expected, &found)?;
             }
             let Ok(facts) = probe(&file) else { continue };
-            let wanted = Expected {
-                frames: wanted.len() as u64,
+            let expected = Expected {
+                frames: expected.len() as u64,
                 facts: &facts,
             };
-            independent(&file, &wanted).map_err(|what| format!("{label}: {what}"))?;
+            independent(&file, &expected).map_err(|what| format!("{label}: {what}"))?;
             if !matches!(source.container.as_str(), "mp4" | "mov") {
                 let range = (frames.start, frames.end);
                 check_audio(path, source, range, &file, &facts)
                     .map_err(|what| format!("{label}: {what}"))?;
             }
-            let wanted = Clock::of(source).map(|clock| clock.at(frames.start).to_string());
+            let expected = Clock::of(source).map(|clock| clock.at(frames.start).to_string());
             let timecode = facts.timecode.map(|timecode| timecode.text);
-            same(&format!("{label} timecode"), &wanted, &timecode)?;
+            same(&format!("{label} timecode"), &expected, &timecode)?;
         }
     }
     Ok(())
@@ -491,22 +451,22 @@ fn check(case: &Numbered, presets: &[Preset]) -> Vec<String> {
         Err(what) => return vec![format!("{}: {what}", case.name)],
     };
     let mut complaints = Vec::new();
-    let mut note = |part: String, checked: Checked| {
+    let mut record = |part: String, checked: Checked| {
         if let Err(what) = checked {
             complaints.push(format!("{} {part}: {what}", case.name));
         }
     };
     for preset in presets {
-        note(
+        record(
             preset.name.clone(),
             check_proxy(case, &path, &facts, preset),
         );
     }
     let rung = check_rendition(case, &path, &facts);
     let map = rung.as_ref().ok().cloned().flatten();
-    note("rung".to_owned(), rung.map(drop));
+    record("rung".to_owned(), rung.map(drop));
     let clips = check_clips(case, &path, &facts, map.as_deref());
-    note("clip".to_owned(), clips);
+    record("clip".to_owned(), clips);
     complaints
 }
 

@@ -8,20 +8,13 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::probe::Probe;
-use protocol::worker::{Request, Task};
+use testkit_base::samples;
 use worker::codec::VideoCodec;
 
 use super::cases::{Case, Expect, Facts, for_each};
 
 pub(crate) fn probe(path: &Path) -> Result<Probe, Failure> {
-    worker::probe::run(&Request {
-        input: path.to_str().expect("a plain path").to_owned(),
-        parts: Vec::new(),
-        filename: "holiday.mp4".to_owned(),
-        output: String::new(),
-        task: Task::Probe,
-        gpu: None,
-    })
+    worker::probe::run(&samples::probe_request(path, "holiday.mp4"))
 }
 
 /// The results of a probe, in the format of the table.
@@ -96,8 +89,8 @@ fn complaint(case: &Case) -> Option<String> {
         }
         (Err(failure), Expect::Probe(_)) => Some(format!("refused: {failure:?}")),
         (Err(failure), Expect::Refused(code)) => {
-            let right = failure.code == *code && failure.class == FailureClass::Input;
-            (!right).then(|| format!("refused, but not as {code}: {failure:?}"))
+            let is_expected = failure.code == *code && failure.class == FailureClass::Input;
+            (!is_expected).then(|| format!("refused, but not as {code}: {failure:?}"))
         }
     }
 }
@@ -169,7 +162,7 @@ fn the_probe_counts_as_many_frames_as_a_decoder_outputs() {
         let path = case.file();
         let probe = probe(&path).ok()?;
         let decoded = decoded(&path, &probe);
-        let counted = probe.pictures();
+        let counted = probe.source_frames();
         (decoded != counted).then(|| format!("counted {counted}, decoded {decoded}"))
     });
 }

@@ -2,17 +2,15 @@
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
+use catalog::Command;
 use catalog::access::api_token::{self, AccessCommand, SetQuota};
 use catalog::access::caller::Caller;
-use catalog::{Catalog, Command};
 use coordinator::raft::{self, idempotency::side_step};
-use protocol::cluster::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::access::api_token::{
     ApiToken, ChangeApiToken, CreateApiToken, NewApiToken, ReplaceSecret, TokenAccess,
 };
 use protocol::http::problem::Problem;
-use protocol::id::UploadId;
 use protocol::time::Span;
 use tracing::warn;
 
@@ -33,19 +31,19 @@ pub(crate) async fn create(
     State(api): State<Api>,
     caller: Caller,
     _: Local,
-    Json(wanted): Json<CreateApiToken>,
+    Json(request): Json<CreateApiToken>,
 ) -> Result<(StatusCode, axum::Json<NewApiToken>), Error> {
     let secret = new_secret()?;
     let create = AccessCommand::CreateToken(api_token::CreateApiToken {
         token: secret.hash(),
-        name: wanted.name.clone(),
-        quota_bytes: wanted.quota_bytes,
-        scope: Since(scope(wanted.access)),
+        name: request.name.clone(),
+        quota_bytes: request.quota_bytes,
+        scope: scope(request.access),
     });
     api.catalog.propose(caller, Command::Access(create)).await?;
     let made = NewApiToken {
         token: secret.to_string(),
-        name: wanted.name,
+        name: request.name,
     };
     Ok((StatusCode::CREATED, axum::Json(made)))
 }
@@ -59,21 +57,21 @@ pub(crate) async fn limit(
     caller: Caller,
     _: Local,
     Path(name): Path<String>,
-    Json(wanted): Json<TokenAccess>,
+    Json(request): Json<TokenAccess>,
 ) -> Result<StatusCode, Error> {
-    let scope = scope(wanted);
-    let set = AccessCommand::SetScope(Only(api_token::SetScope { name, scope }));
+    let scope = scope(request);
+    let set = AccessCommand::SetScope(api_token::SetScope { name, scope });
     api.catalog.propose(caller, Command::Access(set)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// Converts a token's restrictions for the catalogue. An unrestricted token gets `None`, so that
 /// older nodes understand it too.
-fn scope(wanted: TokenAccess) -> Option<api_token::Scope> {
+fn scope(request: TokenAccess) -> Option<api_token::Scope> {
     let TokenAccess {
         projects,
         valid_until,
-    } = wanted;
+    } = request;
     (projects.is_some() || valid_until.is_some()).then_some(api_token::Scope {
         projects,
         valid_until,
@@ -91,20 +89,20 @@ pub(crate) async fn replace_secret(
     caller: Caller,
     _: Local,
     Path(name): Path<String>,
-    Json(wanted): Json<ReplaceSecret>,
+    Json(request): Json<ReplaceSecret>,
 ) -> Result<axum::Json<NewApiToken>, Error> {
-    if wanted.previous_valid_for_s > PREVIOUS_MAX_S {
+    if request.previous_valid_for_s > PREVIOUS_MAX_S {
         return Err(Error::bad_request(
             "bad_span",
             format!("The previous secret can stay valid for at most {PREVIOUS_MAX_S} seconds."),
         ));
     }
     let secret = new_secret()?;
-    let replace = AccessCommand::ReplaceSecret(Only(api_token::ReplaceSecret {
+    let replace = AccessCommand::ReplaceSecret(api_token::ReplaceSecret {
         name: name.clone(),
         token: secret.hash(),
-        previous_until: api.catalog.now() + Span::from_secs(wanted.previous_valid_for_s),
-    }));
+        previous_until: api.catalog.now() + Span::from_secs(request.previous_valid_for_s),
+    });
     api.catalog
         .propose(caller, Command::Access(replace))
         .await?;
@@ -122,15 +120,13 @@ pub(crate) async fn list(
     _: Local,
 ) -> Result<axum::Json<Page<ApiToken>>, Error> {
     let mut items: Vec<ApiToken> = api.catalog.read(|catalog| {
-        let programs = catalog.api_tokens().filter(|token| token.is_token());
-        let tokens = programs.map(|token| ApiToken {
+        let tokens = catalog.api_tokens().map(|token| ApiToken {
             name: token.name.clone(),
             quota_bytes: token.quota_bytes,
             used_bytes: token.used_bytes,
             created_at: token.created_at,
             access: token
-                .scope
-                .as_ref()
+                .scope()
                 .map_or_else(TokenAccess::default, |scope| TokenAccess {
                     projects: scope.projects.clone(),
                     valid_until: scope.valid_until,
@@ -156,11 +152,11 @@ pub(crate) async fn change(
     caller: Caller,
     _: Local,
     Path(name): Path<String>,
-    Json(wanted): Json<ChangeApiToken>,
+    Json(request): Json<ChangeApiToken>,
 ) -> Result<StatusCode, Error> {
     let change = AccessCommand::SetQuota(SetQuota {
         name,
-        quota_bytes: wanted.quota_bytes,
+        quota_bytes: request.quota_bytes,
     });
     api.catalog.propose(caller, Command::Access(change)).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -178,7 +174,10 @@ pub(crate) async fn revoke(
 ) -> Result<StatusCode, Error> {
     // No other token can resume its unfinished uploads, so they are cancelled. They are read first
     // because the catalogue drops their owner together with the token.
-    let uploads = api.catalog.read(|catalog| unfinished(catalog, &name));
+    let uploads = api.catalog.read(|catalog| {
+        let token = catalog.named_token(&name).ok();
+        token.map_or_else(Vec::new, |token| catalog.uploads_of(token.hash))
+    });
     let revoke = AccessCommand::RevokeToken { name };
     api.catalog.propose(caller, Command::Access(revoke)).await?;
     // Only a node can abort an upload. The caller's permission was checked for the revocation.
@@ -192,19 +191,4 @@ pub(crate) async fn revoke(
         }
     }
     Ok(StatusCode::NO_CONTENT)
-}
-
-/// Unfinished uploads that belong to the API token `name`.
-fn unfinished(catalog: &Catalog, name: &str) -> Vec<UploadId> {
-    let token = catalog
-        .api_tokens()
-        .find(|token| token.name == name && token.is_token());
-    let Some(token) = token.map(|token| token.hash) else {
-        return Vec::new();
-    };
-    let uploads = catalog.uploads();
-    uploads
-        .filter(|upload| catalog.owner(upload.video) == Some(token))
-        .map(|upload| upload.id)
-        .collect()
 }

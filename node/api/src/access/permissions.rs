@@ -10,7 +10,7 @@ use axum::http::request::Parts;
 use catalog::Catalog;
 use catalog::access::users::{Permission, Permissions};
 use coordinator::raft::Handle;
-use protocol::id::{PersonId, ProjectId, VideoId};
+use protocol::id::{ProjectId, UserId, VideoId};
 
 use crate::error::Error;
 
@@ -34,7 +34,7 @@ pub(crate) enum Object {
 /// an invalid id.
 pub(crate) fn check(
     catalog: &Catalog,
-    rights: &Permissions,
+    permissions: &Permissions,
     act: Permission,
     kind: Object,
     id: &str,
@@ -46,12 +46,12 @@ pub(crate) fn check(
         found
             .projects
             .iter()
-            .all(|id| catalog.permits(rights, act, *id))
+            .all(|id| catalog.permits(permissions, act, *id))
     };
     let sees = found
         .projects
         .iter()
-        .any(|id| catalog.permits(rights, Permission::Watch, *id));
+        .any(|id| catalog.permits(permissions, Permission::Watch, *id));
     if !sees {
         return Err(found.missing);
     }
@@ -89,7 +89,7 @@ struct PathObject {
 impl PathObject {
     fn find(catalog: &Catalog, kind: Object, text: &str) -> Option<Self> {
         let of = |video: VideoId| {
-            let project = *catalog.video(video)?.project;
+            let project = catalog.video(video)?.project;
             Some(vec![project])
         };
         let (projects, missing) = match kind {
@@ -122,7 +122,7 @@ impl PathObject {
             }
             Object::Bin => {
                 let id = text.parse().ok()?;
-                (vec![*catalog.bin(id)?.project], Error::bin_not_found(id))
+                (vec![catalog.bin(id)?.project], Error::bin_not_found(id))
             }
             Object::Search => {
                 let id = text.parse().ok()?;
@@ -142,7 +142,7 @@ impl PathObject {
             Object::Card => {
                 let id = text.parse().ok()?;
                 let files = catalog.files_of_card(id);
-                let mut projects: Vec<_> = files.map(|(_, video)| *video.project).collect();
+                let mut projects: Vec<_> = files.map(|(_, video)| video.project).collect();
                 projects.sort_unstable();
                 projects.dedup();
                 if projects.is_empty() {
@@ -187,45 +187,45 @@ impl Access {
         let Some(video) = catalog.video(id) else {
             return Ok(());
         };
-        if catalog.permits(&self.0, act, *video.project) {
+        if catalog.permits(&self.0, act, video.project) {
             return Ok(());
         }
-        Err(if self.0.sees(*video.project) {
+        Err(if self.0.sees(video.project) {
             Error::lacks(act)
         } else {
             Error::video_not_found(id)
         })
     }
 
-    /// The project for a new object: `wanted`, or else the account's default project.
+    /// The project for a new object: `requested`, or else the account's default project.
     pub(crate) fn project(
         &self,
         catalog: &Handle,
-        wanted: Option<ProjectId>,
+        requested: Option<ProjectId>,
     ) -> Result<ProjectId, Error> {
         catalog.read(|catalog| {
-            let Some(wanted) = wanted else {
+            let Some(requested) = requested else {
                 let detail = "You don't have permission to add anything to a project. Ask a project manager for the editor role.";
                 let home = catalog.home(&self.0);
                 return home.ok_or_else(|| Error::not_allowed(detail));
             };
-            let is_known = wanted == ProjectId::LIBRARY || catalog.project(wanted).is_some();
-            if !is_known || !self.0.sees(wanted) {
+            let is_known = requested == ProjectId::LIBRARY || catalog.project(requested).is_some();
+            if !is_known || !self.0.sees(requested) {
                 let archived = catalog
-                    .project(wanted)
-                    .filter(|found| found.is_closed && catalog.manages(&self.0, wanted));
+                    .project(requested)
+                    .filter(|found| found.is_closed && catalog.manages(&self.0, requested));
                 return Err(match archived {
                     Some(found) => Error::project_archived(&found.name),
-                    None => Error::project_not_found(wanted),
+                    None => Error::project_not_found(requested),
                 });
             }
-            let may = catalog.permits(&self.0, Permission::Edit, wanted);
-            may.then_some(wanted).ok_or_else(|| Error::lacks(Permission::Edit))
+            let may = catalog.permits(&self.0, Permission::Edit, requested);
+            may.then_some(requested).ok_or_else(|| Error::lacks(Permission::Edit))
         })
     }
 
-    pub(crate) fn person(&self) -> Option<PersonId> {
-        self.0.person
+    pub(crate) fn user(&self) -> Option<UserId> {
+        self.0.user
     }
 }
 

@@ -11,21 +11,21 @@ use catalog::access::users::{
 use catalog::expectation::Subject;
 use catalog::placement::SiteRulesChange;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::access::users::{
     LosingVideo, Member as MemberBody, MemberLevel, MovePreview, Moved, MovingVideo, NewProject,
     Project, ProjectChange,
 };
 use protocol::http::problem::Problem;
-use protocol::id::{GroupId, PersonId, ProjectId, VideoId};
+use protocol::id::{GroupId, ProjectId, UserId, VideoId};
 use protocol::name::folded;
 use protocol::role::AccessLevel;
 
 use super::permissions::Access;
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::Error;
-use crate::server::expected::Expected;
+use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::local_client::Local;
 use crate::state::Api;
@@ -48,8 +48,8 @@ fn described(
 ) -> Project {
     let member = |(member, level): (&Member, &AccessLevel)| {
         let (id, name, is_group) = match member {
-            Member::Person(id) => {
-                let name = catalog.person(*id)?.name.clone();
+            Member::User(id) => {
+                let name = catalog.user(*id)?.name.clone();
                 (id.to_string(), name, false)
             }
             Member::Group(id) => (id.to_string(), catalog.group(*id)?.name.clone(), true),
@@ -100,7 +100,10 @@ fn found(api: &Api, access: &Access, id: ProjectId) -> Result<Project, Error> {
 /// role, for example when an administrator seals a project.
 fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<axum::Json<Project>, Error> {
     let found = api.catalog.read(|catalog| {
-        let now = access.0.account.map(|account| catalog.rights(&account));
+        let now = access
+            .0
+            .account
+            .map(|account| catalog.permissions(&account));
         let level = now.as_ref().unwrap_or(&access.0).level(id);
         Some(described(catalog, catalog.project(id)?, level))
     });
@@ -110,9 +113,7 @@ fn changed(api: &Api, access: &Access, id: ProjectId) -> Result<axum::Json<Proje
 }
 
 async fn propose(api: &Api, caller: Caller, command: UserCommand) -> Result<(), Error> {
-    api.catalog
-        .propose(caller, Command::People(Only(command)))
-        .await?;
+    api.catalog.propose(caller, Command::Users(command)).await?;
     Ok(())
 }
 
@@ -144,7 +145,7 @@ pub(crate) async fn create(
     access: Access,
     Json(new): Json<NewProject>,
 ) -> Result<(StatusCode, axum::Json<Project>), Error> {
-    let project = ProjectId::from_uuid(crate::server::idempotency::new_id());
+    let project = ProjectId::from_uuid(crate::server::idempotency_header::new_id());
     let name = new.name.trim().to_owned();
     let create = UserCommand::CreateProject(CreateProject { project, name });
     propose(&api, caller, create).await?;
@@ -176,7 +177,7 @@ pub(crate) async fn change(
 ) -> Result<axum::Json<Project>, Error> {
     found(&api, &access, project)?;
     if change.pools.is_some() {
-        require_third(&api, "Allowing a worker pool")?;
+        require_level(&api, FormatLevel::has_pools, "Allowing a worker pool")?;
     }
     let sites = SiteRulesChange {
         originals: change.original_sites.map(BTreeSet::from_iter),
@@ -184,7 +185,7 @@ pub(crate) async fn change(
         renditions: change.rendition_sites.map(BTreeSet::from_iter),
     };
     if sites != SiteRulesChange::default() {
-        require_third(&api, "Setting site rules")?;
+        require_level(&api, FormatLevel::has_sites, "Setting site rules")?;
     }
     let change = UserCommand::ChangeProject(ChangeProject {
         project,
@@ -199,8 +200,8 @@ pub(crate) async fn change(
         copies: change.copies,
         share: change.share,
         preset: change.preset,
-        pools: Since(change.pools.map(|names| names.into_iter().collect())),
-        sites: Since(sites),
+        pools: change.pools.map(|names| names.into_iter().collect()),
+        sites,
     });
     propose(&api, caller, change).await?;
     changed(&api, &access, project)
@@ -225,18 +226,17 @@ pub(crate) async fn remove(
 fn member(api: &Api, text: &str) -> Result<Member, Error> {
     let found = api.catalog.read(|catalog| {
         let user = text
-            .parse::<PersonId>()
+            .parse::<UserId>()
             .ok()
-            .filter(|id| catalog.person(*id).is_some());
+            .filter(|id| catalog.user(*id).is_some());
         let group = text
             .parse::<GroupId>()
             .ok()
             .filter(|id| catalog.group(*id).is_some());
-        user.map(Member::Person)
-            .or_else(|| group.map(Member::Group))
+        user.map(Member::User).or_else(|| group.map(Member::Group))
     });
     let shown: String = text.chars().take(60).collect();
-    found.ok_or_else(|| Error::person_not_found(shown))
+    found.ok_or_else(|| Error::user_not_found(shown))
 }
 
 /// Add a user or a group to a project, or change their role
@@ -287,7 +287,7 @@ async fn set_member(
         member,
         level,
     };
-    let set = Command::People(Only(UserCommand::SetMember(set)));
+    let set = Command::Users(UserCommand::SetMember(set));
     let guarded = expected.guard([Subject::Role(project, member)], [set]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(())
@@ -312,10 +312,10 @@ pub(crate) async fn take_videos(
     // Some videos may already have moved along with another version.
     let moving: Vec<Subject> = api.catalog.read(|catalog| {
         let videos = videos.iter().filter_map(|id| catalog.video(*id));
-        let moving = videos.filter(|video| *video.project != to);
+        let moving = videos.filter(|video| video.project != to);
         moving.map(|video| Subject::Project(video.id)).collect()
     });
-    let moved = Command::People(Only(UserCommand::MoveVideos(MoveVideos { videos, to })));
+    let moved = Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to }));
     let guarded = expected.guard(moving, [moved]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(StatusCode::NO_CONTENT)
@@ -351,7 +351,7 @@ pub(crate) async fn preview_move(
                 .map(|video| MovingVideo {
                     id: video.id,
                     filename: video.filename.clone(),
-                    project: *video.project,
+                    project: video.project,
                 })
                 .collect(),
             bins: bins

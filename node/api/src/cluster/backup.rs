@@ -16,8 +16,7 @@ use catalog::access::caller::Caller;
 use coordinator::raft::Backup;
 use futures::TryStreamExt;
 use node_base::runtime::now;
-use node_core::telemetry::metrics;
-use protocol::cluster::format_level::FormatLevel;
+use node_telemetry::metrics;
 use protocol::http::CHECKSUM_HEADER;
 use protocol::http::problem::Problem;
 use tokio_util::io::ReaderStream;
@@ -51,10 +50,10 @@ pub(crate) async fn backup(
     caller: Caller,
     _: Local,
     request_headers: HeaderMap,
-    Query(asked): Query<BackupQuery>,
+    Query(query): Query<BackupQuery>,
 ) -> Result<Response, Error> {
     // The backup includes every change that was acknowledged before the request.
-    if !asked.without_leader {
+    if !query.without_leader {
         api.catalog.linearize().await?;
         audit_log::record(&api, caller, AuditCommand::Backup).await?;
     }
@@ -89,8 +88,7 @@ fn write(backup: &Backup, folder: &Path, is_older_cli: bool) -> io::Result<(File
     // An unnamed file disappears even if the process is killed.
     let mut file = tempfile::tempfile_in(folder)?;
     backup.write(&file)?;
-    // Up to format level 3, `aa2fe677` must be able to restore the file.
-    if is_older_cli && backup.catalog.level() > FormatLevel::THIRD {
+    if is_older_cli && backup.catalog.level().wraps_backups() {
         let wrapped = tempfile::tempfile_in(folder)?;
         backup.wrap(&file, &wrapped)?;
         file = wrapped;

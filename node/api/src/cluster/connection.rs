@@ -10,7 +10,7 @@ use catalog::access::users::Permissions;
 use catalog::cluster::node::Role;
 use coordinator::raft::Exclusion;
 use node_base::runtime::now;
-use node_core::node_status::Table;
+use node_cluster::node_status::Table;
 use protocol::http::cluster::site::{Connection, UnreachableSite};
 use protocol::id::{NodeId, ProjectId};
 use protocol::time::{Span, Timestamp};
@@ -75,7 +75,7 @@ impl Snapshot {
             let own = catalog.node(me);
             let mut waiting = BTreeMap::new();
             for video in catalog.waiting_to_sync() {
-                *waiting.entry(*video.project).or_default() += 1;
+                *waiting.entry(video.project).or_default() += 1;
             }
             let connection = Connection {
                 node: own.map(|node| node.name.clone()).unwrap_or_default(),
@@ -84,7 +84,7 @@ impl Snapshot {
                 since,
                 unreachable_sites,
                 accepts_uploads,
-                access_until: (since.filter(|_| catalog.has_people()))
+                access_until: (since.filter(|_| catalog.has_users()))
                     .map(|since| since + Span::from_millis(period)),
                 waiting_to_sync: 0,
             };
@@ -95,8 +95,8 @@ impl Snapshot {
         })
     }
 
-    pub(crate) fn shown(&self, rights: &Permissions) -> Connection {
-        let visible = (self.waiting.iter()).filter(|(project, _)| rights.sees(**project));
+    pub(crate) fn shown(&self, permissions: &Permissions) -> Connection {
+        let visible = (self.waiting.iter()).filter(|(project, _)| permissions.sees(**project));
         Connection {
             waiting_to_sync: visible.map(|(_, count)| count).sum(),
             ..self.connection.clone()
@@ -114,7 +114,7 @@ pub(crate) fn is_normal(connection: &Connection) -> bool {
 /// Whether this node is disconnected, and still accepts uploads and serves users.
 pub(crate) fn works_offline(api: &Api) -> bool {
     let is_stale =
-        || api.catalog.read(Catalog::has_people) && api.out_of_contact.read() > api.stale_for;
+        || api.catalog.read(Catalog::has_users) && api.out_of_contact.read() > api.stale_for;
     api.catalog.is_disconnected()
         && api.catalog.accepts_offline()
         && !is_stale()

@@ -10,11 +10,12 @@ use catalog::library::video::{Status, Video};
 use catalog::render::generation::{Stage, UnitState};
 use catalog::render::job::Phase;
 use coordinator::raft::error::DISK_FULL;
-use node_core::cluster::settings;
-use node_core::telemetry::metrics;
-use protocol::cluster::format_level::FormatLevel;
+use node_cluster::settings;
+use node_telemetry::metrics;
+use protocol::format_level::FormatLevel;
 use protocol::gpu::GpuState;
 use protocol::id::NodeId;
+use protocol::legacy::readiness::REJECTED;
 use protocol::time::Span;
 use serde::Serialize;
 
@@ -90,7 +91,7 @@ fn reasons(api: &Api) -> Vec<String> {
 fn reasons_unless(api: &Api, is_ready_offline: bool) -> Vec<String> {
     let mut reasons = Vec::new();
     let exclusion = api.catalog.exclusion().map(|why| why.to_string());
-    let rejection = exclusion.or_else(|| api.trouble.borrow().clone());
+    let rejection = exclusion.or_else(|| api.trouble.borrow().as_ref().map(ToString::to_string));
     // Don't report a missing leader if the cluster rejects this node. A removed node sees no leader
     // either, but its operator must not be advised to recover the cluster.
     if api.catalog.is_disk_full() {
@@ -118,8 +119,7 @@ fn reasons_unless(api: &Api, is_ready_offline: bool) -> Vec<String> {
         ));
     }
     if let Some(why) = rejection {
-        // The CLI recognises this reason by its beginning.
-        reasons.push(format!("The cluster has rejected this node: {why}."));
+        reasons.push(format!("{REJECTED} {why}."));
     }
     if let Some(why) = &*api.unannounced.borrow() {
         reasons.push(format!(
@@ -139,13 +139,13 @@ fn can_another_node_serve(api: &Api) -> bool {
     let online = online_nodes(api);
     api.catalog.read(|catalog| {
         // Older versions report no problems, so they would always seem able to.
-        catalog.level() >= FormatLevel::THIRD
+        catalog.level().reports_publish_problems()
             && catalog.permanent_members().any(|node| {
                 let report = reports.get(&node.id);
                 node.id != me
                     && node.role != Role::Worker
                     && online.contains(&node.id)
-                    && report.is_some_and(|report| report.publish_problem.0.is_none())
+                    && report.is_some_and(|report| report.publish_problem.is_none())
             })
     })
 }
@@ -158,7 +158,7 @@ fn online_nodes(api: &Api) -> BTreeSet<NodeId> {
 
 /// Names of the nodes without a marker in this node's origin, apart from offline workers.
 fn nodes_without_marker(api: &Api) -> Vec<String> {
-    let ids = api.strangers.borrow().clone();
+    let ids = api.nodes_with_other_origin.borrow().clone();
     if ids.is_empty() {
         return Vec::new();
     }
@@ -206,7 +206,7 @@ fn no_leader(api: &Api) -> String {
 
 fn disabled_gpus(api: &Api) -> Vec<String> {
     let report = api.live.vitals.borrow().get(&api.catalog.node()).cloned();
-    let gpus = report.into_iter().flat_map(|report| report.gpus.0);
+    let gpus = report.into_iter().flat_map(|report| report.gpus);
     gpus.filter(|gpu| gpu.state == GpuState::Disabled)
         .map(|gpu| {
             format!(
@@ -288,7 +288,7 @@ fn damaged_originals(api: &Api) -> Vec<String> {
     let damaged = api.blobs.damaged().borrow().clone();
     api.catalog.read(|catalog| {
         let videos = damaged.iter().flat_map(|hash| catalog.videos_of_blob(hash));
-        if !catalog.has_people() {
+        if !catalog.has_users() {
             let sentence = |video: &Video| {
                 let name = &video.filename;
                 format!("The original of {name:?} is damaged on this node's disk. It will be {remedy}")

@@ -4,7 +4,6 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::editing::proxy::ProxyCommand;
 use coordinator::raft::{self, Handle};
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::codec;
 use protocol::preset::{LUT_SIZE_MAX, Lut};
 
@@ -16,10 +15,10 @@ const WHOLE_SIZE_MAX: u8 = 19;
 
 /// Points per axis of the largest LUT that the cluster can store at its current format level.
 pub(crate) fn size_max(catalog: &Handle) -> u8 {
-    if catalog.level() < FormatLevel::new(2) {
-        WHOLE_SIZE_MAX
-    } else {
+    if catalog.level().has_large_luts() {
         LUT_SIZE_MAX
+    } else {
+        WHOLE_SIZE_MAX
     }
 }
 
@@ -44,7 +43,7 @@ pub(crate) async fn save(catalog: &Handle, caller: Caller, lut: Lut) -> Result<(
     // dropped.
     let parts = tokio::spawn(async move {
         for part in lut.parts() {
-            let command = ProxyCommand::SaveLutPart(Only(part));
+            let command = ProxyCommand::SaveLutPart(part);
             catalog.propose(caller, Command::Proxy(command)).await?;
         }
         Ok(())

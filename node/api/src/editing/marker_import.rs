@@ -10,7 +10,6 @@ use catalog::review::comment::{
 use media::interchange;
 use media::interchange::read::markers::{self, Video};
 use node_base::runtime::blocking;
-use protocol::cluster::format_level::{Only, Since};
 use protocol::http::editing::marker_import::{ListedMarker, MarkerList, MarkerOutcome};
 use protocol::http::problem::Problem;
 use protocol::id::{MarkerId, VideoId};
@@ -21,7 +20,7 @@ use super::export::model;
 use crate::error::Error;
 use crate::review::comment;
 use crate::server::extract::{Id, Query};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -78,7 +77,7 @@ pub(crate) async fn import(
     let placed = list.on(&video, how.start.as_deref()).map_err(refused)?;
     let length = placed.timeline_frames;
     let length = length.filter(|length| *length > 0 && *length != source.frames);
-    let remark = length.map(|length| {
+    let warning = length.map(|length| {
         format!(
             "The timeline is {length} frames long but the video is {}, so markers may be on the wrong frames.",
             source.frames
@@ -133,14 +132,12 @@ pub(crate) async fn import(
     }
     let new_markers = commands.len() as u64;
     if !how.dry_run {
-        api.catalog
-            .propose(caller, Command::Add(Only(commands)))
-            .await?;
+        api.catalog.propose(caller, Command::Add(commands)).await?;
     }
     Ok(axum::Json(MarkerList {
         new_markers,
         start: placed.start.map(|start| start.to_string()),
-        remarks: remark.into_iter().collect(),
+        warnings: warning.into_iter().collect(),
         markers: listed,
     }))
 }
@@ -153,8 +150,7 @@ fn create(video: VideoId, new: interchange::Marker) -> Addition {
         colour: new.colour,
         text: new.text,
         author: new.author,
-        is_shared: Since(false),
-        carried: Since(None),
+        ..Default::default()
     };
     Addition::Marker(create, Vec::new())
 }

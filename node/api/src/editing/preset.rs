@@ -9,14 +9,14 @@ use catalog::editing::proxy::ProxyCommand;
 use catalog::{Catalog, Command};
 use media::interchange::cube;
 use node_base::runtime::blocking;
-use protocol::cluster::format_level::{Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::http::editing::proxy::{Lut, Preset, PresetChange, Presets};
 use protocol::http::problem::Problem;
 use protocol::id::BlobHash;
 use protocol::preset::{self, EditCodec, Overlays};
 use serde::Deserialize;
 
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
@@ -72,13 +72,13 @@ pub(crate) async fn save(
     Json(change): Json<PresetChange>,
 ) -> Result<axum::Json<Preset>, Error> {
     let lut = match &change.lut {
-        Some(text) => Some(look(text)?),
+        Some(text) => Some(lut_hash(text)?),
         None => None,
     };
     let png = change.logo_png.as_deref().map(logo_file).transpose()?;
     let mut overlays = change.overlays.unwrap_or_else(|| {
         let known = api.catalog.read(|catalog| catalog.preset(&name));
-        let known = known.and_then(|known| known.overlays.0);
+        let known = known.and_then(|known| known.overlays);
         known.map(|overlays| *overlays).unwrap_or_default()
     });
     if let Some(png) = &png {
@@ -88,7 +88,11 @@ pub(crate) async fn save(
     }
     let overlays = (overlays != Overlays::default()).then(|| Box::new(overlays));
     if overlays.is_some() || change.codec.is_review() {
-        require_third(&api, "A preset with the h264 codec or with overlays")?;
+        require_level(
+            &api,
+            FormatLevel::has_review_files,
+            "A preset with the h264 codec or with overlays",
+        )?;
     }
     let preset = preset::Preset {
         name: name.clone(),
@@ -97,13 +101,13 @@ pub(crate) async fn save(
         lines: change.lines.unwrap_or(preset::LINES_DEFAULT),
         lut,
         burn_in: change.burn_in,
-        look: Since(change.look),
-        synced_sound: Since(change.synced_sound),
-        overlays: Since(overlays),
+        colour_transform: change.colour_transform,
+        synced_audio: change.synced_audio,
+        overlays,
     };
     preset.check().map_err(unusable)?;
     let command = match png {
-        Some(png) => ProxyCommand::SavePresetWithLogo(Only((preset, png))),
+        Some(png) => ProxyCommand::SavePresetWithLogo(preset, png),
         None => ProxyCommand::SavePreset { preset },
     };
     api.catalog.propose(caller, Command::Proxy(command)).await?;
@@ -188,7 +192,7 @@ pub(crate) async fn add_lut(
     let lut = blocking(move || cube::parse(&body, &name, size_max)).await;
     let lut = lut.map_err(|error| {
         let why = error.to_string();
-        let why = catalog::wording::reword(&why);
+        let why = catalog::legacy::wording::reword(&why);
         let detail = format!("This .cube file cannot be used: {why}.");
         Error::bad_request("bad_lut", detail)
     })?;
@@ -206,14 +210,14 @@ pub(crate) async fn remove_lut(
     caller: Caller,
     Id(hash): Id<String>,
 ) -> Result<StatusCode, Error> {
-    let lut = look(&hash)?;
+    let lut = lut_hash(&hash)?;
     api.catalog
         .propose(caller, Command::Proxy(ProxyCommand::DeleteLut { lut }))
         .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-fn look(text: &str) -> Result<BlobHash, Error> {
+fn lut_hash(text: &str) -> Result<BlobHash, Error> {
     text.parse().map_err(|_| {
         let detail = "A LUT is identified by its hash: the 64 hexadecimal digits that POST /api/v1/luts returns.";
         Error::bad_request("bad_preset", detail)
@@ -238,8 +242,8 @@ fn shown(catalog: &Catalog, preset: &preset::Preset) -> Preset {
         lines: preset.lines,
         lut: preset.lut.map(|lut| lut.to_string()),
         burn_in: preset.burn_in,
-        look: *preset.look,
-        synced_sound: *preset.synced_sound,
+        colour_transform: preset.colour_transform,
+        synced_audio: preset.synced_audio,
         overlays: preset.overlays.as_deref().cloned().unwrap_or_default(),
         logo_png: logo.map(|png| BASE64.encode(png)),
     }

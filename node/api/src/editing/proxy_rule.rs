@@ -7,7 +7,6 @@ use axum::http::StatusCode;
 use catalog::access::caller::Caller;
 use catalog::editing::proxy_rule::{ProxyCounts, PutRule, Rule, RuleCommand, RuleSelector};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
 use protocol::http::Page;
 use protocol::http::editing::proxy_rule::{
     NewProxyRule, ProxyRule, ProxyRuleChange, ProxyRuleEstimate,
@@ -20,7 +19,7 @@ use super::proxy;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 fn shown(catalog: &Catalog, rule: &Rule, made: &BTreeMap<RuleId, ProxyCounts>) -> ProxyRule {
@@ -101,9 +100,7 @@ fn check_filter(catalog: &Catalog, new: &NewProxyRule) -> Result<(), Error> {
 }
 
 async fn propose(api: &Api, caller: Caller, command: RuleCommand) -> Result<(), Error> {
-    api.catalog
-        .propose(caller, Command::Rule(Only(command)))
-        .await?;
+    api.catalog.propose(caller, Command::Rule(command)).await?;
     Ok(())
 }
 

@@ -8,8 +8,8 @@ use catalog::notify::mail::{Notice, NoticeSubject};
 use node_base::runtime::now;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::pool::Pool;
-use protocol::http::event::{Event, Told};
-use protocol::id::{PersonId, ProjectId, VideoId};
+use protocol::http::event::{Event, Notification};
+use protocol::id::{ProjectId, UserId, VideoId};
 
 use super::changed::Changed;
 use super::topic::{Subscribers, Topic};
@@ -44,7 +44,7 @@ pub(super) enum Audience {
     Connection(Box<connection::Snapshot>),
     /// Clients with access to the project.
     Project(ProjectId),
-    Person(PersonId),
+    User(UserId),
     /// No client receives this event. It makes each stream recheck its client's access after
     /// permissions have changed.
     AccessChanged,
@@ -62,9 +62,9 @@ impl EncodedEvent {
         }
     }
 
-    /// The `pools` event for a client with `rights`.
-    pub(super) fn of_pools(pools: &[Pool], rights: &Permissions) -> Self {
-        let visible = |pool: &Pool| view::visible_pool(pool.clone(), rights);
+    /// The `pools` event for a client with `permissions`.
+    pub(super) fn of_pools(pools: &[Pool], permissions: &Permissions) -> Self {
+        let visible = |pool: &Pool| view::visible_pool(pool.clone(), permissions);
         let items = pools.iter().map(visible).collect();
         Self::of(&Event::Pools { items })
     }
@@ -165,12 +165,11 @@ fn library(catalog: &Catalog, figures: &LiveStats, changed: &Changed) -> Vec<(Ev
         events.push((Event::Shares {}, Audience::All));
     }
     let notices = changed.notices.iter();
-    events.extend(notices.filter_map(|notice| {
-        Some((
-            notice_event(catalog, notice)?,
-            Audience::Person(notice.person),
-        ))
-    }));
+    events.extend(
+        notices.filter_map(|notice| {
+            Some((notice_event(catalog, notice)?, Audience::User(notice.user)))
+        }),
+    );
     for marker in changed.markers.iter().filter_map(|id| catalog.marker(*id)) {
         let shown = Event::Marker(Box::new(view::marker(catalog, marker)));
         events.push((shown, of(marker.video)));
@@ -209,10 +208,10 @@ fn jobs(api: &Api, figures: &LiveStats, changed: &Changed) -> Vec<(Event, Audien
 }
 
 /// Every stream gets this node's own event, which shows the client that the stream is alive.
-fn nodes(api: &Api, are_others_wanted: bool) -> Vec<EncodedEvent> {
+fn nodes(api: &Api, include_others: bool) -> Vec<EncodedEvent> {
     let (me, names) = (api.catalog.node(), Arc::new(FileNames::of(api)));
     let nodes = node::all(api).into_iter();
-    let nodes = nodes.filter(|node| are_others_wanted || node.id == me);
+    let nodes = nodes.filter(|node| include_others || node.id == me);
     let text = |node: Node| {
         let topic = (node.id != me).then_some(Topic::Nodes);
         let audience = if names.are_in(&node) {
@@ -228,20 +227,22 @@ fn nodes(api: &Api, are_others_wanted: bool) -> Vec<EncodedEvent> {
 fn audience(catalog: &Catalog, changed: &Changed, video: VideoId) -> Audience {
     let gone = changed.deleted.iter().find(|(id, _)| *id == video);
     let project = gone.map(|(_, project)| *project);
-    let project = project.or_else(|| Some(*catalog.original(video)?.project));
+    let project = project.or_else(|| Some(catalog.original(video)?.project));
     project.map_or(Audience::All, Audience::Project)
 }
 
 fn notice_event(catalog: &Catalog, notice: &Notice) -> Option<Event> {
-    Some(Event::Told(Box::new(Told {
+    Some(Event::Notification(Box::new(Notification {
         reason: notice.reason,
         author: notice.author.clone(),
         video_id: notice.video,
         filename: catalog.video(notice.video)?.filename.clone(),
-        marker_id: catalog.marker_of(notice.remark),
-        verdict: match notice.remark {
-            NoticeSubject::Verdict(decision) => Some(decision),
-            NoticeSubject::Note(_) | NoticeSubject::Reply(_) | NoticeSubject::Asked => None,
+        marker_id: catalog.marker_of(notice.subject),
+        approval: match notice.subject {
+            NoticeSubject::Approval(decision) => Some(decision),
+            NoticeSubject::Comment(_)
+            | NoticeSubject::Reply(_)
+            | NoticeSubject::ApprovalRequest => None,
         },
     })))
 }

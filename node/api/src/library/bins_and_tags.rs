@@ -12,7 +12,6 @@ use catalog::library::tags::SetLabels;
 use catalog::review::{OrderClips, ReviewCommand};
 use catalog::{Command, Rejection};
 use coordinator::raft::{self};
-use protocol::cluster::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::editing::subclip::Clip;
 use protocol::http::problem::Problem;
@@ -25,9 +24,9 @@ use protocol::name::folded;
 
 use crate::access::permissions::{Access, check_synced};
 use crate::error::Error;
-use crate::server::expected::Expected;
+use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::view;
 
@@ -50,7 +49,7 @@ pub(crate) async fn facets(State(api): State<Api>, access: Access) -> axum::Json
             name: name.to_owned(),
             videos,
         });
-        let bins = catalog.bins().filter(|bin| access.0.sees(*bin.project));
+        let bins = catalog.bins().filter(|bin| access.0.sees(bin.project));
         let counts = catalog.counts_of_bins();
         let count = |bin: BinId| counts.get(&bin).copied().unwrap_or(0);
         let mut bins: Vec<Bin> = bins.map(|bin| view::bin(bin, count(bin.id))).collect();
@@ -99,25 +98,25 @@ pub(crate) async fn label(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Json(mut wanted): Json<Labelling>,
+    Json(mut request): Json<Labelling>,
 ) -> Result<Response, Error> {
-    let response = skip_hidden(&api, &access, &mut wanted.videos)?;
+    let response = skip_hidden(&api, &access, &mut request.videos)?;
     let (add_tags, remove_tags) = api.catalog.read(|catalog| {
         let scope = catalog.scope(catalog.visible(&access.0).as_ref());
         let known = |tag: &String| catalog.spelling_in(tag.trim(), &scope).map(str::to_owned);
-        let add = wanted.add_tags.iter();
+        let add = request.add_tags.iter();
         let add = add.map(|tag| known(tag).unwrap_or_else(|| tag.clone()));
-        let remove = wanted.remove_tags.iter();
+        let remove = request.remove_tags.iter();
         let remove = remove.flat_map(|tag| catalog.spellings(tag.trim()));
         let remove = remove.map(str::to_owned);
         (add.collect(), remove.collect())
     });
     let command = ReviewCommand::Label(SetLabels {
-        videos: wanted.videos,
+        videos: request.videos,
         add_tags,
         remove_tags,
-        add_bins: wanted.add_bins,
-        remove_bins: wanted.remove_bins,
+        add_bins: request.add_bins,
+        remove_bins: request.remove_bins,
     });
     propose(&api, caller, command).await?;
     Ok(response)
@@ -132,7 +131,7 @@ pub(super) fn skip_hidden(
 ) -> Result<Response, Error> {
     let mut skipped = Vec::new();
     api.catalog.read(|catalog| {
-        let sees = |id: &VideoId| (catalog.video(*id)).is_some_and(|it| access.0.sees(*it.project));
+        let sees = |id: &VideoId| (catalog.video(*id)).is_some_and(|it| access.0.sees(it.project));
         skipped.extend(videos.iter().copied().filter(|id| !sees(id)));
         videos.retain(sees);
         videos.iter().try_for_each(|id| check_synced(catalog, *id))
@@ -163,23 +162,23 @@ pub(crate) async fn create_bin(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Json(wanted): Json<BinName>,
+    Json(request): Json<BinName>,
 ) -> Result<(StatusCode, axum::Json<Bin>), Error> {
     let bin = BinId::from_uuid(new_id());
-    let name = wanted.name.trim().to_owned();
-    let project = match wanted.parent {
+    let name = request.name.trim().to_owned();
+    let project = match request.parent {
         Some(parent) => outer(&api, &access, parent)?.project,
-        None => access.project(&api.catalog, wanted.project)?,
+        None => access.project(&api.catalog, request.project)?,
     };
-    let place = BinLocation {
+    let location = BinLocation {
         project,
-        parent: wanted.parent,
+        parent: request.parent,
     };
-    check_bin_name(&api, &name, None, place)?;
+    check_bin_name(&api, &name, None, location)?;
     let create = ReviewCommand::CreateBin(CreateBin {
         bin,
         name,
-        parent: Since(wanted.parent),
+        parent: request.parent,
     });
     propose(&api, caller.in_project(api.catalog.node(), project), create).await?;
     shown(&api, bin).map(|bin| (StatusCode::CREATED, axum::Json(bin)))
@@ -193,10 +192,10 @@ pub(crate) async fn rename_bin(
     State(api): State<Api>,
     caller: Caller,
     Id(bin): Id<BinId>,
-    Json(wanted): Json<BinName>,
+    Json(request): Json<BinName>,
 ) -> Result<axum::Json<Bin>, Error> {
     let known = shown(&api, bin)?;
-    let name = wanted.name.trim().to_owned();
+    let name = request.name.trim().to_owned();
     check_bin_name(&api, &name, Some(bin), BinLocation::of(&known))?;
     propose(
         &api,
@@ -225,12 +224,12 @@ pub(crate) async fn move_bin(
     if let Some(parent) = parent {
         outer(&api, &access, parent)?;
     }
-    let place = BinLocation {
+    let location = BinLocation {
         parent,
         ..BinLocation::of(&known)
     };
-    check_bin_name(&api, &known.name, Some(bin), place)?;
-    let moved = ReviewCommand::MoveBin(Only(MoveBin { bin, parent }));
+    check_bin_name(&api, &known.name, Some(bin), location)?;
+    let moved = ReviewCommand::MoveBin(MoveBin { bin, parent });
     let guarded = expected.guard([Subject::Parent(bin)], [Command::Review(moved)]);
     api.catalog.propose_all(caller, guarded).await?;
     shown(&api, bin).map(axum::Json)
@@ -260,13 +259,13 @@ pub(crate) async fn order_clips(
     State(api): State<Api>,
     caller: Caller,
     Id(video): Id<VideoId>,
-    Json(wanted): Json<ClipOrder>,
+    Json(request): Json<ClipOrder>,
 ) -> Result<axum::Json<Page<Clip>>, Error> {
     let known = api.catalog.read(|catalog| catalog.video(video).is_some());
     if !known {
         return Err(Error::video_not_found(video));
     }
-    let clips = wanted.clips;
+    let clips = request.clips;
     propose(
         &api,
         caller,

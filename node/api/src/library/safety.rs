@@ -61,7 +61,7 @@ pub(crate) async fn files(
     Query(query): Query<FileQuery>,
 ) -> Result<axum::Json<Page<OriginalFile>>, Error> {
     let limit = limit(query.limit)?;
-    let wanted = query.original.as_deref().map(states).transpose()?;
+    let filter = query.original.as_deref().map(states).transpose()?;
     let after = query.cursor.as_deref().map(str::parse::<VideoId>);
     let after = after.transpose().map_err(|_| Error::bad_cursor())?;
     let only_on = query.only_on.as_deref();
@@ -76,7 +76,7 @@ pub(crate) async fn files(
                 && query.project.is_none_or(|id| id == holding.project)
                 && query.unlisted != Some(holding.is_listed)
                 && only_on.is_none_or(|node| holding.depends_on(node))
-                && wanted.as_ref().is_none_or(|all| all.contains(&state()))
+                && filter.as_ref().is_none_or(|all| all.contains(&state()))
         };
         let (videos, total) = catalog.page_of_originals(matches, after, limit + 1);
         let last = videos.get(limit - 1).filter(|_| videos.len() > limit);
@@ -91,14 +91,14 @@ pub(crate) async fn files(
             if trashed.is_some_and(|trashed| !super::trash::can_list(catalog, &access, trashed)) {
                 return None;
             }
-            let project = catalog.project(*video.project);
+            let project = catalog.project(video.project);
             Some(OriginalFile {
                 id: video.id,
                 filename: video.filename.clone(),
                 size_bytes: video.media_bytes(),
-                project: *video.project,
+                project: video.project,
                 project_name: project.map(|project| project.name.clone()),
-                is_sidecar: video.is_kept,
+                is_sidecar: !video.is_media(),
                 is_in_trash: trashed.is_some(),
                 original: catalog.safety(video, &is_online)?,
             })

@@ -85,11 +85,11 @@ fn listed(catalog: &Catalog, figures: &LiveStats, clip: &Clip) -> Option<ListedC
     Some(ListedClip {
         clip: view::clip(catalog, figures, clip),
         filename: video.filename.clone(),
-        project: *video.project,
+        project: video.project,
         frame_rate: probe.video.frame_rate,
         start_timecode: probe.timecode.as_ref().map(|start| start.text.clone()),
         is_audio: probe.is_audio(),
-        look: colour_transform::shown(catalog, video),
+        colour_transform: colour_transform::shown(catalog, video),
         sprites_url: generation.map(|generation| names::sprites_url(video.id, generation)),
         private: catalog.is_playback_private(),
     })

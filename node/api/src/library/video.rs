@@ -22,7 +22,7 @@ use catalog::library::video::Status;
 use catalog::placement::SafetyFilter;
 use catalog::review::pending_approval::ReviewerFilter;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::library::video::{Video, VideoChange, VideoStatus};
 use protocol::http::problem::Problem;
@@ -36,7 +36,7 @@ use serde::Deserialize;
 use super::cursor;
 use super::fields::FieldQuery;
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::render::stalled;
 use crate::server::extract::{Id, Json, Query};
@@ -214,7 +214,7 @@ fn duplicates(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Err
     let mut page = api.catalog.read(|catalog| {
         let videos = catalog.videos_of_blob(&hash);
         let is_shown = |video: &&Arc<catalog::library::video::Video>| {
-            !video.is_kept && access.0.sees(*video.project)
+            video.is_media() && access.0.sees(video.project)
         };
         let videos: Vec<_> = videos.filter(is_shown).collect();
         let shown = videos.iter().take(LIMIT_MAX);
@@ -234,11 +234,11 @@ fn duplicates(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Err
 pub(crate) fn seen(
     catalog: &Catalog,
     access: &Access,
-    wanted: Option<ProjectId>,
+    requested: Option<ProjectId>,
 ) -> Option<BTreeSet<ProjectId>> {
-    match wanted {
-        Some(wanted) => Some(
-            [wanted]
+    match requested {
+        Some(requested) => Some(
+            [requested]
                 .into_iter()
                 .filter(|id| access.0.sees(*id))
                 .collect(),
@@ -250,15 +250,15 @@ pub(crate) fn seen(
 /// Parses the `waits_for` filter into a reviewer.
 fn waits_for(access: &Access, who: &str) -> Result<ReviewerFilter, Error> {
     if who == "me" {
-        let user = access.0.person.ok_or_else(|| {
+        let user = access.0.user.ok_or_else(|| {
             Error::bad_query(
                 "`waits_for=me` requires a signed-in user. Specify a reviewer's name instead.",
             )
         })?;
-        return Ok(ReviewerFilter::Person(user));
+        return Ok(ReviewerFilter::User(user));
     }
     let named = || ReviewerFilter::Name(who.to_owned());
-    Ok(who.parse().map_or_else(|_| named(), ReviewerFilter::Person))
+    Ok(who.parse().map_or_else(|_| named(), ReviewerFilter::User))
 }
 
 /// The first page of the library in its default order, with only the latest version of each video.
@@ -334,7 +334,7 @@ fn probe_in_place(api: &Api, id: VideoId) {
         return;
     }
     let catalog = api.catalog.clone();
-    let command = Command::InPlace(Only(InPlaceCommand::Render { videos: vec![id] }));
+    let command = Command::InPlace(InPlaceCommand::Render { videos: vec![id] });
     tokio::spawn(async move {
         if let Err(error) = catalog.propose(Caller::Node, command).await {
             tracing::debug!(video = %id, %error, "cannot queue the probe of an opened video");
@@ -361,7 +361,11 @@ pub(crate) async fn change(
     shown(&api, id)?;
     let mut commands = Vec::new();
     if change.rating.is_some() || change.description.is_some() {
-        require_third(&api, "Rating or describing a video")?;
+        require_level(
+            &api,
+            FormatLevel::has_video_fields,
+            "Rating or describing a video",
+        )?;
         let printable = |text: String| text.replace("\r\n", "\n").replace('\t', " ");
         let command = Annotate {
             videos: vec![id],
@@ -406,14 +410,14 @@ pub(crate) async fn remove(
         let put = catalog.deletion(id);
         // An unfinished upload skips the trash anyway.
         let is_stored = catalog.video(id).is_some_and(|video| video.blob.is_some());
-        if !query.permanently || !is_stored || catalog.level() < FormatLevel::FOURTH {
+        if !query.permanently || !is_stored || !catalog.level().has_transactions() {
             return Ok(vec![put]);
         }
         if !catalog.permits(&access.0, Permission::Manage, project) {
             return Err(Error::lacks(Permission::Manage));
         }
         let purge = TrashCommand::Delete { video: id };
-        Ok(vec![put, Command::Trash(Only(purge))])
+        Ok(vec![put, Command::Trash(purge)])
     })?;
     api.catalog.propose_all(caller, commands).await?;
     Ok(StatusCode::NO_CONTENT)

@@ -10,7 +10,6 @@ use catalog::notify::webhook::{
 use catalog::playback::Secret;
 use catalog::{Catalog, Command};
 use node_base::authority;
-use protocol::cluster::format_level::Only;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::webhook::{
@@ -23,7 +22,7 @@ use protocol::webhook::EventKind;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 fn shown(catalog: &Catalog, webhook: &Known) -> Webhook {
@@ -94,7 +93,7 @@ fn read_webhook<T>(
 
 async fn propose(api: &Api, caller: Caller, command: NotifyCommand) -> Result<(), Error> {
     api.catalog
-        .propose(caller, Command::Notify(Only(command)))
+        .propose(caller, Command::Notify(command))
         .await?;
     Ok(())
 }

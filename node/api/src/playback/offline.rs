@@ -2,7 +2,7 @@
 
 use catalog::Catalog;
 use catalog::render::generation::{Generation, Stage};
-use node_core::renditions::{is_offline_render, with_adopted_units};
+use node_storage::renditions::{is_offline_render, with_adopted_units};
 use protocol::id::{NodeId, VideoId};
 
 /// The node that answers a request, which decides whether its players bypass the CDN.
@@ -27,7 +27,7 @@ impl Location {
     fn stores_renditions(self, catalog: &Catalog, video: VideoId) -> bool {
         let node = self.node.and_then(|node| catalog.node(node));
         node.zip(catalog.video(video)).is_some_and(|(node, video)| {
-            let rules = catalog.site_rules(*video.project);
+            let rules = catalog.site_rules(video.project);
             rules.renditions.contains(&node.site)
         })
     }

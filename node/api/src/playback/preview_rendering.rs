@@ -8,8 +8,8 @@ use axum::response::Response;
 use catalog::render::generation::Generation;
 use media::hls::names::Kind;
 use node_base::runtime::blocking;
-use node_core::playlists::{self, Building, is_published, published_audio};
 use node_render::preview::rendering;
+use node_storage::playlists::{self, Building, is_published, published_audio};
 use protocol::job::Unit;
 
 use super::early_playback::Preview;
@@ -77,8 +77,8 @@ pub(crate) async fn file(
     let Some(folders) = folders.filter(|_| !is_published(generation, FIRST)) else {
         return Ok(None);
     };
-    let wanted = name.to_owned();
-    let bytes = blocking(move || folders.read(&wanted)).await;
+    let owned_name = name.to_owned();
+    let bytes = blocking(move || folders.read(&owned_name)).await;
     let response = bytes.map(|bytes| preview_uploading::file(bytes, name, kind, headers));
     response.transpose()
 }

@@ -6,6 +6,7 @@ use catalog::Catalog;
 use catalog::access::caller::{AuthorId, Caller};
 use catalog::review::comment::Marker;
 use catalog::review::inbox::{INBOX_ITEMS_MAX, Item, MarkRead, Post, Reader};
+use protocol::format_level::FormatLevel;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::inbox::{InboxChange, InboxItem, InboxStringout};
@@ -15,7 +16,7 @@ use protocol::time::Timestamp;
 use serde::Deserialize;
 
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::Error;
 use crate::library::{cursor, video};
 use crate::server::extract::{Json, Query};
@@ -55,7 +56,7 @@ pub(crate) async fn list_inbox(
     let after: Option<(Timestamp, Post)> = after.transpose()?;
     let reader = reader(&access, query.author.as_deref());
     Ok(axum::Json(api.catalog.read(|catalog| {
-        let mentions = |item: &Item<'_>| catalog.mentions(item.text, &reader, *item.video.project);
+        let mentions = |item: &Item<'_>| catalog.mentions(item.text, &reader, item.video.project);
         let mut items: Vec<_> = (catalog.inbox(&access.0, &reader))
             .filter(|item| !(query.unread && item.is_read))
             .filter(|item| !query.mentions || mentions(item))
@@ -83,7 +84,7 @@ pub(crate) async fn mark_inbox(
     access: Access,
     Json(change): Json<InboxChange>,
 ) -> Result<StatusCode, Error> {
-    require_third(&api, "Marking inbox items")?;
+    require_level(&api, FormatLevel::stores_read_state, "Marking inbox items")?;
     let read = change.read.iter().map(|id| (*id, true));
     let marks = read.chain(change.unread.iter().map(|id| (*id, false)));
     let posts = api.catalog.read(|catalog| {
@@ -104,7 +105,7 @@ pub(crate) async fn mark_inbox(
 
 fn reader(access: &Access, author: Option<&str>) -> Reader {
     let named = || Reader::Named(author.unwrap_or_default().trim().to_owned());
-    access.person().map_or_else(named, Reader::User)
+    access.user().map_or_else(named, Reader::User)
 }
 
 fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> InboxItem {
@@ -121,7 +122,7 @@ fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> Inbo
         reply: matches!(item.post, Post::Reply(_)),
         video_id: video.id,
         filename: video.filename.clone(),
-        project: *video.project,
+        project: video.project,
         thumbnail_url: view::small_poster_url(catalog, video),
         frame,
         timecode: (probe.and_then(Clock::of)).map(|clock| clock.at(frame).to_string()),
@@ -143,11 +144,11 @@ fn guest_thread<'a>(
     catalog: &'a Catalog,
     item: &Item<'a>,
 ) -> Option<(&'a Marker, Option<InboxStringout>)> {
-    let Some(AuthorId::Guest(guest)) = *item.marker.by else {
+    let Some(AuthorId::Guest(guest)) = item.marker.by else {
         return None;
     };
     let link = catalog.shares().find(|it| {
-        it.project == *item.video.project
+        it.project == item.video.project
             && (catalog.visit(it.id, guest).is_some()
                 || api.transient.visits.contains(it.id, guest))
     })?;

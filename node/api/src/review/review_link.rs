@@ -5,11 +5,10 @@ use axum::http::{HeaderMap, StatusCode};
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use catalog::review::review_link::{
-    self, ChangeShare, ChangeShareOptions, CreateShare, PassphraseHash, ShareCommand, ShareItem,
+    self, ChangeShare, ChangeShareOptions, CreateShare, LinkPasswordHash, ShareCommand, ShareItem,
     ShareOptions, ShareSecret,
 };
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{self as body, NewShare, Share, ShareChange};
@@ -23,13 +22,13 @@ use crate::access::session::new_secret;
 use crate::cluster::node_urls::origin_for_guests;
 use crate::error::Error;
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::view;
 
 /// Minimum length of a link's password in characters.
-const PASSPHRASE_MIN_CHARS: usize = 4;
-const PASSPHRASE_MAX_CHARS: usize = 200;
+const PASSWORD_MIN_CHARS: usize = 4;
+const PASSWORD_MAX_CHARS: usize = 200;
 
 /// List review links, newest first
 #[utoipa::path(get, path = "/api/v1/shares", tag = "shares",
@@ -69,7 +68,7 @@ pub(crate) async fn create(
     let items = items(&new.items)?;
     let (project, name) = api
         .catalog
-        .read(|catalog| place(catalog, &access, &items, &new.stringouts))?;
+        .read(|catalog| project_and_name(catalog, &access, &items, &new.stringouts))?;
     let originals = new.download.contains(&Download::Original);
     let needed = [Permission::Share].into_iter();
     let mut needed = needed.chain(originals.then_some(Permission::DownloadOriginal));
@@ -94,17 +93,15 @@ pub(crate) async fn create(
         title,
         welcome: super::comment::text(&new.welcome),
         items,
-        passphrase: hashed(&api, new.passphrase).await?,
+        password: hashed(&api, new.password).await?,
         ends_at: new.ends_at,
         comments: new.comments,
-        verdicts: new.verdicts,
+        approvals: new.approvals,
         downloads: new.download.into_iter().collect(),
-        options: Since(options),
+        options,
     }));
     let caller = caller.in_project(api.catalog.node(), project);
-    api.catalog
-        .propose(caller, Command::Share(Only(create)))
-        .await?;
+    api.catalog.propose(caller, Command::Share(create)).await?;
     let site = LinkContext::of(&api, &access, &headers);
     site.find(&api, id)
         .map(|share| (StatusCode::CREATED, axum::Json(share)))
@@ -143,7 +140,7 @@ pub(crate) async fn change(
     if let Some(items) = &items {
         let stringouts = change.stringouts.as_ref().unwrap_or(&old.stringouts);
         api.catalog
-            .read(|catalog| place(catalog, &access, items, stringouts))?;
+            .read(|catalog| project_and_name(catalog, &access, items, stringouts))?;
     }
     let options = ChangeShareOptions {
         stringouts: change.stringouts,
@@ -151,26 +148,24 @@ pub(crate) async fn change(
         has_watermark: change.watermark,
         offers_mp4: change.download_mp4,
     };
-    let passphrase = match change.passphrase {
+    let password = match change.password {
         None => None,
-        Some(passphrase) => Some(hashed(&api, passphrase).await?),
+        Some(password) => Some(hashed(&api, password).await?),
     };
     let change = ShareCommand::Change(Box::new(ChangeShare {
         share: id,
         title: change.title.map(|title| title.trim().to_owned()),
         welcome: change.welcome.as_deref().map(super::comment::text),
         items,
-        passphrase,
+        password,
         ends_at: change.ends_at,
         is_ended: change.ended,
         comments: change.comments,
-        verdicts: change.verdicts,
+        approvals: change.approvals,
         downloads: change.download.map(|kinds| kinds.into_iter().collect()),
-        options: Since(options),
+        options,
     }));
-    api.catalog
-        .propose(caller, Command::Share(Only(change)))
-        .await?;
+    api.catalog.propose(caller, Command::Share(change)).await?;
     site.find(&api, id).map(axum::Json)
 }
 
@@ -189,9 +184,7 @@ pub(crate) async fn remove(
         return Err(Error::share_not_found(share));
     }
     let delete = ShareCommand::Delete { share };
-    api.catalog
-        .propose(caller, Command::Share(Only(delete)))
-        .await?;
+    api.catalog.propose(caller, Command::Share(delete)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -217,7 +210,7 @@ fn items(items: &[body::ShareItem]) -> Result<Vec<ShareItem>, Error> {
 
 /// Returns the project of a link's items, and the name of the first item. An item that the account
 /// cannot see gets the same error as one that doesn't exist.
-fn place(
+fn project_and_name(
     catalog: &Catalog,
     access: &Access,
     items: &[ShareItem],
@@ -266,19 +259,19 @@ fn place(
 
 /// Hashes a link's password. An empty password is rejected, so that a link that was meant to be
 /// protected is never left open.
-async fn hashed(api: &Api, password: Option<String>) -> Result<Option<PassphraseHash>, Error> {
+async fn hashed(api: &Api, password: Option<String>) -> Result<Option<LinkPasswordHash>, Error> {
     let Some(password) = password else {
         return Ok(None);
     };
     let length = password.trim().chars().count();
-    if !(PASSPHRASE_MIN_CHARS..=PASSPHRASE_MAX_CHARS).contains(&length) {
+    if !(PASSWORD_MIN_CHARS..=PASSWORD_MAX_CHARS).contains(&length) {
         let detail = format!(
-            "The password must be {PASSPHRASE_MIN_CHARS} to {PASSPHRASE_MAX_CHARS} characters long. Omit it if the link doesn't need one."
+            "The password must be {PASSWORD_MIN_CHARS} to {PASSWORD_MAX_CHARS} characters long. Omit it if the link doesn't need one."
         );
         return Err(Error::bad_request("bad_passphrase", detail));
     }
     let hash = api.passwords.hash(password.trim().to_owned()).await?;
-    Ok(Some(PassphraseHash(hash)))
+    Ok(Some(LinkPasswordHash(hash)))
 }
 
 pub(crate) fn secret() -> Result<ShareSecret, Error> {
@@ -317,7 +310,7 @@ impl LinkContext {
             .map(|visit| visit_of(catalog, visit))
             .collect();
         visits.sort_by_key(|visit| std::cmp::Reverse(visit.last_at));
-        let created_by = share.created_by.and_then(|id| catalog.person(id));
+        let created_by = share.created_by.and_then(|id| catalog.user(id));
         // Hide the URL from users who cannot download originals. Otherwise an editor could add any
         // video to a shared bin and download its original through the link.
         let can_use = !share.downloads.contains(&Download::Original)
@@ -336,12 +329,12 @@ impl LinkContext {
             project: share.project,
             items: share.items.iter().map(item).collect(),
             videos: (timelines.len() + videos.len()) as u64,
-            has_passphrase: share.passphrase.is_some(),
+            has_password: share.password.is_some(),
             ends_at: share.ends_at,
             ended_at: share.ended_at,
             is_open: catalog.open_share(share.id, self.now).is_some(),
             comments: share.comments,
-            verdicts: share.verdicts,
+            approvals: share.approvals,
             download: share.downloads.iter().copied().collect(),
             created_at: share.created_at,
             created_by: created_by.map(|user| user.shown().to_owned()),

@@ -10,11 +10,10 @@ use catalog::review::approval::SetApproval;
 use catalog::review::pending_approval::RequestApproval;
 use catalog::review::version::AddVersion;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::review::review_link::{
-    Awaited, NewReviewer, NewVerdict, NewVersion, Reviewer, Verdict, Version, Versions,
+    Approval, Awaited, NewApproval, NewReviewer, NewVersion, Reviewer, Version, Versions,
 };
 use protocol::id::{MarkerId, StackId, VideoId};
 use protocol::name::folded;
@@ -23,9 +22,9 @@ use super::comment::author;
 use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::library::bins_and_tags::propose;
-use crate::server::expected::Expected;
+use crate::server::expected_values::Expected;
 use crate::server::extract::{Id, Json, Query};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::view;
 
@@ -63,11 +62,11 @@ pub(crate) async fn add(
             .then_some(())
             .ok_or_else(|| Error::video_not_found(video))
     })?;
-    let add = ReviewCommand::AddVersion(Only(AddVersion {
+    let add = ReviewCommand::AddVersion(AddVersion {
         video,
         onto,
         stack: StackId::from_uuid(new_id()),
-    }));
+    });
     let guarded = expected.guard([Subject::PreviousVersion(video)], [Command::Review(add)]);
     api.catalog.propose_all(caller, guarded).await?;
     shown(&api, onto).map(axum::Json)
@@ -84,25 +83,25 @@ pub(crate) async fn remove(
     Query(expected): Query<Expected>,
 ) -> Result<StatusCode, Error> {
     shown(&api, video)?;
-    let remove = ReviewCommand::RemoveVersion { video: Only(video) };
+    let remove = ReviewCommand::RemoveVersion { video };
     let guarded = expected.guard([Subject::PreviousVersion(video)], [Command::Review(remove)]);
     api.catalog.propose_all(caller, guarded).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 /// List the approvals and change requests for a version, oldest first
-#[utoipa::path(get, path = "/api/v1/videos/{id}/verdicts", tag = "versions",
+#[utoipa::path(get, path = "/api/v1/videos/{id}/verdicts", operation_id = "verdicts", tag = "versions",
     params(("id" = VideoId, Path)),
-    responses((status = 200, body = Page<Verdict>), (status = 404, body = Problem)))]
-pub(crate) async fn verdicts(
+    responses((status = 200, body = Page<Approval>), (status = 404, body = Problem)))]
+pub(crate) async fn approvals(
     State(api): State<Api>,
     Id(video): Id<VideoId>,
-) -> Result<axum::Json<Page<Verdict>>, Error> {
+) -> Result<axum::Json<Page<Approval>>, Error> {
     let items = api.catalog.read(|catalog| {
         let video = catalog
             .video(video)
             .ok_or_else(|| Error::video_not_found(video))?;
-        Ok::<_, Error>(view::verdicts(catalog, video.id))
+        Ok::<_, Error>(view::approvals(catalog, video.id))
     })?;
     Ok(axum::Json(Page {
         total: items.len() as u64,
@@ -113,23 +112,23 @@ pub(crate) async fn verdicts(
 
 /// Approve a version, request changes, or withdraw your decision
 #[utoipa::path(put, path = "/api/v1/videos/{id}/verdicts", tag = "versions",
-    params(("id" = VideoId, Path)), request_body = NewVerdict,
-    responses((status = 200, body = Page<Verdict>), (status = 404, body = Problem), (status = 422, body = Problem)))]
+    params(("id" = VideoId, Path)), request_body = NewApproval,
+    responses((status = 200, body = Page<Approval>), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn decide(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
     Id(video): Id<VideoId>,
-    Json(new): Json<NewVerdict>,
-) -> Result<axum::Json<Page<Verdict>>, Error> {
+    Json(new): Json<NewApproval>,
+) -> Result<axum::Json<Page<Approval>>, Error> {
     shown(&api, video)?;
-    let set = ReviewCommand::SetApproval(Only(SetApproval {
+    let set = ReviewCommand::SetApproval(SetApproval {
         video,
         name: author(&api, &access, &new.name),
         decision: new.decision,
-    }));
+    });
     propose(&api, caller, set).await?;
-    verdicts(State(api), Id(video)).await
+    approvals(State(api), Id(video)).await
 }
 
 /// List the users who can be asked to approve a video, sorted by name
@@ -144,9 +143,9 @@ pub(crate) async fn reviewers(
         let video = catalog
             .video(video)
             .ok_or_else(|| Error::video_not_found(video))?;
-        let users = catalog.reviewers(*video.project);
+        let users = catalog.reviewers(video.project);
         let reviewers = users.map(|user| Reviewer {
-            person: user.id,
+            user: user.id,
             name: user.shown().to_owned(),
         });
         Ok::<_, Error>(reviewers.collect())
@@ -170,16 +169,16 @@ pub(crate) async fn ask(
     Json(new): Json<NewReviewer>,
 ) -> Result<axum::Json<Page<Awaited>>, Error> {
     shown(&api, video)?;
-    let reviewer = match new.person {
-        Some(user) => catalog::review::approval::Reviewer::Person(user),
+    let reviewer = match new.user {
+        Some(user) => catalog::review::approval::Reviewer::User(user),
         None => catalog::review::approval::Reviewer::Named(folded(new.name.trim())),
     };
-    let ask = ReviewCommand::RequestApproval(Only(RequestApproval {
+    let ask = ReviewCommand::RequestApproval(RequestApproval {
         video,
         reviewer,
         name: new.name.trim().to_owned(),
-        is_asked: new.asked,
-    }));
+        is_requested: new.asked,
+    });
     propose(&api, caller, ask).await?;
     let items = api.catalog.read(|catalog| view::awaited(catalog, video));
     Ok(axum::Json(Page {
@@ -214,8 +213,8 @@ fn version(catalog: &Catalog, id: VideoId) -> Option<Version> {
         marker.is_some_and(|marker| marker.resolved.is_none())
     };
     Some(Version {
-        awaits_notes: carry.is_some_and(|carry| carry.carried_at.is_none()),
-        gone_notes: carry.map_or_else(Vec::new, |carry| {
+        awaits_comments: carry.is_some_and(|carry| carry.carried_at.is_none()),
+        gone_comments: carry.map_or_else(Vec::new, |carry| {
             carry.gone.iter().copied().filter(is_open).collect()
         }),
         video: id,
@@ -225,6 +224,6 @@ fn version(catalog: &Catalog, id: VideoId) -> Option<Version> {
         duration_frames: probe.map(|probe| probe.video.frames),
         frame_rate: probe.map(|probe| probe.video.frame_rate),
         open_markers: catalog.count_of_open_markers(id),
-        verdicts: view::verdicts(catalog, id),
+        approvals: view::approvals(catalog, id),
     })
 }

@@ -1,17 +1,17 @@
 //! Tests that a request is applied completely or not at all, and only once.
 
 use catalog::Command;
-use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::caller::Caller;
 use catalog::access::users::account_of;
 use catalog::command::RenameVideo;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::edit::{Edit, NewItem};
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::Only;
 use protocol::http::editing::stringout::Stringout;
 use serde_json::{Value, json};
+use testkit::commands;
 
-use super::access::users::{film, person};
+use super::access::users::{test_project, user};
 use super::*;
 
 async fn stringout(node: &Node, items: Value) -> Stringout {
@@ -47,7 +47,7 @@ async fn a_large_addition_is_applied_once_or_not_at_all() {
     };
     let (items, before) = (vec![item; 240], None);
     let batch = StringoutCommand::Edit(id, Edit::Add { items, before });
-    let batches = vec![Command::Stringout(Only(batch)); 5];
+    let batches = vec![Command::Stringout(batch); 5];
     assert!(
         node.catalog
             .propose_all(Caller::Node, batches)
@@ -56,17 +56,14 @@ async fn a_large_addition_is_applied_once_or_not_at_all() {
     );
     node.catalog.read(|all| {
         assert_eq!(all.stringout(id).unwrap().items.len(), 1200);
-        assert!(!all.records().any(|it| matches!(it, Record::Staged(_))));
+        assert!(!all.records().any(|it| matches!(it, Record::Staged(..))));
     });
 }
 
 #[tokio::test]
 async fn each_command_of_a_transaction_is_authorised_and_audited() {
     let (node, video) = Node::studio().await;
-    let editor = Caller::Client(Actor {
-        who: Principal::Account(account_of(person("editor"))),
-        project: film(),
-    });
+    let editor = Caller::Client(commands::actor(account_of(user("editor")), test_project()));
     let rename = |name: &str| {
         let filename = name.to_owned();
         Command::RenameVideo(RenameVideo { video, filename })
@@ -137,7 +134,7 @@ async fn requests_at_the_stated_limits_are_not_too_large() {
     let created = node.succeed("editor", "POST", &path, comment).await;
     assert_eq!(created["strokes"].as_array().unwrap().len(), 200);
 
-    let group = json!({ "name": "All", "members": vec![person("editor"); 2000] });
+    let group = json!({ "name": "All", "members": vec![user("editor"); 2000] });
     node.succeed("admin", "POST", "/groups", group).await;
 }
 

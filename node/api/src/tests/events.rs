@@ -1,8 +1,9 @@
 //! Tests of the event stream.
 
 use catalog::Command;
-use catalog::access::caller::Caller;
 use futures::StreamExt;
+use node_storage::blob::fixture::propose;
+use testkit::commands;
 
 use super::*;
 use crate::events;
@@ -36,29 +37,26 @@ async fn events_report_changes() {
     let writer = tokio::spawn(events::run(node.api.clone(), shutdown.clone()));
     let (id, _) = fixture::open(&node.catalog, 1, "a.mov", 200).await;
     // The node's own report may arrive first, and repeatedly.
-    let told = loop {
+    let event = loop {
         let text = next().await;
         if !text.contains("event: node\n") {
             break text;
         }
     };
     assert!(
-        told.contains("event: video\n") && told.contains(&format!("\"id\":\"{id}\"")),
-        "{told}"
+        event.contains("event: video\n") && event.contains(&format!("\"id\":\"{id}\"")),
+        "{event}"
     );
-    node.catalog
-        .propose(Caller::Node, Command::DeleteVideo { video: id })
-        .await
-        .unwrap();
-    let told = loop {
+    propose(&node.catalog, Command::DeleteVideo { video: id }).await;
+    let event = loop {
         let text = next().await;
         if text.contains("event: video_deleted\n") {
             break text;
         }
     };
     assert!(
-        told.contains(&format!("data: {{\"id\":\"{id}\"}}")),
-        "{told}"
+        event.contains(&format!("data: {{\"id\":\"{id}\"}}")),
+        "{event}"
     );
     shutdown.cancel();
     writer.await.unwrap();
@@ -76,10 +74,8 @@ async fn a_stream_gets_the_topics_that_it_asks_for() {
             name: "other".to_owned(),
             ..(node.catalog).read(|catalog| catalog.members().next().unwrap().clone())
         };
-        let announce = Command::AnnounceNode {
-            node: Box::new(other),
-        };
-        node.catalog.propose(Caller::Node, announce).await.unwrap();
+        let announce = commands::announce(other);
+        propose(&node.catalog, announce).await;
         let request = Request::get(format!("/api/v1/events{query}"));
         let request = request.header(header::HOST, "localhost");
         let response = node

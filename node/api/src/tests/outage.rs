@@ -3,15 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use catalog::Command;
-use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::caller::Caller;
 use catalog::access::users::{Group, SetPassword, UserCommand, account_of};
 use catalog::upload::offline::{File, Item};
+use node_auth::oidc::{Account, Flow, Groups, Provider};
 use node_base::config::Oidc;
 use node_base::runtime::{Reading, now};
-use node_core::auth::oidc::{Account, Flow, Groups, Provider};
 use protocol::api_token::Secret;
-use protocol::cluster::format_level::Since;
 use protocol::cluster::node_status::{Link, SiteTraffic, StatusReport};
 use protocol::http::Page;
 use protocol::http::access::users::SignedIn;
@@ -19,8 +17,10 @@ use protocol::http::cluster::site::{Connection, Site};
 use protocol::id::{BlobHash, GroupId, NodeId};
 use protocol::time::{Span, Timestamp};
 use serde_json::{Value, json};
+use testkit::commands;
+use testkit::world::offline_file;
 
-use super::access::users::{film, person};
+use super::access::users::{test_project, user};
 use super::*;
 use crate::access::permissions::Access;
 use crate::access::sso;
@@ -49,12 +49,10 @@ impl Studio {
             site: "berlin".to_owned(),
             ..catalog.members().next().unwrap().clone()
         });
-        let announce = Command::AnnounceNode {
-            node: Box::new(berlin),
-        };
+        let announce = commands::announce(berlin);
         node.catalog.propose(Caller::Node, announce).await.unwrap();
-        node.people(UserCommand::SetPassword(SetPassword {
-            person: person("manager"),
+        node.users(UserCommand::SetPassword(SetPassword {
+            user: user("manager"),
             password: node.api.passwords.hash(PASSWORD.to_owned()).await.unwrap(),
             invitation: None,
         }))
@@ -114,25 +112,19 @@ impl Studio {
     async fn upload(&self) -> VideoId {
         let at = Timestamp::default();
         let (video, me) = (VideoId::derived(at, 48, 1), self.node.catalog.node());
-        let account = account_of(person("editor"));
+        let account = account_of(user("editor"));
         let item = Item::File(File {
             upload: UploadId::derived(at, 48, 2),
             video,
             filename: "offline.mov".to_owned(),
             size_bytes: 7,
             blob: Some(BlobHash::of(b"offline")),
-            by: Some(Actor {
-                who: Principal::Account(account),
-                project: film(),
-            }),
+            by: Some(commands::actor(account, test_project())),
             token: Some(account),
-            key: None,
-            place: None,
             at,
             node: me,
             copies: vec![me],
-            render: None,
-            failure: None,
+            ..offline_file(1)
         });
         let pending = self.node.catalog.pending();
         pending.update(item.id(), |_| Some(item)).await.unwrap();
@@ -288,9 +280,9 @@ async fn edits_are_refused_with_the_reason_and_guests_get_no_site_names() {
         node.get(&format!("{link}/review")).await.status,
         StatusCode::OK
     );
-    let notes = format!("{link}/videos/{video}/notes");
+    let comments_path = format!("{link}/videos/{video}/notes");
     let comment = r#"{"in_frame":1,"text":"x","name":"Guest"}"#;
-    let refused = node.by("editor", "POST", &notes, comment).await;
+    let refused = node.by("editor", "POST", &comments_path, comment).await;
     refused.check_problem(503, "not_leader");
     assert!(detail(&refused).starts_with("No connection to the rest of the cluster since"));
 }
@@ -400,10 +392,10 @@ async fn single_sign_on_works_offline_only_for_an_unchanged_user() {
     let group = Group {
         id: GroupId::derived(Timestamp::default(), 1, 1),
         name: "Post".to_owned(),
-        members: BTreeSet::new(),
-        directory_name: Some("post".to_owned()),
+        sso_name: Some("post".to_owned()),
+        ..Default::default()
     };
-    studio.node.people(UserCommand::PutGroup { group }).await;
+    studio.node.users(UserCommand::PutGroup { group }).await;
     let issuer = "https://login.example";
     let provider = Provider::new(Oidc {
         issuer: issuer.to_owned(),
@@ -454,13 +446,13 @@ async fn sites_show_their_link_and_backlog() {
             rtt_us: Some(24_000),
             bytes_per_s: 0,
         }],
-        site_traffic: Since(SiteTraffic {
+        site_traffic: SiteTraffic {
             sent_bytes_per_s: 1_000_000,
             originals_to_send_bytes: 50_000_000,
             renditions_to_send_bytes: 10_000_000,
             waiting_to_sync: 2,
             ..SiteTraffic::default()
-        }),
+        },
         ..StatusReport::empty(BERLIN, at)
     };
     studio.report(report(later()));

@@ -3,11 +3,11 @@
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeProject, UserCommand};
-use catalog::cluster::membership::{ClusterCommand, PlaceNode};
+use catalog::cluster::membership::{ClusterCommand, UpdateNode};
 use catalog::cluster::node::Role;
 use catalog::cluster::pool::{AdmitWorker, PoolCommand};
-use protocol::cluster::format_level::{FormatLevels, Only};
 use protocol::cluster::join::Token;
+use protocol::format_level::FormatLevels;
 use protocol::http::Page;
 use protocol::http::access::users::Project;
 use protocol::http::cluster::node::Node as NodeBody;
@@ -16,7 +16,7 @@ use protocol::http::cluster::{JoinToken, UnusedJoinToken};
 use protocol::id::{BlobHash, ProjectId};
 use serde_json::json;
 
-use super::access::users::film;
+use super::access::users::test_project;
 use super::*;
 use crate::events;
 use crate::server::local_client::Peer;
@@ -27,13 +27,13 @@ const TOKENS: &str = "/api/v1/pools/night/tokens";
 impl Node {
     /// Gives the node an address, which a token needs.
     async fn with_address(self) -> Self {
-        let place = Command::Cluster(ClusterCommand::PlaceNode(PlaceNode {
+        let update = Command::Cluster(ClusterCommand::UpdateNode(UpdateNode {
             node: self.catalog.node(),
             site: "here".to_owned(),
             role: Role::Voter,
             address: "10.0.0.1:7443".to_owned(),
         }));
-        self.catalog.propose(Caller::Node, place).await.unwrap();
+        self.catalog.propose(Caller::Node, update).await.unwrap();
         self
     }
 
@@ -55,12 +55,12 @@ impl Node {
     }
 
     async fn admit_worker(&self, token: &NewPoolToken, host: &str) {
-        let admit = Command::Pool(Only(PoolCommand::AdmitWorker(AdmitWorker {
+        let admit = Command::Pool(PoolCommand::AdmitWorker(AdmitWorker {
             token: token.token.parse::<Token>().unwrap().hash(),
             key: BlobHash::of(host.as_bytes()),
             host: host.to_owned(),
             levels: FormatLevels::OWN,
-        })));
+        }));
         self.catalog.propose(Caller::Node, admit).await.unwrap();
     }
 
@@ -136,10 +136,10 @@ async fn a_new_token_never_changes_an_existing_pool() {
 async fn a_pool_reveals_no_restricted_project_and_any_user_reads_its_demand() {
     let node = Node::studio().await.0.with_address().await;
     let only = |project: ProjectId| json!({ "projects": [project] });
-    node.pool_token(&json!({ "pool": only(film()) }).to_string())
+    node.pool_token(&json!({ "pool": only(test_project()) }).to_string())
         .await;
-    node.people(UserCommand::ChangeProject(ChangeProject {
-        project: film(),
+    node.users(UserCommand::ChangeProject(ChangeProject {
+        project: test_project(),
         is_sealed: Some(true),
         ..ChangeProject::default()
     }))
@@ -159,7 +159,7 @@ async fn a_pool_reveals_no_restricted_project_and_any_user_reads_its_demand() {
     let remote = node.by("admin", "POST", TOKENS, "{}").await;
     remote.check_problem(403, "not_local");
     let hidden = node
-        .by("admin", "PATCH", NIGHT, &only(film()).to_string())
+        .by("admin", "PATCH", NIGHT, &only(test_project()).to_string())
         .await;
     hidden.check_problem(404, "project_not_found");
 
@@ -172,10 +172,10 @@ async fn a_pool_reveals_no_restricted_project_and_any_user_reads_its_demand() {
     )
     .await;
     let projects = (node.catalog).read(|catalog| catalog.pool("night").unwrap().projects.clone());
-    assert_eq!(projects, Some([film(), ProjectId::LIBRARY].into()));
+    assert_eq!(projects, Some([test_project(), ProjectId::LIBRARY].into()));
 
     let (path, allow) = (
-        format!("/api/v1/projects/{}", film()),
+        format!("/api/v1/projects/{}", test_project()),
         r#"{"pools":["night"]}"#,
     );
     let hidden = node.by("admin", "PATCH", &path, allow).await;

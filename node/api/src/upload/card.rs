@@ -8,15 +8,14 @@ use catalog::upload::card::{AddFile, CardCommand};
 use catalog::{Catalog, Command};
 use node_base::card_manifest::id_of_key;
 use node_base::runtime::now;
-use node_core::blob::replicate::reachable;
-use node_core::node_status::Table;
+use node_cluster::node_status::Table;
 use node_ingest::upload::{self, offline};
-use protocol::cluster::format_level::Since;
+use node_storage::blob::replicate::reachable;
 use protocol::http::Page;
 use protocol::http::problem::Problem;
 use protocol::http::upload::card::{Card, CardContents, CardFiling};
 use protocol::id::{BlobHash, CardId};
-use protocol::upload::card::{Place, check_path};
+use protocol::upload::card::{CardLocation, check_path};
 use serde::Deserialize;
 
 use super::card_match;
@@ -102,42 +101,42 @@ pub(crate) async fn file(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Json(wanted): Json<CardFiling>,
+    Json(request): Json<CardFiling>,
 ) -> Result<axum::Json<Card>, Error> {
-    check_path(&wanted.path).map_err(|error| Error::bad_filename(sentence(&error.to_string())))?;
-    if wanted.key.is_empty() || wanted.key.len() > KEY_MAX {
+    check_path(&request.path).map_err(|error| Error::bad_filename(sentence(&error.to_string())))?;
+    if request.key.is_empty() || request.key.len() > KEY_MAX {
         return Err(Error::bad_query(format!(
             "The card's key must be 1 to {KEY_MAX} bytes long."
         )));
     }
-    let expected = (wanted
+    let expected = (request
         .blake3
         .as_deref()
         .map(str::parse::<BlobHash>)
         .transpose())
     .map_err(|_| Error::bad_query("`blake3` must be 64 hexadecimal digits.".to_owned()))?;
-    let project = match wanted.video {
+    let project = match request.video {
         Some(id) => api.catalog.read(|catalog| {
             access.check(catalog, Permission::Edit, id)?;
             let video = catalog
                 .video(id)
                 .ok_or_else(|| Error::video_not_found(id))?;
-            Ok::<_, Error>(*video.project)
+            Ok::<_, Error>(video.project)
         })?,
         None => access.project(&api.catalog, None)?,
     };
     let caller = caller.in_project(api.catalog.node(), project);
-    let place = Place {
-        card: id_of_key(&wanted.key),
-        name: wanted.name.trim().to_owned(),
-        path: wanted.path,
-        files: Since(wanted.files),
-        expected: Since(expected.filter(|_| wanted.video.is_some())),
+    let location = CardLocation {
+        card: id_of_key(&request.key),
+        name: request.name.trim().to_owned(),
+        path: request.path,
+        files: request.files,
+        expected: expected.filter(|_| request.video.is_some()),
     };
-    let video = wanted.video;
-    let (card, place) = card_match::destination(&api, project, video, place).await;
-    if let Some(place) = place {
-        let file = AddFile { video, place };
+    let video = request.video;
+    let (card, location) = card_match::destination(&api, project, video, location).await;
+    if let Some(location) = location {
+        let file = AddFile { video, location };
         match offline::add_to_card(&api.catalog, &api.blobs, caller, file).await {
             Ok(()) => {}
             Err(upload::Error::Catalogue(error)) => return Err(error.into()),
@@ -178,7 +177,7 @@ pub(crate) async fn remove(
 /// Whether the account can see at least one file on the card.
 fn sees(catalog: &Catalog, access: &Access, card: CardId) -> bool {
     let mut files = catalog.files_of_card(card);
-    files.any(|(_, file)| access.0.sees(*file.project))
+    files.any(|(_, file)| access.0.sees(file.project))
 }
 
 fn sentence(text: &str) -> String {

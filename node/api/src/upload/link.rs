@@ -15,7 +15,6 @@ use catalog::upload::link::{
 };
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
-use protocol::cluster::format_level::Only;
 use protocol::http::Page;
 use protocol::http::upload::link::{NewUploadLink, ReceivedFile, UploadLink, UploadLinkChange};
 use protocol::id::{BlobHash, UploadLinkId, VideoId};
@@ -31,7 +30,7 @@ use crate::error::Error;
 use crate::html::escaped;
 use crate::review::{comment, review_link};
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 use crate::ui;
 
@@ -160,8 +159,8 @@ pub(super) fn open_link(catalog: &Handle, given: &str) -> Option<Stored> {
     let now = catalog.now();
     catalog.read(|catalog| {
         let link = catalog.upload_link(id)?;
-        let is_right = bool::from(token(link).as_bytes().ct_eq(given.as_bytes()));
-        (is_right && catalog.accepts_uploads(link, now)).then(|| link.clone())
+        let is_correct = bool::from(token(link).as_bytes().ct_eq(given.as_bytes()));
+        (is_correct && catalog.accepts_uploads(link, now)).then(|| link.clone())
     })
 }
 
@@ -173,12 +172,12 @@ fn token(link: &Stored) -> String {
 }
 
 fn sender(catalog: &Catalog, link: &Stored) -> Option<String> {
-    Some(catalog.person(link.created_by?)?.shown().to_owned())
+    Some(catalog.user(link.created_by?)?.shown().to_owned())
 }
 
 /// Whether the caller is an API token with a quota, which a link would let it exceed.
 fn has_quota(catalog: &Catalog, access: &Access) -> bool {
-    let token = access.0.account.and_then(|it| catalog.api_token(&it));
+    let token = access.0.account.and_then(|it| catalog.account(&it));
     token.is_some_and(|token| token.quota_bytes.is_some())
 }
 
@@ -196,7 +195,7 @@ async fn propose(
         let detail = "An API token with a quota can't manage upload links.";
         return Err(Error::not_allowed(detail));
     }
-    let command = Command::Access(AccessCommand::UploadLink(Only(command)));
+    let command = Command::Access(AccessCommand::UploadLink(command));
     api.catalog.propose(caller, command).await?;
     Ok(())
 }
@@ -248,7 +247,7 @@ fn visible(api: &Api, access: &Access, headers: &HeaderMap) -> Vec<UploadLink> {
                 project: link.project,
                 expires_at: link.expires_at,
                 limit_bytes: link.limit_bytes,
-                used_bytes: catalog.api_token(&account).map_or(0, |it| it.used_bytes),
+                used_bytes: catalog.account(&account).map_or(0, |it| it.used_bytes),
                 files: files.len() as u64,
                 recent_files: recent_files(catalog, link, files),
                 is_disabled: link.is_disabled,
@@ -277,7 +276,7 @@ fn files_by_account(catalog: &Catalog) -> BTreeMap<BlobHash, Vec<VideoId>> {
 /// Leaves out files that were moved to another project, which the caller may not see.
 fn recent_files(catalog: &Catalog, link: &Stored, files: &[VideoId]) -> Vec<ReceivedFile> {
     let videos = files.iter().filter_map(|id| catalog.video(*id));
-    let mut videos: Vec<_> = videos.filter(|it| *it.project == link.project).collect();
+    let mut videos: Vec<_> = videos.filter(|it| it.project == link.project).collect();
     videos.sort_by_key(|video| video.created_at);
     (videos.iter().rev().take(RECENT_FILES))
         .map(|video| ReceivedFile {

@@ -9,7 +9,7 @@ use catalog::library::video::Video;
 use catalog::placement::Holding;
 use catalog::upload::card::Card;
 use node_ingest::upload::card_identity::successor;
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::http as body;
 use protocol::http::library::original::{CopyShortfall, SafetyState};
 use protocol::id::NodeId;
@@ -19,7 +19,7 @@ use super::video::status;
 
 pub(crate) fn card(
     catalog: &Catalog,
-    rights: &Permissions,
+    permissions: &Permissions,
     card: &Card,
     is_online: &impl Fn(NodeId) -> bool,
 ) -> body::upload::card::Card {
@@ -37,11 +37,11 @@ pub(crate) fn card(
         safety_detail,
     };
     let files = catalog.files_of_card(card.id);
-    for (_, file) in files.filter(|(_, file)| rights.sees(*file.project)) {
-        if file.is_kept {
-            shown.other_files += 1;
-        } else {
+    for (_, file) in files.filter(|(_, file)| permissions.sees(file.project)) {
+        if file.is_media() {
             shown.videos += 1;
+        } else {
+            shown.other_files += 1;
         }
         shown.size_bytes += file.size_bytes;
     }
@@ -51,20 +51,20 @@ pub(crate) fn card(
 /// The files of a card, grouped by the clip they belong to.
 pub(crate) fn contents(
     catalog: &Catalog,
-    rights: &Permissions,
+    permissions: &Permissions,
     card: &Card,
     is_online: &impl Fn(NodeId) -> bool,
 ) -> body::upload::card::CardContents {
     let empty = card.empty.iter().map(|path| (path.as_str(), None));
     let kept = catalog.files_of_card(card.id);
-    let kept = kept.filter(|(_, video)| rights.sees(*video.project));
+    let kept = kept.filter(|(_, video)| permissions.sees(video.project));
     let mut files: Vec<(&str, Option<&Arc<Video>>)> = empty
         .chain(kept.map(|(path, video)| (path, Some(video))))
         .collect();
     files.sort_by_key(|(path, _)| *path);
     let shapes: Vec<File<'_>> = (files.iter())
         .map(|&(path, video)| File {
-            path: path_for_grouping(path, video.is_none_or(|video| video.is_kept)),
+            path: path_for_grouping(path, video.is_some_and(|video| video.is_media())),
             size_bytes: video.map_or(0, |video| video.size_bytes),
         })
         .collect();
@@ -87,7 +87,7 @@ pub(crate) fn contents(
     let recordings =
         super::span::regroup(sorted.recordings, |index| files[index].1.map(Arc::as_ref));
     body::upload::card::CardContents {
-        card: self::card(catalog, rights, card, is_online),
+        card: self::card(catalog, permissions, card, is_online),
         recordings: (recordings.into_iter())
             .map(|recording| body::upload::card::Recording {
                 parts: shown(recording.parts),
@@ -100,10 +100,10 @@ pub(crate) fn contents(
 
 /// Removes the extension of a file that was stored before format level 3 began to import its kind,
 /// so that it is still listed as a sidecar or other file, and not as a recording.
-fn path_for_grouping(path: &str, is_kept: bool) -> &str {
+fn path_for_grouping(path: &str, is_media: bool) -> &str {
     let imports = |rules: Rules| rules.is_video(path) || rules.is_audio(path);
     let is_new_kind = imports(Rules::Level3) && !imports(Rules::at(FormatLevel::SECOND));
-    let dot = path.rfind('.').filter(|_| is_kept && is_new_kind);
+    let dot = path.rfind('.').filter(|_| !is_media && is_new_kind);
     dot.map_or(path, |dot| &path[..=dot])
 }
 
@@ -130,7 +130,7 @@ struct Tally {
 impl Tally {
     fn of(catalog: &Catalog, card: &Card, is_online: &impl Fn(NodeId) -> bool) -> Self {
         let mut tally = Self {
-            expected: *card.files,
+            expected: card.files,
             complete: u32::try_from(card.empty.len()).unwrap_or(u32::MAX),
             ..Self::default()
         };
@@ -157,7 +157,7 @@ impl Tally {
             tally.copies = Some(tally.copies.map_or(copies, |fewest| fewest.min(copies)));
         }
         let first = catalog.files_of_card(card.id).next();
-        let next = first.map(|(_, file)| successor(card.id).in_project(*file.project));
+        let next = first.map(|(_, file)| successor(card.id).in_project(file.project));
         for other in catalog.overflow_cards(card.id).chain(next) {
             for (_, file) in catalog.files_of_card(other) {
                 let safety = catalog.safety(file, is_online);

@@ -8,7 +8,7 @@ use catalog::library::saved_search::SavedSearch;
 use catalog::review::approval::Reviewer;
 use catalog::review::comment::Marker;
 use protocol::http as body;
-use protocol::id::{MarkerId, PersonId, VideoId};
+use protocol::id::{MarkerId, UserId, VideoId};
 use protocol::name::folded;
 use protocol::subclip::Clock;
 
@@ -33,9 +33,9 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
         colour: marker.colour,
         text: marker.text.clone(),
         author: marker.author.clone(),
-        author_id: person(*marker.by),
-        shared: *marker.is_shared,
-        guest: is_guest(*marker.by),
+        author_id: user(marker.by),
+        shared: marker.is_shared,
+        guest: is_guest(marker.by),
         strokes: strokes(catalog, marker.id),
         carried_from: marker.carried.map(|carried| carried.from),
         is_doubtful: marker.carried.is_some_and(|carried| !carried.is_sure),
@@ -48,9 +48,9 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
                 id: comment.id,
                 text: comment.text.clone(),
                 author: comment.author.clone(),
-                author_id: person(*comment.by),
-                shared: *comment.is_shared,
-                guest: is_guest(*comment.by),
+                author_id: user(comment.by),
+                shared: comment.is_shared,
+                guest: is_guest(comment.by),
                 created_at: comment.created_at,
                 edited_at: comment.edited_at,
             })
@@ -58,9 +58,9 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
     }
 }
 
-fn person(by: Option<AuthorId>) -> Option<PersonId> {
+fn user(by: Option<AuthorId>) -> Option<UserId> {
     match by {
-        Some(AuthorId::Person(person)) => Some(person),
+        Some(AuthorId::User(user)) => Some(user),
         Some(AuthorId::Guest(_) | AuthorId::Token(_)) | None => None,
     }
 }
@@ -87,18 +87,18 @@ pub(crate) fn strokes(
 }
 
 /// The approvals and change requests for a version, oldest first.
-pub(crate) fn verdicts(
+pub(crate) fn approvals(
     catalog: &Catalog,
     video: VideoId,
-) -> Vec<body::review::review_link::Verdict> {
-    let verdicts = catalog.verdicts(video).into_iter();
-    verdicts
-        .map(|approval| body::review::review_link::Verdict {
+) -> Vec<body::review::review_link::Approval> {
+    let approvals = catalog.approvals(video).into_iter();
+    approvals
+        .map(|approval| body::review::review_link::Approval {
             name: approval.name.clone(),
             decision: approval.decision,
             at: approval.at,
-            person: match approval.reviewer {
-                Reviewer::Person(person) => Some(person),
+            user: match approval.reviewer {
+                Reviewer::User(user) => Some(user),
                 Reviewer::Guest(_) | Reviewer::Named(_) => None,
             },
             link: approval.link.clone(),
@@ -115,7 +115,7 @@ pub(crate) fn awaited(
     awaited
         .map(|one| body::review::review_link::Awaited {
             name: one.name,
-            person: one.person,
+            user: one.user,
             link: one.link,
         })
         .collect()
@@ -128,8 +128,8 @@ pub(crate) fn bin(bin: &Bin, videos: u64) -> body::review::Bin {
         name: bin.name.clone(),
         videos,
         created_at: bin.created_at,
-        project: *bin.project,
-        parent: *bin.parent,
+        project: bin.project,
+        parent: bin.parent,
     }
 }
 
@@ -144,10 +144,13 @@ pub(crate) fn search(search: &SavedSearch) -> body::review::SavedSearch {
 }
 
 /// The saved searches that an account can see, in alphabetical order.
-pub(crate) fn searches(catalog: &Catalog, rights: &Permissions) -> Vec<body::review::SavedSearch> {
+pub(crate) fn searches(
+    catalog: &Catalog,
+    permissions: &Permissions,
+) -> Vec<body::review::SavedSearch> {
     let seen = catalog
         .searches()
-        .filter(|search| rights.sees(search.project));
+        .filter(|search| permissions.sees(search.project));
     let mut searches: Vec<_> = seen.map(search).collect();
     searches.sort_by_cached_key(|search| folded(&search.name));
     searches

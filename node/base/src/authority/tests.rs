@@ -3,6 +3,7 @@
 use std::os::unix::fs::PermissionsExt;
 
 use protocol::cluster::alpn::{SERVER_NAME, peer_name};
+use protocol::format_level::FormatLevel;
 use rustls::client::danger::ServerCertVerifier as _;
 use rustls::pki_types::{ServerName, UnixTime};
 use rustls::server::danger::ClientCertVerifier as _;
@@ -70,7 +71,7 @@ fn a_joined_node_has_the_same_cluster_and_its_own_id() {
         certificate_pem: founder.certify(NodeId(2), &public_key).unwrap(),
         authority_pem: founder.authority_pem(),
         authority_key_pem: None,
-        level: protocol::cluster::format_level::Since::default(),
+        level: FormatLevel::default(),
     };
     Identity::keep(&other, &admission).unwrap();
     let joined = Identity::load(&other).unwrap().unwrap();
@@ -90,8 +91,8 @@ fn a_joined_node_has_the_same_cluster_and_its_own_id() {
         founder.certify(NodeId(3), b"no key"),
         Err(Error::PublicKey)
     ));
-    let stranger = Identity::open(&dir.path().join("c")).unwrap();
-    assert_ne!(stranger.cluster(), founder.cluster());
+    let foreign = Identity::open(&dir.path().join("c")).unwrap();
+    assert_ne!(foreign.cluster(), founder.cluster());
 }
 
 #[test]
@@ -109,7 +110,7 @@ fn a_pool_worker_can_authenticate_only_as_a_client() {
         certificate_pem: founder.certify(node, key.public_key()).unwrap(),
         authority_pem: founder.authority_pem(),
         authority_key_pem: None,
-        level: protocol::cluster::format_level::Since::default(),
+        level: FormatLevel::default(),
     };
     let worker = Identity::in_memory(&key, &admission).unwrap();
     worker.peer_config(vec![b"x".to_vec()]).unwrap();

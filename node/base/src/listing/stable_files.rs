@@ -9,11 +9,12 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use catalog::library::in_place::FileState;
 use protocol::time::{Span, Timestamp};
 use serde::{Deserialize, Serialize};
 
 /// File attributes that reveal a change.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileStamp {
     pub size_bytes: u64,
     pub modified_ns: i128,
@@ -28,6 +29,15 @@ impl FileStamp {
     /// when a share is remounted.
     pub fn is_like(&self, other: &Self) -> bool {
         (self.size_bytes, self.modified_ns) == (other.size_bytes, other.modified_ns)
+    }
+
+    /// The attributes that the catalogue stores. A time that is out of range is clamped.
+    pub fn state(&self) -> FileState {
+        let time = self.modified_ns;
+        FileState {
+            size_bytes: self.size_bytes,
+            modified_ns: i64::try_from(time).unwrap_or(if time < 0 { i64::MIN } else { i64::MAX }),
+        }
     }
 }
 
@@ -50,19 +60,19 @@ impl StabilityTracker {
         files: BTreeMap<PathBuf, FileStamp>,
     ) -> Vec<(PathBuf, FileStamp)> {
         let mut seen = BTreeMap::new();
-        for (path, look) in files {
+        for (path, stamp) in files {
             let since = match self.seen.get(&path) {
-                Some((before, since)) if *before == look => *since,
+                Some((before, since)) if *before == stamp => *since,
                 _ => now,
             };
-            seen.insert(path, (look, since));
+            seen.insert(path, (stamp, since));
         }
         self.seen = seen;
         self.seen
             .iter()
             // An empty file has probably just been created and is about to be written.
-            .filter(|(_, (look, since))| look.size_bytes > 0 && now.since(*since) >= stable)
-            .map(|(path, (look, _))| (path.clone(), *look))
+            .filter(|(_, (stamp, since))| stamp.size_bytes > 0 && now.since(*since) >= stable)
+            .map(|(path, (stamp, _))| (path.clone(), *stamp))
             .collect()
     }
 }
@@ -81,7 +91,7 @@ pub fn whole_cards(
 ) -> Vec<(PathBuf, FileStamp)> {
     let mut moving: BTreeMap<&Path, usize> = BTreeMap::new();
     // Ignore empty files: cameras create them, and they never count as unchanged.
-    for (path, _) in all.iter().filter(|(_, look)| look.size_bytes > 0) {
+    for (path, _) in all.iter().filter(|(_, stamp)| stamp.size_bytes > 0) {
         if let Some(card) = card(path) {
             *moving.entry(card).or_default() += 1;
         }
@@ -120,7 +130,7 @@ pub fn is_unfinished(name: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn look(size_bytes: u64, modified_ns: i128) -> FileStamp {
+    fn stamp(size_bytes: u64, modified_ns: i128) -> FileStamp {
         FileStamp {
             size_bytes,
             modified_ns,
@@ -131,7 +141,7 @@ mod tests {
 
     fn files(list: &[(&str, u64, i128)]) -> BTreeMap<PathBuf, FileStamp> {
         list.iter()
-            .map(|(path, size, modified)| (PathBuf::from(path), look(*size, *modified)))
+            .map(|(path, size, modified)| (PathBuf::from(path), stamp(*size, *modified)))
             .collect()
     }
 
@@ -193,7 +203,7 @@ mod tests {
         let some: Vec<_> = all
             .iter()
             .filter(|(path, _)| !path.ends_with("2.mov"))
-            .map(|(path, look)| (path.clone(), *look))
+            .map(|(path, stamp)| (path.clone(), *stamp))
             .collect();
         let taken = whole_cards(&all, some);
         assert_eq!(names(&taken), ["A002/1.mov", "loose.mov"]);

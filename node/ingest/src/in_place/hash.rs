@@ -20,10 +20,10 @@ use catalog::render::job::Phase;
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use node_base::runtime::{blocking, now};
-use node_core::blob::Store;
-use node_core::blob::file_hash::FileHasher;
-use node_core::blob::in_place::state;
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use node_storage::blob::Store;
+use node_storage::blob::file_hash::FileHasher;
+use node_storage::blob::in_place::state;
+use protocol::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::upload::ChunkHash;
 use rustix::fs::Advice;
@@ -123,7 +123,7 @@ impl HashRequests {
     }
 }
 
-/// The record of a hashed file. The essence hash can only be stored from format level 3.
+/// The record of a hashed file.
 pub(super) fn hashed_file(
     level: FormatLevel,
     video: VideoId,
@@ -134,7 +134,7 @@ pub(super) fn hashed_file(
         video,
         state,
         hash: fingerprint.hash,
-        essence: Since((level >= FormatLevel::THIRD).then_some(fingerprint.essence)),
+        essence: (level.relinks_in_place_media()).then_some(fingerprint.essence),
     }
 }
 
@@ -146,7 +146,7 @@ fn needs_hash(catalog: &Catalog, video: &Video) -> bool {
             || catalog.clips_of_video(video.id).next().is_some()
     };
     video.is_unread()
-        || (video.lacks_essence() && catalog.level() >= FormatLevel::THIRD && has_work())
+        || (video.lacks_essence() && catalog.level().relinks_in_place_media() && has_work())
 }
 
 #[derive(Debug)]
@@ -249,7 +249,7 @@ impl Hasher {
             hashed_file(level, *video, *state, &content.fingerprint)
         };
         let files = read.iter().map(hashed).collect();
-        let command = Command::InPlace(Only(InPlaceCommand::Hashed { files }));
+        let command = Command::InPlace(InPlaceCommand::Hashed { files });
         if let Err(error) = self.catalog.propose(Caller::Node, command).await {
             // The files will be hashed again later.
             debug!(%error, "cannot record the hashes of files");

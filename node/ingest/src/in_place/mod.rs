@@ -36,10 +36,10 @@ use futures::future::{BoxFuture, OptionFuture};
 use hash::{HashRequests, Hasher};
 use node_base::listing::filter::Filter;
 use node_base::runtime::{blocking, now};
-use node_core::blob::{Fetcher, Store};
-use node_core::node_status::Table;
-use node_core::{mount, origin};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use node_cluster::node_status::Table;
+use node_storage::blob::{Fetcher, Store};
+use node_storage::mount;
+use node_storage::origin;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use protocol::upload::card::{Clips, check_path, is_image, is_video};
@@ -50,7 +50,6 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
-pub use warnings::HAS_ARCHIVED;
 use work_sharing::Sharding;
 
 /// Maximum number of files in one folder.
@@ -133,7 +132,7 @@ pub struct Service {
     /// The task for image sequences, until it is started.
     sequences: Option<Box<Sequences>>,
     shared: Arc<Mutex<sequences::Shared>>,
-    told: watch::Sender<Vec<String>>,
+    warnings: watch::Sender<Vec<String>>,
 }
 
 impl Service {
@@ -144,7 +143,7 @@ impl Service {
         blobs: Store,
         statuses: watch::Receiver<Table>,
     ) -> (Self, watch::Receiver<Vec<String>>) {
-        let (told, receiver) = watch::channel(Vec::new());
+        let (warnings, receiver) = watch::channel(Vec::new());
         let turn = Sharding {
             folder: options.name.clone(),
             catalog: catalog.clone(),
@@ -167,7 +166,7 @@ impl Service {
             retried: BTreeSet::new(),
             sequences: None,
             shared: Arc::default(),
-            told,
+            warnings,
         };
         (service, receiver)
     }
@@ -205,7 +204,7 @@ impl Service {
             return Box::pin(std::future::ready(()));
         };
         let mount = mount::Mount::new(root);
-        let (catalog, warnings) = (self.catalog.clone(), self.told.clone());
+        let (catalog, warnings) = (self.catalog.clone(), self.warnings.clone());
         let folder = self.options.name.clone();
         Box::pin(async move {
             let unregister = async {
@@ -265,15 +264,18 @@ impl Service {
             let name = self.options.source.name();
             self.problem = result.err().map(|error| format!("{name} {error}."));
         }
-        let told = self.warnings();
-        self.told.send_if_modified(|before| {
-            if *before == told {
+        let warnings = self.warnings();
+        self.warnings.send_if_modified(|before| {
+            if *before == warnings {
                 return false;
             }
-            for sentence in told.iter().filter(|sentence| !before.contains(sentence)) {
+            for sentence in warnings
+                .iter()
+                .filter(|sentence| !before.contains(sentence))
+            {
                 warn!("{sentence}");
             }
-            *before = told;
+            *before = warnings;
             true
         });
     }
@@ -283,9 +285,8 @@ impl Service {
     }
 
     async fn try_step(&mut self, now: Timestamp) -> Result<(), Error> {
-        // In-place media needs format level 2. A new cluster reaches it within seconds, so wait
-        // before reporting an error.
-        let is_old = self.catalog.read(Catalog::level) < FormatLevel::new(2);
+        // A new cluster raises its format level within seconds, so wait before reporting an error.
+        let is_old = !self.catalog.level().has_in_place_media();
         if is_old && self.began.elapsed() < SETTLED_WITHIN {
             return Ok(());
         }
@@ -337,10 +338,10 @@ impl Service {
     }
 
     async fn propose_change(&self, command: InPlaceCommand) -> Result<(), raft::Error> {
-        let told = self
+        let result = self
             .catalog
-            .propose(Caller::Node, Command::InPlace(Only(command)));
-        told.await.map(drop)
+            .propose(Caller::Node, Command::InPlace(command));
+        result.await.map(drop)
     }
 
     async fn compare(&mut self, now: Timestamp) -> Result<(), Error> {
@@ -406,25 +407,25 @@ impl Service {
             self.catalog.read(|catalog| {
                 let videos = catalog.videos_in_folder(&self.options.name, after.as_deref());
                 for video in videos.take(PER_READ) {
-                    let Some(place) = video.in_place.as_deref() else {
+                    let Some(location) = video.in_place.as_deref() else {
                         continue;
                     };
                     let state = FileState {
                         size_bytes: video.size_bytes,
-                        modified_ns: place.modified_ns,
+                        modified_ns: location.modified_ns,
                     };
-                    let is_missing = place.missing.is_some();
+                    let is_missing = location.missing.is_some();
                     if video.probe.is_none() && video.failure.is_none() && !is_missing {
-                        waiting.push((place.modified_ns, video.id));
+                        waiting.push((location.modified_ns, video.id));
                     }
                     let one = KnownFile {
                         video: video.id,
                         state,
-                        hash: video.blob.filter(|_| place.is_hashed),
+                        hash: video.blob.filter(|_| location.is_hashed),
                         is_missing,
                         has_failed_to_read: !is_missing && retry::has_failed_to_read(video),
                     };
-                    known.insert(place.path.clone(), one);
+                    known.insert(location.path.clone(), one);
                 }
             });
             if known.len() == count {
@@ -471,7 +472,7 @@ impl Service {
 /// Whether in-place media has [`WAITING_MAX`] queued jobs. The jobs of uploads don't count: they go
 /// first by priority, and a probe is enough to make a video playable on demand.
 fn is_queue_full(catalog: &Catalog) -> bool {
-    let classes = [Class::Interactive, Class::Sound, Class::Bulk].into_iter();
+    let classes = [Class::Interactive, Class::Audio, Class::Bulk].into_iter();
     let jobs = classes.flat_map(|class| catalog.waiting_jobs(class, usize::MAX));
     let videos = jobs.filter_map(|job| catalog.video(job.video));
     let in_place = videos.filter(|video| {
@@ -493,7 +494,7 @@ async fn register(catalog: &Handle, folder: &str, is_mounted: bool) -> Result<()
             node,
             is_mounted,
         };
-        let command = Command::InPlace(Only(InPlaceCommand::Mount(mount)));
+        let command = Command::InPlace(InPlaceCommand::Mount(mount));
         catalog.propose(Caller::Node, command).await?;
     }
     Ok(())

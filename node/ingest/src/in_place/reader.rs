@@ -18,8 +18,7 @@ use catalog::render::job::Phase;
 use catalog::{Catalog, Command};
 use coordinator::raft::{self, Handle};
 use node_base::runtime::{blocking, now};
-use node_core::blob::bucket::Object;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use node_storage::blob::bucket::Object;
 use protocol::id::{BlobHash, NodeId, VideoId};
 use tokio::time::Instant;
 use tracing::{debug, info, warn};
@@ -123,9 +122,9 @@ impl Reader {
         if work.ahead >= AHEAD_MAX || self.catalog.read(is_queue_full) {
             return Ok(false);
         }
-        let (wanted, _) = choose(&work.files, self.bucket.read_at_most_bytes);
-        let mut wanted = wanted.iter().filter(|file| share.has(file.video));
-        let next = wanted.find(|file| !self.failed.contains(&file.video));
+        let (selected, _) = choose(&work.files, self.bucket.read_at_most_bytes);
+        let mut selected = selected.iter().filter(|file| share.has(file.video));
+        let next = selected.find(|file| !self.failed.contains(&file.video));
         let Some(&File { video, state, .. }) = next else {
             self.failed.clear();
             return Ok(false);
@@ -138,8 +137,8 @@ impl Reader {
         let Some(fingerprint) = self.read(&path, state, None).await else {
             self.failed.insert(video);
             let is_archived = self.is_archived(&path);
-            if is_archived && self.catalog.read(Catalog::level) >= FormatLevel::THIRD {
-                self.propose_change(in_place(InPlaceCommand::Archived(Only(video))))
+            if is_archived && self.catalog.level().relinks_in_place_media() {
+                self.propose_change(in_place(InPlaceCommand::Archived(video)))
                     .await?;
             }
             // An archived object says nothing about the next one, so don't back off.
@@ -169,7 +168,7 @@ impl Reader {
                 debug!(%error, "a video in a bucket has changed");
                 Ok(())
             }
-            told => told.map(drop),
+            result => result.map(drop),
         }
     }
 
@@ -227,7 +226,10 @@ impl Reader {
                 let videos = catalog.videos_in_folder(&self.folder, after.as_deref());
                 let mut last = None;
                 for video in videos.take(PER_READ) {
-                    last = video.in_place.as_deref().map(|place| place.path.clone());
+                    last = video
+                        .in_place
+                        .as_deref()
+                        .map(|location| location.path.clone());
                     // Archived objects don't count towards the read budget.
                     if !(video.is_unread()
                         && last.as_ref().is_some_and(|path| archived.contains(path)))
@@ -258,7 +260,7 @@ impl Work {
         if let Some(blob) = video.blob.filter(|_| video.copies.contains(&me)) {
             if !is_done {
                 self.ahead += 1;
-            } else if catalog.copies_wanted(video) == 0 && unfinished().next().is_none() {
+            } else if catalog.copies_required(video) == 0 && unfinished().next().is_none() {
                 self.to_drop.push((video.id, blob));
             }
         }
@@ -294,5 +296,5 @@ fn hash_file(path: &Path, previous_bytes: Option<u64>, hash: BlobHash) -> io::Re
 }
 
 const fn in_place(command: InPlaceCommand) -> Command {
-    Command::InPlace(Only(command))
+    Command::InPlace(command)
 }

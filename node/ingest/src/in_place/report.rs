@@ -2,15 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::LIBRARY_NAME;
 use catalog::library::in_place::{AT_ONCE, FileState, FoundFile, FoundFiles, InPlaceCommand};
 use catalog::library::relink::{NewFile, NewFiles};
-use catalog::{Catalog, Command};
 use coordinator::raft;
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{ProjectId, VideoId};
-use protocol::name::is_same;
 use protocol::upload::card::is_image;
 use tracing::info;
 
@@ -57,7 +54,7 @@ impl Service {
             let project = project(&self.catalog, self.options.project.as_deref())?;
             let caller = Caller::Node.in_project(self.catalog.node(), project);
             self.add(caller, &new, listing).await?;
-            self.note_refused(&new);
+            self.record_refused(&new);
         }
         if count != (0, 0, 0) {
             let (moved, new, lost) = count;
@@ -80,16 +77,16 @@ impl Service {
             },
             fingerprint: listing.fingerprint(path, *state),
         });
-        let can_relink = self.catalog.read(Catalog::level) >= FormatLevel::THIRD;
+        let can_relink = self.catalog.level().relinks_in_place_media();
         for files in batches::<NewFile>(files.collect(), |new| &new.file.path) {
             let folder = self.options.name.clone();
             let command = if can_relink {
-                InPlaceCommand::Added(Only(NewFiles { folder, files }))
+                InPlaceCommand::Added(NewFiles { folder, files })
             } else {
                 let files = files.into_iter().map(|new| new.file).collect();
                 InPlaceCommand::Found(FoundFiles { folder, files })
             };
-            let command = Command::InPlace(Only(command));
+            let command = Command::InPlace(command);
             self.catalog.propose(caller, command).await?;
         }
         Ok(())
@@ -102,13 +99,12 @@ impl Service {
         mut files: Vec<(String, FileState)>,
         moved: &mut Vec<(String, FileState, VideoId)>,
     ) -> Vec<(String, FileState)> {
-        let mut wanted = Vec::new();
+        let mut selected = Vec::new();
         while !files.is_empty() {
             let some: Vec<_> = files.drain(..files.len().min(PER_READ)).collect();
             self.catalog.read(|catalog| {
                 let former = remount::unconfigured(catalog, &self.options.configured);
-                // Older workers can't render still images.
-                let skips_images = catalog.level() < FormatLevel::THIRD;
+                let skips_images = !catalog.level().has_still_images();
                 for (path, state) in some {
                     let mut names = former.iter().copied().chain([self.options.name.as_str()]);
                     let is_deleted = names.any(|name| {
@@ -121,13 +117,13 @@ impl Service {
                     }
                     match remount::video(catalog, &former, &path, state) {
                         Some(video) => moved.push((path, state, video)),
-                        None => wanted.push((path, state)),
+                        None => selected.push((path, state)),
                     }
                 }
             });
             tokio::task::yield_now().await;
         }
-        wanted
+        selected
     }
 
     /// Returns the files that can be opened and are still in their listed state. Records the
@@ -142,7 +138,7 @@ impl Service {
     }
 
     /// Remembers the files that the catalogue skipped because their names are invalid.
-    fn note_refused(&mut self, files: &[(String, FileState)]) {
+    fn record_refused(&mut self, files: &[(String, FileState)]) {
         for some in files.chunks(PER_READ) {
             let refused: Vec<String> = self.catalog.read(|catalog| {
                 let name = &self.options.name;
@@ -157,14 +153,11 @@ impl Service {
 
 /// The project with this name, by default the library.
 pub(super) fn project(catalog: &raft::Handle, name: Option<&str>) -> Result<ProjectId, Error> {
-    match name {
-        None => Ok(ProjectId::LIBRARY),
-        Some(name) if is_same(name, LIBRARY_NAME) => Ok(ProjectId::LIBRARY),
-        Some(name) => {
-            let found = catalog.read(|all| Some(all.project_called(name)?.id));
-            found.ok_or_else(|| Error::NoProject(name.to_owned()))
-        }
-    }
+    let Some(name) = name else {
+        return Ok(ProjectId::LIBRARY);
+    };
+    let found = catalog.read(|all| all.configured_project(name));
+    found.ok_or_else(|| Error::NoProject(name.to_owned()))
 }
 
 /// Splits `files` into groups that each fit into one command.

@@ -4,19 +4,17 @@
 //! don't, so folders with sequences are also listed regularly, and watched with inotify.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
+use std::fs::File;
 use std::io;
 use std::mem::MaybeUninit;
 use std::os::fd::OwnedFd;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use catalog::library::in_place::FileState;
 use node_base::listing::filter::Filter;
 use node_base::listing::frames::{FolderListing, list_folder, split};
-use node_base::listing::look;
 use node_base::listing::stable_files::FileStamp;
-use node_core::blob::in_place::clamped;
+use node_base::listing::{has_entries, stamp};
 use protocol::sequence::name::Pattern;
 use protocol::time::{Span, Timestamp};
 use rustix::fs::inotify;
@@ -40,7 +38,7 @@ pub(crate) type Listed = BTreeMap<String, BTreeMap<Pattern, Frames>>;
 
 #[derive(Debug, Default)]
 struct Folder {
-    stamp: Option<FileStamp>,
+    dir_stamp: Option<FileStamp>,
     subfolders: BTreeSet<String>,
     has_sequences: bool,
     /// Whether something has changed since the last listing.
@@ -102,7 +100,7 @@ impl Scanner {
     /// Lists the folders that are due. `None` if the root is unreadable or empty, as an unmounted
     /// share is.
     pub(crate) fn poll(&mut self, now: Timestamp) -> Option<Listed> {
-        fs::read_dir(&self.root).ok()?.next()?.ok()?;
+        has_entries(&self.root).ok()?.then_some(())?;
         self.read_events();
         self.sweep(now);
         let (mut urgent, mut idle) = (Vec::new(), Vec::new());
@@ -172,7 +170,7 @@ impl Scanner {
         }
         let began = Instant::now();
         for (path, folder) in &mut self.folders {
-            if folder.listed_at.is_some() && stamp(self.root.join(path)) != folder.stamp {
+            if folder.listed_at.is_some() && dir_stamp(self.root.join(path)) != folder.dir_stamp {
                 folder.is_stale = true;
                 folder.changed_at = Some(now);
             }
@@ -187,7 +185,7 @@ impl Scanner {
                 continue;
             };
             let began = Instant::now();
-            folder.stamp = stamp(self.root.join(&path));
+            folder.dir_stamp = dir_stamp(self.root.join(&path));
             let result = list_folder(&self.root, &path, &self.filter);
             folder.is_stale = false;
             folder.listed_at = Some(now);
@@ -225,7 +223,7 @@ impl Scanner {
                 self.watch(&path);
             }
             let sequences = sequences.into_iter().map(|(pattern, files)| {
-                let files = files.iter().map(|(number, it)| (*number, state(it)));
+                let files = files.iter().map(|(number, it)| (*number, it.state()));
                 (pattern, files.collect())
             });
             listed.insert(path, sequences.collect());
@@ -265,16 +263,9 @@ impl Scanner {
 }
 
 /// Opens the folder, because NFS clients otherwise answer from their attribute cache.
-fn stamp(path: PathBuf) -> Option<FileStamp> {
+fn dir_stamp(path: PathBuf) -> Option<FileStamp> {
     let metadata: io::Result<_> = File::open(path).and_then(|it| it.metadata());
-    metadata.ok().map(|it| look(&it))
-}
-
-fn state(stamp: &FileStamp) -> FileState {
-    FileState {
-        size_bytes: stamp.size_bytes,
-        modified_ns: clamped(stamp.modified_ns),
-    }
+    metadata.ok().map(|it| stamp(&it))
 }
 
 fn millis(since: Instant) -> u64 {
@@ -283,6 +274,8 @@ fn millis(since: Instant) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use super::*;
 
     #[test]

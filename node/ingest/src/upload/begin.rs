@@ -6,11 +6,10 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::upload::Upload;
 use node_base::runtime::{blocking, now};
-use protocol::cluster::format_level::Since;
 use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
 use protocol::name;
 use protocol::time::Timestamp;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::{ChunkHash, FileKey, Layout, display_name};
 use tracing::{info, warn};
 
@@ -45,7 +44,7 @@ pub struct Begin<'a> {
     /// The request comes from this machine, so it needs no token.
     pub is_trusted: bool,
     /// Path of the file on its card, if it belongs to one.
-    pub place: Option<Place>,
+    pub location: Option<CardLocation>,
     /// If set, the file is a pack of frames for this image sequence.
     pub sequence: Option<VideoId>,
 }
@@ -69,24 +68,26 @@ impl Handle {
     /// The file cannot be accepted; the error says why.
     pub async fn begin(&self, caller: Caller, mut begin: Begin<'_>) -> Result<Opened, Error> {
         let caller = self.prepare_pack(caller, &begin)?;
-        let place = begin.place.take();
-        if let Some(place) = &place {
-            Self::check_place(place)?;
+        let location = begin.location.take();
+        if let Some(location) = &location {
+            Self::check_location(location)?;
         }
         let (first, is_trusted) = (begin.first, begin.is_trusted);
         let opened = self.begin_file(caller, begin).await?;
         // An upload that only this node knows has no video in the catalogue yet, so it can't be
         // added to the card.
-        if let Some(place) = place
+        if let Some(location) = location
             && !opened.live.is_private()
         {
             let _once = opened.live.finishing.lock().await;
             // Use the location that a watched folder asks for: it has already compared the whole
             // card, and may be replacing an incomplete copy.
             if is_trusted {
-                self.file(caller, Some(opened.live.video()), &place).await?;
+                self.file(caller, Some(opened.live.video()), &location)
+                    .await?;
             } else {
-                self.file_upload(caller, &opened.live, first, place).await?;
+                self.file_upload(caller, &opened.live, first, location)
+                    .await?;
             }
         }
         Ok(opened)
@@ -255,9 +256,9 @@ impl Handle {
             stage: Stage::Receiving,
             shape: begin.shape,
             owner: begin.owner,
-            deferred_place: Since(None),
-            is_terminated: Since(false),
-            sequence: Since(begin.sequence),
+            deferred_location: None,
+            is_terminated: false,
+            sequence: begin.sequence,
         };
         // A file made of parts reuses the disk space of those parts.
         if !matches!(meta.shape, Shape::Joined { .. }) {
@@ -327,7 +328,7 @@ impl Handle {
     fn is_in_other_project(&self, video: VideoId, project: ProjectId) -> bool {
         self.inner().catalogue.read(|catalogue| {
             let video = catalogue.video(video);
-            video.is_some_and(|video| *video.project != project)
+            video.is_some_and(|video| video.project != project)
         })
     }
 
@@ -361,7 +362,7 @@ impl Handle {
                 && meta.stage == Stage::Receiving
                 && meta.size_bytes == begin.size_bytes
                 && meta.owner == begin.owner
-                && *meta.sequence == begin.sequence
+                && meta.sequence == begin.sequence
                 && name::is_same(&meta.filename, filename)
                 && live.session().hash(0) == Some(&first)
                 && !self.is_in_other_project(meta.video, project)

@@ -14,10 +14,10 @@ use coordinator::raft;
 use node_base::card_manifest::{
     CardManifest, CardMatch, ID_PREFIX, ManifestFile, is_recording, sample_ranges,
 };
-use node_core::blob;
+use node_storage::blob;
 use protocol::id::{BlobHash, CardId, NodeId, ProjectId, VideoId};
 use protocol::name::is_same;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::{ChunkHash, Layout};
 use tracing::warn;
 
@@ -34,7 +34,7 @@ pub fn stored_id(catalog: &Catalog, card: CardId, project: ProjectId) -> CardId 
 
 fn is_in_project(catalog: &Catalog, card: CardId, project: ProjectId) -> bool {
     let mut files = catalog.files_of_card(card);
-    files.any(|(_, file)| *file.project == project)
+    files.any(|(_, file)| file.project == project)
 }
 
 /// The file that is stored at `path` on a card.
@@ -126,16 +126,20 @@ impl Matcher<'_> {
         }
     }
 
-    /// Chooses a location that replaces no existing recording: `place`, or the same path on a
+    /// Chooses a location that replaces no existing recording: `location`, or the same path on a
     /// fallback card (see `successor`). Returns `None` if the card already has this content as
     /// another video.
-    pub async fn destination(&self, place: Place, file: Incoming) -> Option<Place> {
-        let is_protected = is_recording(&place.path);
-        let mut card = place.card;
+    pub async fn destination(
+        &self,
+        location: CardLocation,
+        file: Incoming,
+    ) -> Option<CardLocation> {
+        let is_protected = is_recording(&location.path);
+        let mut card = location.card;
         loop {
             let next = successor(card);
             let (occupant, has_next) = self.catalog.read(|all| {
-                let occupant = file_at(all, stored_id(all, card, self.project), &place.path);
+                let occupant = file_at(all, stored_id(all, card, self.project), &location.path);
                 (occupant, all.card(next.in_project(self.project)).is_some())
             });
             let stays = match occupant {
@@ -145,10 +149,7 @@ impl Matcher<'_> {
                     let is_same = self.has_content(&occupant, file).await;
                     // The card already has this content. Keep the existing video, which may have
                     // comments and delivered proxies.
-                    if is_same
-                        && occupant.blob.is_some()
-                        && (!occupant.is_kept || occupant.is_part())
-                    {
+                    if is_same && occupant.blob.is_some() && !occupant.is_sidecar() {
                         return None;
                     }
                     is_same
@@ -156,7 +157,7 @@ impl Matcher<'_> {
                 None => !has_next,
             };
             if stays {
-                return Some(Place { card, ..place });
+                return Some(CardLocation { card, ..location });
             }
             card = next;
         }
@@ -164,16 +165,16 @@ impl Matcher<'_> {
 
     /// Whether [`Self::destination`] needs the hash of `file`, because a recording of the same size
     /// is at its path and can't be read. Guessing would split a card whose original is lost.
-    pub(super) fn needs_hash(&self, place: &Place, file: Incoming) -> bool {
-        if file.blob.is_some() || !is_recording(&place.path) {
+    pub(super) fn needs_hash(&self, location: &CardLocation, file: Incoming) -> bool {
+        if file.blob.is_some() || !is_recording(&location.path) {
             return false;
         }
         let offline = offline_nodes(self.catalog);
         let occupants: Vec<(BlobHash, bool)> = self.catalog.read(|all| {
-            let cards = std::iter::successors(Some(place.card), |card| Some(successor(*card)));
+            let cards = std::iter::successors(Some(location.card), |card| Some(successor(*card)));
             (cards.map(|card| stored_id(all, card, self.project)))
                 .take_while(|card| all.card(*card).is_some())
-                .filter_map(|card| file_at(all, card, &place.path))
+                .filter_map(|card| file_at(all, card, &location.path))
                 .filter(|video| video.size_bytes == file.size_bytes)
                 .filter_map(|video| {
                     let is_gone = all.lacks_original(&video) || is_unreachable(&video, &offline);

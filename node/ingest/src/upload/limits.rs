@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use catalog::Catalog;
-use catalog::access::api_token::ApiToken;
+use catalog::access::account::Account;
 use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::Permissions;
 use catalog::cluster::node::{Node, Role};
 use node_base::runtime::now;
-use node_core::node_status;
+use node_cluster::node_status;
 use protocol::api_token::Secret;
 use protocol::id::{BlobHash, ProjectId};
 use protocol::time::Span;
@@ -151,7 +151,7 @@ impl Handle {
                     // The secret may have expired. Its hash would still identify its token, so hash
                     // it again to get a value that matches none.
                     None => catalogue
-                        .api_token(&hash)
+                        .account(&hash)
                         .map(|_| BlobHash::of(hash.as_bytes())),
                 });
         found.unwrap_or(hash)
@@ -160,7 +160,7 @@ impl Handle {
     /// Whether every upload needs an API token or a signed-in user.
     pub(super) fn requires_account(&self) -> bool {
         let inner = self.inner();
-        inner.options.require_token || inner.catalogue.read(Catalog::has_people)
+        inner.options.require_token || inner.catalogue.read(Catalog::has_users)
     }
 
     /// Resolves the caller and the target project of an upload over QUIC.
@@ -175,19 +175,19 @@ impl Handle {
         let catalogue = &self.inner().catalogue;
         self.check_member()?;
         let trusted_for = Duration::from(self.options().access_while_disconnected);
-        if catalogue.out_of_contact_for() > trusted_for && catalogue.read(Catalog::has_people) {
+        if catalogue.out_of_contact_for() > trusted_for && catalogue.read(Catalog::has_users) {
             return Err(Error::OutOfContact);
         }
         let machine = Principal::Machine(catalogue.node());
         catalogue.read(|catalogue| {
-            let owner = owner.filter(|_| catalogue.has_people());
-            let rights = owner.map_or(Permissions::ALL, |owner| catalogue.rights(&owner));
+            let owner = owner.filter(|_| catalogue.has_users());
+            let permissions = owner.map_or(Permissions::ALL, |owner| catalogue.permissions(&owner));
             if let Some(project) = project
-                && !(catalogue.project(project).is_some() && rights.sees(project))
+                && !(catalogue.project(project).is_some() && permissions.sees(project))
             {
                 let archived = catalogue
                     .project(project)
-                    .filter(|found| found.is_closed && catalogue.manages(&rights, project));
+                    .filter(|found| found.is_closed && catalogue.manages(&permissions, project));
                 return Err(match archived {
                     Some(found) => Error::Archived {
                         name: found.name.clone(),
@@ -195,7 +195,7 @@ impl Handle {
                     None => Error::Invalid(format!("project {project} was not found")),
                 });
             }
-            let home = || catalogue.home(&rights).unwrap_or_default();
+            let home = || catalogue.home(&permissions).unwrap_or_default();
             if owner.is_none() && project.is_none() {
                 return Ok(Caller::Node);
             }
@@ -220,10 +220,10 @@ impl Handle {
                 Ok(())
             };
         };
-        let left_bytes = self.inner().catalogue.read(|catalogue| {
-            let token = catalogue.api_token(&owner);
-            token.map(ApiToken::left_bytes)
-        });
+        let left_bytes = self
+            .inner()
+            .catalogue
+            .read(|catalogue| catalogue.account(&owner).map(Account::left_bytes));
         match left_bytes {
             None => Err(Error::Unauthorized),
             Some(left_bytes) if size_bytes > left_bytes => Err(Error::Quota {

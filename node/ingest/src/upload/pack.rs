@@ -24,11 +24,11 @@ impl Handle {
         if catalogue.is_disconnected() {
             return Err(Error::FramesWhileDisconnected);
         }
-        if begin.place.is_some() {
+        if begin.location.is_some() {
             let why = "an upload can't belong to both a card and an image sequence";
             return Err(Error::Invalid(why.to_owned()));
         }
-        let project = catalogue.read(|all| Some(*all.video(sequence)?.project));
+        let project = catalogue.read(|all| Some(all.video(sequence)?.project));
         let project = project.filter(|it| *it != caller.project());
         Ok(project.map_or(caller, |it| caller.in_project(catalogue.node(), it)))
     }

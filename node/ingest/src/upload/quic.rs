@@ -8,7 +8,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{Stream, TryStreamExt};
-use protocol::cluster::format_level::Since;
 use protocol::error_code::ErrorCode;
 use protocol::id::UploadId;
 use protocol::upload::{
@@ -110,16 +109,16 @@ impl Peer {
             Ok(Request::Open(open)) => self.open(open).await,
             Ok(Request::Put(put)) => self.put(put, &mut recv).await,
             Ok(Request::Finish(finish)) => self.finish(finish, &mut send).await,
-            Ok(Request::QueryStatus(look)) => {
-                self.handle.outlook(look.size_bytes).map(Answer::Seen)
+            Ok(Request::QueryStatus(query)) => {
+                self.handle.outlook(query.size_bytes).map(Answer::Seen)
             }
             Ok(Request::Known(known)) => self.known(&known).await,
             Ok(Request::Empty(empty)) => {
                 let owner = empty.secret.map(|secret| self.handle.token_of(&secret));
 
-                match self.handle.caller(owner, *empty.project) {
+                match self.handle.caller(owner, empty.project) {
                     Ok(caller) => {
-                        let filed = self.handle.file_empty(caller, &empty.place, owner);
+                        let filed = self.handle.file_empty(caller, &empty.location, owner);
                         filed.await.map(|()| Answer::Filed)
                     }
                     Err(error) => Err(error),
@@ -150,7 +149,7 @@ impl Peer {
 
     async fn open(&self, open: Open) -> Result<Answer, Error> {
         let owner = open.secret.map(|secret| self.handle.token_of(&secret));
-        let caller = self.handle.caller(owner, *open.project)?;
+        let caller = self.handle.caller(owner, open.project)?;
         let opened = self.handle.begin(
             caller,
             Begin {
@@ -161,8 +160,8 @@ impl Peer {
                 is_here: open.here,
                 first: open.first,
                 owner,
-                place: open.place,
-                sequence: *open.sequence,
+                location: open.location,
+                sequence: open.sequence,
                 ..Begin::default()
             },
         );
@@ -186,11 +185,9 @@ impl Peer {
             finished: opened.finished,
             expires_at: opened.expires_at,
             copies: self.handle.expected_copies(&live),
-            storage: Since(
-                opened
-                    .finished
-                    .and_then(|_| self.handle.storage(live.video())),
-            ),
+            storage: opened
+                .finished
+                .and_then(|_| self.handle.storage(live.video())),
         }))
     }
 
@@ -211,8 +208,8 @@ impl Peer {
     async fn known(&self, known: &Known) -> Result<Answer, Error> {
         // Limit the lookups per connection, because each one reads parts of an original that may be
         // on another node.
-        let asked = self.known.fetch_add(1, Ordering::Relaxed);
-        if asked >= KNOWN_MAX {
+        let count = self.known.fetch_add(1, Ordering::Relaxed);
+        if count >= KNOWN_MAX {
             return Err(Error::Invalid(format!(
                 "a connection can look up at most {KNOWN_MAX} files"
             )));
@@ -226,7 +223,7 @@ impl Peer {
             found.map_or(Answer::Unknown, |(video, was_there)| Answer::Known {
                 video,
                 was_there,
-                storage: Since(self.handle.storage(video)),
+                storage: self.handle.storage(video),
             }),
         )
     }
@@ -247,7 +244,7 @@ impl Peer {
         };
         let video = live.video();
         self.handle.wait_for_copies(video).await;
-        let storage = Since(self.handle.storage(video));
+        let storage = self.handle.storage(video);
         let mut uploads = self.uploads.lock().expect("no holder panics");
         uploads.remove(&finish.upload);
         Ok(Answer::Finished {

@@ -11,18 +11,17 @@
 
 use std::collections::BTreeMap;
 
-use bincode::{Decode, Encode};
 use catalog::upload::OpenUpload;
-use protocol::cluster::format_level::Since;
+use protocol::Record;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
 use protocol::time::{Span, Timestamp};
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use protocol::upload::{ChunkHash, ChunkMap, FileKey, Layout};
 
 use super::shape::Shape;
 
 /// Metadata of an upload, and the stage of its completion.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Meta {
     pub upload: UploadId,
     /// Changes if the complete upload repairs a video whose original was lost.
@@ -40,11 +39,14 @@ pub struct Meta {
     /// API token whose quota the upload counts against.
     pub owner: Option<BlobHash>,
     /// A path on a card that may already have this file, which only its hash can tell.
-    pub deferred_place: Since<3, Option<Place>>,
+    #[since(3)]
+    pub deferred_location: Option<CardLocation>,
     /// The client has terminated the finished upload, and the catalogue doesn't know that yet.
-    pub is_terminated: Since<3, bool>,
+    #[since(3)]
+    pub is_terminated: bool,
     /// If set, the file is a pack of frames for this image sequence.
-    pub sequence: Since<3, Option<VideoId>>,
+    #[since(3)]
+    pub sequence: Option<VideoId>,
 }
 
 impl Meta {
@@ -72,7 +74,7 @@ impl Meta {
 }
 
 /// Stage of an upload. Stored on disk, so new variants must be appended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Stage {
     Receiving = 0,
@@ -173,14 +175,14 @@ impl Session {
 
     /// Counts the `chunks` of another node as received; returns those that must be fetched.
     pub fn promise(&mut self, chunks: Vec<(u32, ChunkHash)>) -> Vec<(u32, ChunkHash)> {
-        let wanted: Vec<(u32, ChunkHash)> = chunks
+        let needed: Vec<(u32, ChunkHash)> = chunks
             .into_iter()
             .filter(|(index, _)| *index < self.layout.chunks() && !self.has(*index))
             .collect();
-        self.promised = wanted.iter().copied().collect();
+        self.promised = needed.iter().copied().collect();
         self.lengthen();
         self.check_tail();
-        wanted
+        needed
     }
 
     /// Marks the chunks that could not be fetched from the other node as missing again.
@@ -366,12 +368,12 @@ mod tests {
         let mut s = session(4 * CHUNK);
         assert!(s.apply(chunk(1)));
         let promised = (0..3).map(|index| (index, hash(1))).collect();
-        let wanted: Vec<u32> = s
+        let needed: Vec<u32> = s
             .promise(promised)
             .iter()
             .map(|(index, _)| *index)
             .collect();
-        assert_eq!(wanted, [0, 2]);
+        assert_eq!(needed, [0, 2]);
         assert_eq!((s.offset(), s.missing()), (3 * CHUNK, 1));
         assert_eq!((s.readable_bytes(), s.received_bytes()), (0, 3 * CHUNK));
         assert!(s.apply(chunk(0)) && s.apply(tail(3, 5)));

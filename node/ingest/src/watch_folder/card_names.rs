@@ -6,12 +6,11 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::upload::card::CardCommand;
 use node_base::listing::stable_files;
-use protocol::cluster::format_level::{FormatLevel, Only};
 use protocol::id::{CardId, ProjectId};
 use tracing::warn;
 
 use super::Service;
-use super::known::ImportedFiles;
+use super::imported_files::ImportedFiles;
 use crate::upload::card_identity::stored_id;
 
 /// The names of the folders that contain each card's files.
@@ -46,10 +45,10 @@ impl Service {
             }
             let card = catalogue.read(|all| {
                 let card = all.card(stored_id(all, card, project))?;
-                (all.level() >= FormatLevel::THIRD && old.contains(&card.name)).then_some(card.id)
+                (all.level().checks_card_contents() && old.contains(&card.name)).then_some(card.id)
             });
             let Some(card) = card else { continue };
-            let rename = Command::Card(CardCommand::Rename(Only((card, name))));
+            let rename = Command::Card(CardCommand::Rename(card, name));
             if let Err(error) = catalogue.propose(Caller::Node, rename).await {
                 warn!(%card, %error, "cannot rename a card after its folder");
             }

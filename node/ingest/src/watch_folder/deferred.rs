@@ -12,8 +12,8 @@ use protocol::time::Timestamp;
 use tracing::warn;
 
 use super::Service;
+use super::imported_files::{Change, File};
 use super::journal::Journal;
-use super::known::{Change, File};
 
 impl Service {
     /// Tags the videos that have been synced since their import, and moves their files away.
@@ -73,7 +73,7 @@ impl Service {
                 file: Some(file.clone()),
             };
             self.record(journal, vec![change]);
-            let is_unchanged = all.get(&path) == Some(&file.look) && !file.needs_hash;
+            let is_unchanged = all.get(&path) == Some(&file.stamp) && !file.needs_hash;
             if exists && self.options.put_away && is_unchanged {
                 all.remove(&path);
                 let whole = self.options.path.join(&path);
@@ -92,7 +92,7 @@ impl Service {
         let content = file.content.filter(|_| !self.exists(video))?;
         self.handle.catalogue().read(|all| {
             let mut videos = all.videos_of_blob(&content);
-            let found = videos.find(|found| *found.project == self.caller.project());
+            let found = videos.find(|found| found.project == self.caller.project());
             found
                 .map(|found| found.id)
                 .filter(|_| all.trashed(video).is_none())

@@ -1,8 +1,6 @@
 //! Journal of the files imported from a watched folder, so that none is imported twice.
 //!
-//! Each change is one line of JSON, and the last line for a path wins. Versions at format level 1
-//! use a legacy list of paths and attributes instead, which is also written while the cluster is at
-//! that format level.
+//! Each change is one line of JSON, and the last line for a path wins.
 
 use std::ffi::OsString;
 use std::fs::{self, File as Disk};
@@ -10,21 +8,16 @@ use std::io::{self, Read, Write};
 use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::path::{Path, PathBuf};
 
-use bincode::{Decode, Encode};
-use node_base::listing::stable_files::FileStamp;
-use protocol::codec;
 use serde::{Deserialize, Serialize};
 
-use super::known::{Change, File, ImportedFiles};
+use super::imported_files::{Change, File, ImportedFiles};
+use crate::legacy;
 
 /// Largest journal that is read.
 const BYTES_MAX: u64 = 1 << 30;
 
 /// The journal is compacted on opening if it has more than this many lines per file.
 const LINES_MAX: usize = 4;
-
-/// Size limit of the legacy list for format level 1, which must fit into one record.
-const OLD_BYTES_MAX: usize = codec::RECORD_MAX - 1024;
 
 /// The journal file and its replayed state.
 #[derive(Debug)]
@@ -50,15 +43,6 @@ enum Name {
     Bytes(Vec<u8>),
 }
 
-/// An entry of the legacy list for format level 1.
-#[derive(Encode, Decode)]
-struct OldEntry {
-    path: String,
-    size_bytes: u64,
-    modified_ns: i128,
-    inode: u64,
-}
-
 impl Journal {
     /// Opens the journal next to `old`, the path of the legacy list for format level 1.
     ///
@@ -78,26 +62,10 @@ impl Journal {
         }
         // Merge the legacy list: an older version may have run since the journal was written.
         let mut is_changed = false;
-        for entry in old_entries(&old)? {
-            let path = PathBuf::from(entry.path);
-            if known.get(&path).is_none() {
+        for change in legacy::decode_list(&read(&old)?)? {
+            if known.get(&change.path).is_none() {
                 is_changed = true;
-                let file = Some(File {
-                    look: FileStamp {
-                        size_bytes: entry.size_bytes,
-                        modified_ns: entry.modified_ns,
-                        inode: entry.inode,
-                        changed_ns: None,
-                    },
-                    content: None,
-                    video: None,
-                    card: None,
-                    gone_since: None,
-                    aside: None,
-                    is_deferred: false,
-                    needs_hash: false,
-                });
-                known.apply(Change { path, file });
+                known.apply(change);
             }
         }
         let is_long = whole.lines().count() > LINES_MAX * known.files().len().max(256);
@@ -106,10 +74,10 @@ impl Journal {
             for (path, file) in known.files() {
                 write_line(&mut lines, path, Some(file))?;
             }
-            replace(&path, &lines)?;
+            durable::replace(&path, &lines, 0o666)?;
         }
         let log = Disk::options().create(true).append(true).open(&path)?;
-        sync_folder(&path)?;
+        durable::sync_parent(&path)?;
         Ok(Self {
             log,
             known,
@@ -153,11 +121,11 @@ impl Journal {
     ///
     /// # Errors
     /// The disk fails.
-    pub fn write_old(&mut self, is_wanted: bool) -> io::Result<()> {
+    pub fn write_old(&mut self, is_needed: bool) -> io::Result<()> {
         let Some(old) = self.old.clone() else {
             return Ok(());
         };
-        if !is_wanted {
+        if !is_needed {
             self.old = None;
             return match fs::remove_file(&old) {
                 Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
@@ -167,28 +135,7 @@ impl Journal {
         if !std::mem::take(&mut self.is_old_outdated) {
             return Ok(());
         }
-        let there = self
-            .known
-            .files()
-            .filter(|(_, file)| file.gone_since.is_none());
-        let mut files: Vec<(&PathBuf, &File)> = there.collect();
-        files.sort_by_key(|(_, file)| std::cmp::Reverse(file.look.modified_ns));
-        let mut size_bytes = 0;
-        let entries: Vec<OldEntry> = (files.into_iter())
-            .map(|(path, file)| OldEntry {
-                path: path.to_string_lossy().into_owned(),
-                size_bytes: file.look.size_bytes,
-                modified_ns: file.look.modified_ns,
-                inode: file.look.inode,
-            })
-            // Keep the newest entries that fit. The constants are the maximum encoded sizes of the
-            // path length, size, time and inode.
-            .take_while(|entry| {
-                size_bytes += entry.path.len() + 9 + 9 + 17 + 9;
-                size_bytes < OLD_BYTES_MAX
-            })
-            .collect();
-        replace(&old, &codec::encode(&entries).map_err(io::Error::other)?)
+        durable::replace(&old, &legacy::encode_list(&self.known)?, 0o666)
     }
 }
 
@@ -212,14 +159,6 @@ fn write_line(lines: &mut Vec<u8>, path: &Path, file: Option<&File>) -> io::Resu
     Ok(())
 }
 
-fn old_entries(path: &Path) -> io::Result<Vec<OldEntry>> {
-    let bytes = read(path)?;
-    if bytes.is_empty() {
-        return Ok(Vec::new());
-    }
-    codec::decode(&bytes).map_err(io::Error::other)
-}
-
 /// The content of a file; empty if it does not exist.
 fn read(path: &Path) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
@@ -231,42 +170,25 @@ fn read(path: &Path) -> io::Result<Vec<u8>> {
     Ok(bytes)
 }
 
-pub(super) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
-    let beside = path.with_extension("new");
-    let mut file = Disk::create(&beside)?;
-    file.write_all(bytes)?;
-    file.sync_all()?;
-    fs::rename(&beside, path)?;
-    sync_folder(path)
-}
-
-fn sync_folder(path: &Path) -> io::Result<()> {
-    Disk::open(path.parent().unwrap_or_else(|| Path::new(".")))?.sync_all()
-}
-
 #[cfg(test)]
 mod tests {
     use std::collections::BTreeMap;
 
+    use node_base::listing::stable_files::FileStamp;
     use protocol::id::BlobHash;
 
     use super::*;
 
     fn file(size_bytes: u64) -> File {
         File {
-            look: FileStamp {
+            stamp: FileStamp {
                 size_bytes,
                 modified_ns: -7,
                 inode: u64::MAX,
                 changed_ns: Some(9),
             },
             content: Some(BlobHash::of(b"x")),
-            video: None,
-            card: None,
-            gone_since: None,
-            aside: None,
-            is_deferred: false,
-            needs_hash: false,
+            ..File::default()
         }
     }
 
@@ -293,14 +215,14 @@ mod tests {
         }
         journal.record(change("b", Some(file(4)))).unwrap();
         journal.record(change("b", None)).unwrap();
-        let wanted = BTreeMap::from([(odd, file(1)), ("a".into(), file(3))]);
-        assert_eq!(said(&journal), wanted);
+        let expected = BTreeMap::from([(odd, file(1)), ("a".into(), file(3))]);
+        assert_eq!(said(&journal), expected);
         let log = path.with_extension("jsonl");
         let mut torn = fs::read(&log).unwrap();
         torn.extend_from_slice(b"{\"path\":\"c");
         fs::write(&log, torn).unwrap();
         for _ in 0..2 {
-            assert_eq!(said(&Journal::open(path.clone()).unwrap()), wanted);
+            assert_eq!(said(&Journal::open(path.clone()).unwrap()), expected);
         }
         fs::write(&log, "damaged\n").unwrap();
         assert!(Journal::open(path).is_err());
@@ -314,14 +236,14 @@ mod tests {
         let old = [1, 1, 1, b'a', 5, 13, 3];
         fs::write(&path, old).unwrap();
         let mut journal = Journal::open(path.clone()).unwrap();
-        let look = FileStamp {
+        let stamp = FileStamp {
             size_bytes: 5,
             modified_ns: -7,
             inode: 3,
             changed_ns: None,
         };
-        assert!(journal.known().has(Path::new("a"), &look));
-        let same = File { look, ..file(0) };
+        assert!(journal.known().has(Path::new("a"), &stamp));
+        let same = File { stamp, ..file(0) };
         journal.record(change("a", Some(same))).unwrap();
         journal.write_old(true).unwrap();
         assert_eq!(fs::read(&path).unwrap(), old);
@@ -332,7 +254,7 @@ mod tests {
         });
         journal.record(many.collect()).unwrap();
         journal.write_old(true).unwrap();
-        assert!(old_entries(&path).unwrap().len() > 1000);
+        assert!(legacy::decode_list(&read(&path).unwrap()).unwrap().len() > 1000);
         journal.write_old(false).unwrap();
         assert!(!path.exists());
         assert_eq!(Journal::open(path).unwrap().known().files().len(), 4001);

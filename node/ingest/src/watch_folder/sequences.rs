@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 
-use catalog::Catalog;
 use catalog::access::caller::Caller;
 use catalog::library::in_place::FileState;
 use catalog::library::video::Video;
@@ -14,7 +13,6 @@ use catalog::sequence::Origin;
 use catalog::sequence::pack::PackState;
 use node_base::listing::frames::FrameFilter;
 use node_base::runtime::{blocking, now};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::id::VideoId;
 use protocol::sequence::{FILE_MAX_BYTES, FrameNumber};
 use protocol::time::Timestamp;
@@ -125,7 +123,7 @@ impl Sequences {
             return Ok(());
         }
         let (due, catalogue) = (self.folder.due(now), self.handle.catalogue());
-        if !due.is_empty() && catalogue.read(Catalog::level) < FormatLevel::THIRD {
+        if !due.is_empty() && !catalogue.level().has_image_sequences() {
             return Err(NEEDS_UPGRADE.to_owned());
         }
         if !due.is_empty() && catalogue.is_disconnected() {

@@ -7,17 +7,17 @@ use std::time::Duration;
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{ChangeProject, CreateProject, CreateUser, UserCommand};
+use catalog::access::users::{ChangeProject, CreateProject, UserCommand};
 use catalog::library::tags::SetLabels;
 use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
 use coordinator::raft;
 use globset::GlobBuilder;
 use node_base::listing::filter::Filter;
-use node_core::blob::Store;
-use protocol::cluster::format_level::Only;
-use protocol::id::{BlobHash, NodeId, PersonId, ProjectId};
+use node_storage::blob::Store;
+use protocol::id::{BlobHash, NodeId, ProjectId, UserId};
 use protocol::time::{Span, Timestamp};
+use testkit::commands;
 use tokio::sync::watch;
 
 use super::journal::Journal;
@@ -140,7 +140,7 @@ impl World {
 
     fn videos(&self) -> Vec<String> {
         self.catalogue.read(|catalogue| {
-            let videos = catalogue.videos().filter(|video| !video.is_kept);
+            let videos = catalogue.videos().filter(|video| video.is_media());
             let mut names: Vec<_> = videos.map(|video| video.filename.clone()).collect();
             names.sort();
             names
@@ -218,10 +218,8 @@ async fn videos_get_the_tags_of_their_folder_once() {
         .read(|all| all.videos().map(|video| video.id).collect());
     let untag = ReviewCommand::Label(SetLabels {
         videos,
-        add_tags: Vec::new(),
         remove_tags: vec!["Day 4".to_owned()],
-        add_bins: Vec::new(),
-        remove_bins: Vec::new(),
+        ..Default::default()
     });
     let done = world
         .catalogue
@@ -244,24 +242,15 @@ async fn a_folder_waits_for_its_project_and_imports_into_it() {
     assert!(node.status.borrow().problems[0].contains("project \"coast\" doesn't exist"));
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
     for create in [
-        UserCommand::CreateUser(CreateUser {
-            person: PersonId::from_uuid(uuid::Uuid::from_u128(8)),
-            name: "ana".to_owned(),
-            full_name: String::new(),
-            is_admin: true,
-            invitation: None,
-        }),
-        UserCommand::CreateProject(CreateProject {
-            project,
-            name: "Coast".to_owned(),
-        }),
+        commands::create_user(UserId::from_uuid(uuid::Uuid::from_u128(8)), "ana", true),
+        commands::create_project(project, "Coast"),
     ] {
-        let create = Command::People(Only(create));
+        let create = Command::Users(create);
         world.catalogue.propose(Caller::Node, create).await.unwrap();
     }
     node.settle(100).await;
     let projects = world.catalogue.read(|all| {
-        let videos = all.videos().map(|video| *video.project);
+        let videos = all.videos().map(|video| video.project);
         videos.collect::<Vec<_>>()
     });
     assert_eq!(projects, [project]);
@@ -326,13 +315,13 @@ async fn a_card_includes_sidecars_and_keeps_its_id_while_files_are_removed() {
         assert_eq!(cards.len(), 1);
         assert_eq!(cards[0].name, "A001");
         let files = catalogue.files_of_card(cards[0].id);
-        let files: Vec<_> = files.map(|(path, file)| (path, file.is_kept)).collect();
-        let wanted = [
+        let files: Vec<_> = files.map(|(path, file)| (path, !file.is_media())).collect();
+        let expected = [
             ("CLIP/C1.MOV", false),
             ("CLIP/C1M01.XML", true),
             ("CLIP/C2.MOV", false),
         ];
-        assert_eq!(files, wanted);
+        assert_eq!(files, expected);
     });
 }
 
@@ -611,7 +600,7 @@ async fn a_file_that_is_imported_offline_is_tagged_and_moved_only_after_its_sync
     assert!(world.path("a.mov").exists(), "it is still waiting to sync");
     let items = world.catalogue.pending().own_items();
     assert_eq!(items.len(), 1);
-    let announce = node_core::blob::fixture::announce(NodeId(1), "");
+    let announce = node_storage::blob::fixture::announce(NodeId(1), "");
     world
         .catalogue
         .propose(Caller::Node, announce)
@@ -643,18 +632,12 @@ async fn a_held_file_is_moved_once_it_is_restored() {
     let world = World::new();
     let propose = |command: Command| world.catalogue.propose(Caller::Node, command);
     let project = ProjectId::from_uuid(uuid::Uuid::from_u128(7));
-    let admin = UserCommand::CreateUser(CreateUser {
-        person: PersonId::from_uuid(uuid::Uuid::from_u128(8)),
-        name: "ana".to_owned(),
-        full_name: String::new(),
-        is_admin: true,
-        invitation: None,
-    });
-    propose(Command::People(Only(admin))).await.unwrap();
+    let admin = commands::create_user(UserId::from_uuid(uuid::Uuid::from_u128(8)), "ana", true);
+    propose(Command::Users(admin)).await.unwrap();
     let name = "Coast".to_owned();
     let create = UserCommand::CreateProject(CreateProject { project, name });
-    propose(Command::People(Only(create))).await.unwrap();
-    let announce = node_core::blob::fixture::announce(NodeId(1), "");
+    propose(Command::Users(create)).await.unwrap();
+    let announce = node_storage::blob::fixture::announce(NodeId(1), "");
     propose(announce).await.unwrap();
     let mut node = world.start(|options| {
         options.put_away = true;
@@ -674,7 +657,7 @@ async fn a_held_file_is_moved_once_it_is_restored() {
             quota_bytes: Some(bytes),
             ..ChangeProject::default()
         };
-        Command::People(Only(UserCommand::ChangeProject(change)))
+        Command::Users(UserCommand::ChangeProject(change))
     };
     propose(set_quota(1)).await.unwrap();
     let item = world.catalogue.pending().own_items().remove(0);
@@ -688,7 +671,7 @@ async fn a_held_file_is_moved_once_it_is_restored() {
 
     propose(set_quota(100)).await.unwrap();
     let video = item.as_file().unwrap().video;
-    let restore = Command::Trash(Only(TrashCommand::Restore { video }));
+    let restore = Command::Trash(TrashCommand::Restore { video });
     propose(restore).await.unwrap();
     node.service.step(&mut node.journal, at(60)).await;
     assert!(world.path("taken/a.mov").exists());

@@ -8,21 +8,19 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use catalog::access::audit_log::{AuditCommand, Entry};
-use catalog::access::caller::Caller;
-use catalog::access::caller::Principal;
+use catalog::access::caller::{Caller, Principal};
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use node_base::runtime::blocking;
-use node_core::origin::{self, Origin};
-use protocol::cluster::format_level::{Only, Since};
+use node_storage::origin::{self, Origin};
 use protocol::id::{BlobHash, GuestId, NodeId, ProjectId, ShareId, VideoId};
 use protocol::time::{Span, Timestamp};
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
 use tracing::info;
 
-use super::mounted;
+use super::origin_marker;
 
 /// Maximum interval between checks.
 const EVERY: Duration = Duration::from_mins(1);
@@ -73,7 +71,7 @@ impl From<&Entry> for Line {
             project: entry.project,
             video: entry.video,
             seal: entry.seal,
-            is_of_project: *entry.is_of_project,
+            is_of_project: entry.is_of_project,
         }
     }
 }
@@ -94,7 +92,7 @@ impl From<Line> for Entry {
             project: line.project,
             video: line.video,
             seal: line.seal,
-            is_of_project: Since(line.is_of_project),
+            is_of_project: line.is_of_project,
         }
     }
 }
@@ -269,7 +267,7 @@ async fn delete_old(catalog: &Handle, origin: &Origin, kept_for: Span) -> anyhow
         forget(catalog, last).await?;
     }
     // The names of the files don't say which cluster wrote them.
-    if !mounted::is_mounted(catalog, origin).await? || origin.shared_warning().is_some() {
+    if !origin_marker::is_mounted(catalog, origin).await? || origin.shared_warning().is_some() {
         return Ok(());
     }
     for file in files(origin).await? {
@@ -298,7 +296,7 @@ async fn archive(
     let (Some(first), Some(last)) = (entries.first(), entries.last()) else {
         return Ok(false);
     };
-    if !mounted::is_mounted(catalog, origin).await? {
+    if !origin_marker::is_mounted(catalog, origin).await? {
         return Ok(false);
     }
     let file = Archived::new(first, last);
@@ -319,8 +317,8 @@ async fn archive(
 
 /// Lets the catalogue drop the entries up to `last`.
 async fn forget(catalog: &Handle, last: u64) -> anyhow::Result<()> {
-    let note = Command::AuditCommand(Only(AuditCommand::Archived { last }));
-    catalog.propose(Caller::Node, note).await?;
+    let audit = Command::AuditCommand(AuditCommand::Archived { last });
+    catalog.propose(Caller::Node, audit).await?;
     Ok(())
 }
 
@@ -328,12 +326,12 @@ async fn forget(catalog: &Handle, last: u64) -> anyhow::Result<()> {
 mod tests {
     use catalog::access::caller::Actor;
     use catalog::access::users::{CreateUser, UserCommand};
-    use protocol::id::PersonId;
+    use protocol::id::UserId;
 
     use super::*;
     use crate::fixture;
 
-    async fn history(count: u64) -> Handle {
+    async fn with_entries(count: u64) -> Handle {
         let catalog = fixture::library().await;
         let by = Actor {
             who: Principal::Machine(NodeId(1)),
@@ -341,13 +339,12 @@ mod tests {
         };
         for number in 0..count {
             let user = UserCommand::CreateUser(CreateUser {
-                person: PersonId::derived(Timestamp::from_millis(1), number, 0),
+                user: UserId::derived(Timestamp::from_millis(1), number, 0),
                 name: format!("person {number}"),
-                full_name: String::new(),
                 is_admin: true,
-                invitation: None,
+                ..Default::default()
             });
-            let create = catalog.propose(Caller::Client(by), Command::People(Only(user)));
+            let create = catalog.propose(Caller::Client(by), Command::Users(user));
             create.await.unwrap();
         }
         catalog
@@ -359,7 +356,7 @@ mod tests {
 
     #[tokio::test]
     async fn old_entries_move_into_files_and_are_found_there() {
-        let (catalog, origin) = (history(13).await, Origin::in_memory());
+        let (catalog, origin) = (with_entries(13).await, Origin::in_memory());
         let first =
             catalog.read(|catalog| (**catalog.audit_entries_after(0).next().unwrap()).clone());
         // One call archives all excess entries, because they can arrive faster than one file per
@@ -383,7 +380,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn entries_are_deleted_when_their_time_is_over() {
-        let (catalog, origin) = (history(9).await, Origin::in_memory());
+        let (catalog, origin) = (with_entries(9).await, Origin::in_memory());
         tidy(&catalog, &origin, None, (4, 4)).await.unwrap();
         let forever = Some(Span::from_secs(1 << 40));
         tidy(&catalog, &origin, forever, (4, 4)).await.unwrap();

@@ -70,7 +70,7 @@ impl Setup {
         // Reports age by the wall clock. These stay current however slowly the test runs.
         let at = now() + protocol::time::Span::from_secs(3600);
         let mut own = StatusReport::empty(fixture::ME, at);
-        own.publish_problem.0 = Some("the origin is not responding".to_owned());
+        own.publish_problem = Some("the origin is not responding".to_owned());
         let reports = [(fixture::ME, own), (other, StatusReport::empty(other, at))];
         self.statuses.send_replace(Arc::new(reports.into()));
     }
@@ -287,7 +287,7 @@ async fn an_on_demand_render_has_no_playlists_and_is_removed_soon() {
     let render = catalog.read(|c| Arc::clone(c.generation(id).unwrap()));
     let folder = names::folder(video, id);
     let keys = origin.list(&folder).await.unwrap();
-    assert!(keys.contains_key(&mounted::last_written(&render)));
+    assert!(keys.contains_key(&origin_marker::last_written(&render)));
     assert!(keys.keys().all(|key| !key.contains(".m3u8")), "{keys:?}");
     assert!(crate::missing::is_whole(origin, &render).await.unwrap());
 

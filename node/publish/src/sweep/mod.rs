@@ -13,14 +13,14 @@ use coordinator::raft;
 use coordinator::raft::Handle;
 use futures::stream::StreamExt as _;
 use media::hls::names;
-use node_core::origin::{self, Found, Origin, UnfinishedList};
+use node_storage::origin::{self, Found, Origin, UnfinishedList};
 use protocol::id::{BlobHash, GenerationId};
 
 pub use self::sweeper::{State, SweepOutcome, Sweeper, regularly};
-use super::mounted;
+use super::origin_marker;
 use super::orphans;
 use super::orphans::{Classification, Reason};
-use super::{growing, service};
+use super::{growing_playlists, service};
 
 /// Number of objects checked with one read of the catalogue.
 const BATCH: usize = 1000;
@@ -95,7 +95,7 @@ pub struct Report {
     /// The first of the objects counted in `gone`.
     pub listed: Vec<Listed>,
     /// Warnings, as full sentences, about objects that could not be checked.
-    pub remarks: Vec<String>,
+    pub notices: Vec<String>,
 }
 
 /// Sweeps the whole origin once.
@@ -104,7 +104,7 @@ pub struct Report {
 /// The origin or the catalogue cannot be read, or the origin is not this cluster's alone.
 pub async fn run(origin: &Origin, catalog: &Handle, options: Options) -> Result<Report, Error> {
     origin.expire_verification();
-    if !mounted::is_mounted(catalog, origin).await? {
+    if !origin_marker::is_mounted(catalog, origin).await? {
         let early = || "the cluster has not published to it yet".to_owned();
         return Err(Error::Unmounted(origin.doubt().unwrap_or_else(early)));
     }
@@ -150,10 +150,10 @@ impl Sweep<'_> {
         let check = origin::check::FOLDER;
         let mut orphans = Vec::new();
         for found in batch {
-            let verdict = self
+            let decision = self
                 .catalog
                 .read(|catalog| orphans::classify(catalog, &found.key, check));
-            let reason = match verdict {
+            let reason = match decision {
                 Classification::Orphan(reason) => Some(reason),
                 Classification::Foreign => {
                     self.report.foreign.add(found.size_bytes);
@@ -238,12 +238,12 @@ impl Sweep<'_> {
         };
         let mut manifests = Vec::new();
         for &unit in generation.units.keys() {
-            match growing::read(&generation, unit, self.origin).await {
+            match growing_playlists::read(&generation, unit, self.origin).await {
                 Ok(manifest) => manifests.push(manifest),
                 Err(service::Error::Origin(error)) if error.is_outage() => return Err(error.into()),
                 Err(error) => {
-                    if self.report.remarks.len() < 100 {
-                        self.report.remarks.push(format!(
+                    if self.report.notices.len() < 100 {
+                        self.report.notices.push(format!(
                             "Cannot check the objects of {}: {error}.",
                             names::folder(generation.video, id)
                         ));
@@ -262,7 +262,7 @@ impl Sweep<'_> {
             Ok(UnfinishedList::ByTheStore(_)) => return Ok(()),
             Err(error) => {
                 self.report
-                    .remarks
+                    .notices
                     .push(format!("Cannot list unfinished uploads: {error}."));
                 return Ok(());
             }

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use coordinator::raft;
-use node_core::link::{Class, Direction, Link, Meter, Meters};
+use node_storage::bandwidth::{Class, Direction, Link, Meter, Meters};
 use protocol::cluster::alpn::peer_name;
 use protocol::cluster::result::{Offer, Reply, Request};
 use protocol::failure::Failure;
@@ -32,7 +32,7 @@ const BACKOFF: (Duration, Duration) = (Duration::from_millis(100), Duration::fro
 /// How long a receiver that failed is tried last.
 const AVOID_FOR: Duration = Duration::from_secs(30);
 /// Time limit for the receiver to verify, sync and commit a small result.
-const VERDICT_WITHIN: Duration = Duration::from_secs(20);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 /// The slowest disk that is assumed when that limit is extended for a large result.
 const DISK_BYTES_PER_S: u64 = 10 << 20;
 const REPLY_MAX: usize = 8 << 10;
@@ -236,7 +236,7 @@ impl Sender {
             Ok(()) | Err(Error::Stream(stream::Error::Write(WriteError::Stopped(_)))) => {}
             Err(error) => return Err(error),
         }
-        let within = VERDICT_WITHIN + Duration::from_secs(offer.files_bytes / DISK_BYTES_PER_S);
+        let within = RESPONSE_TIMEOUT + Duration::from_secs(offer.files_bytes / DISK_BYTES_PER_S);
         let within = pacing::within(&meter, within);
         Ok(stream::read_frame(&mut receive, REPLY_MAX, within).await?)
     }
@@ -278,8 +278,8 @@ struct Writer<'a> {
 impl Writer<'_> {
     async fn write(&mut self, mut block: &[u8]) -> Result<(), stream::Error> {
         while !block.is_empty() {
-            let wanted = block.len() as u64;
-            let credit = self.meter.credit(Direction::Out, self.class, wanted).await;
+            let needed = block.len() as u64;
+            let credit = self.meter.credit(Direction::Out, self.class, needed).await;
             let (part, rest) = block.split_at(block_len(credit));
             let written = timeout(self.within, self.send.write_all(part)).await;
             written.map_err(|_| stream::Error::Deadline)??;

@@ -16,7 +16,8 @@ use catalog::upload::offline::{File, Item};
 use coordinator::raft;
 use node_base::config::YieldPolicy;
 use node_base::runtime::{blocking, now};
-use node_core::{blob, renditions};
+use node_storage::blob;
+use node_storage::renditions;
 use protocol::failure::Failure;
 use protocol::id::VideoId;
 use tokio::sync::watch;
@@ -110,7 +111,7 @@ impl Service {
         catalog.read(|view| {
             let has_slots = view.node(me).is_some_and(|node| node.slots > 0);
             // Sidecars and camera raw files are only stored.
-            files.retain(|file| has_slots && view.video(file.video).is_some_and(|it| !it.is_kept));
+            files.retain(|file| has_slots && view.media_file(file.video).is_some());
         });
         for (file, step) in self.queue.start(&files, free, now()) {
             let (context, video, file) = (Arc::clone(&self.context), file.video, file.clone());

@@ -7,12 +7,13 @@ use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::command::{FailJob, FinishJob, JobResult};
-use catalog::limits::{check_supported, fit_into_command};
+use catalog::legacy::limits::check_supported;
+use catalog::limits::fit_into_command;
 use catalog::render::generation::UnitState;
 use catalog::render::job::Work;
 use catalog::{Catalog, Command};
 use coordinator::raft;
-use node_core::telemetry::metrics::{self, AttemptEnd};
+use node_telemetry::metrics::{self, AttemptEnd};
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{GenerationId, JobId};
 use protocol::job::Unit;
@@ -218,9 +219,10 @@ async fn report(catalogue: &raft::Handle, mut command: Command) {
 mod tests {
     use catalog::command::{AssignJob, UnitTotals};
     use catalog::render::job::Phase;
-    use node_core::blob::fixture;
+    use node_storage::blob::fixture;
     use protocol::id::{BlobHash, NodeId};
     use protocol::time::Timestamp;
+    use testkit::commands;
 
     use super::*;
 
@@ -230,30 +232,20 @@ mod tests {
         let catalogue = raft::Handle::in_memory(node);
         let (_, uploaded) = fixture::upload(1, BlobHash::of(b"a"), 1, node);
         for command in [fixture::announce(node, "")].into_iter().chain(uploaded) {
-            catalogue
-                .propose(Caller::Node, command)
-                .await
-                .expect("accepted");
+            fixture::propose(&catalogue, command).await;
         }
         let job = catalogue.read(|c| c.jobs().next().expect("a probe").id);
         let assign = Command::AssignJob(AssignJob::new(job, node, Timestamp::from_millis(10_000)));
-        catalogue
-            .propose(Caller::Node, assign)
-            .await
-            .expect("accepted");
+        fixture::propose(&catalogue, assign).await;
         // The catalogue rejects a render result for a probe job.
         let totals = UnitTotals {
             objects: 0,
             size_bytes: 0,
             frames: 0,
-            bad_frames: protocol::cluster::format_level::Since(0),
+            bad_frames: 0,
+            ..Default::default()
         };
-        let finish = Command::FinishJob(FinishJob {
-            job,
-            epoch: 1,
-            node,
-            result: JobResult::Unit(totals),
-        });
+        let finish = commands::finish_job(job, 1, node, JobResult::Unit(totals));
         report(&catalogue, finish).await;
         let (phase, failed_attempts) = catalogue.read(|c| {
             let job = c.job(job).expect("there");

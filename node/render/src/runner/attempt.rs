@@ -9,8 +9,9 @@ use catalog::command::JobResult;
 use catalog::sequence::unavailable::failure as frames_unavailable;
 use coordinator::raft;
 use media::verify;
-use node_core::origin::Origin;
-use node_core::{blob, sequence};
+use node_storage::blob;
+use node_storage::origin::Origin;
+use node_storage::sequence;
 use protocol::cluster::node_status::PauseReason;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::{BlobHash, GenerationId, JobId};
@@ -214,7 +215,7 @@ impl AttemptContext {
                     scratch: folder.clone(),
                     outbox: outbox.unit(generation, unit),
                 };
-                so_far.note(generation, folders);
+                so_far.record(generation, folders);
             }
             on_progress(progress);
         }
@@ -345,8 +346,8 @@ impl AttemptContext {
         }
         match (output, attempt.unit) {
             (Output::Probe(mut probe), None) => {
-                let recording = std::mem::take(&mut *probe.found.recording);
-                *probe.found.recording = kept(recording, self.keep_location);
+                let recording = std::mem::take(&mut probe.found.recording);
+                probe.found.recording = kept(recording, self.keep_location);
                 verify::facts(&probe).map_err(Failure::from)?;
                 Ok(JobResult::Probe(probe))
             }
@@ -519,14 +520,14 @@ impl AttemptContext {
 
     fn check_space(&self, needed_bytes: u64) -> Result<(), Failure> {
         let free_bytes = self.outbox.free_bytes().map_err(|error| disk(&error))?;
-        let wanted_bytes = self.disk_reserve_bytes.saturating_add(needed_bytes);
-        if free_bytes >= wanted_bytes {
+        let required_bytes = self.disk_reserve_bytes.saturating_add(needed_bytes);
+        if free_bytes >= required_bytes {
             return Ok(());
         }
         let message = format!(
             "The node does not have enough disk space to render: {} MiB free, {} MiB needed.",
             free_bytes >> 20,
-            wanted_bytes >> 20,
+            required_bytes >> 20,
         );
         Err(resource("disk_full", &message, ""))
     }

@@ -3,13 +3,12 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::command::ReleaseJob;
-use catalog::{Catalog, Command};
 use coordinator::raft;
 use futures::future::join_all;
 use node_base::config::YieldPolicy;
-use protocol::cluster::format_level::{FormatLevel, Since};
 use protocol::cluster::node_status::{Hold, PauseReason};
 use protocol::id::JobId;
 use tokio::sync::watch;
@@ -136,9 +135,8 @@ async fn status_reported(mut rest: watch::Receiver<Option<PauseReason>>) {
 
 /// Releases this node's attempt of each of `jobs` that is still assigned to it, concurrently.
 pub(super) async fn release(catalogue: &raft::Handle, jobs: Vec<(JobId, u32)>, reason: &str) {
-    // Below format level 3 the field can't be encoded, and a job has only one attempt.
-    let has_duplicates = catalogue.read(Catalog::level) >= FormatLevel::THIRD;
-    let node = Since(has_duplicates.then_some(catalogue.node()));
+    let has_duplicates = catalogue.level().duplicates_slow_jobs();
+    let node = has_duplicates.then_some(catalogue.node());
     let assigned = assigned(catalogue);
     let mut releases = Vec::new();
     for (job, epoch) in jobs {

@@ -2,16 +2,16 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::command::{AssignJob, FinishJob, JobResult};
+use catalog::command::AssignJob;
 use catalog::playback::DeliveryCommand;
 use catalog::render::on_demand::{RequestSegment, Viewer};
 use catalog::sequence::update::Update;
 use coordinator::raft::Handle;
-use node_core::blob::fixture;
-use protocol::cluster::format_level::{Only, Since};
+use node_storage::blob::fixture;
 use protocol::id::NodeId;
 use protocol::media::Lazy;
 use protocol::time::Timestamp;
+use testkit::commands;
 use testkit::probe::{ProbeBuilder, stereo_track};
 
 use super::*;
@@ -43,7 +43,7 @@ impl Library {
     async fn new(probe: Probe, lazy: Lazy) -> Self {
         let catalog = Handle::in_memory(NODE);
         let mut settings = catalog.read(|c| c.settings().clone());
-        settings.ladder.lazy = Since(lazy);
+        settings.ladder.lazy = lazy;
         let (_, uploaded) = fixture::upload(1, BlobHash::of(b"a"), 1, NODE);
         let setup = [
             Command::SetSettings { settings },
@@ -55,13 +55,8 @@ impl Library {
         let (job, video) =
             catalog.read(|c| c.jobs().map(|job| (job.id, job.video)).next().unwrap());
         let assign = AssignJob::new(job, NODE, Timestamp::from_millis(10_000));
-        let finish = FinishJob {
-            job,
-            epoch: 1,
-            node: NODE,
-            result: JobResult::Probe(Box::new(probe)),
-        };
-        for command in [Command::AssignJob(assign), Command::FinishJob(finish)] {
+        let finish = commands::finish_probe(job, 1, NODE, probe);
+        for command in [Command::AssignJob(assign), finish] {
             catalog.propose(Caller::Node, command).await.unwrap();
         }
         let generation = catalog.read(|c| c.video(video).unwrap().building.unwrap());
@@ -82,14 +77,14 @@ impl Library {
     }
 
     async fn request(&self, stream: Stream, segment: u32, prefetch: u8) {
-        let request = DeliveryCommand::RequestSegment(Only(RequestSegment {
+        let request = DeliveryCommand::RequestSegment(RequestSegment {
             generation: self.generation,
             stream,
             segment,
             viewer: Viewer(1),
             prefetch,
             abandoned: Vec::new(),
-        }));
+        });
         let request = Command::Delivery(request);
         self.catalog.propose(Caller::Node, request).await.unwrap();
     }
@@ -218,7 +213,7 @@ async fn the_pieces_of_an_update_share_all_threads() {
     generation.pieces.truncate(10);
     for (inherited, threads) in [(9, 8), (8, 4), (0, 2)] {
         let pieces = (0..inherited).map(Unit::Piece);
-        *generation.update = Some(Box::new(Update {
+        generation.update = Some(Box::new(Update {
             probe: source(),
             changed: Vec::new(),
             base: None,

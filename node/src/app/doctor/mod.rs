@@ -10,14 +10,15 @@ use std::net::{SocketAddr, TcpListener, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use node_auth::oidc;
 use node_base::config;
 use node_base::config::Config;
-use node_core::auth::oidc;
-use node_core::mount::Mount;
-use node_core::origin::check;
-use node_core::origin::check::{Outcome, Step};
 use node_ingest::in_place;
 use node_publish::folder_delivery;
+use node_storage::mount::Mount;
+use node_storage::origin::check;
+use node_storage::origin::check::{Outcome, Step};
+use protocol::legacy::readiness::Problem;
 
 pub(crate) use self::gpu_report::GpuReport;
 
@@ -36,7 +37,7 @@ const SYNCS: u32 = 8;
 pub(crate) async fn examine(
     config: &Config,
     node: &config::Node,
-    environment: node_core::origin::Environment<'_>,
+    environment: node_storage::origin::Environment<'_>,
     node_warnings: Option<&[String]>,
     mut tell: impl FnMut(Step),
 ) {
@@ -50,12 +51,12 @@ pub(crate) async fn examine(
     for folder in &folders {
         created.extend(on_mount(folder, missing).await.unwrap_or_default());
     }
-    let mut timed = |name, began: Instant, (outcome, seen, mend): CheckResult| {
+    let mut timed = |name, began: Instant, (outcome, seen, remedy): CheckResult| {
         tell(Step {
             name,
             outcome,
             seen,
-            mend,
+            remedy,
             took_ms: u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX),
         });
     };
@@ -93,7 +94,7 @@ pub(crate) async fn examine(
             timed("delivery_folder", began, seen);
         }
     }
-    for each in config.places.iter().filter(|each| each.is_on(node)) {
+    for each in config.in_place.iter().filter(|each| each.is_on(node)) {
         let began = Instant::now();
         if let Some(seen) = storage(each, &node.data_dir, environment).await {
             timed("in_place", began, seen);
@@ -107,7 +108,7 @@ pub(crate) async fn examine(
         let public = config.http.public_url.as_ref();
         let page = public.map(|url| url.as_str().to_owned());
         let page = page.or_else(|| node.page_url());
-        timed("oidc", began, directory(&provider, page).await);
+        timed("oidc", began, identity_provider(&provider, page).await);
     }
     if config.mail.address().is_some() {
         let began = Instant::now();
@@ -144,7 +145,7 @@ pub(crate) async fn examine(
 pub(crate) async fn check_origin(
     config: &Config,
     data_dir: &Path,
-    environment: node_core::origin::Environment<'_>,
+    environment: node_storage::origin::Environment<'_>,
     page: &str,
 ) -> check::Report {
     let mut report = Box::pin(check::run(&config.origin, data_dir, environment, page)).await;
@@ -159,7 +160,7 @@ pub(crate) async fn check_origin(
             name: "data_folder",
             outcome: Outcome::Failed,
             seen: format!("`reelmesh serve` refuses to start: {error:#}"),
-            mend: None,
+            remedy: None,
             took_ms: 0,
         });
     }
@@ -189,7 +190,7 @@ async fn check_mount(
 }
 
 /// Tests the identity provider for a web UI at the URL `page`.
-async fn directory(provider: &oidc::Provider, page: Option<String>) -> CheckResult {
+async fn identity_provider(provider: &oidc::Provider, page: Option<String>) -> CheckResult {
     let Some(page) = page else {
         return warning(
             "cannot test single sign-on, because the web UI's URL is not configured",
@@ -242,12 +243,12 @@ fn ok(text: impl Into<String>) -> CheckResult {
     (Outcome::Ok, text.into(), None)
 }
 
-fn failed(text: impl Into<String>, mend: impl Into<String>) -> CheckResult {
-    (Outcome::Failed, text.into(), Some(mend.into()))
+fn failed(text: impl Into<String>, remedy: impl Into<String>) -> CheckResult {
+    (Outcome::Failed, text.into(), Some(remedy.into()))
 }
 
-fn warning(text: impl Into<String>, mend: impl Into<String>) -> CheckResult {
-    (Outcome::Warning, text.into(), Some(mend.into()))
+fn warning(text: impl Into<String>, remedy: impl Into<String>) -> CheckResult {
+    (Outcome::Warning, text.into(), Some(remedy.into()))
 }
 
 fn port(
@@ -330,11 +331,11 @@ fn delivery(path: &Path) -> CheckResult {
     }
 }
 
-fn place(path: &Path) -> CheckResult {
+fn check_readable(path: &Path) -> CheckResult {
     let name = path.display();
-    match std::fs::read_dir(path).and_then(|mut files| files.next().transpose()) {
-        Ok(Some(_)) => ok(format!("the files in {name} can be read")),
-        Ok(None) => warning(
+    match node_base::listing::has_entries(path) {
+        Ok(true) => ok(format!("the files in {name} can be read")),
+        Ok(false) => warning(
             format!("{name} is empty"),
             "if this is a mount point, check that the storage is mounted",
         ),
@@ -349,10 +350,10 @@ fn place(path: &Path) -> CheckResult {
 async fn storage(
     section: &config::InPlace,
     data_dir: &Path,
-    environment: node_core::origin::Environment<'_>,
+    environment: node_storage::origin::Environment<'_>,
 ) -> Option<CheckResult> {
     if let Some(path) = &section.path {
-        return Some(check_mount(path, place).await);
+        return Some(check_mount(path, check_readable).await);
     }
     // The patterns were checked when the configuration was loaded.
     let filter = section.filter().unwrap_or_default();
@@ -364,7 +365,7 @@ async fn bucket(
     section: &config::Bucket,
     filter: &node_base::listing::filter::Filter,
     data_dir: &Path,
-    environment: node_core::origin::Environment<'_>,
+    environment: node_storage::origin::Environment<'_>,
 ) -> CheckResult {
     let list = async {
         let bucket = super::in_place::open_bucket(section, data_dir, environment)?;
@@ -394,7 +395,7 @@ async fn bucket(
 /// Reports the archived objects that the running node has found. A listing doesn't reveal them.
 fn archived(node_warnings: &[String]) -> impl Iterator<Item = CheckResult> {
     let found = node_warnings.iter();
-    let found = found.filter(|text| text.contains(in_place::HAS_ARCHIVED));
+    let found = found.filter(|text| Problem::of(text) == Problem::ArchivedObjects);
     found.map(|text| {
         warning(
             text,
@@ -419,8 +420,8 @@ fn disk(data_dir: &Path, config: &Config) -> CheckResult {
             );
         }
     };
-    let (free_mb, wanted) = (free >> 20, config.limits.disk_reserve.as_bytes());
-    if free < wanted {
+    let (free_mb, reserve) = (free >> 20, config.limits.disk_reserve.as_bytes());
+    if free < reserve {
         return failed(
             format!("{free_mb} MiB free"),
             format!(
@@ -429,7 +430,7 @@ fn disk(data_dir: &Path, config: &Config) -> CheckResult {
             ),
         );
     }
-    if free < wanted.saturating_mul(4) {
+    if free < reserve.saturating_mul(4) {
         return warning(format!("{free_mb} MiB free"), "free up disk space soon");
     }
     ok(format!("{free_mb} MiB free"))
@@ -502,16 +503,16 @@ mod tests {
             ..config::Oidc::default()
         };
         let provider = oidc::Provider::new(settings).unwrap();
-        let (outcome, _, mend) = directory(&provider, None).await;
+        let (outcome, _, remedy) = identity_provider(&provider, None).await;
         assert_eq!(outcome, Outcome::Warning);
-        assert!(mend.unwrap().contains("public_url"));
+        assert!(remedy.unwrap().contains("public_url"));
     }
 
     #[tokio::test]
     async fn mail_without_a_public_address_names_the_key_that_is_missing() {
-        let (outcome, _, mend) = mail("smtp.studio.example:587", None).await;
+        let (outcome, _, remedy) = mail("smtp.studio.example:587", None).await;
         assert_eq!(outcome, Outcome::Failed);
-        assert!(mend.unwrap().contains("public_url"));
+        assert!(remedy.unwrap().contains("public_url"));
     }
 
     #[test]
@@ -519,23 +520,23 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         assert_eq!(delivery(dir.path()).0, Outcome::Ok);
         assert_eq!(std::fs::read_dir(dir.path()).unwrap().count(), 0);
-        let (outcome, _, mend) = delivery(&dir.path().join("away"));
+        let (outcome, _, remedy) = delivery(&dir.path().join("away"));
         assert_eq!(outcome, Outcome::Failed);
-        assert!(mend.unwrap().contains("mount the folder"));
+        assert!(remedy.unwrap().contains("mount the folder"));
     }
 
     #[test]
     fn a_folder_in_place_has_to_have_files() {
         let dir = tempfile::tempdir().unwrap();
-        assert_eq!(place(dir.path()).0, Outcome::Warning);
+        assert_eq!(check_readable(dir.path()).0, Outcome::Warning);
         std::fs::write(dir.path().join("a.mov"), "a").unwrap();
-        assert_eq!(place(dir.path()).0, Outcome::Ok);
-        assert_eq!(place(&dir.path().join("away")).0, Outcome::Failed);
+        assert_eq!(check_readable(dir.path()).0, Outcome::Ok);
+        assert_eq!(check_readable(&dir.path().join("away")).0, Outcome::Failed);
     }
 
     #[test]
     fn the_archived_objects_of_the_running_node_are_reported() {
-        let text = format!("The bucket s3://a {} (2 in total).", in_place::HAS_ARCHIVED);
+        let text = "The bucket s3://a has archived objects (2 in total).".to_owned();
         let warnings = ["The disk is full.".to_owned(), text.clone()];
         let found: Vec<_> = archived(&warnings).map(|it| (it.0, it.1)).collect();
         assert_eq!(found, [(Outcome::Warning, text)]);

@@ -1,8 +1,9 @@
 //! Starts publishing to the origin and to delivery folders, and the services that look after the CDN.
 
+use node_auth::signed_url::cdn_check;
+use node_auth::signed_url::key_derivation::{self, Seed};
+use node_auth::signed_url::key_rotation;
 use node_base::runtime::{Reading, now};
-use node_core::auth::key_derivation::{self, Seed};
-use node_core::auth::{cdn_check, key_rotation};
 use node_publish::sweep::{self, Sweeper};
 use node_publish::{audit_archive, cdn_purge};
 use protocol::id::NodeId;
@@ -16,7 +17,7 @@ use crate::app::services::Services;
 
 pub(crate) struct Publish {
     /// Nodes that appear to publish to a different origin.
-    pub(crate) strangers: watch::Receiver<Vec<NodeId>>,
+    pub(crate) nodes_with_other_origin: watch::Receiver<Vec<NodeId>>,
     pub(crate) sweeper: Sweeper,
     pub(crate) signing: Reading<key_derivation::Options>,
     pub(crate) warnings: Vec<Warnings>,
@@ -39,7 +40,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
         origin,
         ..
     } = core;
-    let origin = &origin.as_class(node_core::link::Class::Proxy);
+    let origin = &origin.as_class(node_storage::bandwidth::Class::Proxy);
     let parts = deliveries::Parts {
         data_dir: &core.data_dir,
         cluster: core.identity.cluster(),
@@ -64,10 +65,10 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
     };
     let publish = node_publish::Service::new(options, catalog.clone(), origin.clone());
     let publish = publish.with_site(core.link.clone(), core.renditions.clone());
-    let strangers = publish.strangers();
+    let nodes_with_other_origin = publish.nodes_with_other_origin();
     services.add("publish", |stop| publish.run(stop));
 
-    let keeper = node_core::renditions::keeper::Service::new(
+    let keeper = node_storage::renditions::keeper::Service::new(
         core.renditions.clone(),
         origin,
         core.link.clone(),
@@ -109,7 +110,7 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> Publish {
     });
     warnings.push(warning);
     Publish {
-        strangers,
+        nodes_with_other_origin,
         sweeper,
         signing,
         warnings,

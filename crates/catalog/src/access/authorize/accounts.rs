@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use protocol::cluster::format_level::{FormatLevel, Only};
-use protocol::id::{PersonId, ProjectId};
+use protocol::id::{ProjectId, UserId};
 
 use super::{Authorization, Requirement};
 use crate::Catalog;
+use crate::access::account::Account;
 use crate::access::api_token::AccessCommand;
 use crate::access::audit_action::{Action, Audience};
 use crate::access::users::{
-    ChangeUser, Member, MoveVideos, Permission, Person, Project, SsoSignIn, UserCommand,
+    ChangeUser, Member, MoveVideos, Permission, Project, SsoSignIn, User, UserCommand,
 };
 use crate::cluster::pool::PoolCommand;
 use crate::upload::link::UploadLinkCommand;
@@ -18,17 +18,17 @@ use crate::upload::link::UploadLinkCommand;
 impl Catalog {
     pub(super) fn on_users(&self, command: &UserCommand) -> Authorization {
         // Store the id, so that removing the user also removes the name from the audit log.
-        let user = |id: PersonId, name: &str| {
-            if self.level >= FormatLevel::THIRD {
+        let user = |id: UserId, name: &str| {
+            if self.level.has_detailed_audit_log() {
                 id.to_string()
             } else {
                 name.to_owned()
             }
         };
-        let person = |id: PersonId| user(id, self.person(id).map_or("", |person| &person.name));
-        let of_member = |id: PersonId, action, sealed| Authorization {
+        let user_id = |id: UserId| user(id, self.user(id).map_or("", |user| &user.name));
+        let of_member = |id: UserId, action, sealed| Authorization {
             also: self.sealed_with(sealed, |project| self.is_member(id, project.id)),
-            ..Authorization::admin(action, person(id))
+            ..Authorization::admin(action, user_id(id))
         };
         let of_group = |id, action, name: &str| Authorization {
             also: self.sealed_with(Action::SealedGroup, |project| {
@@ -45,58 +45,60 @@ impl Catalog {
         };
         match command {
             UserCommand::CreateUser(new) => {
-                Authorization::admin(Action::PersonCreate, user(new.person, &new.name))
+                Authorization::admin(Action::UserCreate, user(new.user, &new.name))
             }
             UserCommand::ChangeUser(ChangeUser {
-                person: id,
+                user: id,
                 name: None,
                 full_name: _,
                 is_admin: None,
                 is_disabled: None,
-            }) if self.level >= FormatLevel::THIRD => Authorization {
+            }) if self.level.lets_users_change_account() => Authorization {
                 needs: Requirement::Own(*id),
-                ..Authorization::admin(Action::PersonChange, person(*id))
+                ..Authorization::admin(Action::UserChange, user_id(*id))
             },
             UserCommand::ChangeUser(change) => {
-                of_member(change.person, Action::PersonChange, Action::SealedPerson)
+                of_member(change.user, Action::UserChange, Action::SealedUser)
             }
-            UserCommand::RemoveUser { person: id } => {
-                of_member(*id, Action::PersonRemove, Action::SealedPerson)
+            UserCommand::RemoveUser { user: id } => {
+                of_member(*id, Action::UserRemove, Action::SealedUser)
             }
             UserCommand::Invite(invite) => {
-                of_member(invite.person, Action::PersonInvite, Action::SealedInvite)
+                of_member(invite.user, Action::UserInvite, Action::SealedInvite)
             }
             UserCommand::PutGroup { group } => of_group(group.id, Action::GroupChange, &group.name),
             UserCommand::RemoveGroup { group } => {
                 let name = self.group(*group).map_or("", |group| &group.name);
                 of_group(*group, Action::GroupRemove, name)
             }
-            UserCommand::SetPassword(set) if self.level >= FormatLevel::THIRD => Authorization {
-                needs: Requirement::Own(set.person),
-                ..Authorization::admin(Action::PersonPassword, person(set.person))
-            },
+            UserCommand::SetPassword(set) if self.level.lets_users_change_account() => {
+                Authorization {
+                    needs: Requirement::Own(set.user),
+                    ..Authorization::admin(Action::UserPassword, user_id(set.user))
+                }
+            }
             UserCommand::SetPassword(_)
             | UserCommand::SignIn(_)
             | UserCommand::SignOut { .. }
             | UserCommand::SsoSignOut { .. } => Authorization::needing(Requirement::Node),
             UserCommand::SsoSignIn(enter)
-                if self.level >= FormatLevel::THIRD
+                if self.level.has_detailed_audit_log()
                     && let Some(known) = self.user_by_identity(&enter.identity) =>
             {
                 Authorization {
                     action: self
                         .changes_access(known, enter)
-                        .then_some(Action::PersonAccess),
-                    subject: person(known.id),
+                        .then_some(Action::UserAccess),
+                    subject: user_id(known.id),
                     ..Authorization::nothing()
                 }
             }
             UserCommand::SsoSignIn(enter) => Authorization {
                 action: (self.user_by_identity(&enter.identity).is_none())
-                    .then_some(Action::PersonDirectory),
+                    .then_some(Action::UserSso),
                 subject: enter
                     .join
-                    .map_or_else(|| user(enter.new, &enter.name), person),
+                    .map_or_else(|| user(enter.new, &enter.name), user_id),
                 ..Authorization::nothing()
             },
             UserCommand::CreateProject(new) => Authorization {
@@ -111,7 +113,7 @@ impl Catalog {
     }
 
     /// Whether a single sign-on changes the administrator role or the groups of a known user.
-    fn changes_access(&self, user: &Person, enter: &SsoSignIn) -> bool {
+    fn changes_access(&self, user: &User, enter: &SsoSignIn) -> bool {
         let changes_role = match enter.is_admin {
             Some(true) => !user.is_admin,
             Some(false) => user.is_admin_by_sso,
@@ -119,7 +121,7 @@ impl Catalog {
         };
         changes_role
             || self.groups().any(|group| {
-                let listed = enter.groups.as_ref().zip(group.directory_name.as_ref());
+                let listed = enter.groups.as_ref().zip(group.sso_name.as_ref());
                 listed.is_some_and(|(listed, name)| {
                     listed.contains(name) != group.members.contains(&user.id)
                 })
@@ -128,7 +130,7 @@ impl Catalog {
 
     fn on_move(&self, moved: &MoveVideos) -> Authorization {
         let videos = moved.videos.iter().filter_map(|id| self.video(*id));
-        let mut projects: BTreeSet<_> = videos.map(|video| *video.project).collect();
+        let mut projects: BTreeSet<_> = videos.map(|video| video.project).collect();
         projects.remove(&moved.to);
         let also = projects
             .iter()
@@ -141,8 +143,7 @@ impl Catalog {
         };
         Authorization {
             needs: Requirement::In(Permission::Manage, projects),
-            // From format level 4, the move writes an entry for each video.
-            action: (self.level < FormatLevel::FOURTH).then_some(Action::VideoMove),
+            action: (!self.level.audits_each_video()).then_some(Action::VideoMove),
             subject,
             project: moved.to,
             also,
@@ -152,10 +153,7 @@ impl Catalog {
 
     pub(super) fn on_access(&self, command: &AccessCommand) -> Authorization {
         let of_token = |action, name: &str| {
-            let scope = self
-                .named_token(name)
-                .ok()
-                .and_then(|token| token.scope.as_ref());
+            let scope = self.named_token(name).ok().and_then(Account::scope);
             let projects = scope.and_then(|scope| scope.projects.as_ref());
             let has = |project: &Project| projects.is_some_and(|all| all.contains_key(&project.id));
             Authorization {
@@ -169,12 +167,10 @@ impl Catalog {
             }
             AccessCommand::RevokeToken { name } => of_token(Action::TokenRevoke, name),
             AccessCommand::SetQuota(set) => Authorization::admin(Action::TokenQuota, &set.name),
-            AccessCommand::ReplaceSecret(Only(replace)) => {
-                of_token(Action::TokenRenew, &replace.name)
-            }
-            AccessCommand::SetScope(Only(scope)) => of_token(Action::TokenScope, &scope.name),
+            AccessCommand::ReplaceSecret(replace) => of_token(Action::TokenRenew, &replace.name),
+            AccessCommand::SetScope(scope) => of_token(Action::TokenScope, &scope.name),
             AccessCommand::OpenUpload(_) => Authorization::nothing(),
-            AccessCommand::UploadLink(Only(command)) => self.on_upload_link(command),
+            AccessCommand::UploadLink(command) => self.on_upload_link(command),
             AccessCommand::SetBranding(_) => Authorization::admin(Action::BrandingChange, ""),
         }
     }

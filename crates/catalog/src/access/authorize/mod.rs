@@ -8,7 +8,7 @@ mod stringout;
 use std::collections::BTreeSet;
 
 use protocol::id::{
-    BlobHash, CardId, ClipId, GuestId, JobId, MarkerId, PersonId, ProjectId, ShareId, VideoId,
+    BlobHash, CardId, ClipId, GuestId, JobId, MarkerId, ProjectId, ShareId, UserId, VideoId,
 };
 use protocol::review_link::Download;
 
@@ -22,7 +22,7 @@ use crate::cluster::ca::CaCommand;
 use crate::cluster::membership::ClusterCommand;
 use crate::command::Command;
 use crate::editing::audio_sync::{AudioSyncCommand, Choice, DecideAudioMatch};
-use crate::editing::colour_transform::{SetLook, TransformScope};
+use crate::editing::colour_transform::{SetColourTransform, TransformScope};
 use crate::editing::proxy::ProxyCommand;
 use crate::editing::proxy_rule::RuleCommand;
 use crate::library::annotation::Annotate;
@@ -38,7 +38,7 @@ use crate::review::inbox::Reader;
 use crate::review::review_link::ShareCommand;
 use crate::upload::card::{AddFile, CardCommand, Slot};
 use crate::upload::resume::IngestCommand;
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 
 /// The permission that a command needs, and its audit log entry.
 #[derive(Debug)]
@@ -66,7 +66,7 @@ enum Requirement {
     /// Each part of the command is authorised separately.
     Parts,
     /// The caller must be this user or an administrator.
-    Own(PersonId),
+    Own(UserId),
     In(Permission, BTreeSet<ProjectId>),
     /// Two permissions in one project.
     InEach([Permission; 2], ProjectId),
@@ -101,10 +101,10 @@ impl Authorization {
 
     pub(crate) fn on(video: &Video, act: Permission, action: Action) -> Self {
         Self {
-            needs: Requirement::In(act, [*video.project].into()),
+            needs: Requirement::In(act, [video.project].into()),
             action: Some(action),
             subject: video.filename.clone(),
-            project: *video.project,
+            project: video.project,
             video: Some(video.id),
             ..Self::nothing()
         }
@@ -155,7 +155,7 @@ impl Catalog {
         if let Some((by, authorization)) = by.zip(authorization.as_ref()) {
             self.check_permissions(&by, authorization, rules)?;
         }
-        if rules >= FormatLevel::THIRD {
+        if rules.has_safeguards() {
             self.check_safeguards(by, command)?;
             self.check_link_command(by, command)?;
         }
@@ -180,39 +180,39 @@ impl Catalog {
                 return self.check_guest_permissions(share, guest, authorization);
             }
         };
-        if !self.has_people() {
+        if !self.has_users() {
             return Ok(());
         }
-        let rights = self.rights(&account);
+        let permissions = self.permissions(&account);
         let may = match &authorization.needs {
             Requirement::Nothing | Requirement::Parts => true,
-            Requirement::Node => rules < FormatLevel::THIRD,
-            Requirement::Own(user) => rights.is_admin || rights.person == Some(*user),
+            Requirement::Node => !rules.has_safeguards(),
+            Requirement::Own(user) => permissions.is_admin || permissions.user == Some(*user),
             Requirement::In(act, projects) => {
-                (projects.iter()).all(|project| self.permits(&rights, *act, *project))
+                (projects.iter()).all(|project| self.permits(&permissions, *act, *project))
             }
             Requirement::InEach(acts, project) => {
-                (acts.iter()).all(|act| self.permits(&rights, *act, *project))
+                (acts.iter()).all(|act| self.permits(&permissions, *act, *project))
             }
             Requirement::Author(project, author) => {
-                self.can_edit_comment(&rights, *project, *author)
+                self.can_edit_comment(&permissions, *project, *author)
             }
             Requirement::ManagerOf(project) => {
                 // Below format level 3, administrators can manage any closed project, even a sealed
                 // one. Old logs must still replay that way.
                 let is_closed = self.project(*project).is_some_and(|found| found.is_closed);
-                self.manages(&rights, *project)
-                    || (rules < FormatLevel::THIRD && is_closed && rights.is_admin)
+                self.manages(&permissions, *project)
+                    || (!rules.has_safeguards() && is_closed && permissions.is_admin)
             }
-            Requirement::Held(project) => self.manages_held(&rights, *project),
-            Requirement::Admin => rights.is_admin,
+            Requirement::Held(project) => self.manages_held(&permissions, *project),
+            Requirement::Admin => permissions.is_admin,
         };
         if may {
             return Ok(());
         }
-        Err(Rejection::Denied(Only(
+        Err(Rejection::Denied(
             "your account has no right to do this".to_owned(),
-        )))
+        ))
     }
 
     /// Checks a guest's command. Guests can comment and approve if their review link allows it, and
@@ -229,8 +229,8 @@ impl Catalog {
             authorization.video,
             |share| match &authorization.needs {
                 Requirement::In(Permission::Comment, _) => {
-                    if authorization.action == Some(Action::VerdictSet) {
-                        share.verdicts
+                    if authorization.action == Some(Action::ApprovalSet) {
+                        share.approvals
                     } else {
                         share.comments
                     }
@@ -258,20 +258,20 @@ impl Catalog {
     /// Whether an account can edit a comment or reply that `author` wrote.
     pub fn can_edit_comment(
         &self,
-        rights: &Permissions,
+        permissions: &Permissions,
         project: ProjectId,
         author: Option<AuthorId>,
     ) -> bool {
-        let own = rights
+        let own = permissions
             .account
-            .and_then(|account| self.writer_with(&account));
+            .and_then(|account| self.author_with(&account));
         let is_own = author.is_some() && author == own;
         let act = if is_own {
             Permission::Comment
         } else {
             Permission::Moderate
         };
-        self.permits(rights, act, project)
+        self.permits(permissions, act, project)
     }
 
     /// The required permission and the audit log entry when `by` issues `command`.
@@ -298,7 +298,7 @@ impl Catalog {
                     .video(*video)
                     .is_some_and(|video| self.has_stored_media(video));
                 // Write no audit log entry here, because `purge` writes it.
-                if is_stored && self.level >= FormatLevel::THIRD {
+                if is_stored && self.level.has_safeguards() {
                     authorization.silent()
                 } else {
                     authorization
@@ -308,7 +308,7 @@ impl Catalog {
                 Authorization::needing(Requirement::Parts)
             }
             Command::Card(CardCommand::File(file)) => self.on_card_file(by, file),
-            Command::Trash(Only(command)) => self.on_trash(*command),
+            Command::Trash(command) => self.on_trash(*command),
             Command::CreateClip(clip) => Authorization {
                 subject: format!("{} ({})", clip.name, self.name_of(clip.video)),
                 ..self.on_video(clip.video, Permission::Edit, Action::ClipCreate)
@@ -326,30 +326,29 @@ impl Catalog {
                 })
             }
             Command::Delivery(
-                DeliveryCommand::RenderAllRenditions(Only(video))
-                | DeliveryCommand::RetryJoin(Only(video)),
+                DeliveryCommand::RenderAllRenditions(video) | DeliveryCommand::RetryJoin(video),
             ) => self.on_video(*video, Permission::Edit, Action::VideoRender),
             Command::Delivery(DeliveryCommand::AddKey(_)) => {
                 Authorization::admin(Action::KeysRotate, String::new())
             }
             Command::Access(command) => self.on_access(command),
-            Command::People(Only(command)) => self.on_users(command),
-            Command::AuditCommand(Only(note)) => self.on_audit_command(*note),
-            Command::Share(Only(command)) => self.on_share(by, command),
-            Command::Notify(Only(command)) => self.on_notify(command),
-            Command::Rule(Only(command)) => self.on_rule(command),
-            Command::SetLook(Only(set)) => self.on_colour_transform(set),
-            Command::SyncedSound(Only(AudioSyncCommand::Settle(settle))) => {
+            Command::Users(command) => self.on_users(command),
+            Command::AuditCommand(audit) => self.on_audit_command(*audit),
+            Command::Share(command) => self.on_share(by, command),
+            Command::Notify(command) => self.on_notify(command),
+            Command::Rule(command) => self.on_rule(command),
+            Command::SetColourTransform(set) => self.on_colour_transform(set),
+            Command::SyncedAudio(AudioSyncCommand::Settle(settle)) => {
                 self.on_audio_sync_choice(settle)
             }
             Command::SetSettings { .. } => {
                 Authorization::admin(Action::SettingsChange, String::new())
             }
             Command::Cluster(command) => on_cluster(self, command),
-            Command::Pool(Only(command)) => self.on_pool(command),
-            Command::Sequence(Only(command)) => self.on_sequence(by, command),
-            Command::ChangeFields(Only(change)) => self.on_fields(change),
-            Command::Stringout(Only(command)) => self.on_stringout(by, command),
+            Command::Pool(command) => self.on_pool(command),
+            Command::Sequence(command) => self.on_sequence(by, command),
+            Command::ChangeFields(change) => self.on_fields(change),
+            Command::Stringout(command) => self.on_stringout(by, command),
             Command::AnnounceNode { .. }
             | Command::CompleteUpload(_)
             | Command::AbortUpload { .. }
@@ -367,11 +366,11 @@ impl Catalog {
             | Command::ForgetGeneration { .. }
             | Command::Ingest(_)
             | Command::Delivery(
-                DeliveryCommand::WantUnit(_) | DeliveryCommand::RequestSegment(_),
+                DeliveryCommand::RequestUnit(_) | DeliveryCommand::RequestSegment(_),
             )
             | Command::InPlace(_)
-            | Command::Card(CardCommand::Rename(_))
-            | Command::SyncedSound(Only(AudioSyncCommand::Found(_)))
+            | Command::Card(CardCommand::Rename(..))
+            | Command::SyncedAudio(AudioSyncCommand::Found(_))
             | Command::RaiseLevel(_) => Authorization::needing(Requirement::Node),
         }
     }
@@ -390,7 +389,7 @@ impl Catalog {
 
     fn on_new_video(&self, by: &Actor, id: VideoId, filename: &str) -> Authorization {
         Authorization {
-            video: (self.level >= FormatLevel::FOURTH).then_some(id),
+            video: (self.level.audits_each_video()).then_some(id),
             ..Authorization::in_project(by.project, Permission::Edit, Action::VideoUpload, filename)
         }
     }
@@ -403,7 +402,7 @@ impl Catalog {
         }
     }
 
-    fn on_colour_transform(&self, set: &SetLook) -> Authorization {
+    fn on_colour_transform(&self, set: &SetColourTransform) -> Authorization {
         const ACTION: Action = Action::LookSet;
         let (project, subject) = match &set.of {
             TransformScope::Video(video) => return self.on_video(*video, Permission::Edit, ACTION),
@@ -432,7 +431,7 @@ impl Catalog {
         };
         let authorization = self.on_video(settle.video, Permission::Edit, action);
         let recording = self.video(settle.recording);
-        let projects = recording.map(|recording| *recording.project);
+        let projects = recording.map(|recording| recording.project);
         Authorization {
             subject: format!(
                 "{} ({})",
@@ -479,8 +478,8 @@ impl Catalog {
             })
         };
         match command {
-            // From format level 4, the trash writes this entry.
-            TrashCommand::Put { video } if self.level >= FormatLevel::FOURTH => self
+            // The trash writes this entry.
+            TrashCommand::Put { video } if self.level.audits_each_video() => self
                 .on_video(video, Permission::Edit, Action::VideoDelete)
                 .silent(),
             TrashCommand::Put { video } => {
@@ -493,18 +492,20 @@ impl Catalog {
             TrashCommand::Delete { video } => {
                 of_trashed(video, Permission::Manage, Action::VideoPurge).silent()
             }
-            TrashCommand::DeleteThread(_) | TrashCommand::DeleteClip(_) => Authorization::nothing(),
-            TrashCommand::RestoreClip(Only((video, clip))) => {
+            TrashCommand::DeleteThread(..) | TrashCommand::DeleteClip(..) => {
+                Authorization::nothing()
+            }
+            TrashCommand::RestoreClip(video, clip) => {
                 let name = (self.trashed_clip(video, clip)).map_or("", |one| &one.clip.name);
                 Authorization {
                     subject: format!("{name} ({})", self.name_of(video)),
                     ..self.on_video(video, Permission::Edit, Action::ClipRestore)
                 }
             }
-            TrashCommand::RestoreThread(Only((video, marker))) => {
+            TrashCommand::RestoreThread(video, marker) => {
                 let author = self
                     .trashed_thread(video, marker)
-                    .and_then(|one| *one.marker.by);
+                    .and_then(|one| one.marker.by);
                 self.by_author(video, author, Action::CommentRestore)
             }
         }
@@ -515,7 +516,7 @@ impl Catalog {
             return Authorization::nothing();
         };
         let files = self.files_of_card(id);
-        let projects: BTreeSet<ProjectId> = files.map(|(_, video)| *video.project).collect();
+        let projects: BTreeSet<ProjectId> = files.map(|(_, video)| video.project).collect();
         Authorization {
             also: others(&projects, Action::CardDelete),
             project: projects.first().copied().unwrap_or_default(),
@@ -532,7 +533,7 @@ impl Catalog {
     fn on_card_file(&self, by: &Actor, file: &AddFile) -> Authorization {
         let video = file.video.and_then(|id| self.video(id));
         let replaced = self
-            .file_at(&Slot::of(&file.place))
+            .file_at(&Slot::of(&file.location))
             .and_then(|id| self.video(id));
         let action = if replaced.is_some() {
             Some(Action::CardReplace)
@@ -541,11 +542,9 @@ impl Catalog {
                 .is_none_or(|video| video.blob.is_some())
                 .then_some(Action::CardFile)
         };
-        let project = replaced
-            .or(video)
-            .map_or(by.project, |video| *video.project);
+        let project = replaced.or(video).map_or(by.project, |video| video.project);
         let other = video
-            .map(|video| *video.project)
+            .map(|video| video.project)
             .filter(|own| *own != project);
         Authorization {
             action,
@@ -553,7 +552,7 @@ impl Catalog {
                 .map(|own| (own, Action::CardFile))
                 .into_iter()
                 .collect(),
-            subject: format!("{}/{}", file.place.name, file.place.path),
+            subject: format!("{}/{}", file.location.name, file.location.path),
             project,
             video: replaced.or(video).map(|video| video.id),
             ..Authorization::nothing()
@@ -571,15 +570,14 @@ impl Catalog {
                     self.on_video(proxy.video, Permission::Edit, Action::ProxyDelete)
                 })
             }
-            ProxyCommand::SavePreset { preset }
-            | ProxyCommand::SavePresetWithLogo(Only((preset, _))) => {
+            ProxyCommand::SavePreset { preset } | ProxyCommand::SavePresetWithLogo(preset, _) => {
                 Authorization::admin(Action::PresetSave, &preset.name)
             }
             ProxyCommand::DeletePreset { name } => Authorization::admin(Action::PresetDelete, name),
             ProxyCommand::SaveLut { lut } => Authorization::admin(Action::LutSave, &lut.name),
-            ProxyCommand::SaveLutPart(Only(part)) => {
+            ProxyCommand::SaveLutPart(part) => {
                 let authorization = Authorization::admin(Action::LutSave, &part.name);
-                if self.level >= FormatLevel::THIRD && self.completes_lut(part) {
+                if self.level.has_detailed_audit_log() && self.completes_lut(part) {
                     authorization
                 } else {
                     authorization.silent()
@@ -595,26 +593,24 @@ impl Catalog {
         };
         let of_bin = |bin, action| {
             self.bin(bin).map_or_else(Authorization::nothing, |bin| {
-                in_project(*bin.project, action, &bin.name)
+                in_project(bin.project, action, &bin.name)
             })
         };
         match command {
             ReviewCommand::Label(labels) => self.on_videos(&labels.videos, Action::VideoLabel),
-            ReviewCommand::Annotate(Only(change)) => self.on_annotation(change),
-            ReviewCommand::MarkRead(Only(mark)) => Authorization::needing(match mark.reader {
+            ReviewCommand::Annotate(change) => self.on_annotation(change),
+            ReviewCommand::MarkRead(mark) => Authorization::needing(match mark.reader {
                 Reader::User(user) => Requirement::Own(user),
                 Reader::Named(_) => Requirement::Admin,
             }),
             ReviewCommand::CreateBin(bin) => in_project(by.project, Action::BinCreate, &bin.name),
             ReviewCommand::RenameBin(bin) => of_bin(bin.bin, Action::BinRename),
-            ReviewCommand::MoveBin(Only(moved)) => of_bin(moved.bin, Action::BinMove),
+            ReviewCommand::MoveBin(moved) => of_bin(moved.bin, Action::BinMove),
             ReviewCommand::DeleteBin { bin } => of_bin(*bin, Action::BinDelete),
-            ReviewCommand::SaveSearch(Only(search)) => {
+            ReviewCommand::SaveSearch(search) => {
                 in_project(by.project, Action::SearchSave, &search.name)
             }
-            ReviewCommand::DeleteSearch {
-                search: Only(search),
-            } => self
+            ReviewCommand::DeleteSearch { search } => self
                 .search(*search)
                 .map_or_else(Authorization::nothing, |search| {
                     in_project(search.project, Action::SearchDelete, &search.name)
@@ -653,14 +649,14 @@ impl Catalog {
             ReviewCommand::DeleteComment { comment } => {
                 self.on_comment(*comment, Action::CommentDelete)
             }
-            ReviewCommand::Draw(Only(draw)) => {
+            ReviewCommand::Draw(draw) => {
                 let marker = self.marker(draw.marker);
                 marker.map_or_else(Authorization::nothing, |marker| {
                     self.on_video(marker.video, Permission::Comment, Action::CommentDraw)
                 })
             }
             ReviewCommand::DeleteStroke {
-                stroke: Only((marker, stroke)),
+                stroke: (marker, stroke),
             } => {
                 let stroke = self.stroke(*marker, *stroke);
                 let author = stroke.and_then(|stroke| stroke.by);
@@ -669,17 +665,17 @@ impl Catalog {
                         self.by_author(marker.video, author, Action::CommentDraw)
                     })
             }
-            ReviewCommand::AddVersion(Only(add)) => {
+            ReviewCommand::AddVersion(add) => {
                 self.on_video(add.video, Permission::Edit, Action::VideoVersion)
             }
-            ReviewCommand::RemoveVersion { video: Only(video) } => {
+            ReviewCommand::RemoveVersion { video } => {
                 self.on_video(*video, Permission::Edit, Action::VideoVersion)
             }
-            ReviewCommand::SetApproval(Only(set)) => {
-                self.on_video(set.video, Permission::Comment, Action::VerdictSet)
+            ReviewCommand::SetApproval(set) => {
+                self.on_video(set.video, Permission::Comment, Action::ApprovalSet)
             }
-            ReviewCommand::RequestApproval(Only(ask)) => {
-                self.on_video(ask.video, Permission::Edit, Action::VerdictAsk)
+            ReviewCommand::RequestApproval(ask) => {
+                self.on_video(ask.video, Permission::Edit, Action::ApprovalRequest)
             }
             ReviewCommand::CarryComments(_) => Authorization::needing(Requirement::Node),
         }
@@ -699,7 +695,7 @@ impl Catalog {
 
     fn on_videos(&self, ids: &[VideoId], action: Action) -> Authorization {
         let videos = ids.iter().filter_map(|id| self.video(*id));
-        let projects: BTreeSet<ProjectId> = videos.map(|video| *video.project).collect();
+        let projects: BTreeSet<ProjectId> = videos.map(|video| video.project).collect();
         let subject = match ids {
             [one] => self.name_of(*one).to_owned(),
             many => format!("{} videos", many.len()),
@@ -785,8 +781,8 @@ impl Catalog {
             NotifyCommand::Test { webhook } | NotifyCommand::SendAgain { webhook, .. } => {
                 of_webhook(*webhook, Action::WebhookSend)
             }
-            NotifyCommand::ChooseMail { person, .. } if self.level >= FormatLevel::FOURTH => {
-                Authorization::needing(Requirement::Own(*person))
+            NotifyCommand::ChooseMail { user, .. } if self.level.lets_users_choose_mail() => {
+                Authorization::needing(Requirement::Own(*user))
             }
             // Only nodes propose these.
             NotifyCommand::Answered(_)
@@ -830,14 +826,14 @@ impl Catalog {
         let Some(marker) = self.marker(id) else {
             return Authorization::nothing();
         };
-        self.by_author(marker.video, *marker.by, action)
+        self.by_author(marker.video, marker.by, action)
     }
 
     fn on_comment(&self, id: protocol::id::CommentId, action: Action) -> Authorization {
         let Some(comment) = self.comment(id) else {
             return Authorization::nothing();
         };
-        self.by_author(comment.video, *comment.by, action)
+        self.by_author(comment.video, comment.by, action)
     }
 
     fn by_author(&self, video: VideoId, author: Option<AuthorId>, action: Action) -> Authorization {
@@ -848,8 +844,8 @@ impl Catalog {
         }
     }
 
-    fn on_audit_command(&self, note: AuditCommand) -> Authorization {
-        match note {
+    fn on_audit_command(&self, audit: AuditCommand) -> Authorization {
+        match audit {
             AuditCommand::Original { video } => self.on_video(
                 video,
                 Permission::DownloadOriginal,
@@ -864,7 +860,7 @@ impl Catalog {
 
 fn on_cluster(catalog: &Catalog, command: &ClusterCommand) -> Authorization {
     match command {
-        ClusterCommand::Ca(Only(CaCommand::Rotate)) => Authorization::admin(Action::CaRotate, ""),
+        ClusterCommand::Ca(CaCommand::Rotate) => Authorization::admin(Action::CaRotate, ""),
         ClusterCommand::Ca(_) | ClusterCommand::HoldsCaKey(_) => {
             Authorization::needing(Requirement::Node)
         }

@@ -4,7 +4,6 @@
 //! same result. Below that, the proposing node runs them against its own replica, in
 //! [`Catalog::proposals`].
 
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::id::{BinId, ProjectId, VideoId};
 use protocol::review_link::Download;
 use protocol::upload::card;
@@ -16,6 +15,7 @@ use crate::access::users::{Permission, Permissions, UserCommand};
 use crate::command::Command;
 use crate::editing::stringout::StringoutCommand;
 use crate::outcome::Rejection;
+use crate::rejection::Reason;
 use crate::review::ReviewCommand;
 use crate::review::review_link::{ChangeShare, ShareCommand};
 use crate::upload::card::{AddFile, CardCommand, Slot};
@@ -26,8 +26,8 @@ impl Catalog {
         by: Option<Actor>,
         command: &Command,
     ) -> Result<(), Rejection> {
-        let rights = || self.rights_of(by);
-        if self.level >= FormatLevel::FOURTH {
+        let permissions = || self.permissions_of(by);
+        if self.level.guards_review_links() {
             self.check_guest_frames(by, command)?;
         }
         match command {
@@ -38,12 +38,12 @@ impl Catalog {
                 let is_empty =
                     self.card(*card).is_some() && self.files_of_card(*card).next().is_none();
                 let library = is_empty.then_some(ProjectId::LIBRARY);
-                self.require(&rights(), Permission::Edit, library)
+                self.require(&permissions(), Permission::Edit, library)
             }
-            Command::People(Only(UserCommand::RemoveProject { project })) => {
+            Command::Users(UserCommand::RemoveProject { project }) => {
                 // Sidecar files of cards also keep a project from being removed. Without it, they
                 // would no longer be protected by its deletion lock or by its being sealed.
-                if self.videos().any(|file| *file.project == *project) {
+                if self.videos().any(|file| file.project == *project) {
                     return Err(Rejection::WrongState {
                         what: "the project".to_owned(),
                         state: "not empty; move or delete its videos and forget its cards first"
@@ -53,28 +53,30 @@ impl Catalog {
                 Ok(())
             }
             Command::Review(command) => self.check_review(by, command),
-            Command::Share(Only(ShareCommand::Change(change))) => {
-                self.check_share_change(&rights(), change)
+            Command::Share(ShareCommand::Change(change)) => {
+                self.check_share_change(&permissions(), change)
             }
-            // From format level 4, `review::link_guard` covers this and every other change.
-            Command::Stringout(Only(StringoutCommand::Edit(id, _)))
-                if self.level < FormatLevel::FOURTH =>
+            // Otherwise, `review::sharing_guard` covers this and every other change.
+            Command::Stringout(StringoutCommand::Edit(id, _))
+                if !self.level.guards_review_links() =>
             {
                 // Guests see every edit, so editing could publish any video of the project.
                 let shared = self
                     .stringout(*id)
                     .filter(|_| self.is_stringout_shared(*id));
-                self.require(&rights(), Permission::Share, shared.map(|it| it.project))
-                    .map_err(|_| {
-                        denied("only managers can edit a shared string-out in this project")
-                    })
+                self.require(
+                    &permissions(),
+                    Permission::Share,
+                    shared.map(|it| it.project),
+                )
+                .map_err(|_| denied("only managers can edit a shared string-out in this project"))
             }
             Command::Access(AccessCommand::CreateToken(token)) => {
-                self.check_grant(&rights(), token.scope.as_ref(), None)
+                self.check_grant(&permissions(), token.scope.as_ref(), None)
             }
-            Command::Access(AccessCommand::SetScope(Only(set))) => {
-                let before = self.named_token(&set.name)?.scope.as_ref();
-                self.check_grant(&rights(), set.scope.as_ref(), before)
+            Command::Access(AccessCommand::SetScope(set)) => {
+                let before = self.named_token(&set.name)?.scope();
+                self.check_grant(&permissions(), set.scope.as_ref(), before)
             }
             _ => Ok(()),
         }
@@ -94,12 +96,12 @@ impl Catalog {
         };
         let thread = |id| {
             self.marker(id)
-                .map(|it| (it.video, it.frames, *it.is_shared))
+                .map(|it| (it.video, it.frames, it.is_shared))
         };
         let target = match command {
             ReviewCommand::CreateMarker(new) => Some((new.video, new.frames, true)),
             ReviewCommand::CreateComment(reply) => thread(reply.marker),
-            ReviewCommand::Draw(Only(draw)) => thread(draw.marker),
+            ReviewCommand::Draw(draw) => thread(draw.marker),
             ReviewCommand::ChangeMarker(change) => {
                 thread(change.marker).map(|(video, frames, is_shared)| {
                     (video, change.frames.unwrap_or(frames), is_shared)
@@ -111,7 +113,7 @@ impl Catalog {
             Some(((video, frames, is_shared), link))
                 if !is_shared || !self.shows_any_of(link, video, frames) =>
             {
-                Err(denied("this review link doesn't show these frames"))
+                Err(Reason::FramesNotShared.into())
             }
             _ => Ok(()),
         }
@@ -119,36 +121,36 @@ impl Catalog {
 
     /// Returns the project permissions of a caller. A guest has none, because a guest's access
     /// depends only on the review link.
-    pub(crate) fn rights_of(&self, by: Option<Actor>) -> Permissions {
+    pub(crate) fn permissions_of(&self, by: Option<Actor>) -> Permissions {
         match by.map(|by| by.who) {
             None | Some(Principal::Machine(_)) => Permissions::ALL,
-            Some(Principal::Account(account)) => self.rights(&account),
+            Some(Principal::Account(account)) => self.permissions(&account),
             Some(Principal::Guest { .. }) => Permissions::NONE,
         }
     }
 
-    /// Refuses unless `rights` permit `act` in all of `projects`.
+    /// Refuses unless `permissions` permit `act` in all of `projects`.
     pub(crate) fn require(
         &self,
-        rights: &Permissions,
+        permissions: &Permissions,
         act: Permission,
         projects: impl IntoIterator<Item = ProjectId>,
     ) -> Result<(), Rejection> {
         let mut projects = projects.into_iter();
-        if projects.all(|project| self.permits(rights, act, project)) {
+        if projects.all(|project| self.permits(permissions, act, project)) {
             return Ok(());
         }
         Err(denied("you don't have permission to do this"))
     }
 
     fn check_card_file(&self, by: Option<Actor>, file: &AddFile) -> Result<(), Rejection> {
-        let rights = self.rights_of(by);
-        let project_of = |id: VideoId| self.video(id).map(|video| *video.project);
+        let permissions = self.permissions_of(by);
+        let project_of = |id: VideoId| self.video(id).map(|video| video.project);
         let own = file.video.and_then(project_of);
         let own = own.or_else(|| by.map(|by| by.project));
-        let replaced = self.file_at(&Slot::of(&file.place));
+        let replaced = self.file_at(&Slot::of(&file.location));
         let projects = own.into_iter().chain(replaced.and_then(project_of));
-        self.require(&rights, Permission::Edit, projects)?;
+        self.require(&permissions, Permission::Edit, projects)?;
         let video = file.video.and_then(|id| self.video(id));
         if video.is_some_and(|video| video.sequence.is_some() || video.pack.is_some()) {
             return Err(Rejection::WrongState {
@@ -158,11 +160,11 @@ impl Catalog {
         }
         // Refuse if the caller can see none of the card's existing files. Clients choose card ids,
         // so this id may belong to a card in another project.
-        let mut others = self.files_of_card(file.place.card).peekable();
-        if others.peek().is_some() && !others.any(|(_, other)| rights.sees(*other.project)) {
+        let mut others = self.files_of_card(file.location.card).peekable();
+        if others.peek().is_some() && !others.any(|(_, other)| permissions.sees(other.project)) {
             return Err(denied("you don't have permission to change this card"));
         }
-        let path = &file.place.path;
+        let path = &file.location.path;
         if file.video.is_none()
             && replaced.is_some()
             && (card::is_video(path) || card::is_raw(path))
@@ -181,17 +183,17 @@ impl Catalog {
                 let marker = self.marker(change.marker);
                 let text = change.text.as_ref();
                 let edited = marker.filter(|marker| text.is_some_and(|text| *text != marker.text));
-                self.check_author(by, edited.and_then(|marker| *marker.by))
+                self.check_author(by, edited.and_then(|marker| marker.by))
             }
             ReviewCommand::ChangeComment(change) => {
                 let edited = self.comment(change.comment);
                 let edited = edited.filter(|comment| comment.text != change.text);
-                self.check_author(by, edited.and_then(|comment| *comment.by))
+                self.check_author(by, edited.and_then(|comment| comment.by))
             }
-            ReviewCommand::Draw(Only(draw)) => self.check_points(by, draw),
+            ReviewCommand::Draw(draw) => self.check_points(by, draw),
             ReviewCommand::Label(labels) => self.check_bins(by, labels.add_bins.iter().copied()),
-            ReviewCommand::CreateBin(bin) => self.check_bins(by, *bin.parent),
-            ReviewCommand::MoveBin(Only(moved)) => self.check_bins(by, moved.parent),
+            ReviewCommand::CreateBin(bin) => self.check_bins(by, bin.parent),
+            ReviewCommand::MoveBin(moved) => self.check_bins(by, moved.parent),
             _ => Ok(()),
         }
     }
@@ -199,8 +201,8 @@ impl Catalog {
     /// Checks that the caller is the author. A comment shows its author's name, so no other user
     /// can change its text.
     fn check_author(&self, by: Option<Actor>, author: Option<AuthorId>) -> Result<(), Rejection> {
-        let is_human = matches!(author, Some(AuthorId::Person(_) | AuthorId::Guest(_)));
-        if is_human && author != self.writer_of(by) {
+        let is_human = matches!(author, Some(AuthorId::User(_) | AuthorId::Guest(_)));
+        if is_human && author != self.author_of(by) {
             return Err(denied("only its author can edit the text of a comment"));
         }
         Ok(())
@@ -213,7 +215,7 @@ impl Catalog {
         bins: impl IntoIterator<Item = BinId>,
     ) -> Result<(), Rejection> {
         let mut bins = bins.into_iter().filter_map(|id| self.bin(id));
-        match bins.find(|bin| !self.rights_of(by).sees(*bin.project)) {
+        match bins.find(|bin| !self.permissions_of(by).sees(bin.project)) {
             Some(bin) => Err(Rejection::NotFound {
                 what: format!("bin {}", bin.id),
             }),
@@ -225,7 +227,7 @@ impl Catalog {
     /// download originals, unless the change only disables the link.
     fn check_share_change(
         &self,
-        rights: &Permissions,
+        permissions: &Permissions,
         change: &ChangeShare,
     ) -> Result<(), Rejection> {
         let share = self.share(change.share);
@@ -233,26 +235,18 @@ impl Catalog {
         let only_ends = *change
             == ChangeShare {
                 share: change.share,
-                title: None,
-                welcome: None,
-                items: None,
-                passphrase: None,
-                ends_at: None,
                 is_ended: Some(true),
-                comments: None,
-                verdicts: None,
-                downloads: None,
-                options: Since::default(),
+                ..Default::default()
             };
         let project = share.filter(|_| !only_ends).map(|share| share.project);
-        self.require(rights, Permission::DownloadOriginal, project)
+        self.require(permissions, Permission::DownloadOriginal, project)
     }
 
     /// Checks that the caller manages every project in which a token's role is raised. This keeps
     /// an administrator from using a token to gain access to a sealed project.
     fn check_grant(
         &self,
-        rights: &Permissions,
+        permissions: &Permissions,
         scope: Option<&Scope>,
         before: Option<&Scope>,
     ) -> Result<(), Rejection> {
@@ -260,7 +254,7 @@ impl Catalog {
         let granted = scope.and_then(|scope| scope.projects.as_ref());
         let mut granted = granted.into_iter().flatten();
         match granted
-            .find(|(id, role)| role_before(*id) < Some(*role) && !self.manages(rights, **id))
+            .find(|(id, role)| role_before(*id) < Some(*role) && !self.manages(permissions, **id))
         {
             Some((project, _)) => Err(Rejection::NotFound {
                 what: format!("project {project}"),
@@ -271,5 +265,5 @@ impl Catalog {
 }
 
 pub(crate) fn denied(why: &str) -> Rejection {
-    Rejection::Denied(Only(why.to_owned()))
+    Rejection::Denied(why.to_owned())
 }

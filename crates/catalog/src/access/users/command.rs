@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Since;
-use protocol::id::{BlobHash, GroupId, PersonId, ProjectId, VideoId};
+use protocol::Record;
+use protocol::id::{BlobHash, GroupId, ProjectId, UserId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
@@ -16,14 +15,14 @@ use crate::outcome::{Rejection, Reply};
 use crate::placement::SiteRulesChange;
 
 /// Changes to users, groups and projects. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum UserCommand {
     CreateUser(CreateUser) = 0,
     ChangeUser(ChangeUser) = 1,
     /// Removes a user. Their uploads and comments stay.
     RemoveUser {
-        person: PersonId,
+        user: UserId,
     } = 2,
     Invite(Invite) = 3,
     SetPassword(SetPassword) = 4,
@@ -55,9 +54,9 @@ pub enum UserCommand {
 }
 
 /// Adds a user. Once the first user exists, sign-in is required.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct CreateUser {
-    pub person: PersonId,
+    pub user: UserId,
     pub name: String,
     pub full_name: String,
     pub is_admin: bool,
@@ -65,9 +64,9 @@ pub struct CreateUser {
 }
 
 /// Changes a user. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeUser {
-    pub person: PersonId,
+    pub user: UserId,
     pub name: Option<String>,
     pub full_name: Option<String>,
     pub is_admin: Option<bool>,
@@ -76,16 +75,16 @@ pub struct ChangeUser {
 }
 
 /// Issues an invitation link for choosing a password, and revokes the user's previous one.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Invite {
-    pub person: PersonId,
+    pub user: UserId,
     pub invitation: Invitation,
 }
 
 /// Sets a user's password.
-#[derive(Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Clone, PartialEq, Eq, Record)]
 pub struct SetPassword {
-    pub person: PersonId,
+    pub user: UserId,
     /// The password hash as a PHC string, computed by the node that received the request.
     pub password: String,
     /// Hash of the invitation that authorises this; `None` if the user gave their old password.
@@ -96,34 +95,35 @@ pub struct SetPassword {
 impl fmt::Debug for SetPassword {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("SetPassword")
-            .field("person", &self.person)
+            .field("person", &self.user)
             .finish_non_exhaustive()
     }
 }
 
 /// Signs a browser in, or creates a personal token.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct SignIn {
     /// Hash of the secret in the cookie or token.
     pub credential: BlobHash,
-    pub person: PersonId,
+    pub user: UserId,
     pub label: String,
     pub valid_until: Timestamp,
     /// Whether the session comes from single sign-on, so that the identity provider can revoke it.
-    pub is_by_directory: bool,
+    pub is_sso: bool,
     /// Hash of the identity provider's session id. The provider's logout token uses this id to say
     /// which session to revoke.
-    pub sso_session: Since<3, Option<BlobHash>>,
+    #[since(3)]
+    pub sso_session: Option<BlobHash>,
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CreateProject {
     pub project: ProjectId,
     pub name: String,
 }
 
 /// Changes a project. Fields that are `None` stay unchanged.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeProject {
     pub project: ProjectId,
     pub name: Option<String>,
@@ -141,12 +141,14 @@ pub struct ChangeProject {
     /// The new default preset for edit proxies. An empty name clears it.
     pub preset: Option<String>,
     /// Replaces the pools that can render the project while it is sealed.
-    pub pools: Since<3, Option<BTreeSet<String>>>,
-    pub sites: Since<3, SiteRulesChange>,
+    #[since(3)]
+    pub pools: Option<BTreeSet<String>>,
+    #[since(3)]
+    pub sites: SiteRulesChange,
 }
 
 /// Sets the role of a project member, or removes the member.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct SetMember {
     pub project: ProjectId,
     pub member: Member,
@@ -154,7 +156,7 @@ pub struct SetMember {
 }
 
 /// Moves videos into another project.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct MoveVideos {
     pub videos: Vec<VideoId>,
     pub to: ProjectId,
@@ -169,7 +171,7 @@ impl Catalog {
         match command {
             UserCommand::CreateUser(command) => self.create_user(context, command),
             UserCommand::ChangeUser(command) => self.change_user(context, command),
-            UserCommand::RemoveUser { person } => self.remove_user(context, person),
+            UserCommand::RemoveUser { user } => self.remove_user(context, user),
             UserCommand::Invite(command) => self.invite(context, command),
             UserCommand::SetPassword(command) => self.set_password(context, command),
             UserCommand::SignIn(command) => self.sign_in(context, command),

@@ -13,9 +13,8 @@ mod user;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::Only;
-use protocol::id::{BlobHash, GroupId, PersonId, ProjectId};
+use protocol::Record;
+use protocol::id::{BlobHash, GroupId, ProjectId, UserId};
 use protocol::role::AccessLevel;
 
 pub use command::{
@@ -26,7 +25,7 @@ pub use moves::{MOVED_MAX, MovePlan, Moved};
 pub use permissions::{Permission, Permissions};
 pub use project::{LIBRARY_NAME, Member, Project, SHARE_DEFAULT};
 pub use sso::{Identity, SsoSignIn};
-pub use user::{Credential, Group, Invitation, Person, account_of};
+pub use user::{Credential, Group, Invitation, User, account_of};
 
 use crate::Catalog;
 use crate::access::branding::Branding;
@@ -34,77 +33,41 @@ use crate::access::branding::Branding;
 /// Records of users, groups, projects and sessions, with their indexes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct UserTables {
-    people: BTreeMap<PersonId, Person>,
+    users: BTreeMap<UserId, User>,
     groups: BTreeMap<GroupId, Group>,
     projects: BTreeMap<ProjectId, Project>,
     /// Sessions and personal tokens, keyed by the hash of their secret.
     credentials: BTreeMap<BlobHash, Credential>,
     /// Derived: each user's highest role in each project, whether direct or through a group.
-    levels: BTreeMap<PersonId, BTreeMap<ProjectId, AccessLevel>>,
+    levels: BTreeMap<UserId, BTreeMap<ProjectId, AccessLevel>>,
     /// Derived: sealed and closed projects, which not every administrator can see.
     restricted: BTreeSet<ProjectId>,
     /// Projects that were removed while sealed.
     were_sealed: BTreeSet<ProjectId>,
-    pub(super) branding: Branding,
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum UserRecord {
-    Person(Person) = 0,
+    User(User) = 0,
     Group(Group) = 1,
     Project(Project) = 2,
     Credential(Credential) = 3,
     /// A project that was removed while sealed.
-    WasSealed(Only<3, ProjectId>) = 4,
-    Branding(Only<3, Branding>) = 5,
+    #[since(3)]
+    WasSealed(ProjectId) = 4,
+    #[since(3)]
+    Branding(Branding) = 5,
 }
 
 impl UserTables {
-    pub(crate) fn records(&self) -> impl Iterator<Item = UserRecord> {
-        let people = self.people.values().cloned().map(UserRecord::Person);
-        let groups = self.groups.values().cloned().map(UserRecord::Group);
-        let projects = self.projects.values().cloned().map(UserRecord::Project);
-        let credentials = self.credentials.values().cloned();
-        let branding = Some(self.branding.clone()).filter(|it| *it != Branding::default());
-        people
-            .chain(groups)
-            .chain(projects)
-            .chain(credentials.map(UserRecord::Credential))
-            .chain(branding.map(|it| UserRecord::Branding(Only(it))))
-            .chain(
-                self.were_sealed
-                    .iter()
-                    .map(|id| UserRecord::WasSealed(Only(*id))),
-            )
-    }
-
-    pub(crate) fn load(&mut self, record: UserRecord) {
-        match record {
-            UserRecord::Person(person) => {
-                self.people.insert(person.id, person);
-            }
-            UserRecord::Group(group) => {
-                self.groups.insert(group.id, group);
-            }
-            UserRecord::Project(project) => self.put_project(project),
-            UserRecord::Branding(Only(branding)) => self.branding = branding,
-            UserRecord::WasSealed(Only(project)) => {
-                self.were_sealed.insert(project);
-            }
-            UserRecord::Credential(credential) => {
-                self.credentials.insert(credential.hash, credential);
-            }
-        }
-    }
-
     /// Stores a project and updates the roles of its members.
     fn put_project(&mut self, project: Project) {
         self.remove_project(project.id);
         for (member, level) in &project.members {
-            for person in self.people_of(*member) {
-                let levels = self.levels.entry(person).or_default();
+            for user in self.users_of(*member) {
+                let levels = self.levels.entry(user).or_default();
                 let known = levels.entry(project.id).or_insert(*level);
                 *known = (*known).max(*level);
             }
@@ -125,9 +88,9 @@ impl UserTables {
         }
     }
 
-    fn people_of(&self, member: Member) -> Vec<PersonId> {
+    fn users_of(&self, member: Member) -> Vec<UserId> {
         match member {
-            Member::Person(person) => vec![person],
+            Member::User(user) => vec![user],
             Member::Group(group) => {
                 let group = self.groups.get(&group);
                 group.map_or_else(Vec::new, |group| group.members.iter().copied().collect())
@@ -146,42 +109,73 @@ impl UserTables {
 }
 
 impl Catalog {
-    pub fn person(&self, id: PersonId) -> Option<&Person> {
-        self.people.people.get(&id)
+    /// The records of the users' tables. Released snapshots store the branding among them.
+    pub(crate) fn user_records(&self) -> impl Iterator<Item = UserRecord> {
+        let branding = Some(self.branding().clone()).filter(|it| *it != Branding::default());
+        let were_sealed = self.users.were_sealed.iter().copied();
+        (self.users().cloned().map(UserRecord::User))
+            .chain(self.groups().cloned().map(UserRecord::Group))
+            .chain(self.projects().cloned().map(UserRecord::Project))
+            .chain((self.users.credentials.values().cloned()).map(UserRecord::Credential))
+            .chain(branding.map(UserRecord::Branding))
+            .chain(were_sealed.map(UserRecord::WasSealed))
     }
 
-    pub fn people(&self) -> impl Iterator<Item = &Person> {
-        self.people.people.values()
+    pub(crate) fn load_user_record(&mut self, record: UserRecord) {
+        match record {
+            UserRecord::User(user) => {
+                self.users.users.insert(user.id, user);
+            }
+            UserRecord::Group(group) => {
+                self.users.groups.insert(group.id, group);
+            }
+            UserRecord::Project(project) => self.users.put_project(project),
+            UserRecord::Branding(branding) => *self.branding = branding,
+            UserRecord::WasSealed(project) => {
+                self.users.were_sealed.insert(project);
+            }
+            UserRecord::Credential(credential) => {
+                self.users.credentials.insert(credential.hash, credential);
+            }
+        }
+    }
+
+    pub fn user(&self, id: UserId) -> Option<&User> {
+        self.users.users.get(&id)
+    }
+
+    pub fn users(&self) -> impl Iterator<Item = &User> {
+        self.users.users.values()
     }
 
     pub fn group(&self, id: GroupId) -> Option<&Group> {
-        self.people.groups.get(&id)
+        self.users.groups.get(&id)
     }
 
     pub fn groups(&self) -> impl Iterator<Item = &Group> {
-        self.people.groups.values()
+        self.users.groups.values()
     }
 
     pub fn project(&self, id: ProjectId) -> Option<&Project> {
-        self.people.projects.get(&id)
+        self.users.projects.get(&id)
     }
 
     pub fn projects(&self) -> impl Iterator<Item = &Project> {
-        self.people.projects.values()
+        self.users.projects.values()
     }
 
     /// Whether any user exists, which makes sign-in required.
-    pub fn has_people(&self) -> bool {
-        !self.people.people.is_empty()
+    pub fn has_users(&self) -> bool {
+        !self.users.users.is_empty()
     }
 
     /// The sessions and personal tokens of a user.
-    pub fn credentials_of(&self, person: PersonId) -> impl Iterator<Item = &Credential> {
-        let all = self.people.credentials.values();
-        all.filter(move |credential| credential.person == person)
+    pub fn credentials_of(&self, user: UserId) -> impl Iterator<Item = &Credential> {
+        let all = self.users.credentials.values();
+        all.filter(move |credential| credential.user == user)
     }
 
     pub fn credential(&self, hash: &BlobHash) -> Option<&Credential> {
-        self.people.credentials.get(hash)
+        self.users.credentials.get(hash)
     }
 }

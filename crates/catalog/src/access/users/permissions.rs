@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::id::{BlobHash, PersonId, ProjectId};
+use protocol::id::{BlobHash, ProjectId, UserId};
 use protocol::role::AccessLevel;
 
 use crate::Catalog;
+use crate::access::account::Account;
 
 /// A permission within a project.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,7 +34,7 @@ pub enum Permission {
 pub struct Permissions {
     /// `None` for requests that need no account.
     pub account: Option<BlobHash>,
-    pub person: Option<PersonId>,
+    pub user: Option<UserId>,
     pub is_admin: bool,
     /// The role in all projects that are not listed in `projects`.
     elsewhere: Option<AccessLevel>,
@@ -46,7 +47,7 @@ impl Permissions {
     /// itself.
     pub const ALL: Self = Self {
         account: None,
-        person: None,
+        user: None,
         is_admin: true,
         elsewhere: Some(AccessLevel::Manager),
         projects: BTreeMap::new(),
@@ -55,7 +56,7 @@ impl Permissions {
     /// No permissions.
     pub const NONE: Self = Self {
         account: None,
-        person: None,
+        user: None,
         is_admin: false,
         elsewhere: None,
         projects: BTreeMap::new(),
@@ -82,25 +83,24 @@ impl Permissions {
 }
 
 impl Catalog {
-    /// The permissions of an account, which belongs to a user or an API token.
-    pub fn rights(&self, account: &BlobHash) -> Permissions {
-        if !self.has_people() {
+    /// The permissions of an account.
+    pub fn permissions(&self, account: &BlobHash) -> Permissions {
+        if !self.has_users() {
             return Permissions {
                 account: Some(*account),
                 ..Permissions::ALL
             };
         }
-        let Some(token) = self.api_tokens.get(account) else {
+        let Some(found) = self.accounts.get(account) else {
             return Permissions::NONE;
         };
-        let user = token.person.and_then(|id| self.person(id));
-        let Some(user) = user else {
-            return self.rights_of_token(token);
+        let Some(user) = found.user().and_then(|id| self.user(id)) else {
+            return self.token_permissions(found);
         };
         if user.is_disabled {
             return Permissions::NONE;
         }
-        let own = self.people.levels.get(&user.id);
+        let own = self.users.levels.get(&user.id);
         let mut projects: BTreeMap<_, _> = own
             .into_iter()
             .flatten()
@@ -115,18 +115,17 @@ impl Catalog {
         self.restrict(&mut projects, user.is_admin);
         Permissions {
             account: Some(*account),
-            person: Some(user.id),
+            user: Some(user.id),
             is_admin: user.is_admin,
             elsewhere,
             projects,
         }
     }
 
-    /// The permissions of an API token. A token without a scope either predates user accounts or
-    /// was made for a client that needs everything, so it keeps its full access.
-    fn rights_of_token(&self, token: &crate::access::api_token::ApiToken) -> Permissions {
-        let scope = token.scope.as_ref();
-        let (elsewhere, mut projects) = match scope.and_then(|scope| scope.projects.as_ref()) {
+    /// The permissions of an API token or an upload link. A token without a scope either predates
+    /// user accounts or was made for a client that needs everything, so it keeps its full access.
+    fn token_permissions(&self, token: &Account) -> Permissions {
+        let (elsewhere, mut projects) = match token.scope().and_then(|it| it.projects.as_ref()) {
             None => (Some(AccessLevel::Manager), BTreeMap::new()),
             Some(levels) => {
                 let levels = levels.iter();
@@ -137,7 +136,7 @@ impl Catalog {
         self.restrict(&mut projects, elsewhere.is_some());
         Permissions {
             account: Some(token.hash),
-            person: None,
+            user: None,
             is_admin: false,
             elsewhere,
             projects,
@@ -150,7 +149,7 @@ impl Catalog {
         projects: &mut BTreeMap<ProjectId, Option<AccessLevel>>,
         sees_elsewhere: bool,
     ) {
-        for id in &self.people.restricted {
+        for id in &self.users.restricted {
             let is_closed = self.project(*id).is_some_and(|project| project.is_closed);
             if is_closed || (sees_elsewhere && !projects.contains_key(id)) {
                 projects.insert(*id, None);
@@ -158,9 +157,9 @@ impl Catalog {
         }
     }
 
-    /// Whether an account with these `rights` has permission for `act` in `project`.
-    pub fn permits(&self, rights: &Permissions, act: Permission, project: ProjectId) -> bool {
-        let Some(level) = rights.level(project) else {
+    /// Whether an account with these `permissions` has permission for `act` in `project`.
+    pub fn permits(&self, permissions: &Permissions, act: Permission, project: ProjectId) -> bool {
+        let Some(level) = permissions.level(project) else {
             return false;
         };
         let rules = self.project(project);
@@ -188,37 +187,37 @@ impl Catalog {
     }
 
     /// The projects that an account can see; `None` means all.
-    pub fn visible(&self, rights: &Permissions) -> Option<BTreeSet<ProjectId>> {
-        if rights.sees_all() {
+    pub fn visible(&self, permissions: &Permissions) -> Option<BTreeSet<ProjectId>> {
+        if permissions.sees_all() {
             return None;
         }
         let ids = self.projects().map(|project| project.id);
-        Some(ids.filter(|id| rights.sees(*id)).collect())
+        Some(ids.filter(|id| permissions.sees(*id)).collect())
     }
 
     /// Whether an account can manage a project. This includes closed projects, so that they can be
     /// reopened.
-    pub fn manages(&self, rights: &Permissions, project: ProjectId) -> bool {
-        if self.permits(rights, Permission::Manage, project) {
+    pub fn manages(&self, permissions: &Permissions, project: ProjectId) -> bool {
+        if self.permits(permissions, Permission::Manage, project) {
             return true;
         }
         let Some(closed) = self.project(project).filter(|found| found.is_closed) else {
             return false;
         };
-        let own = rights.person.and_then(|id| self.people.levels.get(&id));
+        let own = permissions.user.and_then(|id| self.users.levels.get(&id));
         let own = own.and_then(|levels| levels.get(&project));
         own == Some(&AccessLevel::Manager)
-            || (rights.is_admin && (own.is_some() || !closed.is_sealed))
+            || (permissions.is_admin && (own.is_some() || !closed.is_sealed))
     }
 
     /// The project to use when a request names none. This is the default project if the account can
     /// edit it, and otherwise the first project that it can edit.
-    pub fn home(&self, rights: &Permissions) -> Option<ProjectId> {
-        let may = |id: &ProjectId| self.permits(rights, Permission::Edit, *id);
+    pub fn home(&self, permissions: &Permissions) -> Option<ProjectId> {
+        let may = |id: &ProjectId| self.permits(permissions, Permission::Edit, *id);
         if may(&ProjectId::LIBRARY) {
             return Some(ProjectId::LIBRARY);
         }
-        let mut listed = rights.projects.keys().copied();
+        let mut listed = permissions.projects.keys().copied();
         listed.find(may)
     }
 }

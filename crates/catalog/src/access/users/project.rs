@@ -2,16 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
-use protocol::id::{GroupId, PersonId, ProjectId};
-use protocol::name::folded;
+use protocol::Record;
+use protocol::id::{GroupId, ProjectId, UserId};
+use protocol::name::{folded, is_same};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 
 use super::command::{ChangeProject, CreateProject, SetMember};
 use crate::Catalog;
-use crate::access::caller::Principal;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -36,7 +34,7 @@ const COPIES_MAX: u32 = 16;
     clippy::struct_excessive_bools,
     reason = "each is a setting of its own"
 )]
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Project {
     pub id: ProjectId,
     /// Unique regardless of case.
@@ -65,15 +63,17 @@ pub struct Project {
     /// The default preset for edit proxies.
     pub preset: Option<String>,
     /// The pools that can render it while it is sealed.
-    pub pools: Since<3, BTreeSet<String>>,
-    pub sites: Since<3, SiteRules>,
+    #[since(3)]
+    pub pools: BTreeSet<String>,
+    #[since(3)]
+    pub sites: SiteRules,
 }
 
 /// A member of a project.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Member {
-    Person(PersonId) = 0,
+    User(UserId) = 0,
     Group(GroupId) = 1,
 }
 
@@ -83,24 +83,24 @@ impl Project {
             id,
             name,
             created_at,
-            members: BTreeMap::new(),
-            viewers_download: false,
             editors_download_originals: true,
             editors_share: true,
-            is_sealed: false,
-            is_closed: false,
-            locked_until: None,
-            quota_bytes: None,
-            copies: None,
             share: SHARE_DEFAULT,
-            preset: None,
-            pools: Since::default(),
-            sites: Since::default(),
+            ..Default::default()
         }
     }
 }
 
 impl Catalog {
+    /// The project that a section of `cluster.toml` names. The library is found even before it is
+    /// created.
+    pub fn configured_project(&self, name: &str) -> Option<ProjectId> {
+        if is_same(name, LIBRARY_NAME) {
+            return Some(ProjectId::LIBRARY);
+        }
+        self.project_called(name).map(|project| project.id)
+    }
+
     /// The project with this name, ignoring case.
     pub fn project_called(&self, name: &str) -> Option<&Project> {
         let name = folded(name.trim());
@@ -113,7 +113,7 @@ impl Catalog {
         if self.project(ProjectId::LIBRARY).is_none() {
             let name = LIBRARY_NAME.to_owned();
             let library = Project::new(ProjectId::LIBRARY, name, context.at);
-            self.people.put_project(library);
+            self.users.put_project(library);
         }
     }
 
@@ -132,7 +132,7 @@ impl Catalog {
                 })
             };
         }
-        if !self.has_people() {
+        if !self.has_users() {
             return Err(Rejection::WrongState {
                 what: "the cluster".to_owned(),
                 state: "without people; add an administrator first".to_owned(),
@@ -141,18 +141,16 @@ impl Catalog {
         self.check_project_name(&name, None)?;
         limits::at_most(
             "the number of projects",
-            count(self.people.projects.len() + 1),
+            count(self.users.projects.len() + 1),
             count(PROJECTS_MAX),
         )?;
         let mut project = Project::new(id, name, context.at);
         // The creator of a project becomes its manager.
-        if let Some(Principal::Account(account)) = context.by.map(|by| by.who)
-            && let Some(user) = self.api_tokens.get(&account).and_then(|one| *one.person)
-        {
-            let user = Member::Person(user);
+        if let Some(user) = self.calling_user(context) {
+            let user = Member::User(user);
             project.members.insert(user, AccessLevel::Manager);
         }
-        self.people.put_project(project);
+        self.users.put_project(project);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -168,7 +166,7 @@ impl Catalog {
             self.check_project_name(&name, Some(project.id))?;
             project.name = name;
         }
-        let set = |value: &mut bool, wanted: Option<bool>| *value = wanted.unwrap_or(*value);
+        let set = |value: &mut bool, new: Option<bool>| *value = new.unwrap_or(*value);
         set(&mut project.viewers_download, command.viewers_download);
         set(
             &mut project.editors_download_originals,
@@ -208,17 +206,17 @@ impl Catalog {
             }
             project.preset = Some(name).filter(|name| !name.is_empty());
         }
-        if let Since(Some(pools)) = command.pools {
+        if let Some(pools) = command.pools {
             for name in &pools {
                 self.pool_or_refuse(name)?;
             }
-            project.pools = Since(pools);
+            project.pools = pools;
         }
-        project.sites = Since(self.changed_site_rules(&old.sites, command.sites.0)?);
+        project.sites = self.changed_site_rules(&old.sites, command.sites)?;
         if project == old {
             return Ok(Reply::Already);
         }
-        self.people.put_project(project);
+        self.users.put_project(project);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -236,7 +234,7 @@ impl Catalog {
         if id == ProjectId::LIBRARY {
             return Err(refused("the one of all other videos"));
         }
-        let in_trash = self.trash().any(|one| *one.video.project == id);
+        let in_trash = self.trash().any(|one| one.video.project == id);
         if self.count_in_project(id) > 0 || in_trash {
             return Err(refused(
                 "not empty; move or delete its videos first, in the trash too",
@@ -244,7 +242,7 @@ impl Catalog {
         }
         self.release_stringouts_of(id)?;
         let bins: Vec<_> = (self.bins.values())
-            .filter(|bin| *bin.project == id)
+            .filter(|bin| bin.project == id)
             .map(|bin| bin.id)
             .collect();
         for bin in bins {
@@ -256,10 +254,10 @@ impl Catalog {
         self.forget_webhooks_of(id);
         self.delete_upload_links_of(context, id);
         self.remove_project_from_pools(context, id);
-        if project.is_sealed && self.level() >= FormatLevel::THIRD {
-            self.people.were_sealed.insert(id);
+        if project.is_sealed && self.level().has_detailed_audit_log() {
+            self.users.were_sealed.insert(id);
         }
-        self.people.remove_project(id);
+        self.users.remove_project(id);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
@@ -276,7 +274,7 @@ impl Catalog {
         } = command;
         let mut project = self.project_or_refuse(id)?;
         match member {
-            Member::Person(user) => drop(self.user_or_refuse(user)?),
+            Member::User(user) => drop(self.user_or_refuse(user)?),
             Member::Group(group) if self.group(group).is_none() => {
                 return Err(Rejection::NotFound {
                     what: format!("group {group}"),
@@ -296,19 +294,19 @@ impl Catalog {
             count(project.members.len()),
             count(MEMBERS_MAX),
         )?;
-        self.people.put_project(project);
+        self.users.put_project(project);
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
 
     /// Whether a project was sealed when it was removed. Its audit log then stays hidden.
     pub(crate) fn was_sealed(&self, id: ProjectId) -> bool {
-        self.people.were_sealed.contains(&id)
+        self.users.were_sealed.contains(&id)
     }
 
     /// Whether a user is a member of a project, directly or through a group.
-    pub(crate) fn is_member(&self, user: PersonId, project: ProjectId) -> bool {
-        let roles = self.people.levels.get(&user);
+    pub(crate) fn is_member(&self, user: UserId, project: ProjectId) -> bool {
+        let roles = self.users.levels.get(&user);
         roles.is_some_and(|roles| roles.contains_key(&project))
     }
 
@@ -318,42 +316,15 @@ impl Catalog {
         let affected: Vec<Project> = self.projects().filter(has).cloned().collect();
         for mut project in affected {
             project.members.remove(&member);
-            self.people.put_project(project);
+            self.users.put_project(project);
         }
     }
 
     pub(crate) fn remove_pool_from_projects(&mut self, context: &mut Context, name: &str) {
-        for project in self.people.projects.values_mut() {
+        for project in self.users.projects.values_mut() {
             if project.pools.remove(name) {
                 context.wake(Effect::AccessChanged);
             }
-        }
-    }
-
-    /// Total size of the originals in a project, excluding those in the trash.
-    pub fn bytes_in_project(&self, id: ProjectId) -> u64 {
-        (self.index.videos.bytes.get(&id)).copied().unwrap_or(0)
-    }
-
-    /// Refuses if adding `more_bytes` would exceed the project's quota.
-    pub(crate) fn check_project_quota(
-        &self,
-        id: ProjectId,
-        more_bytes: u64,
-    ) -> Result<(), Rejection> {
-        if more_bytes == 0 {
-            return Ok(());
-        }
-        match self.project(id) {
-            Some(Project {
-                name,
-                quota_bytes: Some(quota_bytes),
-                ..
-            }) => {
-                let bytes = self.bytes_in_project(id).saturating_add(more_bytes);
-                Rejection::check_quota(&format!("project {name:?}"), bytes, *quota_bytes)
-            }
-            _ => Ok(()),
         }
     }
 

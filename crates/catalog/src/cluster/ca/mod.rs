@@ -5,8 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::Record;
 use protocol::id::{BlobHash, NodeId, ProjectId};
 use protocol::time::Timestamp;
 
@@ -25,14 +24,14 @@ use crate::snapshot::Record;
 pub const FOUNDER: NodeId = NodeId(1);
 
 /// A node reports whether it has the key of the CA that issued its certificate.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct HoldsCaKey {
     pub node: NodeId,
     pub holds: bool,
 }
 
 /// The commands of a rotation. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum CaCommand {
     /// Records the hash of a node's public key. It can't be changed afterwards.
@@ -53,7 +52,7 @@ pub enum CaCommand {
 }
 
 /// A node has stored its part of a stage.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct Confirm {
     pub node: NodeId,
     pub stage: Stage,
@@ -64,7 +63,7 @@ pub struct Confirm {
 }
 
 /// The certificates of a CA that replaces another.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct NewCa {
     pub certificate_pem: String,
     /// The same CA, cross-signed by the previous one for clients that trust only that. Empty if the
@@ -79,7 +78,7 @@ impl NewCa {
 }
 
 /// The stages of a rotation. Append only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub enum Stage {
     #[default]
     Idle = 0,
@@ -123,7 +122,7 @@ pub enum Step {
 }
 
 /// The replicated state of the CA.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct CaState {
     pub stage: Stage,
     /// The CA of the latest rotation; `None` if the cluster has only had its first one.
@@ -162,7 +161,7 @@ impl CaState {
 
     /// The snapshot record; there is none until format level 4 has changed the state.
     pub(crate) fn record(&self) -> Option<Record> {
-        (*self != Self::default()).then(|| Record::Ca(Only(self.clone())))
+        (*self != Self::default()).then(|| Record::Ca(self.clone()))
     }
 }
 
@@ -201,15 +200,15 @@ impl Catalog {
     }
 
     /// Whether the peer that connected as `node` with the public key `key` can get a certificate,
-    /// or with `wants_key`, a CA key.
-    pub fn can_request_from_ca(&self, node: NodeId, key: &BlobHash, wants_key: bool) -> bool {
+    /// or with `needs_key`, a CA key.
+    pub fn can_request_from_ca(&self, node: NodeId, key: &BlobHash, needs_key: bool) -> bool {
         let member = self.permanent_member_or_refuse(node);
         let is_genuine = match self.ca.node_keys.get(&node) {
             Some(recorded) => recorded == key,
             // Forging a certificate takes the key of the only CA, so there is nothing to gain.
             None => self.ca.newest.is_none(),
         };
-        is_genuine && member.is_ok_and(|member| !wants_key || member.role == Role::Voter)
+        is_genuine && member.is_ok_and(|member| !needs_key || member.role == Role::Voter)
     }
 
     /// The members that the current stage is waiting for.
@@ -240,7 +239,7 @@ impl Catalog {
         let is_voter = node.role == Role::Voter;
         // This comes last, because it fails for as long as the key is lost.
         let fetch = (is_voter && !has_key).then_some(Step::FetchKey);
-        if self.level < FormatLevel::FOURTH {
+        if !self.level.manages_ca() {
             return fetch;
         }
         let can_create = || has_key || self.ca_key_holders().is_empty();
@@ -352,7 +351,7 @@ impl Catalog {
             }
             Stage::Idle => {
                 self.ca.rotated_at = Some(context.at);
-                if self.has_people() {
+                if self.has_users() {
                     let (act, action) = (Permission::Manage, Action::CaRetire);
                     let entry = Authorization::in_project(ProjectId::LIBRARY, act, action, "");
                     self.write_audit_log(context, Principal::CLUSTER, entry);

@@ -4,6 +4,7 @@ use super::*;
 use crate::cluster::membership::{ClusterCommand, CreateToken};
 use crate::cluster::pool::{ChangePool, PoolCommand};
 use crate::{Command, Stamp};
+use protocol::format_level::FormatLevel;
 
 struct Cluster {
     catalog: Catalog,
@@ -32,11 +33,7 @@ impl Cluster {
     }
 
     fn apply(&mut self, command: Command) -> Reply {
-        let stamp = Stamp {
-            index: 1,
-            sequence: 0,
-            at: Timestamp::from_millis(1),
-        };
+        let stamp = Stamp::new(1, Timestamp::from_millis(1));
         let reply = self.catalog.apply(stamp, command).reply.unwrap();
         // A restart from a snapshot loses nothing.
         let restarted = Catalog::from_records(self.catalog.records());
@@ -45,7 +42,7 @@ impl Cluster {
     }
 
     fn propose(&mut self, command: CaCommand) -> Reply {
-        self.apply(Command::Cluster(ClusterCommand::Ca(Only(command))))
+        self.apply(Command::Cluster(ClusterCommand::Ca(command)))
     }
 
     /// Lets the `online` nodes take their steps, for more rounds than a rotation needs.
@@ -61,7 +58,7 @@ impl Cluster {
                     continue;
                 }
                 Some(Step::Report) => {
-                    let report = ClusterCommand::HoldsCaKey(Only(HoldsCaKey { node, holds }));
+                    let report = ClusterCommand::HoldsCaKey(HoldsCaKey { node, holds });
                     self.apply(Command::Cluster(report));
                     continue;
                 }
@@ -110,7 +107,7 @@ impl Cluster {
     }
 
     fn remove(&mut self, id: u64) {
-        let remove = ClusterCommand::RemoveLostNode(Only(NodeId(id)));
+        let remove = ClusterCommand::RemoveLostNode(NodeId(id));
         self.apply(Command::Cluster(remove));
     }
 }
@@ -142,8 +139,8 @@ fn only_a_member_with_its_recorded_key_is_served_and_only_a_voter_gets_the_ca_ke
     cluster.propose(CaCommand::Rotate);
     cluster.run(&[2]);
     let served = |node, key| {
-        [false, true].map(|wants_key| {
-            (cluster.catalog).can_request_from_ca(NodeId(node), &key_of(key), wants_key)
+        [false, true].map(|needs_key| {
+            (cluster.catalog).can_request_from_ca(NodeId(node), &key_of(key), needs_key)
         })
     };
     assert_eq!(served(2, 2), [true, true]);
@@ -193,7 +190,7 @@ fn a_rotation_replaces_a_lost_key() {
 #[test]
 fn join_tokens_are_revoked_and_old_pool_tokens_are_waited_for() {
     let pool_token = |number| {
-        Command::Pool(Only(PoolCommand::CreateToken {
+        Command::Pool(PoolCommand::CreateToken {
             pool: ChangePool {
                 name: "night".to_owned(),
                 site: None,
@@ -202,7 +199,7 @@ fn join_tokens_are_revoked_and_old_pool_tokens_are_waited_for() {
             },
             token: key_of(number),
             expires_at: None,
-        }))
+        })
     };
     let mut cluster = Cluster::new(FormatLevel::FOURTH);
     cluster.apply(pool_token(1));
@@ -220,10 +217,7 @@ fn join_tokens_are_revoked_and_old_pool_tokens_are_waited_for() {
     assert_eq!(old, [("night", key_of(1))]);
 
     let (pool, token) = ("night".to_owned(), key_of(1));
-    cluster.apply(Command::Pool(Only(PoolCommand::RevokeToken {
-        pool,
-        token,
-    })));
+    cluster.apply(Command::Pool(PoolCommand::RevokeToken { pool, token }));
     cluster.run(&ALL);
     assert_eq!(cluster.progress(), (Stage::Idle, vec![]));
     assert!(cluster.catalog.ca.rotated_at.is_some());

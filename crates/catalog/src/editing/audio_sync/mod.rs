@@ -13,8 +13,7 @@ mod take;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::Record;
 use protocol::id::VideoId;
 use protocol::media::probe::Probe;
 
@@ -31,8 +30,8 @@ pub const AT_ONCE: usize = 200;
 const PER_VIDEO_MAX: usize = 64;
 
 /// A confirmed or possible match between an audio recording and a video.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
-pub struct SyncedSound {
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
+pub struct SyncedAudio {
     pub video: VideoId,
     pub recording: VideoId,
     /// Where the recording begins on the timeline of the video; negative if it began first.
@@ -42,34 +41,38 @@ pub struct SyncedSound {
     /// Whether the video plays with this recording. A video uses at most one.
     pub is_used: bool,
     /// Whether no user has decided on the match, so that a better one can replace it.
-    pub is_automatic: Since<3, bool>,
+    #[since(3)]
+    pub is_automatic: bool,
     /// Why the match is doubtful, if something contradicts it.
-    pub conflict: Since<3, Option<Conflict>>,
+    #[since(3)]
+    pub conflict: Option<Conflict>,
 }
 
 /// How the offset of a recording was determined. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum FoundBy {
+    #[default]
     Timecode = 0,
     /// Synced by waveform: the camera's audio matches the recording.
-    Listening = 1,
-    Person = 2,
+    Waveform = 1,
+    User = 2,
 }
 
 /// Whether a recording belongs to a video. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum SyncState {
     /// Uncertain, so a user has to confirm it.
+    #[default]
     Doubtful = 0,
-    Right = 1,
+    Accepted = 1,
     /// A user has rejected the match.
     Wrong = 2,
 }
 
 /// Changes to audio sync. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum AudioSyncCommand {
     /// The leader has searched for the videos that match a recording.
@@ -79,26 +82,27 @@ pub enum AudioSyncCommand {
 }
 
 /// The matches found so far for a recording.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct AudioMatches {
     pub recording: VideoId,
     /// All videos up to this id have been compared with the recording.
     pub until: VideoId,
-    pub places: Vec<AudioMatch>,
+    pub matches: Vec<AudioMatch>,
 }
 
 /// A matching video, and the recording's offset in it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct AudioMatch {
     pub video: VideoId,
     pub start_ns: i64,
     pub found_by: FoundBy,
     pub is_sure: bool,
-    pub conflict: Since<3, Option<Conflict>>,
+    #[since(3)]
+    pub conflict: Option<Conflict>,
 }
 
 /// Confirms, corrects or rejects the match between a recording and a video.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct DecideAudioMatch {
     pub video: VideoId,
     pub recording: VideoId,
@@ -108,7 +112,7 @@ pub struct DecideAudioMatch {
 }
 
 /// A user's decision about a match. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum Choice {
     /// The match is correct, and the video plays with the recording.
@@ -119,10 +123,10 @@ pub enum Choice {
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum AudioSyncRecord {
-    Pair(SyncedSound) = 0,
+    Pair(SyncedAudio) = 0,
     /// A recording, and the last video that it was compared with.
     Until(VideoId, VideoId) = 1,
 }
@@ -131,7 +135,7 @@ pub enum AudioSyncRecord {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct AudioSyncTables {
     /// Keyed by video and recording.
-    pairs: BTreeMap<(VideoId, VideoId), SyncedSound>,
+    pairs: BTreeMap<(VideoId, VideoId), SyncedAudio>,
     /// The same pairs by recording and video.
     by_recording: BTreeSet<(VideoId, VideoId)>,
     /// For each recording, the last video that it was compared with.
@@ -154,20 +158,20 @@ impl AudioSyncTables {
         }
     }
 
-    fn put(&mut self, pair: SyncedSound) {
+    fn put(&mut self, pair: SyncedAudio) {
         self.by_recording.insert((pair.recording, pair.video));
         self.pairs.insert((pair.video, pair.recording), pair);
     }
 
     /// Pairs in which `id` is the video.
-    fn of_video(&self, id: VideoId) -> impl Iterator<Item = &SyncedSound> {
+    pub(crate) fn of_video(&self, id: VideoId) -> impl Iterator<Item = &SyncedAudio> {
         let pairs = self.pairs.range((id, VideoId::LEAST)..);
         let own = pairs.take_while(move |((video, _), _)| *video == id);
         own.map(|(_, pair)| pair)
     }
 
     /// Pairs in which `id` is the recording.
-    fn of_recording(&self, id: VideoId) -> impl Iterator<Item = &SyncedSound> {
+    fn of_recording(&self, id: VideoId) -> impl Iterator<Item = &SyncedAudio> {
         let pairs = self.by_recording.range((id, VideoId::LEAST)..);
         let own = pairs.take_while(move |(recording, _)| *recording == id);
         own.filter_map(|(recording, video)| self.pairs.get(&(*video, *recording)))
@@ -176,31 +180,31 @@ impl AudioSyncTables {
 
 impl Catalog {
     /// All confirmed and possible matches, with the newest videos last.
-    pub fn audio_matches(&self) -> impl Iterator<Item = &SyncedSound> {
-        let pairs = self.synced_sound.pairs.values();
+    pub fn audio_matches(&self) -> impl Iterator<Item = &SyncedAudio> {
+        let pairs = self.synced_audio.pairs.values();
         pairs.filter(|pair| self.is_offered(pair))
     }
 
     /// The matches in which `id` is the video or the recording.
-    pub fn audio_matches_of(&self, id: VideoId) -> impl Iterator<Item = &SyncedSound> {
-        let as_video = self.synced_sound.of_video(id);
-        let pairs = as_video.chain(self.synced_sound.of_recording(id));
+    pub fn audio_matches_of(&self, id: VideoId) -> impl Iterator<Item = &SyncedAudio> {
+        let as_video = self.synced_audio.of_video(id);
+        let pairs = as_video.chain(self.synced_audio.of_recording(id));
         pairs.filter(|pair| self.is_offered(pair))
     }
 
     /// The recording that a video plays with.
-    pub fn active_recording(&self, video: VideoId) -> Option<&SyncedSound> {
-        let mut pairs = self.synced_sound.of_video(video);
+    pub fn active_recording(&self, video: VideoId) -> Option<&SyncedAudio> {
+        let mut pairs = self.synced_audio.of_video(video);
         pairs.find(|pair| pair.is_used && self.is_offered(pair))
     }
 
-    pub fn synced_sound(&self, video: VideoId, recording: VideoId) -> Option<&SyncedSound> {
-        self.synced_sound.pairs.get(&(video, recording))
+    pub fn synced_audio(&self, video: VideoId, recording: VideoId) -> Option<&SyncedAudio> {
+        self.synced_audio.pairs.get(&(video, recording))
     }
 
     /// Whether a match is visible: it was not rejected, and neither file is in the trash. Restoring
     /// a file brings its matches back.
-    fn is_offered(&self, pair: &SyncedSound) -> bool {
+    fn is_offered(&self, pair: &SyncedAudio) -> bool {
         let is_there = |id| self.video(id).is_some();
         pair.state != SyncState::Wrong && is_there(pair.video) && is_there(pair.recording)
     }
@@ -224,51 +228,30 @@ impl Catalog {
         let AudioMatches {
             recording,
             until,
-            places,
+            matches,
         } = command;
-        limits::at_most("the number of videos", count(places.len()), count(AT_ONCE))?;
+        limits::at_most("the number of videos", count(matches.len()), count(AT_ONCE))?;
         self.recording_or_refuse(recording)?;
-        for place in places {
+        for found in matches {
             let is_settled = self
-                .synced_sound(place.video, recording)
+                .synced_audio(found.video, recording)
                 .is_some_and(|pair| {
-                    pair.found_by == FoundBy::Person || pair.state == SyncState::Wrong
+                    pair.found_by == FoundBy::User || pair.state == SyncState::Wrong
                 });
             if is_settled
                 || self
-                    .check_offset(place.video, recording, place.start_ns)
+                    .check_offset(found.video, recording, found.start_ns)
                     .is_err()
             {
                 continue;
             }
-            if self.level() >= FormatLevel::THIRD {
-                self.rank_audio_match(context, recording, place);
-                continue;
-            }
-            let state = if place.is_sure {
-                SyncState::Right
+            if self.level().ranks_audio_matches() {
+                self.rank_audio_match(context, recording, found);
             } else {
-                SyncState::Doubtful
-            };
-            let before = self.active_recording(place.video).copied();
-            let has_other = |pair: &SyncedSound| pair.is_used && pair.recording != recording;
-            let is_free = !self.synced_sound.of_video(place.video).any(has_other);
-            self.put_audio_match(
-                context,
-                SyncedSound {
-                    video: place.video,
-                    recording,
-                    start_ns: place.start_ns,
-                    found_by: place.found_by,
-                    state,
-                    is_used: place.is_sure && is_free,
-                    is_automatic: Since(false),
-                    conflict: Since(None),
-                },
-                before,
-            );
+                self.put_unranked_audio_match(context, recording, found);
+            }
         }
-        let newest = self.synced_sound.until.entry(recording).or_insert(until);
+        let newest = self.synced_audio.until.entry(recording).or_insert(until);
         *newest = until.max(*newest);
         Ok(Reply::Done)
     }
@@ -284,7 +267,7 @@ impl Catalog {
             start_ns,
             choice,
         } = command;
-        let known = self.synced_sound(video, recording).copied();
+        let known = self.synced_audio(video, recording).copied();
         let Some(start) = start_ns.or_else(|| Some(known?.start_ns)) else {
             let audio = self.video_or_refuse(recording)?.filename;
             let footage = self.video_or_refuse(video)?.filename;
@@ -294,31 +277,30 @@ impl Catalog {
         };
         self.check_offset(video, recording, start)?;
         let is_moved = known.is_none_or(|pair| pair.start_ns != start);
-        let pair = SyncedSound {
+        let pair = SyncedAudio {
             video,
             recording,
             start_ns: start,
             found_by: match known {
                 Some(pair) if !is_moved => pair.found_by,
-                _ => FoundBy::Person,
+                _ => FoundBy::User,
             },
             state: match choice {
-                Choice::Use | Choice::Keep => SyncState::Right,
+                Choice::Use | Choice::Keep => SyncState::Accepted,
                 Choice::Wrong => SyncState::Wrong,
             },
             is_used: choice == Choice::Use,
-            is_automatic: Since(false),
-            conflict: Since(None),
+            ..Default::default()
         };
         if known == Some(pair) {
             return Ok(Reply::Already);
         }
         let before = self.active_recording(video).copied();
         if pair.is_used {
-            let others = self.synced_sound.of_video(video);
-            let others: Vec<SyncedSound> = others.filter(|pair| pair.is_used).copied().collect();
+            let others = self.synced_audio.of_video(video);
+            let others: Vec<SyncedAudio> = others.filter(|pair| pair.is_used).copied().collect();
             for other in others {
-                self.synced_sound.put(SyncedSound {
+                self.synced_audio.put(SyncedAudio {
                     is_used: false,
                     ..other
                 });
@@ -329,16 +311,16 @@ impl Catalog {
     }
 
     /// If `pair` needs a user's approval, only suggests it, and returns `true`.
-    fn hold_for_approval(&mut self, context: &mut Context, pair: SyncedSound) -> bool {
+    fn hold_for_approval(&mut self, context: &mut Context, pair: SyncedAudio) -> bool {
         if !self.needs_approval(pair.recording, pair.video) {
             return false;
         }
         let before = self.active_recording(pair.video).copied();
         if before.is_none_or(|it| it.recording != pair.recording) {
-            let suggestion = SyncedSound {
+            let suggestion = SyncedAudio {
                 state: SyncState::Doubtful,
                 is_used: false,
-                conflict: Since(pair.conflict.or(Some(Conflict::Uploader(Only(()))))),
+                conflict: pair.conflict.or(Some(Conflict::Uploader)),
                 ..pair
             };
             self.put_audio_match(context, suggestion, before);
@@ -347,18 +329,18 @@ impl Catalog {
     }
 
     /// Stores a match. `before` is the recording that the video played with until now.
-    fn put_audio_match(
+    pub(crate) fn put_audio_match(
         &mut self,
         context: &mut Context,
-        pair: SyncedSound,
-        before: Option<SyncedSound>,
+        pair: SyncedAudio,
+        before: Option<SyncedAudio>,
     ) {
-        self.synced_sound.put(pair);
+        self.synced_audio.put(pair);
         // Report both files as changed, because the match can change the video's playback URL.
         context.wake(Effect::VideoChanged(pair.video));
         context.wake(Effect::VideoChanged(pair.recording));
-        let place = |pair: &SyncedSound| (pair.recording, pair.start_ns);
-        if self.active_recording(pair.video).map(place) != before.as_ref().map(place) {
+        let key = |pair: &SyncedAudio| (pair.recording, pair.start_ns);
+        if self.active_recording(pair.video).map(key) != before.as_ref().map(key) {
             self.rerender_synced_proxies(context, pair.video);
         }
     }
@@ -390,7 +372,7 @@ impl Catalog {
                 "over before the video begins, or begins after its end",
             ));
         }
-        let pairs = self.synced_sound.of_video(video);
+        let pairs = self.synced_audio.of_video(video);
         let others = pairs.filter(|pair| pair.recording != recording).count();
         limits::at_most(
             "the number of recordings for a video",
@@ -413,14 +395,14 @@ impl Catalog {
     /// Reports a recording's videos as changed, so that viewers see that it was deleted or
     /// restored.
     pub(crate) fn wake_videos_of_recording(&self, context: &mut Context, recording: VideoId) {
-        for pair in self.synced_sound.of_recording(recording) {
+        for pair in self.synced_audio.of_recording(recording) {
             context.wake(Effect::VideoChanged(pair.video));
         }
     }
 
     /// Removes the matches of a permanently deleted video or recording.
     pub(crate) fn forget_audio_matches(&mut self, id: VideoId) {
-        let tables = &mut self.synced_sound;
+        let tables = &mut self.synced_audio;
         let pairs = tables.of_video(id).chain(tables.of_recording(id));
         let pairs: Vec<_> = pairs.map(|pair| (pair.video, pair.recording)).collect();
         for (video, recording) in pairs {

@@ -50,7 +50,7 @@ impl Catalog {
         }
         proxy.rendering = None;
         proxy.failure = None;
-        let (id, video, rule) = (proxy.id, proxy.video, *proxy.rule);
+        let (id, video, rule) = (proxy.id, proxy.video, proxy.rule);
         self.put_proxy(context, proxy);
         if let Some(rule) = rule {
             self.delete_outdated(context, rule, video, id);
@@ -64,16 +64,16 @@ impl Catalog {
         let Some(frames) = probe.map(|probe| probe.video.frames) else {
             return;
         };
-        let with_sound = self.proxies_of_video(video);
-        let with_sound: Vec<Proxy> = with_sound
-            .filter(|proxy| *proxy.preset.synced_sound)
+        let with_audio = self.proxies_of_video(video);
+        let with_audio: Vec<Proxy> = with_audio
+            .filter(|proxy| proxy.preset.synced_audio)
             .map(|proxy| (**proxy).clone())
             .collect();
-        for mut proxy in with_sound {
+        for mut proxy in with_audio {
             if let Some(unfinished) = proxy.rendering.take() {
                 self.retire_generation(context, unfinished);
             }
-            let file = self.queue_file(context, video, frames, *proxy.rule);
+            let file = self.queue_file(context, video, frames, proxy.rule);
             proxy.rendering = Some(file);
             proxy.failure = None;
             self.refresh_placeholder_values(&mut proxy, context.at);

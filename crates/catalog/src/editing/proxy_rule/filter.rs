@@ -121,7 +121,7 @@ impl Catalog {
                 let is_meant =
                     |id: BinId, name: &str| matches_glob(name, value) || value == id.to_string();
                 let bins = (self.bins())
-                    .filter(|bin| project.is_none_or(|project| project == *bin.project));
+                    .filter(|bin| project.is_none_or(|project| project == bin.project));
                 let bins: Vec<BinId> = (bins.filter(|bin| is_meant(bin.id, &bin.name)))
                     .flat_map(|bin| self.with_descendants(bin.id))
                     .collect();
@@ -180,7 +180,10 @@ impl Catalog {
             // The files of one folder are adjacent, so cache the result for the last folder.
             let mut last: Option<(&str, bool)> = None;
             videos.filter(move |video| {
-                let path = video.in_place.as_deref().map_or("", |place| &place.path);
+                let path = video
+                    .in_place
+                    .as_deref()
+                    .map_or("", |location| &location.path);
                 let above = path.rsplit_once('/').map_or("", |(above, _)| above);
                 if let Some((_, is_meant)) = last.filter(|(folder, _)| *folder == above) {
                     return is_meant;

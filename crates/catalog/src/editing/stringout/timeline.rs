@@ -5,7 +5,8 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
+use bincode::Encode;
+use protocol::Record;
 use protocol::id::{BlobHash, ClipId, ProjectId, StringoutId, VideoId};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, FrameRate, Resolution};
@@ -27,7 +28,7 @@ const DEFAULT_FORMAT: Format = Format {
 };
 
 /// The object that a timeline is resolved from. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum TimelineId {
     Stringout(StringoutId) = 0,
@@ -137,7 +138,7 @@ impl Catalog {
         &self,
         videos: &BTreeSet<VideoId>,
     ) -> impl Iterator<Item = &Stringout> {
-        let project_of = |id: &VideoId| Some(*self.video(*id)?.project);
+        let project_of = |id: &VideoId| Some(self.video(*id)?.project);
         let projects: BTreeSet<_> = videos.iter().filter_map(project_of).collect();
         self.stringouts()
             .filter(move |it| projects.contains(&it.project) && it.trashed.is_none())
@@ -174,7 +175,7 @@ impl Catalog {
         Some(Timeline {
             id,
             name: clip.name.clone(),
-            project: *video.project,
+            project: video.project,
             format,
             items: vec![item],
         })
@@ -227,7 +228,7 @@ impl Catalog {
         item: &Item,
     ) -> Option<(&Video, FrameRange, FrameRate)> {
         let usable = |id: VideoId| {
-            let video = self.video(id).filter(|video| *video.project == project)?;
+            let video = self.video(id).filter(|video| video.project == project)?;
             Some((video.as_ref(), &footage_probe(video)?.video))
         };
         let (video, track) = if item.follows_newest {
@@ -250,7 +251,7 @@ impl Catalog {
 /// The probe result of a video that can be an item: one that is neither a still nor an audio file.
 pub fn footage_probe(video: &Video) -> Option<&Probe> {
     let probe = video.probe.as_deref();
-    probe.filter(|probe| !video.is_kept && !probe.is_still() && !probe.is_audio())
+    probe.filter(|probe| video.is_media() && !probe.is_still() && !probe.is_audio())
 }
 
 /// The source's own format, scaled down to HD. An unusual frame rate is rounded.

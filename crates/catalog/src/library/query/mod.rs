@@ -4,16 +4,18 @@
 //! requests never repeats or skips an item. Only a jump into the middle of a list uses an offset.
 
 mod clips;
+mod excerpts;
 mod folders;
 mod jobs;
-mod matches;
+mod search;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use protocol::Record;
 use protocol::id::{BinId, CardId, NodeId, ProjectId, VideoId};
 use protocol::media::FrameRate;
-use protocol::name::{fold_for_search, without_accents};
+use protocol::name::fold_for_search;
 use protocol::review_link::ReviewState;
 use protocol::time::Timestamp;
 use roaring::{MultiOps, RoaringBitmap};
@@ -31,8 +33,6 @@ pub use jobs::{JobCursor, JobQuery};
 
 /// Maximum page size.
 pub const PAGE_MAX: usize = 1000;
-/// Maximum number of videos compared when searching for other versions of a video.
-const SIMILAR_MAX: usize = 200;
 
 /// Filter, order and cursor of a list of videos.
 #[derive(Debug, Clone, Default)]
@@ -143,7 +143,7 @@ impl VideoOrder {
 }
 
 /// Position in a list: sort key and id of an item; opaque to clients.
-#[derive(Debug, Clone, PartialEq, Eq, bincode::Encode, bincode::Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct VideoCursor {
     /// Time or duration in milliseconds, or the folded name.
     pub key: String,
@@ -188,17 +188,6 @@ impl Catalog {
                 return ids;
             }
         }
-    }
-
-    /// The videos in a project that match a text search for `words`.
-    pub(crate) fn videos_like(&self, project: ProjectId, words: &str) -> Vec<Arc<Video>> {
-        let query = VideoQuery {
-            text: Some(words.to_owned()),
-            projects: Some([project].into()),
-            limit: SIMILAR_MAX,
-            ..VideoQuery::default()
-        };
-        self.page_of_videos(&query).items
     }
 
     /// One page of the library.
@@ -305,50 +294,6 @@ impl Catalog {
         found
     }
 
-    /// The videos that match `word`, which must be folded and without accents. Searches the name,
-    /// tags, bins, card, camera, reel, subclips, comments, replies, slate (scene, take and note),
-    /// recording date and the values of fields.
-    pub(crate) fn with_word(&self, word: &str) -> RoaringBitmap {
-        let index = &self.index.videos.by_text;
-        let mut found = index.find(word);
-        // A single letter would match almost any text, so search only the names.
-        if word.chars().count() < 2 {
-            return found;
-        }
-        let has_word = |text: &str| fold_for_search(text).contains(word);
-        for (facet, set) in index.facets().chain(index.fields()) {
-            let is_wanted = match facet {
-                Facet::Field(field) => without_accents(&field.1).contains(word),
-                Facet::Tag(tag) => without_accents(tag).contains(word),
-                Facet::Camera(name)
-                | Facet::Reel(name)
-                | Facet::RecordedOn(name)
-                | Facet::Slate(name) => has_word(name),
-                Facet::Bin(id) => (self.with_ancestors(*id))
-                    .filter_map(|id| self.bin(id))
-                    .any(|bin| has_word(&bin.name)),
-                Facet::Card(id) => self.card(*id).is_some_and(|card| has_word(&card.name)),
-                Facet::Rate(..)
-                | Facet::Holder(_)
-                | Facet::Holding(_)
-                | Facet::Project(_)
-                | Facet::Hdr(_)
-                | Facet::Bits(_)
-                | Facet::Rating(_)
-                | Facet::Rule(..) => false,
-            };
-            if is_wanted {
-                found |= set;
-            }
-        }
-        let written = self.index.texts.find(word);
-        found |= index.set_of(written.filter_map(|id| {
-            let video = self.video(id)?;
-            Some((video.created_at, id))
-        }));
-        found
-    }
-
     /// Cameras, and the number of videos of each.
     pub fn cameras(&self, scope: &Scope) -> Vec<(&str, u64)> {
         self.counted(scope, |facet| match facet {
@@ -446,30 +391,30 @@ impl Catalog {
             .collect()
     }
 
-    /// Builds a page from `places`, which must be sorted and start after the cursor.
+    /// Builds a page from `entries`, which must be sorted and start after the cursor.
     fn page_of<'a>(
         &self,
         query: &VideoQuery,
         total: usize,
-        places: impl Iterator<Item = &'a NameEntry>,
+        entries: impl Iterator<Item = &'a NameEntry>,
     ) -> Page<Arc<Video>, VideoCursor> {
-        let mut places = places.skip(query.offset);
+        let mut entries = entries.skip(query.offset);
         let limit = query.limit.clamp(1, PAGE_MAX);
         let mut items = Vec::with_capacity(limit.min(total));
         let mut last = None;
-        for place in places.by_ref().take(limit) {
-            items.extend(self.videos.get(&place.id).map(Arc::clone));
-            last = Some(place);
+        for entry in entries.by_ref().take(limit) {
+            items.extend(self.videos.get(&entry.id).map(Arc::clone));
+            last = Some(entry);
         }
-        let next = places.next().and(last).map(|place| VideoCursor {
+        let next = entries.next().and(last).map(|entry| VideoCursor {
             key: match query.order.sort() {
-                Sort::Created => place.created_at.as_millis().to_string(),
-                Sort::Length => place.length_ms.to_string(),
-                Sort::Name => place.name.to_string(),
-                Sort::Timecode => place.timecode_ms.to_string(),
-                Sort::Shot => place.shot_at.as_millis().to_string(),
+                Sort::Created => entry.created_at.as_millis().to_string(),
+                Sort::Length => entry.length_ms.to_string(),
+                Sort::Name => entry.name.to_string(),
+                Sort::Timecode => entry.timecode_ms.to_string(),
+                Sort::Shot => entry.shot_at.as_millis().to_string(),
             },
-            id: place.id,
+            id: entry.id,
         });
         Page {
             items,

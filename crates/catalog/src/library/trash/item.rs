@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::Record;
 use protocol::id::{ClipId, MarkerId, VideoId};
 use protocol::media::FrameRange;
 use protocol::time::Timestamp;
@@ -15,6 +14,7 @@ use crate::access::caller::Principal;
 use crate::context::Context;
 use crate::limits::count;
 use crate::outcome::{Effect, Rejection};
+use crate::rejection::Reason;
 use crate::review::comment::{Comment, TEXTS_PER_VIDEO_MAX_BYTES};
 
 /// Maximum total size of one video's items. Those that guests deleted are counted separately, so
@@ -38,7 +38,7 @@ pub(crate) enum Item {
 }
 
 /// One record of a snapshot. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum ItemRecord {
     /// A thread without its replies. They have separate records, because together they may exceed
@@ -46,7 +46,8 @@ pub enum ItemRecord {
     Thread(Box<TrashedThread>) = 0,
     /// A reply. In a snapshot, it comes after the record of its thread.
     Reply(Comment) = 1,
-    Clip(Only<4, Box<TrashedClip>>) = 2,
+    #[since(4)]
+    Clip(Box<TrashedClip>) = 2,
 }
 
 impl Item {
@@ -95,7 +96,7 @@ impl Item {
                 let first = std::iter::once(ItemRecord::Thread(thread));
                 first.chain(replies.map(ItemRecord::Reply)).collect()
             }
-            Self::Clip(it) => vec![ItemRecord::Clip(Only(Box::new(TrashedClip::clone(it))))],
+            Self::Clip(it) => vec![ItemRecord::Clip(Box::new(TrashedClip::clone(it)))],
         }
     }
 }
@@ -131,7 +132,7 @@ impl Catalog {
     /// Adds an item to the trash. If the video's trash is full, format level 3 purges the oldest
     /// items, and later ones refuse.
     pub(super) fn put_item(&mut self, context: &mut Context, item: Item) -> Result<(), Rejection> {
-        if self.level() >= FormatLevel::FOURTH {
+        if self.level().trashes_everything() {
             self.check_room_in_trash(&item)?;
         } else {
             // These items all have the same deletion lock, so only the first purge can be refused.
@@ -150,15 +151,11 @@ impl Catalog {
         context.wake(Effect::TrashChanged);
     }
 
-    pub(super) fn check_room_in_trash(&self, new: &Item) -> Result<(), Rejection> {
+    pub(crate) fn check_room_in_trash(&self, new: &Item) -> Result<(), Rejection> {
         if self.pushed_out_by(new).is_empty() {
             return Ok(());
         }
-        Err(Rejection::WrongState {
-            what: "the video's trash".to_owned(),
-            state: "full; a manager must first delete some of its comments or subclips permanently"
-                .to_owned(),
-        })
+        Err(Reason::TrashFull.into())
     }
 
     /// The oldest items that would have to be purged to make room for `new`.
@@ -185,7 +182,7 @@ impl Catalog {
     pub(crate) fn load_item_record(&mut self, record: ItemRecord) {
         match record {
             ItemRecord::Thread(thread) => self.load_item(Item::Thread(Arc::from(thread))),
-            ItemRecord::Clip(Only(clip)) => self.load_item(Item::Clip(Arc::from(clip))),
+            ItemRecord::Clip(clip) => self.load_item(Item::Clip(Arc::from(clip))),
             ItemRecord::Reply(reply) => {
                 let key = (reply.video, ItemId::Thread(reply.marker));
                 if let Some(Item::Thread(thread)) = self.trashed_items.get_mut(&key) {

@@ -5,7 +5,6 @@
 //! writes the audit log entry. The other functions here remove only records without data of their
 //! own, or reproduce what earlier format levels did.
 
-use protocol::cluster::format_level::FormatLevel;
 use protocol::id::{ProjectId, StringoutId, VideoId};
 use protocol::time::Timestamp;
 
@@ -18,6 +17,7 @@ use crate::access::users::Permission;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::rejection::Reason;
 
 /// What to delete permanently.
 #[derive(Debug, Clone, Copy)]
@@ -69,19 +69,16 @@ impl Catalog {
         target: Target,
     ) -> Result<Authorization, Rejection> {
         let is_early = self.expiry_of(target).is_some_and(|until| at < until);
-        if is_early && by.is_none() && self.has_people() && self.level() >= FormatLevel::FOURTH {
-            return Err(Rejection::WrongState {
-                what: "the item in the trash".to_owned(),
-                state: "kept until it expires".to_owned(),
-            });
+        if is_early && by.is_none() && self.has_users() && self.level().trashes_everything() {
+            return Err(Reason::NotExpired.into());
         }
-        let (rights, act) = (self.rights_of(by), Permission::Manage);
+        let (permissions, act) = (self.permissions_of(by), Permission::Manage);
         let (id, item) = match target {
             Target::Video(id) => (id, None),
             Target::Item(id, item) => (id, Some(item)),
             Target::Stringout(id) => {
                 let it = self.trashed_stringout_or_refuse(id)?;
-                self.require(&rights, act, [it.project])?;
+                self.require(&permissions, act, [it.project])?;
                 self.check_project_lock(it.project, at)?;
                 let action = Action::StringoutPurge;
                 return Ok(Authorization::in_project(it.project, act, action, &it.name));
@@ -90,7 +87,7 @@ impl Catalog {
         let video = self.original(id).ok_or_else(|| Rejection::NotFound {
             what: format!("video {id}"),
         })?;
-        self.require(&rights, act, [*video.project])?;
+        self.require(&permissions, act, [video.project])?;
         self.check_lock(video, at)?;
         self.check_not_a_part(video)?;
         let action = match (item, by) {
@@ -126,7 +123,7 @@ impl Catalog {
         by: Option<Actor>,
         entry: Authorization,
     ) {
-        if by.is_some() || self.has_people() {
+        if by.is_some() || self.has_users() {
             self.write_audit_log(context, by.map_or(Principal::CLUSTER, |by| by.who), entry);
         }
     }
@@ -139,10 +136,9 @@ impl Catalog {
         self.purge(context, context.by, Target::Stringout(id))
     }
 
-    /// Lets go of the string-outs of a project that is being removed. From format level 4, it must
-    /// have none.
+    /// Lets go of the string-outs of a project that is being removed.
     pub(crate) fn release_stringouts_of(&mut self, project: ProjectId) -> Result<(), Rejection> {
-        if self.level() >= FormatLevel::FOURTH {
+        if self.level().trashes_everything() {
             return self.check_no_stringouts(project);
         }
         let own = self.stringouts().filter(|it| it.project == project);
@@ -152,14 +148,11 @@ impl Catalog {
         Ok(())
     }
 
-    pub(super) fn check_no_stringouts(&self, project: ProjectId) -> Result<(), Rejection> {
+    pub(crate) fn check_no_stringouts(&self, project: ProjectId) -> Result<(), Rejection> {
         if self.stringouts().all(|it| it.project != project) {
             return Ok(());
         }
-        Err(Rejection::WrongState {
-            what: "the project".to_owned(),
-            state: "not empty; delete its string-outs and empty its trash first".to_owned(),
-        })
+        Err(Reason::ProjectHasStringouts.into())
     }
 
     /// Removes the video of an aborted upload. Does nothing if the upload was completed.
@@ -188,7 +181,7 @@ impl Catalog {
         // Skip the checks of `purge` in two cases. An unfinished upload has no original to protect.
         // Below format level 3, this command must behave as it did at format level 1, which has
         // neither a trash nor deletion locks.
-        if !self.has_stored_media(&video) || self.level() < FormatLevel::THIRD {
+        if !self.has_stored_media(&video) || !self.level().has_safeguards() {
             self.erase_video(context, id);
             return Ok(Reply::Done);
         }
@@ -204,7 +197,7 @@ impl Catalog {
                 what: format!("project {:?}", project.name),
                 state: match project
                     .locked_until
-                    .filter(|_| self.level() >= FormatLevel::THIRD)
+                    .filter(|_| self.level().has_safeguards())
                 {
                     Some(until) => format!("locked against permanent deletion until {until}"),
                     None => "locked, so that no original of it can be deleted for good".to_owned(),
@@ -215,8 +208,8 @@ impl Catalog {
     }
 
     /// Refuses while the video's project, or a project that it was moved from, has a deletion lock.
-    pub(super) fn check_lock(&self, video: &Video, at: Timestamp) -> Result<(), Rejection> {
-        self.check_project_lock(*video.project, at)?;
+    pub(crate) fn check_lock(&self, video: &Video, at: Timestamp) -> Result<(), Rejection> {
+        self.check_project_lock(video.project, at)?;
         match self.locked_until(video).filter(|until| at < *until) {
             Some(until) => Err(Rejection::WrongState {
                 what: format!("video {:?}", video.filename),
@@ -244,7 +237,7 @@ impl Catalog {
             self.remove_clip(context, clip);
         }
         self.remove_proxies_of_video(context, id);
-        if self.level() >= FormatLevel::THIRD {
+        if self.level().hands_over_links() {
             self.hand_over_links(id);
         }
         self.forget_version(id);

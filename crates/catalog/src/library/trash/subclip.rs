@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::Record;
 use protocol::id::{ClipId, VideoId};
 use protocol::time::Timestamp;
 
@@ -13,9 +12,10 @@ use crate::access::caller::Principal;
 use crate::context::Context;
 use crate::editing::subclip::Clip;
 use crate::outcome::{Rejection, Reply};
+use crate::rejection::Reason;
 
 /// A subclip in the trash.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct TrashedClip {
     /// It has no rendered file, because that can be rendered again.
     pub clip: Clip,
@@ -49,7 +49,7 @@ impl Catalog {
         let mut clip = self.clip_or_refuse(id)?;
         let files = [clip.rendering.take(), clip.rendered.take()];
         clip.failure = None;
-        if self.level() >= FormatLevel::FOURTH {
+        if self.level().trashes_everything() {
             let trashed = TrashedClip {
                 clip,
                 deleted_at: context.at,
@@ -73,8 +73,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let clip = self.trashed_clip_or_refuse(video, id)?.clip.clone();
         if self.clip(id).is_some() {
-            let what = format!("clip {id}");
-            return Err(Rejection::Exists { what });
+            return Err(Reason::SubclipExists(id).into());
         }
         self.check_frames("the subclip", video, clip.frames)?;
         self.check_number_of_clips(video)?;
@@ -89,8 +88,6 @@ impl Catalog {
         id: ClipId,
     ) -> Result<&TrashedClip, Rejection> {
         self.trashed_clip(video, id)
-            .ok_or_else(|| Rejection::NotFound {
-                what: format!("subclip {id} in the trash"),
-            })
+            .ok_or_else(|| Reason::SubclipNotInTrash(id).into())
     }
 }

@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::Record;
 use protocol::id::{CommentId, MarkerId, VideoId};
 use protocol::time::Timestamp;
 
@@ -15,11 +14,12 @@ use crate::access::caller::{Actor, Principal};
 use crate::access::users::Permission;
 use crate::context::Context;
 use crate::outcome::{Effect, Rejection, Reply};
+use crate::rejection::Reason;
 use crate::review::comment::{Comment, Marker, WITHDRAWN_TEXT};
 use crate::review::drawing::Stroke;
 
 /// A comment in the trash, with its replies and drawings.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct TrashedThread {
     pub marker: Marker,
     pub replies: Vec<Comment>,
@@ -30,11 +30,12 @@ pub struct TrashedThread {
     pub kept_until: Timestamp,
     /// Set for a reply that was deleted on its own. `marker` then has the reply's ID, text and
     /// author, and the frames of this parent comment.
-    pub reply_to: Since<4, Option<MarkerId>>,
+    #[since(4)]
+    pub reply_to: Option<MarkerId>,
 }
 
 impl TrashedThread {
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.marker.text.is_empty() && self.replies.is_empty() && self.drawings.is_empty()
     }
 }
@@ -61,7 +62,7 @@ impl Catalog {
         id: MarkerId,
     ) -> Result<Reply, Rejection> {
         let marker = self.marker_or_refuse(id)?;
-        if self.level() < FormatLevel::THIRD {
+        if !self.level().trashes_threads() {
             self.remove_marker(context, id);
         } else if self.must_keep_thread(context.by, id) {
             self.withdraw(context, marker)?;
@@ -76,7 +77,7 @@ impl Catalog {
     pub(crate) fn delete_carried_marker(&mut self, context: &mut Context, marker: Marker) {
         let (act, action) = (Permission::Comment, Action::CommentDelete);
         let entry = (self.video(marker.video)).map(|it| Authorization::on(it, act, action));
-        if self.level() < FormatLevel::FOURTH {
+        if !self.level().trashes_everything() {
             self.remove_marker(context, marker.id);
         } else if self.trash_thread(context, marker).is_ok()
             && let Some(entry) = entry
@@ -92,7 +93,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let reply = self.comment_or_refuse(id)?;
         let parent = reply.marker;
-        if self.level() >= FormatLevel::FOURTH {
+        if self.level().trashes_everything() {
             let marker = Marker {
                 id: MarkerId::from_uuid(*id.as_uuid()),
                 text: reply.text,
@@ -102,11 +103,11 @@ impl Catalog {
                 resolved: None,
                 by: reply.by,
                 is_shared: reply.is_shared,
-                carried: Since(None),
+                carried: None,
                 ..self.marker_or_refuse(parent)?
             };
             let mut thread = self.whole_thread(context.at, context.by, marker);
-            *thread.reply_to = Some(parent);
+            thread.reply_to = Some(parent);
             self.put_thread(context, thread)?;
         }
         self.remove_reply(id);
@@ -115,7 +116,7 @@ impl Catalog {
     }
 
     /// The record that the trash would have for `marker` with all of its replies and drawings.
-    pub(super) fn whole_thread(
+    pub(crate) fn whole_thread(
         &self,
         at: Timestamp,
         by: Option<Actor>,
@@ -128,7 +129,7 @@ impl Catalog {
             deleted_at: at,
             deleted_by: by.map(|by| by.who),
             kept_until: self.kept_until(at),
-            reply_to: Since(None),
+            reply_to: None,
         }
     }
 
@@ -146,7 +147,7 @@ impl Catalog {
     fn withdraw(&mut self, context: &mut Context, mut marker: Marker) -> Result<(), Rejection> {
         let mut thread = self.whole_thread(context.at, context.by, marker.clone());
         let drawings = std::mem::take(&mut thread.drawings).into_iter();
-        let (own, others): (Vec<_>, Vec<_>) = drawings.partition(|one| one.by == *marker.by);
+        let (own, others): (Vec<_>, Vec<_>) = drawings.partition(|one| one.by == marker.by);
         (thread.replies, thread.drawings) = (Vec::new(), own);
         self.put_thread(context, thread)?;
         self.take_strokes(marker.id);
@@ -157,7 +158,7 @@ impl Catalog {
         marker.edited_at = Some(context.at);
         // Hide the comment from guests unless it has shared replies. Otherwise the placeholder
         // would reveal that it has internal replies.
-        *marker.is_shared &= self.has_shared_replies(marker.id);
+        marker.is_shared &= self.has_shared_replies(marker.id);
         self.put_marker(context, marker);
         Ok(())
     }
@@ -172,7 +173,7 @@ impl Catalog {
         if let Some(withdrawn) = earlier.take_if(|_| thread.marker.text == WITHDRAWN_TEXT) {
             thread.marker = withdrawn.marker;
             thread.drawings.extend(withdrawn.drawings);
-            if self.level() >= FormatLevel::FOURTH {
+            if self.level().trashes_everything() {
                 thread.kept_until = thread.kept_until.max(withdrawn.kept_until);
             }
         }
@@ -181,7 +182,7 @@ impl Catalog {
         }
         self.put_item(context, Item::Thread(Arc::new(thread)))?;
         // The author withdrew the comment and then gave it a new text. Keep both texts.
-        if let Some(mut earlier) = earlier.filter(|_| self.level() >= FormatLevel::FOURTH) {
+        if let Some(mut earlier) = earlier.filter(|_| self.level().trashes_everything()) {
             let (index, sequence) = context.next_position();
             let id = MarkerId::derived(context.at, index, sequence);
             earlier.marker.id = id;
@@ -209,18 +210,15 @@ impl Catalog {
                 state: "in the trash".to_owned(),
             });
         }
-        if let Some(parent) = *thread.reply_to {
+        if let Some(parent) = thread.reply_to {
             if self.marker(parent).is_some() {
                 return self.restore_reply(context, thread.marker, parent);
             }
             if self.trashed_thread(video, parent).is_some() {
-                return Err(Rejection::WrongState {
-                    what: "the comment that it replies to".to_owned(),
-                    state: "in the trash; restore that comment first".to_owned(),
-                });
+                return Err(Reason::ParentInTrash.into());
             }
             // The parent is gone, so the reply becomes a comment. Guests may never have seen it.
-            *thread.marker.is_shared = false;
+            thread.marker.is_shared = false;
         }
         let mut replies = thread.replies.iter();
         let live = self.marker(id);
@@ -257,8 +255,7 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let (video, id) = (trashed.video, CommentId::from_uuid(*trashed.id.as_uuid()));
         if self.comment(id).is_some() {
-            let what = format!("comment {id}");
-            return Err(Rejection::Exists { what });
+            return Err(Reason::ReplyExists(id).into());
         }
         self.check_number_of_replies(parent)?;
         self.check_room(context, video, &trashed.text)?;
@@ -273,6 +270,7 @@ impl Catalog {
             edited_at: trashed.edited_at,
             by: trashed.by,
             is_shared: trashed.is_shared,
+            ..Default::default()
         };
         self.put_comment(context, reply);
         Ok(Reply::Done)

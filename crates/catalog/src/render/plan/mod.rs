@@ -5,9 +5,9 @@ mod pieces;
 mod renditions;
 mod sequence;
 
-use bincode::{Decode, Encode};
-use protocol::cluster::format_level::{FormatLevel, Since};
+use protocol::Record;
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::FormatLevel;
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
@@ -35,7 +35,7 @@ const NODES_PER_GPU_MAX: u64 = 4;
 const UNLIMITED_POOL_WORKERS: u32 = 300;
 
 /// The machines that a video is planned for.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 struct Renderers {
     /// Permanent nodes that render.
     nodes: u64,
@@ -46,7 +46,7 @@ struct Renderers {
 }
 
 /// Everything besides the probe result that a plan depends on.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct PlanInputs {
     ladder: Ladder,
     renderers: Renderers,
@@ -65,7 +65,7 @@ impl PlanInputs {
     ) -> Result<Generation, Failure> {
         let (ladder, level) = (&self.ladder, self.level);
         let mut planned = generation(id, video, at, ladder, probe, self.renderers, level)?;
-        if level >= FormatLevel::new(2) {
+        if level.has_extra_renditions() {
             add_reduced_frame_rate(&mut planned.renditions, probe.video.frame_rate);
         }
         if self.has_av1 {
@@ -128,7 +128,7 @@ fn generation(
         below(probe.web.kbps, &mut renditions);
         pieces_between(&cuts, track.frames, shared_piece(cuts.len() as u64, nodes))
     };
-    if level >= FormatLevel::THIRD {
+    if level.fits_pieces_to_slots() {
         if cuts.is_empty() {
             let length = u64::from(segment_frames);
             let numbers = 0..segment_count(track.frames, length, shortest);
@@ -140,10 +140,8 @@ fn generation(
     if let Some(slots) = renderers.merge_for_slots {
         pieces = merge_middle(&pieces, segment_frames, slots);
     }
-    // At format level 1, a single-piece video only plays once it is fully rendered, so its audio is
-    // not split either.
     let has_one_audio_piece =
-        cuts.is_empty() && !track.random_access && level < FormatLevel::new(2);
+        cuts.is_empty() && !track.random_access && !level.has_growing_playlists();
     let mut generation = Generation {
         id,
         video,
@@ -154,23 +152,18 @@ fn generation(
         cuts,
         encoded_because,
         audio_kbps: ladder.audio_kbps,
-        sound: Vec::new(),
         has_subtitles: !probe.subtitles.is_empty(),
         pieces,
         units: [].into(),
         stage: Stage::Building,
-        source: Since(None),
-        is_lazy: Since(false),
-        rendered_offline_on: Since(None),
-        stringout: Since(None),
-        update: Since(None),
+        ..Default::default()
     };
-    generation.sound = if probe.audio.is_empty() {
+    generation.audio = if probe.audio.is_empty() {
         Vec::new()
     } else if has_one_audio_piece {
         let end = track.frames;
         vec![FrameRange { start: 0, end }]
-    } else if level < FormatLevel::THIRD {
+    } else if !level.fits_pieces_to_slots() {
         audio::cumulative(&generation, probe)
     } else {
         audio::pieces(&generation, probe)
@@ -214,10 +207,10 @@ impl Catalog {
         let renderers = Renderers {
             nodes: self.permanent_renderers().count() as u64,
             pool_workers,
-            merge_for_slots: slots.filter(|_| level >= FormatLevel::THIRD),
+            merge_for_slots: slots.filter(|_| level.fits_pieces_to_slots()),
         };
         let mut planned = self.plan_inputs(renderers).plan(id, video, at, probe)?;
-        planned.is_lazy = Since(is_lazy && planned.renditions.len() > 1);
+        planned.is_lazy = is_lazy && planned.renditions.len() > 1;
         Ok(planned)
     }
 
@@ -231,7 +224,7 @@ impl Catalog {
     fn plan_inputs(&self, renderers: Renderers) -> PlanInputs {
         let (ladder, level) = (self.settings.ladder.clone(), self.level());
         PlanInputs {
-            has_av1: level >= FormatLevel::new(2) && *ladder.av1 && self.encodes_av1(),
+            has_av1: level.has_extra_renditions() && ladder.av1 && self.encodes_av1(),
             ladder,
             renderers,
             level,
@@ -252,7 +245,7 @@ impl Catalog {
     /// The number of workers that the pools that can render `video` can have. Their current workers
     /// don't matter, because a farm usually starts workers only after jobs are queued.
     fn possible_pool_workers(&self, video: VideoId) -> u64 {
-        let project = self.video(video).map(|video| *video.project);
+        let project = self.video(video).map(|video| video.project);
         self.pools()
             .filter(|pool| project.is_some_and(|project| self.pool_can_render(pool, project)))
             .map(|pool| u64::from(pool.workers_max.unwrap_or(UNLIMITED_POOL_WORKERS)))
@@ -278,17 +271,17 @@ impl Catalog {
             encoders.any(|name| Encoder::SvtAv1.is_element(name))
         };
         self.permanent_renderers().all(is_able)
-            && (self.level() < FormatLevel::THIRD || self.permanent_members().any(is_able))
+            && (!self.level().has_pools() || self.permanent_members().any(is_able))
     }
 }
 
 /// The units of `generation` in the order in which they are needed: poster first.
 pub(crate) fn units_in_order(generation: &Generation) -> Vec<Unit> {
     let pieces = (0..).zip(&generation.pieces).map(|(n, _)| Unit::Piece(n));
-    let sound = (0..).zip(&generation.sound).map(|(n, _)| Unit::Audio(n));
+    let audio = (0..).zip(&generation.audio).map(|(n, _)| Unit::Audio(n));
     std::iter::once(Unit::Stills)
         .chain(pieces)
-        .chain(sound)
+        .chain(audio)
         .chain(generation.has_subtitles.then_some(Unit::Subtitles))
         .collect()
 }

@@ -4,7 +4,6 @@ use crate::Catalog;
 use crate::render::generation::Generation;
 use crate::render::job::{Job, Kind};
 use crate::render::plan::{audio_encoded_frames, has_independent_audio};
-use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::throughput::{Product, SourceKind};
 use protocol::job::Unit;
 use protocol::media::probe::Probe;
@@ -123,7 +122,7 @@ pub(super) fn source_bytes(catalog: &Catalog, job: &Job, size_bytes: u64) -> u64
     };
     // Nodes fetch the whole file for each piece at format level 1, and for cumulative audio.
     let frames = match unit {
-        Unit::Piece(_) if catalog.level() >= FormatLevel::SECOND => frames_of(generation, unit),
+        Unit::Piece(_) if catalog.level().reads_partial_originals() => frames_of(generation, unit),
         Unit::Audio(number) if has_independent_audio(generation, probe) => {
             audio_encoded_frames(catalog, generation, probe, number).len()
         }
@@ -204,7 +203,7 @@ fn unit_of<'a>(catalog: &'a Catalog, job: &Job) -> Option<(&'a Generation, Unit)
 fn frames_of(generation: &Generation, unit: Unit) -> u64 {
     let range = match unit {
         Unit::Piece(number) => range(&generation.pieces, number),
-        Unit::Audio(number) => range(&generation.sound, number),
+        Unit::Audio(number) => range(&generation.audio, number),
         _ => generation.pieces.first(),
     };
     range.map_or(0, |range| range.len())

@@ -11,7 +11,7 @@ use protocol::cluster::throughput::Processor;
 use protocol::id::{GenerationId, JobId, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
-use super::choice::{Candidate, Chooser};
+use super::node_choice::{Candidate, Chooser};
 use super::obstacle::{Obstacle, Rules, busy_obstacle, is_excluded, load_of, standing_obstacle};
 use super::placement::Planned;
 use super::view::{EncoderFamily, NodeView, RunningJob, View, WaitingJob};
@@ -206,7 +206,7 @@ pub fn on_demand_obstacle(
     now: Timestamp,
 ) -> Option<String> {
     let video = catalog.video(video)?;
-    let excluded = &catalog.site_rules(*video.project).excluded;
+    let excluded = &catalog.site_rules(video.project).excluded;
     let footage = catalog.footage(video);
     let holders = catalog.holders(footage);
     let nodes = catalog.members();
@@ -229,8 +229,10 @@ pub fn on_demand_obstacle(
             .filter(|node| !is_excluded(excluded, &node.site, online_holders()))
             .map(|node| standing_obstacle(node, now))
     };
-    let place = footage.in_place.as_deref();
-    let sentence = if holders.is_empty() && place.is_some_and(|place| place.missing.is_some()) {
+    let location = footage.in_place.as_deref();
+    let sentence = if holders.is_empty()
+        && location.is_some_and(|location| location.missing.is_some())
+    {
         "The original is missing from its external storage."
     } else if online_holders().next().is_none() {
         "No node that can read the original is online."

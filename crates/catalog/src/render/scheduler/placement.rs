@@ -22,7 +22,7 @@ use protocol::cluster::throughput::Processor;
 use protocol::id::{JobId, NodeId, VideoId};
 use protocol::job::Priority;
 
-use super::choice::{Choice, Chooser, Wait};
+use super::node_choice::{Choice, Chooser, Wait};
 use super::obstacle::{Rules, busy_obstacle, disk_obstacle, load_of, standing_obstacle};
 use super::on_demand;
 use super::view::{Load, NodeView, Project, View, WaitingJob};
@@ -75,7 +75,7 @@ pub(super) fn assign(rules: Rules<'_>, loads: BTreeMap<NodeId, Load>) -> Planned
         )
     });
 
-    for class in [Class::Interactive, Class::Sound, Class::Bulk] {
+    for class in [Class::Interactive, Class::Audio, Class::Bulk] {
         let mut jobs = waiting.clone();
         jobs.retain(|job| job.class == class);
         loop {
@@ -262,7 +262,7 @@ impl Running {
         let of_project = self.of_project.get(&job.project).copied().unwrap_or(0);
         (
             // Jobs that a viewer is waiting for go first. There are few of them.
-            !job.wanted,
+            !job.is_awaited,
             Reverse(job.priority),
             job.suspect,
             view.load_per_share(job.project, of_project),

@@ -7,14 +7,14 @@ use protocol::cluster::throughput::Processor;
 use protocol::id::{JobId, NodeId};
 use protocol::time::Timestamp;
 
-use super::choice::Wait;
 use super::dry_run;
+use super::node_choice::Wait;
 use super::obstacle::{Obstacle, PoolObstacle, Rules, load_of};
 use super::placement::Planned;
 use super::view::{Load, NodeView, View, WaitingJob};
 use crate::cluster::node::Role;
+use crate::legacy::wording::reword;
 use crate::render::job::{Job, Phase, SpeedBasis};
-use crate::wording::reword;
 
 /// Maximum number of nodes, and of pools, that are listed by name.
 pub(super) const NODES_NAMED_MAX: usize = 8;

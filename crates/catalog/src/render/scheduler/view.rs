@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use protocol::cluster::format_level::FormatLevel;
 use protocol::cluster::node_status::{Hold, PauseReason, StatusReport};
 use protocol::cluster::throughput::{Processor, Throughput};
 use protocol::failure::{Failure, FailureClass};
+use protocol::format_level::FormatLevel;
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{BinId, BlobHash, GenerationId, JobId, NodeId, ProjectId, UploadId, VideoId};
 use protocol::job::{Priority, Unit};
@@ -121,7 +121,7 @@ pub struct WaitingJob {
     /// The sites that its project excludes.
     pub excluded_sites: BTreeSet<String>,
     /// Whether a viewer is waiting for the result.
-    pub wanted: bool,
+    pub is_awaited: bool,
     pub priority: Priority,
     pub project: Project,
 }
@@ -141,8 +141,8 @@ pub enum Project {
 impl Project {
     fn of(catalog: &Catalog, video: VideoId) -> Self {
         if let Some(video) = catalog.video(video) {
-            if *video.project != ProjectId::LIBRARY {
-                return Self::Named(*video.project);
+            if video.project != ProjectId::LIBRARY {
+                return Self::Named(video.project);
             }
             if let Some(bin) = video.labels.bins.first() {
                 return Self::Bin(*bin);
@@ -277,7 +277,7 @@ impl Gpus {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Load {
     pub interactive: u32,
-    pub sound: u32,
+    pub audio: u32,
     pub bulk: u32,
     /// Jobs in GPU slots. They are not counted in their class.
     pub gpu: u32,
@@ -307,7 +307,7 @@ pub struct UploadView {
 impl Load {
     /// Jobs in the node's own slots.
     pub const fn total(self) -> u32 {
-        self.interactive + self.sound + self.bulk
+        self.interactive + self.audio + self.bulk
     }
 
     pub(super) const fn on(self, processor: Processor) -> u32 {
@@ -334,7 +334,7 @@ impl Load {
             Class::Prefetch => &mut self.prefetch,
             _ if processor == Processor::Gpu => &mut self.gpu,
             Class::Interactive => &mut self.interactive,
-            Class::Sound => &mut self.sound,
+            Class::Audio => &mut self.audio,
             Class::Bulk => &mut self.bulk,
         }
     }
@@ -354,9 +354,7 @@ impl NodeView {
         level: FormatLevel,
         now: Timestamp,
     ) -> Self {
-        // Below format level 3, an assignment can't name a processor, and older nodes would always
-        // seem able to publish.
-        let measured = report.filter(|_| level >= FormatLevel::THIRD);
+        let measured = report.filter(|_| level.schedules_by_speed());
         let gpus = measured.map_or(&[][..], |report| report.gpus.as_slice());
         let known = |number: u64, otherwise: u64| if number > 0 { number } else { otherwise };
         let cores = u64::from(node.cpu_cores.max(1));
@@ -393,10 +391,10 @@ impl NodeView {
                 software
             },
             gpus: Gpus::of(gpus),
-            throughputs: measured.map_or_else(Vec::new, |report| report.throughputs.0.clone()),
+            throughputs: measured.map_or_else(Vec::new, |report| report.throughputs.clone()),
             rest: report.and_then(|report| report.rest),
-            hold: report.and_then(|report| *report.hold),
-            publish_problem: measured.and_then(|report| report.publish_problem.0.clone()),
+            hold: report.and_then(|report| report.hold),
+            publish_problem: measured.and_then(|report| report.publish_problem.clone()),
             barred: BTreeMap::new(),
             load: Load::default(),
         }
@@ -452,12 +450,12 @@ impl View {
         let mut view = Self::of_nodes(catalog, vitals, now);
         let suspects = suspects(catalog, now);
         let describe = |job: &Job| WaitingJob::of(catalog, job, &suspects, now);
-        view.waiting = [Class::Interactive, Class::Sound, Class::Bulk]
+        view.waiting = [Class::Interactive, Class::Audio, Class::Bulk]
             .into_iter()
             .flat_map(|class| catalog.waiting_jobs(class, WAITING_MAX))
             // Always include the pieces that viewers have requested, even if they are beyond the
             // `WAITING_MAX` limit.
-            .chain(catalog.wanted_jobs(now))
+            .chain(catalog.awaited_jobs(now))
             .chain(queued_on_demand(catalog))
             .map(|job| (job.id, describe(job)))
             .collect();
@@ -466,7 +464,7 @@ impl View {
         }
         view.on_demand = OnDemandView::of(catalog, &view);
         view.families = families(catalog, &view.nodes, &view.waiting);
-        if catalog.level() >= FormatLevel::THIRD {
+        if catalog.level().duplicates_slow_jobs() {
             view.duplicable = (view.running.values())
                 .filter_map(|attempt| {
                     let job = catalog.job(attempt.id)?;
@@ -520,7 +518,7 @@ impl View {
         node: NodeId,
         now: Timestamp,
     ) -> bool {
-        if *generation.rendered_offline_on != Some(node) || !self.nodes.contains_key(&node) {
+        if generation.rendered_offline_on != Some(node) || !self.nodes.contains_key(&node) {
             return false;
         }
         let mut jobs = catalog.jobs_of_video(generation.video);
@@ -648,11 +646,11 @@ impl View {
             lease_until,
             started_at: job.started_at.unwrap_or_default(),
             priority: job.priority,
-            placement: *job.placement,
+            placement: job.placement,
             progress_permille: progress.permille(),
             is_forbidden: is_forbidden(node),
         };
-        if let Some(duplicate) = &job.duplicate.0 {
+        if let Some(duplicate) = &job.duplicate {
             let second = RunningJob {
                 node: duplicate.node,
                 lease_until: duplicate.lease_until,
@@ -704,7 +702,7 @@ impl WaitingJob {
     ) -> Self {
         let created_at = catalog.video(job.video).map(|video| video.created_at);
         let video = catalog.video(job.video);
-        let rules = video.map(|video| catalog.site_rules(*video.project));
+        let rules = video.map(|video| catalog.site_rules(video.project));
         // The job is placed near its first file. Site rules put the parts at the same sites.
         let video = video.map(|video| catalog.footage(video));
         let original_bytes = catalog.inputs_of(job).map(Video::media_bytes).sum();
@@ -720,7 +718,7 @@ impl WaitingJob {
             original_bytes,
             megapixels: estimate::megapixels(catalog, job),
             workload: estimate::workload(catalog, job)
-                .filter(|_| catalog.level() >= FormatLevel::THIRD),
+                .filter(|_| catalog.level().schedules_by_speed()),
             due: job.not_before,
             failed: (job.failure.clone()).map(|failure| (job.last_node, failure)),
             suspect: suspects.contains(&job.video),
@@ -738,7 +736,7 @@ impl WaitingJob {
                 .map(|(position, _)| position)
                 .collect(),
             excluded_sites: rules.map_or_else(BTreeSet::new, |rules| rules.excluded.clone()),
-            wanted: catalog.is_wanted(job, now),
+            is_awaited: catalog.is_awaited(job, now),
             project: Project::of(catalog, job.video),
             priority: job.priority,
         }
@@ -753,7 +751,7 @@ fn queued_on_demand(catalog: &Catalog) -> impl Iterator<Item = &Arc<Job>> {
 
 /// Whether pool workers can connect to `node`, and it can check their permissions.
 fn serves_pools(node: &Node) -> bool {
-    !*node.no_replica && !node.address.is_empty()
+    !node.no_replica && !node.address.is_empty()
 }
 
 /// False if `job` needs a synced recording that only nodes without a replica can read.
@@ -776,7 +774,7 @@ fn encodes_av1(catalog: &Catalog, job: &Job) -> bool {
     };
     catalog.generation(generation).is_some_and(|generation| {
         let mut renditions = generation.up_front().iter();
-        renditions.any(|rendition| *rendition.codec == VideoCodec::Av1)
+        renditions.any(|rendition| rendition.codec == VideoCodec::Av1)
     })
 }
 

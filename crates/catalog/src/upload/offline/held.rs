@@ -4,10 +4,10 @@
 
 use std::collections::BTreeSet;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::time::Timestamp;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 
 use super::{EmptyFile, File};
 use crate::Catalog;
@@ -22,16 +22,16 @@ pub const HELD_UNTIL: Timestamp = Timestamp::from_millis(253_370_764_800_000);
 const EMPTY_FILES_PER_UPLOAD: usize = 500;
 
 /// Why an upload is held, and where it goes when it is restored.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct Held {
     pub reason: HoldReason,
-    pub place: Option<Place>,
+    pub location: Option<CardLocation>,
     /// Paths of empty files on the same card.
     empty_files: BTreeSet<String>,
 }
 
 /// Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 #[repr(u8)]
 pub enum HoldReason {
     NoPermission = 0,
@@ -43,10 +43,10 @@ pub enum HoldReason {
 }
 
 impl Held {
-    pub(super) const fn new(reason: HoldReason, place: Option<Place>) -> Self {
+    pub(super) const fn new(reason: HoldReason, location: Option<CardLocation>) -> Self {
         Self {
             reason,
-            place,
+            location,
             empty_files: BTreeSet::new(),
         }
     }
@@ -77,18 +77,18 @@ impl Catalog {
 
     /// Whether an account can see, restore and delete the held uploads of a project. If the project
     /// was restricted and has been removed, only the CLI on a node's machine can.
-    pub fn manages_held(&self, rights: &Permissions, project: ProjectId) -> bool {
+    pub fn manages_held(&self, permissions: &Permissions, project: ProjectId) -> bool {
         if self.was_sealed(project) {
-            return rights.account.is_none() && rights.is_admin;
+            return permissions.account.is_none() && permissions.is_admin;
         }
-        self.manages(rights, project)
+        self.manages(permissions, project)
     }
 
     pub(super) fn reason_to_hold(&self, file: &File) -> Option<HoldReason> {
         let open = self
             .video(file.video)
             .filter(|_| self.has_open_upload(file));
-        let project = open.map_or_else(|| file.project(), |video| *video.project);
+        let project = open.map_or_else(|| file.project(), |video| video.project);
         let account = (file.by.as_ref().and_then(authorize::account))
             .or(file.token)
             .or_else(|| self.owner(open?.id));
@@ -97,7 +97,7 @@ impl Catalog {
         if denied.is_some() || open.is_some() {
             return denied;
         }
-        let token = file.token.and_then(|hash| self.api_token(&hash));
+        let token = file.token.and_then(|hash| self.account(&hash));
         if token.is_some_and(|token| token.left_bytes() < file.size_bytes) {
             return Some(HoldReason::TokenQuota);
         }
@@ -117,14 +117,12 @@ impl Catalog {
         if self.project(project).is_some_and(|found| found.is_closed) {
             return Some(HoldReason::ProjectArchived);
         }
-        let token = self.api_token(&account?).filter(|token| {
-            let until = token.scope.as_ref().and_then(|scope| scope.valid_until);
-            until.is_none_or(|until| self.at < until)
-        });
-        let Some(token) = token else {
+        let account = self.account(&account?);
+        let Some(account) = account.filter(|account| !account.has_expired(self.at)) else {
             return Some(HoldReason::Revoked);
         };
-        let is_permitted = self.permits(&self.rights(&token.hash), Permission::Edit, project);
+        let is_permitted =
+            self.permits(&self.permissions(&account.hash), Permission::Edit, project);
         (!is_permitted).then_some(HoldReason::NoPermission)
     }
 
@@ -137,15 +135,15 @@ impl Catalog {
     /// such an upload it is skipped, because it has no content.
     pub(super) fn hold_empty_file(&mut self, empty: &EmptyFile) {
         let has_room = |held: &Held| {
-            (held.place.as_ref()).is_some_and(|place| place.card == empty.place.card)
+            (held.location.as_ref()).is_some_and(|location| location.card == empty.location.card)
                 && held.empty_files.len() < EMPTY_FILES_PER_UPLOAD
         };
         let carrier = self.trash().find(|one| {
-            *one.video.project == empty.project() && one.held.as_deref().is_some_and(has_room)
+            one.video.project == empty.project() && one.held.as_deref().is_some_and(has_room)
         });
         let carrier = carrier.map(|one| one.video.id);
         if let Some(held) = carrier.and_then(|id| self.held_mut(id)) {
-            held.empty_files.insert(empty.place.path.clone());
+            held.empty_files.insert(empty.location.path.clone());
         }
     }
 
@@ -154,28 +152,28 @@ impl Catalog {
         let Ok(mut video) = self.video_or_refuse(id) else {
             return;
         };
-        let project = self.existing_project(*video.project);
-        *video.project = project;
+        let project = self.existing_project(video.project);
+        video.project = project;
         let (blob, uploaded_at) = (video.blob, video.created_at);
         self.put_video(context, video);
-        let Some((place, blob)) = held.place.zip(blob) else {
+        let Some((location, blob)) = held.location.zip(blob) else {
             return;
         };
         if self
-            .match_on_card(&place, blob, project, uploaded_at)
+            .match_on_card(&location, blob, project, uploaded_at)
             .is_none()
         {
             // A newer version of the file may still be held.
-            let expected = self.expected_at(&place);
-            self.put_on_card(context, None, Some(id), &place, Some(uploaded_at));
-            self.apply_report(&place, expected);
+            let expected = self.expected_at(&location);
+            self.put_on_card(context, None, Some(id), &location, Some(uploaded_at));
+            self.apply_report(&location, expected);
         }
         for path in held.empty_files {
-            let place = Place {
+            let location = CardLocation {
                 path,
-                ..place.clone()
+                ..location.clone()
             };
-            self.put_on_card(context, None, None, &place, None);
+            self.put_on_card(context, None, None, &location, None);
         }
     }
 }

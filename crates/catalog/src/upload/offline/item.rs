@@ -2,19 +2,19 @@
 
 use std::fmt;
 
-use bincode::{Decode, Encode};
+use protocol::Record;
 use protocol::failure::Failure;
 use protocol::id::{BlobHash, NodeId, ProjectId, UploadId, VideoId};
 use protocol::time::Timestamp;
 use protocol::upload::FileKey;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 
 use super::Render;
 use crate::access::caller::Actor;
-use crate::access::users::{self, Person};
+use crate::access::users::{self, User};
 
 /// Something that a disconnected node has accepted. Append only.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 #[repr(u8)]
 #[expect(clippy::large_enum_variant, reason = "nearly all items are files")]
 pub enum Item {
@@ -25,7 +25,7 @@ pub enum Item {
 }
 
 /// Identifies an item on all nodes. Append only.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Encode, Decode)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum ItemId {
     File(VideoId) = 0,
@@ -38,7 +38,7 @@ pub enum ItemId {
 }
 
 /// An upload, finished or not.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct File {
     pub upload: UploadId,
     pub video: VideoId,
@@ -51,7 +51,7 @@ pub struct File {
     /// The API token or user account that the file is charged to.
     pub token: Option<BlobHash>,
     pub key: Option<FileKey>,
-    pub place: Option<Place>,
+    pub location: Option<CardLocation>,
     /// When the upload started.
     pub at: Timestamp,
     /// The node that received it.
@@ -65,9 +65,9 @@ pub struct File {
 }
 
 /// An empty file on a card.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct EmptyFile {
-    pub place: Place,
+    pub location: CardLocation,
     pub by: Option<Actor>,
     pub at: Timestamp,
     /// The node that received it.
@@ -76,16 +76,16 @@ pub struct EmptyFile {
 
 /// A client's file count for a card, and its hash of a file that the card already has. A report never
 /// adds a path or a card.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct CardReport {
-    pub place: Place,
+    pub location: CardLocation,
     pub at: Timestamp,
     /// The node that received it.
     pub node: NodeId,
 }
 
 /// A session that was created with a password or through single sign-on.
-#[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct SignIn {
     pub session: users::SignIn,
     /// [`Self::password_of`] the user at the time of the sign-in.
@@ -97,12 +97,13 @@ pub struct SignIn {
 
 impl Item {
     pub fn id(&self) -> ItemId {
-        let hash =
-            |place: &Place| BlobHash::of(format!("{}/{}", place.card, place.path).as_bytes());
+        let hash = |location: &CardLocation| {
+            BlobHash::of(format!("{}/{}", location.card, location.path).as_bytes())
+        };
         match self {
             Self::File(file) => ItemId::File(file.video),
-            Self::EmptyFile(empty) => ItemId::EmptyFile(hash(&empty.place)),
-            Self::CardReport(report) => ItemId::CardReport(hash(&report.place)),
+            Self::EmptyFile(empty) => ItemId::EmptyFile(hash(&empty.location)),
+            Self::CardReport(report) => ItemId::CardReport(hash(&report.location)),
             Self::SignIn(sign_in) => ItemId::SignIn(sign_in.session.credential),
         }
     }
@@ -168,7 +169,7 @@ impl EmptyFile {
 
     /// Includes the time, because a card can be deleted and uploaded again.
     pub(super) fn receipt_key(&self) -> BlobHash {
-        let Place { card, path, .. } = &self.place;
+        let CardLocation { card, path, .. } = &self.location;
         let at = self.at.as_millis();
         BlobHash::of(format!("empty file {at} {card}/{path}").as_bytes())
     }
@@ -176,7 +177,7 @@ impl EmptyFile {
 
 impl CardReport {
     pub(super) fn receipt_key(&self) -> BlobHash {
-        let Place { card, path, .. } = &self.place;
+        let CardLocation { card, path, .. } = &self.location;
         let at = self.at.as_millis();
         BlobHash::of(format!("report {at} {card}/{path}").as_bytes())
     }
@@ -184,12 +185,12 @@ impl CardReport {
 
 impl SignIn {
     /// Like [`Self::fingerprint`], but also defined for a user who has only single sign-on.
-    pub fn password_of(user: &Person) -> BlobHash {
+    pub fn password_of(user: &User) -> BlobHash {
         Self::fingerprint(user).unwrap_or_else(|| BlobHash::of(b""))
     }
 
     /// Identifies the user's current password without revealing its hash; `None` if there is none.
-    pub fn fingerprint(user: &Person) -> Option<BlobHash> {
+    pub fn fingerprint(user: &User) -> Option<BlobHash> {
         (user.password.as_ref()).map(|password| BlobHash::of(password.as_bytes()))
     }
 }

@@ -2,7 +2,6 @@
 //! ordinary records. It is never stored or replicated.
 
 use imbl::OrdSet;
-use protocol::cluster::format_level::Since;
 use protocol::id::VideoId;
 
 use super::{File, Item, Render};
@@ -33,7 +32,7 @@ impl Item {
         (new.upload, &new.filename, new.size_bytes, new.at)
             == (old.upload, &old.filename, old.size_bytes, old.at)
             && (new.by, new.token, new.key) == (old.by, old.token, old.key)
-            && (old.place.is_none() || new.place == old.place)
+            && (old.location.is_none() || new.location == old.location)
             && (old.blob.is_none() || new.blob == old.blob)
             && (old.render.is_none() || generation(new) == generation(old))
     }
@@ -92,16 +91,14 @@ impl Catalog {
         view.steps += 1;
         view.waiting.extend(item.as_file().map(|file| file.video));
         let (_, at) = item.order();
-        let stamp = Stamp {
-            index: FIRST_INDEX + view.steps,
-            sequence: 0,
-            at,
-        };
+        let stamp = Stamp::new(FIRST_INDEX + view.steps, at);
         let context = &mut Context::new(at, stamp, None);
         match item {
             Item::File(file) => self.show_file(context, file),
-            Item::EmptyFile(empty) => self.put_on_card(context, None, None, &empty.place, None),
-            Item::CardReport(report) => self.apply_report(&report.place, *report.place.expected),
+            Item::EmptyFile(empty) => self.put_on_card(context, None, None, &empty.location, None),
+            Item::CardReport(report) => {
+                self.apply_report(&report.location, report.location.expected);
+            }
             Item::SignIn(sign_in) => self.add_session(context, sign_in),
         }
     }
@@ -111,8 +108,8 @@ impl Catalog {
         if self.original(id).is_none() {
             self.open_file(context, file, file.key.filter(|_| file.blob.is_none()));
         }
-        if let Some(place) = &file.place {
-            self.put_on_card(context, None, Some(id), place, Some(file.at));
+        if let Some(location) = &file.location {
+            self.put_on_card(context, None, Some(id), location, Some(file.at));
         }
         let Some(blob) = file.blob else { return };
         if let Ok(video) = self.video_or_refuse(id)
@@ -128,7 +125,7 @@ impl Catalog {
         };
         video.copies.clone_from(&file.copies);
         video.copies.sort_unstable();
-        if !video.is_kept {
+        if video.is_media() {
             video.failure = file.failure.clone().map(Box::new);
             if let Some(render) = &file.render {
                 self.show_render(context, file, render, &mut video);
@@ -147,7 +144,7 @@ impl Catalog {
         let Ok(mut generation) = render.plan() else {
             return;
         };
-        generation.rendered_offline_on = Since(Some(file.node));
+        generation.rendered_offline_on = Some(file.node);
         for (&unit, &totals) in &render.finished {
             if generation.units.contains_key(&unit) {
                 let state = UnitState::Published { totals };

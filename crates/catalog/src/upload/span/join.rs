@@ -1,8 +1,9 @@
 //! Pure: holds, joins and releases the files of a run as their probes end.
 
+use std::collections::BTreeMap;
+
 use std::sync::Arc;
 
-use protocol::cluster::format_level::Since;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::VideoId;
 use protocol::job::Priority;
@@ -154,8 +155,7 @@ impl Catalog {
     /// Stops rendering a video, and probes it with the files `joining`, if there are any. A video
     /// that is ready keeps playing.
     fn hold(&mut self, context: &mut Context, id: VideoId, joining: &[VideoId]) {
-        let video = self.video(id).filter(|video| !video.is_kept);
-        let Some(mut video) = video.map(|video| (**video).clone()) else {
+        let Some(mut video) = self.media_file(id).cloned() else {
             return;
         };
         let is_changed = video.span().joining != joining;
@@ -290,7 +290,7 @@ impl Catalog {
             planned.err().map(|failure| failure.message)
         };
         // A file that was in the trash when the probe started is missing from its result.
-        let has_all = u64::from(*probe.found.parts) == count(video.span().joining.len());
+        let has_all = u64::from(probe.found.parts) == count(video.span().joining.len());
         let refusal = if has_all && self.probed_run(&video).is_some() {
             obstacle.map(Refusal::permanent)
         } else {
@@ -315,7 +315,7 @@ impl Catalog {
             add_labels(&mut video.labels, &file.labels);
             video.annotation.merge(&file.annotation);
             if let Some(fields) = protocol::fields::merged(&video.fields, &file.fields) {
-                *video.fields = fields;
+                video.fields = fields;
             }
             self.absorb(context, id, file);
         }
@@ -337,7 +337,7 @@ impl Catalog {
             // The proxy exists, and its preset suited a file of the same format.
             drop(self.delete_proxy(context, old.id));
             let new = context.proxy_id();
-            drop(self.queue_proxy(context, new, id, &old.preset, *old.rule));
+            drop(self.queue_proxy(context, new, id, &old.preset, old.rule));
         }
         context.wake(Effect::BinsChanged);
     }
@@ -366,10 +366,10 @@ impl Catalog {
         let part = Video {
             probe: None,
             failure: None,
-            is_kept: true,
+            is_stored_only: true,
             labels: Labels::default(),
-            rules: Since::default(),
-            spanned: Since(Some(Box::new(span))),
+            rules: BTreeMap::new(),
+            spanned: Some(Box::new(span)),
             ..file
         };
         self.put_video(context, part);

@@ -76,7 +76,7 @@ impl Catalog {
             }
             runs.extend(open);
         }
-        runs.retain(|(first, _)| !first.is_kept && belongs_to(first, card));
+        runs.retain(|(first, _)| first.is_media() && belongs_to(first, card));
         runs.into_iter().map(|(_, run)| run).collect()
     }
 
@@ -94,7 +94,7 @@ impl Catalog {
             return None;
         }
         let replaces_a_part = joined.iter().any(|id| !run.parts.contains(id));
-        let reason = if first.is_kept {
+        let reason = if !first.is_media() {
             "The previous file is part of another video."
         } else if !belongs_to(first, card) || (!file.is_part() && file.slots.len() > 1) {
             "One of the files is also on another card."
@@ -102,7 +102,7 @@ impl Catalog {
             "The recording has too many files."
         } else if self.has_user_work(file.id) || self.has_user_choices(file.id) {
             "It has comments, subclips, proxies, review links, versions or approvals of its own."
-        } else if !self.verdicts(first.id).is_empty() {
+        } else if !self.approvals(first.id).is_empty() {
             "The previous part has already been reviewed."
         } else if replaces_a_part && self.has_work_on_frames(first.id) {
             "That video has comments or subclips on an earlier upload of this file."
@@ -131,7 +131,7 @@ impl Catalog {
         self.has_work_on_frames(id)
             || self.review_state(id).is_some()
             || self.proxies_of_video(id).any(|proxy| proxy.rule.is_none())
-            || (self.active_recording(id)).is_some_and(|pair| pair.found_by == FoundBy::Person)
+            || (self.active_recording(id)).is_some_and(|pair| pair.found_by == FoundBy::User)
     }
 
     /// Whether comments or subclips refer to the frame numbers of a video.

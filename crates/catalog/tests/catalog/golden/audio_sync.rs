@@ -3,22 +3,21 @@
 use catalog::Command;
 use catalog::editing::audio_sync::{
     AudioMatch, AudioMatches, AudioSyncCommand, AudioSyncRecord, Choice, DecideAudioMatch, FoundBy,
-    SyncState, SyncedSound,
+    SyncState, SyncedAudio,
 };
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::{Only, Since};
 use testkit::world::video_id;
 
 pub(super) fn commands() -> Vec<Command> {
     let found = AudioSyncCommand::Found(AudioMatches {
         recording: video_id(4),
         until: video_id(5),
-        places: vec![AudioMatch {
+        matches: vec![AudioMatch {
             video: video_id(3),
             start_ns: -1_500_000_000,
-            found_by: FoundBy::Listening,
+            found_by: FoundBy::Waveform,
             is_sure: true,
-            conflict: Since(None),
+            conflict: None,
         }],
     });
     let settle = AudioSyncCommand::Settle(DecideAudioMatch {
@@ -28,9 +27,7 @@ pub(super) fn commands() -> Vec<Command> {
         choice: Choice::Keep,
     });
     let commands = [found, settle].into_iter();
-    commands
-        .map(|command| Command::SyncedSound(Only(command)))
-        .collect()
+    commands.map(Command::SyncedAudio).collect()
 }
 
 pub(super) const fn name_of(command: &AudioSyncCommand) -> &'static str {
@@ -41,19 +38,17 @@ pub(super) const fn name_of(command: &AudioSyncCommand) -> &'static str {
 }
 
 pub(super) fn records() -> Vec<(&'static str, Record)> {
-    let pair = AudioSyncRecord::Pair(SyncedSound {
+    let pair = AudioSyncRecord::Pair(SyncedAudio {
         video: video_id(3),
         recording: video_id(4),
         start_ns: -1_500_000_000,
-        found_by: FoundBy::Person,
+        found_by: FoundBy::User,
         state: SyncState::Wrong,
-        is_used: false,
-        is_automatic: Since(false),
-        conflict: Since(None),
+        ..Default::default()
     });
     let until = AudioSyncRecord::Until(video_id(4), video_id(5));
     vec![
-        ("synced_sound", Record::SyncedSound(Only(pair))),
-        ("synced_sound_until", Record::SyncedSound(Only(until))),
+        ("synced_sound", Record::SyncedAudio(pair)),
+        ("synced_sound_until", Record::SyncedAudio(until)),
     ]
 }

@@ -5,11 +5,13 @@ use catalog::command::{
     AssignJob, ChangeClip, CompleteUpload, CreateClip, FailJob, FinishJob, LoseUnit, PublishUnit,
     ReleaseJob, RenameVideo, RenewLease,
 };
+use protocol::format_level::FormatLevels;
+use protocol::media::VideoCodec;
 use std::collections::BTreeMap;
 
+use catalog::access::account::{Account, AccountKind};
 use catalog::access::api_token::{
-    AccessCommand, ApiToken, Charge, CreateApiToken, OpenCharged, ReplaceSecret, Scope, SetQuota,
-    SetScope,
+    AccessCommand, CreateApiToken, ReplaceSecret, Scope, SetQuota, SetScope,
 };
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Principal};
@@ -19,8 +21,8 @@ use catalog::access::users::{
 };
 use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::membership::{
-    AddCopy, AdmitNode, ClusterCommand, CreateToken, DrainNode, DropCopy, PlaceNode, Token,
-    TokenUse,
+    AddCopy, AdmitNode, ClusterCommand, CreateToken, DrainNode, DropCopy, Token, TokenUse,
+    UpdateNode,
 };
 use catalog::cluster::node::Role;
 use catalog::cluster::settings::Settings;
@@ -34,7 +36,7 @@ use catalog::library::tags::{Labels, SetLabels};
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::{Status, Video};
 use catalog::notify::NotifyCommand;
-use catalog::playback::{AddKey, DeliveryCommand, PieceRequest, Secret, SigningKey, WantUnit};
+use catalog::playback::{AddKey, DeliveryCommand, PieceRequest, RequestUnit, Secret, SigningKey};
 use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::render::job::{Job, Kind, State, Work};
 use catalog::render::priority::{PriorityCommand, SetPriority};
@@ -47,15 +49,16 @@ use catalog::review::review_link::ShareCommand;
 use catalog::review::{OrderClips, ReviewCommand};
 use catalog::snapshot::Record;
 use catalog::upload::card::{AddFile, Card, CardCommand, Slot};
+use catalog::upload::quota::{Charge, OpenCharged};
 use catalog::upload::resume::{
     AdoptOriginal, Gathered, IngestCommand, Mirror, MirrorUpload, MoveUpload, OpenWithKey,
 };
 use catalog::upload::{OpenUpload, Upload};
 use catalog::{Catalog, Rejection, Reply, Stamp};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::failure::FailureClass;
+use protocol::format_level::FormatLevel;
 use protocol::id::{
-    ClipId, GenerationId, GroupId, JobId, NodeId, PersonId, ProjectId, SearchId, VideoId,
+    ClipId, GenerationId, GroupId, JobId, NodeId, ProjectId, SearchId, UserId, VideoId,
 };
 use protocol::job::{Priority, Progress, Unit};
 use protocol::marker::Colour;
@@ -64,7 +67,7 @@ use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::preset::{BurnIn, EditCodec, Lut, Preset};
 use protocol::role::AccessLevel;
 use protocol::subclip::Mode;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::golden::Golden;
 use testkit::world::{
     at_ms, bin_id, blob, card_id, comment_id, failure, file_key, marker_id, node, probe, proxy_id,
@@ -79,6 +82,7 @@ mod offline;
 mod on_demand;
 mod placement;
 mod pools;
+mod rejections;
 mod reviews;
 mod rules;
 mod safety;
@@ -156,7 +160,7 @@ const fn totals() -> UnitTotals {
         objects: 37,
         size_bytes: 123_456_789,
         frames: 1500,
-        bad_frames: Since(0),
+        bad_frames: 0,
     }
 }
 
@@ -167,7 +171,7 @@ fn full_probe() -> protocol::media::probe::Probe {
         drop_frame: true,
         source: "tmcd".to_owned(),
     });
-    probe.remarks = vec!["The frame rate varies.".to_owned()];
+    probe.notices = vec!["The frame rate varies.".to_owned()];
     probe
 }
 
@@ -185,12 +189,12 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::DuplicateJob(_) => "duplicate_job",
         Command::Offline(_) => "offline",
         Command::ClipMetadata(_) => "clip_metadata",
-        Command::Sequence(Only(command)) => sequence::name_of(command),
+        Command::Sequence(command) => sequence::name_of(command),
         Command::ChangeFields(_) => "change_fields",
-        Command::Stringout(Only(command)) => stringouts::name_of(command),
-        Command::Transaction(Only(command)) => transactions::name_of(command),
+        Command::Stringout(command) => stringouts::name_of(command),
+        Command::Transaction(command) => transactions::name_of(command),
         Command::Expect(_) => "expect",
-        Command::Pool(Only(command)) => pools::name_of(command),
+        Command::Pool(command) => pools::name_of(command),
         Command::RenewLease(_) => "renew_lease",
         Command::FinishJob(FinishJob {
             result: JobResult::Probe(_),
@@ -232,12 +236,12 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             ProxyCommand::SaveLut { .. } => "proxy_save_lut",
             ProxyCommand::DeleteLut { .. } => "proxy_delete_lut",
             ProxyCommand::SaveLutPart(_) => "proxy_save_lut_part",
-            ProxyCommand::SavePresetWithLogo(_) => "proxy_save_preset_with_logo",
+            ProxyCommand::SavePresetWithLogo(..) => "proxy_save_preset_with_logo",
         },
         Command::Review(command) => name_of_review_command(command),
         Command::Delivery(command) => match command {
             DeliveryCommand::AddKey(_) => "delivery_add_key",
-            DeliveryCommand::WantUnit(_) => "delivery_want_unit",
+            DeliveryCommand::RequestUnit(_) => "delivery_want_unit",
             DeliveryCommand::LoseGeneration { .. } => "delivery_lose_generation",
             DeliveryCommand::RequestSegment(_) => "delivery_request_segment",
             DeliveryCommand::RenderAllRenditions(_) => "delivery_render_all_renditions",
@@ -246,32 +250,32 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::Card(command) => match command {
             CardCommand::File(_) => "card_file",
             CardCommand::Delete { .. } => "card_delete",
-            CardCommand::Rename(_) => "card_rename",
+            CardCommand::Rename(..) => "card_rename",
         },
         Command::RaiseLevel(_) => "raise_level",
-        Command::People(Only(command)) => name_of_people_command(command),
-        Command::Trash(Only(command)) => match command {
+        Command::Users(command) => name_of_user_command(command),
+        Command::Trash(command) => match command {
             TrashCommand::Put { .. } => "trash_put",
             TrashCommand::Restore { .. } => "trash_restore",
             TrashCommand::Delete { .. } => "trash_delete",
-            TrashCommand::RestoreThread(_) => "trash_restore_thread",
-            TrashCommand::DeleteThread(_) => "trash_delete_thread",
-            TrashCommand::RestoreClip(_) => "trash_restore_clip",
-            TrashCommand::DeleteClip(_) => "trash_delete_clip",
+            TrashCommand::RestoreThread(..) => "trash_restore_thread",
+            TrashCommand::DeleteThread(..) => "trash_delete_thread",
+            TrashCommand::RestoreClip(..) => "trash_restore_clip",
+            TrashCommand::DeleteClip(..) => "trash_delete_clip",
         },
-        Command::AuditCommand(Only(note)) => name_of_note(*note),
-        Command::Share(Only(command)) => match command {
+        Command::AuditCommand(audit) => name_of_audit(*audit),
+        Command::Share(command) => match command {
             ShareCommand::Create(_) => "share_create",
             ShareCommand::Change(_) => "share_change",
             ShareCommand::Delete { .. } => "share_delete",
             ShareCommand::Visited { .. } => "share_visited",
             ShareCommand::Lead(_) => "share_lead",
         },
-        Command::Notify(Only(command)) => name_of_notify_command(command),
-        Command::Rule(Only(command)) => rules::name_of(command),
-        Command::InPlace(Only(command)) => in_place::name_of(command),
-        Command::SyncedSound(Only(command)) => audio_sync::name_of(command),
-        Command::SetLook(_) => "set_look",
+        Command::Notify(command) => name_of_notify_command(command),
+        Command::Rule(command) => rules::name_of(command),
+        Command::InPlace(command) => in_place::name_of(command),
+        Command::SyncedAudio(command) => audio_sync::name_of(command),
+        Command::SetColourTransform(_) => "set_look",
         Command::Access(command) => match command {
             AccessCommand::CreateToken(_) => "access_create_token",
             AccessCommand::RevokeToken { .. } => "access_revoke_token",
@@ -279,7 +283,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             AccessCommand::OpenUpload(_) => "access_open_upload",
             AccessCommand::ReplaceSecret(_) => "access_replace_secret",
             AccessCommand::SetScope(_) => "access_set_scope",
-            AccessCommand::UploadLink(Only(command)) => upload_links::name(command),
+            AccessCommand::UploadLink(command) => upload_links::name(command),
             AccessCommand::SetBranding(_) => "set_branding",
         },
     }
@@ -289,7 +293,7 @@ const fn name_of_cluster_command(command: &ClusterCommand) -> &'static str {
     match command {
         ClusterCommand::CreateToken(_) => "cluster_create_token",
         ClusterCommand::AdmitNode(_) => "cluster_admit_node",
-        ClusterCommand::PlaceNode(_) => "cluster_place_node",
+        ClusterCommand::UpdateNode(_) => "cluster_place_node",
         ClusterCommand::DrainNode(_) => "cluster_drain_node",
         ClusterCommand::RemoveNode { .. } => "cluster_remove_node",
         ClusterCommand::AddCopy(_) => "cluster_add_copy",
@@ -299,7 +303,7 @@ const fn name_of_cluster_command(command: &ClusterCommand) -> &'static str {
         ClusterCommand::MarkDamaged(_) => "cluster_mark_damaged",
         ClusterCommand::RetireCopy(_) => "cluster_retire_copy",
         ClusterCommand::HoldsCaKey(_) => "cluster_holds_ca_key",
-        ClusterCommand::Ca(Only(command)) => ca::name_of(command),
+        ClusterCommand::Ca(command) => ca::name_of(command),
     }
 }
 
@@ -331,8 +335,8 @@ const fn name_of_review_command(command: &ReviewCommand) -> &'static str {
     }
 }
 
-const fn name_of_note(note: AuditCommand) -> &'static str {
-    match note {
+const fn name_of_audit(audit: AuditCommand) -> &'static str {
+    match audit {
         AuditCommand::Original { .. } => "note_original",
         AuditCommand::Backup => "note_backup",
         AuditCommand::Keys => "note_keys",
@@ -340,7 +344,7 @@ const fn name_of_note(note: AuditCommand) -> &'static str {
     }
 }
 
-const fn name_of_people_command(command: &UserCommand) -> &'static str {
+const fn name_of_user_command(command: &UserCommand) -> &'static str {
     match command {
         UserCommand::CreateUser(_) => "people_create_person",
         UserCommand::ChangeUser(_) => "people_change_person",
@@ -378,8 +382,8 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
 
 const COMMANDS: usize = 187;
 
-fn person_id() -> PersonId {
-    PersonId::derived(at_ms(0), 1, 11)
+fn user_id() -> UserId {
+    UserId::derived(at_ms(0), 1, 11)
 }
 
 fn project_id() -> ProjectId {
@@ -390,8 +394,9 @@ fn group() -> Group {
     Group {
         id: GroupId::derived(at_ms(0), 3, 13),
         name: "Ton".to_owned(),
-        members: [person_id()].into(),
-        directory_name: Some("ton".to_owned()),
+        members: [user_id()].into(),
+        sso_name: Some("ton".to_owned()),
+        ..Default::default()
     }
 }
 
@@ -409,40 +414,41 @@ fn invitation() -> Invitation {
     }
 }
 
-fn people_commands() -> [UserCommand; 16] {
-    let (person, project) = (person_id(), project_id());
+fn user_commands() -> [UserCommand; 16] {
+    let (user, project) = (user_id(), project_id());
     [
         UserCommand::CreateUser(CreateUser {
-            person,
+            user,
             name: "ana@studio.example".to_owned(),
             full_name: "Ana Sá".to_owned(),
             is_admin: true,
             invitation: Some(invitation()),
+            ..Default::default()
         }),
         UserCommand::ChangeUser(ChangeUser {
-            person,
-            name: None,
+            user,
             full_name: Some("Ana".to_owned()),
             is_admin: Some(false),
             is_disabled: Some(true),
+            ..Default::default()
         }),
-        UserCommand::RemoveUser { person },
+        UserCommand::RemoveUser { user },
         UserCommand::Invite(Invite {
-            person,
+            user,
             invitation: invitation(),
         }),
         UserCommand::SetPassword(SetPassword {
-            person,
+            user,
             password: "$argon2id$v=19$m=19456,t=2,p=1$c2FsdA$aGFzaA".to_owned(),
             invitation: Some(blob(9)),
         }),
         UserCommand::SignIn(SignIn {
             credential: blob(10),
-            person,
+            user,
             label: "Firefox".to_owned(),
             valid_until: at_ms(86_400_000),
-            is_by_directory: true,
-            sso_session: Since(None),
+            is_sso: true,
+            ..Default::default()
         }),
         UserCommand::SignOut {
             credential: blob(10),
@@ -455,9 +461,7 @@ fn people_commands() -> [UserCommand; 16] {
         }),
         UserCommand::ChangeProject(ChangeProject {
             project,
-            name: None,
             viewers_download: Some(true),
-            editors_download_originals: None,
             editors_share: Some(false),
             is_sealed: Some(false),
             is_closed: Some(true),
@@ -466,8 +470,7 @@ fn people_commands() -> [UserCommand; 16] {
             copies: Some(3),
             share: Some(20),
             preset: Some("prores-lt".to_owned()),
-            pools: Since(None),
-            sites: Since::default(),
+            ..Default::default()
         }),
         UserCommand::RemoveProject { project },
         UserCommand::SetMember(SetMember {
@@ -481,9 +484,9 @@ fn people_commands() -> [UserCommand; 16] {
         }),
         UserCommand::SsoSignIn(SsoSignIn {
             identity: identity(),
-            join: Some(person),
+            join: Some(user),
             invitation: None,
-            new: person,
+            new: user,
             name: "ana@studio.example".to_owned(),
             full_name: "Ana Sá".to_owned(),
             groups: Some(["ton".to_owned()].into()),
@@ -497,7 +500,7 @@ fn people_commands() -> [UserCommand; 16] {
 
 /// Records of a catalogue with a user, a group, a project, a session, an audit log entry and a
 /// video in the trash.
-fn people_records() -> Vec<(&'static str, Record)> {
+fn user_records() -> Vec<(&'static str, Record)> {
     let mut world = World::default();
     let mut apply = |command: Command| {
         let by = Actor {
@@ -514,7 +517,7 @@ fn people_records() -> Vec<(&'static str, Record)> {
         done.reply.expect("accepted");
     };
     for number in [0, 5, 7, 9, 12, 14] {
-        apply(Command::People(Only(people_commands()[number].clone())));
+        apply(Command::Users(user_commands()[number].clone()));
     }
     let (upload, video) = (upload_id(1), video_id(3));
     apply(Command::OpenUpload(OpenUpload {
@@ -523,27 +526,25 @@ fn people_records() -> Vec<(&'static str, Record)> {
         filename: "a.mov".to_owned(),
         size_bytes: 1,
         node: NodeId(1),
-        sequence: Since(None),
+        ..Default::default()
     }));
     apply(Command::CompleteUpload(CompleteUpload {
         upload,
         blob: blob(1),
         node: NodeId(1),
     }));
-    apply(Command::Trash(Only(TrashCommand::Put { video })));
+    apply(Command::Trash(TrashCommand::Put { video }));
     apply(Command::Review(save_search()));
     let mut found = BTreeMap::new();
     for record in world.catalog.records() {
         let name = match &record {
-            Record::People(Only(UserRecord::Person(_))) => "person",
-            Record::People(Only(UserRecord::Group(_))) => "group",
-            Record::People(Only(UserRecord::Project(project))) if project.id == project_id() => {
-                "project"
-            }
-            Record::People(Only(UserRecord::Credential(_))) => "credential",
+            Record::Users(UserRecord::User(_)) => "person",
+            Record::Users(UserRecord::Group(_)) => "group",
+            Record::Users(UserRecord::Project(project)) if project.id == project_id() => "project",
+            Record::Users(UserRecord::Credential(_)) => "credential",
             Record::Trash(_) if found.contains_key("trash_video") => "trash_part",
             Record::Trash(_) => "trash_video",
-            Record::History(_) => "history",
+            Record::AuditEntry(_) => "history",
             Record::Search(_) => "search",
             _ => continue,
         };
@@ -578,7 +579,7 @@ fn commands() -> Vec<Command> {
             filename: "Ünïcode 名.mov".to_owned(),
             size_bytes: 1 << 33,
             node: NodeId(1),
-            sequence: Since(None),
+            ..Default::default()
         }),
         Command::CompleteUpload(CompleteUpload {
             upload: upload_id(1),
@@ -621,7 +622,7 @@ fn commands() -> Vec<Command> {
             job,
             epoch,
             reason: "the lease lapsed".to_owned(),
-            node: Since(None),
+            ..Default::default()
         }),
         Command::RetryJob { job },
         Command::CancelJob { job },
@@ -653,31 +654,31 @@ fn commands() -> Vec<Command> {
         job,
         priority: Priority::High,
     })));
-    commands.extend(commands_of_people(video));
-    commands.push(Command::RaiseLevel(Only(RaiseLevel {
+    commands.extend(commands_of_users(video));
+    commands.push(Command::RaiseLevel(RaiseLevel {
         to: FormatLevel::new(2),
         nodes: [NodeId(1), NodeId(300)].into(),
-    })));
+    }));
     commands
 }
 
 /// Commands for users, the trash, and auditing read access.
-fn commands_of_people(video: VideoId) -> impl Iterator<Item = Command> {
-    let users = people_commands().map(|command| Command::People(Only(command)));
+fn commands_of_users(video: VideoId) -> impl Iterator<Item = Command> {
+    let users = user_commands().map(Command::Users);
     let trash = [
         TrashCommand::Put { video },
         TrashCommand::Restore { video },
         TrashCommand::Delete { video },
     ];
-    let trash = trash.map(|command| Command::Trash(Only(command)));
-    let notes = [
+    let trash = trash.map(Command::Trash);
+    let audits = [
         AuditCommand::Original { video },
         AuditCommand::Backup,
         AuditCommand::Keys,
         AuditCommand::Archived { last: 300 },
     ];
-    let notes = notes.map(|note| Command::AuditCommand(Only(note)));
-    users.into_iter().chain(trash).chain(notes)
+    let audits = audits.map(Command::AuditCommand);
+    users.into_iter().chain(trash).chain(audits)
 }
 
 fn card_commands() -> [CardCommand; 2] {
@@ -685,9 +686,9 @@ fn card_commands() -> [CardCommand; 2] {
     [
         CardCommand::File(AddFile {
             video: Some(video_id(3)),
-            place: Place {
-                files: Since(None),
-                expected: Since::default(),
+            location: CardLocation {
+                files: None,
+                expected: None,
                 card,
                 name: "A001 名".to_owned(),
                 path: "CLIP/C0001.MP4".to_owned(),
@@ -697,6 +698,16 @@ fn card_commands() -> [CardCommand; 2] {
     ]
 }
 
+fn api_token() -> Account {
+    let (previous, scope) = (None, None);
+    let kind = AccountKind::ApiToken { previous, scope };
+    Account {
+        quota_bytes: Some(500 << 30),
+        used_bytes: 1 << 33,
+        ..Account::new(blob(1), "edit bay".to_owned(), at_ms(0), kind)
+    }
+}
+
 fn access_commands() -> [AccessCommand; 6] {
     let name = "edit bay 名".to_owned();
     [
@@ -704,25 +715,25 @@ fn access_commands() -> [AccessCommand; 6] {
             token: blob(1),
             name: name.clone(),
             quota_bytes: Some(500 << 30),
-            scope: Since(None),
+            ..Default::default()
         }),
         AccessCommand::RevokeToken { name: name.clone() },
         AccessCommand::SetQuota(SetQuota {
             name: name.clone(),
             quota_bytes: None,
         }),
-        AccessCommand::SetScope(Only(SetScope {
+        AccessCommand::SetScope(SetScope {
             name: name.clone(),
             scope: Some(Scope {
                 projects: Some([(project_id(), AccessLevel::Viewer)].into()),
                 valid_until: Some(at_ms(5)),
             }),
-        })),
-        AccessCommand::ReplaceSecret(Only(ReplaceSecret {
+        }),
+        AccessCommand::ReplaceSecret(ReplaceSecret {
             name,
             token: blob(2),
             previous_until: at_ms(86_400_000),
-        })),
+        }),
         AccessCommand::OpenUpload(OpenCharged {
             token: blob(1),
             open: OpenUpload {
@@ -731,7 +742,7 @@ fn access_commands() -> [AccessCommand; 6] {
                 filename: "a.mov".to_owned(),
                 size_bytes: 1 << 33,
                 node: NodeId(1),
-                sequence: Since(None),
+                ..Default::default()
             },
             key: None,
         }),
@@ -752,9 +763,9 @@ fn cluster_commands() -> [ClusterCommand; 7] {
             name: "edge-2".to_owned(),
             site: "berlin".to_owned(),
             address: "10.0.0.2:7443".to_owned(),
-            levels: Since::default(),
+            levels: FormatLevels::default(),
         }),
-        ClusterCommand::PlaceNode(PlaceNode {
+        ClusterCommand::UpdateNode(UpdateNode {
             node,
             site: "berlin".to_owned(),
             role: Role::Voter,
@@ -780,7 +791,7 @@ fn ingest_commands() -> [IngestCommand; 6] {
                 filename: "a.mov".to_owned(),
                 size_bytes: 1 << 33,
                 node,
-                sequence: Since(None),
+                ..Default::default()
             },
             key: file_key(1),
         }),
@@ -791,9 +802,7 @@ fn ingest_commands() -> [IngestCommand; 6] {
             donor: Some(NodeId(1)),
         }),
         IngestCommand::Gathered(Gathered { upload, node }),
-        IngestCommand::Terminate {
-            upload: Only(upload),
-        },
+        IngestCommand::Terminate { upload },
         IngestCommand::Mirror(MirrorUpload {
             upload,
             node,
@@ -822,9 +831,9 @@ fn preset() -> Preset {
             timecode: true,
             name: false,
         },
-        look: Since::default(),
-        synced_sound: Since::default(),
-        overlays: Since::default(),
+        colour_transform: false,
+        synced_audio: false,
+        overlays: None,
     }
 }
 
@@ -853,8 +862,11 @@ fn proxy_commands() -> [ProxyCommand; 8] {
             lut: Box::new(lut()),
         },
         ProxyCommand::DeleteLut { lut: lut().hash() },
-        ProxyCommand::SaveLutPart(Only(lut().parts().remove(0))),
-        ProxyCommand::SavePresetWithLogo(Only(crate::proxy::review_files::with_logo("own-2", 1))),
+        ProxyCommand::SaveLutPart(lut().parts().remove(0)),
+        {
+            let (preset, logo) = crate::proxy::review_files::with_logo("own-2", 1);
+            ProxyCommand::SavePresetWithLogo(preset, logo)
+        },
     ]
 }
 
@@ -867,23 +879,20 @@ fn proxy() -> Proxy {
         rendering: None,
         rendered: Some(generation_id()),
         failure: Some(failure(FailureClass::Input)),
-        rule: Since::default(),
-        values: Since::default(),
+        rule: None,
+        values: BTreeMap::default(),
     }
 }
 
 fn proxy_records() -> [(&'static str, Record); 5] {
     [
-        ("logo", Record::Proxy(ProxyRecord::Logo(Only(vec![1, 2])))),
+        ("logo", Record::Proxy(ProxyRecord::Logo(vec![1, 2]))),
         ("proxy", Record::Proxy(ProxyRecord::Proxy(proxy()))),
         ("preset", Record::Proxy(ProxyRecord::Preset(preset()))),
         ("lut", Record::Proxy(ProxyRecord::Lut(lut()))),
         (
             "lut_part",
-            Record::Proxy(ProxyRecord::LutPart(Only((
-                at_ms(0),
-                lut().parts().remove(0),
-            )))),
+            Record::Proxy(ProxyRecord::LutPart(at_ms(0), lut().parts().remove(0))),
         ),
     ]
 }
@@ -898,11 +907,12 @@ fn review_commands() -> [ReviewCommand; 14] {
             remove_tags: vec!["day 3".to_owned()],
             add_bins: vec![bin],
             remove_bins: vec![bin_id(2)],
+            ..Default::default()
         }),
         ReviewCommand::CreateBin(CreateBin {
             bin,
             name: "Dailies".to_owned(),
-            parent: Since(None),
+            ..Default::default()
         }),
         ReviewCommand::RenameBin(RenameBin {
             bin,
@@ -920,8 +930,7 @@ fn review_commands() -> [ReviewCommand; 14] {
             colour: Colour::Magenta,
             text: text.clone(),
             author: author.clone(),
-            is_shared: Since::default(),
-            carried: Since::default(),
+            ..Default::default()
         }),
         ReviewCommand::ChangeMarker(ChangeMarker {
             marker,
@@ -930,8 +939,7 @@ fn review_commands() -> [ReviewCommand; 14] {
             text: Some(text.clone()),
             resolved: Some(true),
             by: author.clone(),
-            previous: Since(None),
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         ReviewCommand::DeleteMarker { marker },
         ReviewCommand::CreateComment(CreateComment {
@@ -939,32 +947,31 @@ fn review_commands() -> [ReviewCommand; 14] {
             marker,
             text: text.clone(),
             author,
-            is_shared: Since::default(),
+            ..Default::default()
         }),
         ReviewCommand::ChangeComment(ChangeComment {
-            is_shared: Since(None),
             comment,
             text,
-            previous: Since(None),
+            ..Default::default()
         }),
         ReviewCommand::DeleteComment { comment },
-        ReviewCommand::MoveBin(Only(MoveBin {
+        ReviewCommand::MoveBin(MoveBin {
             bin,
             parent: Some(bin_id(2)),
-        })),
+        }),
         save_search(),
         ReviewCommand::DeleteSearch {
-            search: Only(SearchId::derived(at_ms(0), 1, 30)),
+            search: SearchId::derived(at_ms(0), 1, 30),
         },
     ]
 }
 
 fn save_search() -> ReviewCommand {
-    ReviewCommand::SaveSearch(Only(SaveSearch {
+    ReviewCommand::SaveSearch(SaveSearch {
         search: SearchId::derived(at_ms(0), 1, 30),
         name: "Night 名".to_owned(),
         query: "q=night&tag=Take".to_owned(),
-    }))
+    })
 }
 
 fn delivery_commands() -> [DeliveryCommand; 3] {
@@ -973,7 +980,7 @@ fn delivery_commands() -> [DeliveryCommand; 3] {
             after: 1,
             secret: Secret([7; 32]),
         }),
-        DeliveryCommand::WantUnit(WantUnit {
+        DeliveryCommand::RequestUnit(RequestUnit {
             generation: generation_id(),
             unit: Unit::Piece(300),
         }),
@@ -995,6 +1002,7 @@ fn clip_commands() -> Vec<Command> {
                 end: 70_000,
             },
             mode: Mode::Instant,
+            ..Default::default()
         }),
         Command::ChangeClip(ChangeClip {
             clip: clip_id(),
@@ -1046,7 +1054,6 @@ fn video() -> Video {
         copies: vec![NodeId(1), NodeId(2)],
         probe: Some(Box::new(full_probe())),
         published: Some(generation_id()),
-        building: None,
         failure: Some(Box::new(failure(FailureClass::Internal))),
         status: Status::Ready,
         labels: Labels {
@@ -1058,20 +1065,7 @@ fn video() -> Video {
             path: "CLIP/C0001.MP4".to_owned(),
         }]
         .into(),
-        is_kept: false,
-        is_upload_terminated: Since(false),
-        project: Since::default(),
-        rules: Since::default(),
-        in_place: Since::default(),
-        shown_from: Since::default(),
-        damaged_copies: Since::default(),
-        spanned: Since::default(),
-        sequence: Since(None),
-        pack: Since(None),
-        fields: Since::default(),
-        annotation: Since::default(),
-        added_by: Since::default(),
-        edited: Since::default(),
+        ..Default::default()
     }
 }
 
@@ -1083,8 +1077,8 @@ fn rendition() -> Rendition {
             height: 720,
         },
         video_kbps: 2800,
-        skipped: Since(0),
-        codec: Since::default(),
+        skipped: 0,
+        codec: VideoCodec::H264,
     }
 }
 
@@ -1104,11 +1098,10 @@ fn generation() -> Generation {
         cuts: vec![0, 180],
         encoded_because: "its key pictures lie up to 10.0 s apart".to_owned(),
         audio_kbps: 128,
-        sound: vec![FrameRange {
+        audio: vec![FrameRange {
             start: 0,
             end: 1500,
         }],
-        has_subtitles: false,
         pieces: vec![FrameRange {
             start: 0,
             end: 1500,
@@ -1120,11 +1113,7 @@ fn generation() -> Generation {
         ]
         .into(),
         stage: Stage::Building,
-        source: Since::default(),
-        is_lazy: Since::default(),
-        rendered_offline_on: Since::default(),
-        stringout: Since(None),
-        update: Since(None),
+        ..Default::default()
     }
 }
 
@@ -1142,14 +1131,11 @@ fn records() -> Vec<(&'static str, Record)> {
         lost_attempts: 2,
         created_at: at_ms(0),
         started_at: Some(at_ms(1)),
-        finished_at: None,
         not_before: at_ms(2),
         failure: Some(failure(FailureClass::Crashed)),
         last_node: Some(NodeId(2)),
         priority: Priority::Low,
-        placement: Since::default(),
-        duplicate: Since::default(),
-        urgency: Since::default(),
+        ..Default::default()
     };
     let running = State::Running {
         node: NodeId(2),
@@ -1180,6 +1166,7 @@ fn records() -> Vec<(&'static str, Record)> {
                     is_complete: true,
                 }),
                 donor: Some(NodeId(3)),
+                ..Default::default()
             }),
         ),
         ("generation", Record::Generation(generation())),
@@ -1193,7 +1180,7 @@ fn records() -> Vec<(&'static str, Record)> {
         ("token", token()),
         ("signing_key", signing_key()),
         ("wish", wish()),
-        ("level", Record::FormatLevel(Only(FormatLevel::new(2)))),
+        ("level", Record::FormatLevel(FormatLevel::new(2))),
     ]
     .into_iter()
     .chain(access_records())
@@ -1213,20 +1200,7 @@ fn access_records() -> [(&'static str, Record); 5] {
         ),
         ("session", Record::Session(session())),
         ("strikes", Record::Strikes(strikes())),
-        (
-            "api_token",
-            Record::ApiToken(ApiToken {
-                hash: blob(1),
-                name: "edit bay".to_owned(),
-                quota_bytes: Some(500 << 30),
-                used_bytes: 1 << 33,
-                created_at: at_ms(0),
-                previous: Since::default(),
-                person: Since::default(),
-                scope: Since::default(),
-                upload_link: Since::default(),
-            }),
-        ),
+        ("api_token", Record::Account(api_token())),
         (
             "charge",
             Record::Charge(Charge {
@@ -1250,23 +1224,22 @@ fn clip() -> Clip {
         mode: Mode::Smart,
         created_at: at_ms(0),
         rendering: Some(generation_id()),
-        rendered: None,
         failure: Some(failure(FailureClass::Crashed)),
         rank: Some(3),
+        ..Default::default()
     }
 }
 
-fn notes() -> [(&'static str, Record); 4] {
+fn extra_records() -> [(&'static str, Record); 4] {
     [
         (
             "card",
             Record::Card(Card {
-                files: Since(None),
-                expected: Since::default(),
                 id: card_id(1),
                 name: "A001 名".to_owned(),
                 created_at: at_ms(0),
                 empty: ["LAST.TXT".to_owned()].into(),
+                ..Default::default()
             }),
         ),
         (
@@ -1275,8 +1248,7 @@ fn notes() -> [(&'static str, Record); 4] {
                 id: bin_id(1),
                 name: "Dailies".to_owned(),
                 created_at: at_ms(0),
-                project: Since::default(),
-                parent: Since::default(),
+                ..Default::default()
             }),
         ),
         (
@@ -1294,9 +1266,7 @@ fn notes() -> [(&'static str, Record); 4] {
                     at: at_ms(2),
                     by: "Jan".to_owned(),
                 }),
-                by: Since::default(),
-                is_shared: Since::default(),
-                carried: Since::default(),
+                ..Default::default()
             }),
         ),
         (
@@ -1306,11 +1276,8 @@ fn notes() -> [(&'static str, Record); 4] {
                 video: video_id(3),
                 marker: marker_id(2),
                 text: "Heller".to_owned(),
-                author: String::new(),
                 created_at: at_ms(0),
-                edited_at: None,
-                by: Since::default(),
-                is_shared: Since::default(),
+                ..Default::default()
             }),
         ),
     ]
@@ -1325,8 +1292,8 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(webhooks::commands());
     commands.extend(rules::commands());
     commands.extend(in_place::commands());
-    let name = (protocol::id::CardId::of_key("A001"), "A002 名".to_owned());
-    commands.push(Command::Card(CardCommand::Rename(Only(name))));
+    let (card, name) = (protocol::id::CardId::of_key("A001"), "A002 名".to_owned());
+    commands.push(Command::Card(CardCommand::Rename(card, name)));
     commands.extend(audio_sync::commands());
     commands.push(colour_transforms::command());
     commands.extend(safety::commands());
@@ -1365,7 +1332,7 @@ fn stored_bytes_never_change() {
     let request = Request {
         id: Some(request_id()),
         once: Some(once()),
-        by: Since::default(),
+        by: None,
         command: Command::RetryJob { job: job_id() },
     };
     golden.check("request", &request);
@@ -1373,13 +1340,13 @@ fn stored_bytes_never_change() {
         who: Principal::Account(blob(1)),
         project: project_id(),
     };
-    let asked = Request {
-        by: Since(Some(by)),
+    let request = Request {
+        by: Some(by),
         ..request
     };
-    golden.check("request_by_somebody", &asked);
+    golden.check("request_by_somebody", &request);
     let records = records().into_iter().chain(proxy_records());
-    let records = records.chain(people_records()).chain(reviews::records());
+    let records = records.chain(user_records()).chain(reviews::records());
     let records = records.chain(webhooks::records()).chain(rules::records());
     let records = records.chain(in_place::records());
     let records = records.chain(audio_sync::records());
@@ -1394,8 +1361,9 @@ fn stored_bytes_never_change() {
         .chain(stringouts::records())
         .chain(transactions::records())
         .chain(on_demand::records());
-    for (name, record) in records.chain(notes()) {
+    for (name, record) in records.chain(extra_records()) {
         golden.check(&format!("record_{name}"), &record);
     }
+    rejections::check(&mut golden);
     golden.finish(&RELEASED);
 }

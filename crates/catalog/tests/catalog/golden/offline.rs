@@ -5,24 +5,24 @@ use catalog::access::users;
 use catalog::snapshot::Record;
 use catalog::upload::offline::{EmptyFile, File, Item, Receipt, SignIn};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::job::Unit;
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::world::{
     World, at_ms, blob, card_id, file_key, offline_file, probe, totals, video_id,
 };
 
-use crate::users::person;
+use crate::users::user;
 
 /// One command with every kind of step. Its upload is held, because its project doesn't exist.
 pub(super) fn command() -> Command {
-    let place = Place {
+    let location = CardLocation {
         card: card_id(1),
         name: "A001 名".to_owned(),
         path: "CLIP/1.MP4".to_owned(),
-        files: Since(Some(2)),
-        expected: Since::default(),
+        files: Some(2),
+        expected: None,
     };
     let by = Some(Actor {
         who: Principal::Account(blob(2)),
@@ -39,12 +39,12 @@ pub(super) fn command() -> Command {
         by,
         token: Some(blob(2)),
         key: Some(file_key(1)),
-        place: Some(place.clone()),
+        location: Some(location.clone()),
         render: Some(render),
         ..offline_file(3)
     };
     let empty = EmptyFile {
-        place,
+        location,
         by,
         at,
         node,
@@ -52,11 +52,10 @@ pub(super) fn command() -> Command {
     let sign_in = SignIn {
         session: users::SignIn {
             credential: blob(4),
-            person: person(1),
+            user: user(1),
             label: "Firefox".to_owned(),
             valid_until: at_ms(9),
-            is_by_directory: false,
-            sso_session: Since(None),
+            ..Default::default()
         },
         password: blob(5),
         at,
@@ -69,12 +68,12 @@ pub(super) fn command() -> Command {
         Item::SignIn(sign_in),
     ] {
         for command in item.commands(node, true, true) {
-            if let Command::Offline(Only(steps)) = command {
+            if let Command::Offline(steps) = command {
                 all.extend(steps);
             }
         }
     }
-    Command::Offline(Only(all))
+    Command::Offline(all)
 }
 
 pub(super) fn records() -> [(&'static str, Record); 2] {
@@ -93,7 +92,7 @@ pub(super) fn records() -> [(&'static str, Record); 2] {
         video: Some(video_id(3)),
     };
     [
-        ("receipt", Record::Receipt(Only(receipt))),
+        ("receipt", Record::Receipt(receipt)),
         ("held_upload", held.expect("the upload is held")),
     ]
 }

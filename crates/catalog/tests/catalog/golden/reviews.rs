@@ -5,26 +5,25 @@ use std::collections::BTreeMap;
 use catalog::Command;
 use catalog::access::caller::AuthorId;
 use catalog::library::annotation::Annotate;
-use catalog::review::approval::{Reviewer, SetApproval, Verdict};
+use catalog::review::approval::{Approval, Reviewer, SetApproval};
 use catalog::review::carry_comments::{CarriedComment, Carry, CarryComments};
 use catalog::review::drawing::{Draw, Stroke};
 use catalog::review::inbox::{MarkRead, Post, ReadState, Reader};
 use catalog::review::pending_approval::RequestApproval;
 use catalog::review::review_link::{
-    ChangeShare, CreateShare, Lead, Leading, PassphraseHash, Share, ShareCommand, ShareItem,
-    ShareSecret, Visit,
+    ChangeShare, CreateShare, Lead, Leading, LinkPasswordHash, Share, ShareCommand, ShareItem,
+    ShareOptions, ShareSecret, Visit,
 };
 use catalog::review::version::{AddVersion, Stack};
 use catalog::review::{ReviewCommand, ReviewRecord};
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{GuestId, ShareId, StackId, StrokeId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::review_link::{Decision, Download, Point, Shape};
 use testkit::world::{at_ms, bin_id, marker_id, video_id};
 
-use super::{clip_id, person_id, project_id};
+use super::{clip_id, project_id, user_id};
 
 fn share_id() -> ShareId {
     ShareId::derived(at_ms(0), 1, 40)
@@ -51,8 +50,8 @@ fn items() -> Vec<ShareItem> {
     ]
 }
 
-fn passphrase() -> PassphraseHash {
-    PassphraseHash("$argon2id$v=19$m=1,t=1,p=1$c2FsdA$aGFzaA".to_owned())
+fn password() -> LinkPasswordHash {
+    LinkPasswordHash("$argon2id$v=19$m=1,t=1,p=1$c2FsdA$aGFzaA".to_owned())
 }
 
 fn visit() -> Visit {
@@ -66,61 +65,61 @@ fn visit() -> Visit {
     }
 }
 
-fn asked() -> RequestApproval {
+fn approval_request() -> RequestApproval {
     RequestApproval {
         video: video_id(3),
-        reviewer: Reviewer::Person(person_id()),
+        reviewer: Reviewer::User(user_id()),
         name: String::new(),
-        is_asked: true,
+        is_requested: true,
     }
 }
 
 pub(super) fn commands() -> Vec<Command> {
     let (video, marker, share) = (video_id(3), marker_id(2), share_id());
     let review = [
-        ReviewCommand::Draw(Only(Draw {
+        ReviewCommand::Draw(Draw {
             stroke: stroke_id(),
             marker,
             shape: Shape::Arrow,
             colour: Colour::Yellow,
             width: 300,
             points: vec![Point(0, 65_535), Point(300, 1)],
-        })),
+        }),
         ReviewCommand::DeleteStroke {
-            stroke: Only((marker, stroke_id())),
+            stroke: (marker, stroke_id()),
         },
-        ReviewCommand::AddVersion(Only(AddVersion {
+        ReviewCommand::AddVersion(AddVersion {
             video,
             onto: video_id(4),
             stack: stack_id(),
-        })),
-        ReviewCommand::RemoveVersion { video: Only(video) },
-        ReviewCommand::SetApproval(Only(SetApproval {
+        }),
+        ReviewCommand::RemoveVersion { video },
+        ReviewCommand::SetApproval(SetApproval {
             video,
             name: "Ruth".to_owned(),
             decision: Some(Decision::NeedsChanges),
-        })),
-        ReviewCommand::CarryComments(Only(CarryComments {
+        }),
+        ReviewCommand::CarryComments(CarryComments {
             from: video_id(4),
             to: video,
-            notes: vec![CarriedComment {
+            comments: vec![CarriedComment {
                 from: marker,
                 marker: marker_id(3),
                 frames: Some(FrameRange { start: 3, end: 400 }),
                 is_sure: true,
             }],
-        })),
-        ReviewCommand::RequestApproval(Only(asked())),
-        ReviewCommand::Annotate(Only(Annotate {
+        }),
+        ReviewCommand::RequestApproval(approval_request()),
+        ReviewCommand::Annotate(Annotate {
             videos: vec![video_id(3)],
             rating: Some(4),
             description: Some("Pier".to_owned()),
-        })),
-        ReviewCommand::MarkRead(Only(MarkRead {
-            reader: Reader::User(person_id()),
+        }),
+        ReviewCommand::MarkRead(MarkRead {
+            reader: Reader::User(user_id()),
             until: Some(at_ms(5)),
             posts: vec![(Post::Comment(marker_id(2)), true)],
-        })),
+        }),
     ];
     let shares = [
         ShareCommand::Create(Box::new(CreateShare {
@@ -129,25 +128,23 @@ pub(super) fn commands() -> Vec<Command> {
             title: "Cut 3 名".to_owned(),
             welcome: "Hello".to_owned(),
             items: items(),
-            passphrase: Some(passphrase()),
+            password: Some(password()),
             ends_at: Some(at_ms(9)),
             comments: true,
-            options: Since::default(),
-            verdicts: false,
+            options: ShareOptions::default(),
+            approvals: false,
             downloads: Download::ALL.into(),
         })),
         ShareCommand::Change(Box::new(ChangeShare {
             share,
             title: Some("Cut 4".to_owned()),
-            welcome: None,
             items: Some(items()),
-            passphrase: Some(None),
+            password: Some(None),
             ends_at: Some(None),
             is_ended: Some(true),
-            comments: None,
-            options: Since::default(),
-            verdicts: Some(true),
+            approvals: Some(true),
             downloads: Some([Download::Proxy].into()),
+            ..Default::default()
         })),
         ShareCommand::Delete { share },
         ShareCommand::Visited {
@@ -163,7 +160,7 @@ pub(super) fn commands() -> Vec<Command> {
         }),
     ];
     let review = review.into_iter().map(Command::Review);
-    let shares = shares.map(|command| Command::Share(Only(command)));
+    let shares = shares.map(Command::Share);
     review.chain(shares).collect()
 }
 
@@ -178,15 +175,15 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 title: "Cut 3 名".to_owned(),
                 welcome: String::new(),
                 items: items(),
-                passphrase: Some(passphrase()),
+                password: Some(password()),
                 ends_at: None,
                 ended_at: Some(at_ms(9)),
                 comments: true,
-                options: Since::default(),
-                verdicts: true,
+                options: ShareOptions::default(),
+                approvals: true,
                 downloads: [Download::Original].into(),
                 created_at: at_ms(0),
-                created_by: Some(person_id()),
+                created_by: Some(user_id()),
             }),
         ),
         ("visit", ReviewRecord::Visit(visit())),
@@ -211,7 +208,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ),
         (
             "verdict",
-            ReviewRecord::Verdict(Verdict {
+            ReviewRecord::Approval(Approval {
                 video: video_id(3),
                 reviewer: Reviewer::Guest(guest_id()),
                 name: "Ruth".to_owned(),
@@ -241,20 +238,23 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 gone: vec![marker_id(2)],
             }),
         ),
-        ("ask_for_verdict", ReviewRecord::Asked(asked())),
+        (
+            "ask_for_verdict",
+            ReviewRecord::ApprovalRequest(approval_request()),
+        ),
         (
             "inbox",
-            ReviewRecord::Inbox(Only((
+            ReviewRecord::Inbox(
                 Reader::Named("Sam".to_owned()),
                 ReadState {
                     until: at_ms(5),
                     exceptions: [(at_ms(6), Post::Comment(marker_id(2)))].into(),
                 },
-            ))),
+            ),
         ),
     ];
     records
         .into_iter()
-        .map(|(name, record)| (name, Record::Review(Only(record))))
+        .map(|(name, record)| (name, Record::Review(record)))
         .collect()
 }

@@ -1,7 +1,8 @@
 //! Samples for upload links and branding.
 
 use catalog::Command;
-use catalog::access::api_token::{AccessCommand, ApiToken};
+use catalog::access::account::{Account, AccountKind};
+use catalog::access::api_token::AccessCommand;
 use catalog::access::branding::{Branding, SetBranding};
 use catalog::access::users::UserRecord;
 use catalog::review::review_link::ShareSecret;
@@ -9,7 +10,6 @@ use catalog::snapshot::Record;
 use catalog::upload::link::{
     ChangeUploadLink, CreateUploadLink, UploadLink, UploadLinkCommand, link_account,
 };
-use protocol::cluster::format_level::{Only, Since};
 use protocol::id::UploadLinkId;
 use testkit::world::at_ms;
 
@@ -28,7 +28,7 @@ pub(super) fn name(command: &UploadLinkCommand) -> &'static str {
 }
 
 pub(super) fn commands() -> [Command; 4] {
-    let link = |command| AccessCommand::UploadLink(Only(command));
+    let link = |command| AccessCommand::UploadLink(command);
     [
         link(UploadLinkCommand::Create(Box::new(CreateUploadLink {
             id: id(),
@@ -48,10 +48,10 @@ pub(super) fn commands() -> [Command; 4] {
             is_disabled: Some(true),
         }))),
         link(UploadLinkCommand::Delete(id())),
-        AccessCommand::SetBranding(Only(SetBranding {
+        AccessCommand::SetBranding(SetBranding {
             studio: Some("Studio 名".to_owned()),
             logo: Some(vec![0xff, 0xd8, 0xff]),
-        })),
+        }),
     ]
     .map(Command::Access)
 }
@@ -70,23 +70,20 @@ pub(super) fn records() -> [(&'static str, Record); 2] {
         created_by: None,
         started: 3,
     };
-    let account = ApiToken {
-        hash: link_account(id()),
-        name: link.title.clone(),
-        quota_bytes: Some(link.limit_bytes),
+    let (name, quota_bytes) = (link.title.clone(), Some(link.limit_bytes));
+    let (link, scope) = (Box::new(link), None);
+    let kind = AccountKind::UploadLink { link, scope };
+    let account = Account {
+        quota_bytes,
         used_bytes: 9,
-        created_at: at_ms(0),
-        previous: Since(None),
-        person: Since(None),
-        scope: Since(None),
-        upload_link: Since(Some(Box::new(link))),
+        ..Account::new(link_account(id()), name, at_ms(0), kind)
     };
-    let branding = UserRecord::Branding(Only(Branding {
+    let branding = UserRecord::Branding(Branding {
         studio: "Studio 名".to_owned(),
         logo: vec![0xff, 0xd8, 0xff],
-    }));
+    });
     [
-        ("upload_link", Record::ApiToken(account)),
-        ("branding", Record::People(Only(branding))),
+        ("upload_link", Record::Account(account)),
+        ("branding", Record::Users(branding)),
     ]
 }

@@ -10,14 +10,13 @@ use catalog::notify::webhook::{
 use catalog::notify::{NotifyCommand, NotifyRecord};
 use catalog::playback::Secret;
 use catalog::snapshot::Record;
-use protocol::cluster::format_level::Only;
 use protocol::id::{MessageId, ShareId, WebhookId};
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};
 use protocol::webhook::{EventKind, Format};
 use testkit::world::{at_ms, comment_id, marker_id, video_id};
 
-use super::{person_id, project_id};
+use super::{project_id, user_id};
 
 fn webhook_id() -> WebhookId {
     WebhookId::derived(at_ms(0), 1, 50)
@@ -66,29 +65,26 @@ pub(super) fn commands() -> Vec<Command> {
             key: Secret([8; 32]),
         },
         NotifyCommand::ChooseMail {
-            person: person_id(),
+            user: user_id(),
             choice: MailChoice::Daily,
         },
         NotifyCommand::Mailed {
-            person: person_id(),
+            user: user_id(),
             last: message,
         },
     ];
-    commands
-        .into_iter()
-        .map(|command| Command::Notify(Only(command)))
-        .collect()
+    commands.into_iter().map(Command::Notify).collect()
 }
 
-fn notice(reason: Concern, remark: NoticeSubject) -> NotifyRecord {
+fn notice(reason: Concern, subject: NoticeSubject) -> NotifyRecord {
     NotifyRecord::Notice(Box::new(Notice {
         id: message_id(),
-        person: person_id(),
+        user: user_id(),
         at: at_ms(1),
         reason,
         video: video_id(3),
         author: "Ruth".to_owned(),
-        remark,
+        subject,
     }))
 }
 
@@ -149,7 +145,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ),
         (
             "told_verdict",
-            delivery(EventDetail::VerdictSet { decision }),
+            delivery(EventDetail::ApprovalSet { decision }),
         ),
         ("told_version", delivery(EventDetail::VersionAdded)),
         ("told_opened", delivery(EventDetail::ShareOpened { share })),
@@ -164,13 +160,13 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         (
             "mail_choice",
             NotifyRecord::MailChoice {
-                person: person_id(),
+                user: user_id(),
                 choice: MailChoice::Never,
             },
         ),
         (
             "notice_note",
-            notice(Concern::Mentioned, NoticeSubject::Note(marker_id(1))),
+            notice(Concern::Mentioned, NoticeSubject::Comment(marker_id(1))),
         ),
         (
             "notice_reply",
@@ -178,12 +174,15 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         ),
         (
             "notice_verdict",
-            notice(Concern::Guest, NoticeSubject::Verdict(Decision::Approved)),
+            notice(Concern::Guest, NoticeSubject::Approval(Decision::Approved)),
         ),
-        ("notice_asked", notice(Concern::Asked, NoticeSubject::Asked)),
+        (
+            "notice_asked",
+            notice(Concern::ApprovalRequest, NoticeSubject::ApprovalRequest),
+        ),
     ];
     records
         .into_iter()
-        .map(|(name, record)| (name, Record::Notify(Only(record))))
+        .map(|(name, record)| (name, Record::Notify(record)))
         .collect()
 }

@@ -1,17 +1,17 @@
 //! Stands in for the nodes, which store, probe, render and publish what clients upload.
 
-use catalog::command::{AssignJob, CompleteUpload, FinishJob, JobResult, PublishUnit};
+use catalog::command::{AssignJob, FinishJob, JobResult};
 use catalog::editing::proxy_rule::RuleCommand;
 use catalog::render::generation::Stage;
 use catalog::render::job::{Job, Kind, State};
 use catalog::sequence::command::{OpenSequence, SetFrames};
 use catalog::sequence::{Contents, Origin, SequenceCommand};
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::Only;
 use protocol::id::{NodeId, VideoId};
 use protocol::media::probe::VideoTrack;
 use protocol::sequence::Settings;
 use protocol::time::Span;
+use testkit::commands;
 use testkit::world::{blob, probe, result_of, video_id};
 
 use super::Studio;
@@ -33,11 +33,7 @@ impl Studio {
         let before = self.catalog.clone();
         for (generation, unit, epoch) in before.rendered_units_on(NODE) {
             let generation = generation.id;
-            self.attempt(Command::PublishUnit(PublishUnit {
-                generation,
-                unit,
-                epoch,
-            }));
+            self.attempt(commands::publish_unit(generation, unit, epoch));
         }
         for generation in before.generations_in(Stage::Building).map(|it| it.id) {
             self.attempt(Command::PublishGeneration { generation });
@@ -49,7 +45,7 @@ impl Studio {
             }
         }
         for due in before.due_rule_applications() {
-            self.attempt(Command::Rule(Only(RuleCommand::Apply(due))));
+            self.attempt(Command::Rule(RuleCommand::Apply(due)));
         }
         self.complete_uploads();
         // Some jobs keep waiting, for other nodes and for viewers who ask for a segment.
@@ -62,17 +58,13 @@ impl Studio {
         let (before, node) = (self.catalog.clone(), NODE);
         for upload in before.uploads().filter(|it| it.donor.is_none()) {
             let (upload, blob) = (upload.id, blob(self.rng.fresh()));
-            self.attempt(Command::CompleteUpload(CompleteUpload {
-                upload,
-                blob,
-                node,
-            }));
+            self.attempt(commands::complete_upload(upload, blob, node));
         }
     }
 
-    fn assign_jobs(&mut self, is_wanted: impl Fn(&Job) -> bool) {
+    fn assign_jobs(&mut self, is_match: impl Fn(&Job) -> bool) {
         let jobs = self.catalog.jobs();
-        let jobs = jobs.filter(|job| job.state == State::Waiting && is_wanted(job));
+        let jobs = jobs.filter(|job| job.state == State::Waiting && is_match(job));
         for job in jobs.map(|job| job.id).collect::<Vec<_>>() {
             let lease_until = self.now + Span::from_secs(60);
             self.attempt(Command::AssignJob(AssignJob::new(job, NODE, lease_until)));

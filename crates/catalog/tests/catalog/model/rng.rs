@@ -1,11 +1,11 @@
 //! The model's source of random choices.
 
-use protocol::id::{GroupId, PersonId, ProjectId};
+use protocol::id::{GroupId, ProjectId, UserId};
 use protocol::media::FrameRange;
 use testkit::world::at_ms;
 
 use super::studio::{PROJECTS, USERS};
-use crate::users::{person, project};
+use crate::users::{project, user};
 
 /// A `SplitMix64` generator, plus a counter for new ids and names.
 #[derive(Clone)]
@@ -35,8 +35,8 @@ impl Rng {
 
     pub(super) fn pick<T>(&mut self, items: impl IntoIterator<Item = T>) -> Option<T> {
         let mut items: Vec<T> = items.into_iter().collect();
-        let place = self.below(items.len().max(1) as u64);
-        (!items.is_empty()).then(|| items.swap_remove(usize::try_from(place).expect("small")))
+        let index = self.below(items.len().max(1) as u64);
+        (!items.is_empty()).then(|| items.swap_remove(usize::try_from(index).expect("small")))
     }
 
     pub(super) fn maybe<T>(&mut self, one_in: u64, make: impl FnOnce(&mut Self) -> T) -> Option<T> {
@@ -64,8 +64,8 @@ impl Rng {
         }
     }
 
-    pub(super) fn user(&mut self) -> PersonId {
-        person(self.below(USERS + 1))
+    pub(super) fn user(&mut self) -> UserId {
+        user(self.below(USERS + 1))
     }
 
     pub(super) fn group(&mut self) -> GroupId {

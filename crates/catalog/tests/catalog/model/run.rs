@@ -6,16 +6,17 @@ use std::mem::discriminant;
 use catalog::access::api_token::AccessCommand;
 use catalog::access::caller::{Actor, Principal};
 use catalog::access::users::{UserCommand, account_of};
-use catalog::editing::audio_sync::SyncedSound;
+use catalog::editing::audio_sync::SyncedAudio;
 use catalog::expectation::{Expectation, Subject};
 use catalog::library::trash::TrashCommand;
+use catalog::rejection::Reason;
 use catalog::review::ReviewCommand;
 use catalog::review::review_link::ShareCommand;
 use catalog::sequence::SequenceCommand;
 use catalog::transaction::Transaction;
 use catalog::upload::link::{is_link_account, link_account};
 use catalog::{Catalog, Command, Rejection, Reply};
-use protocol::cluster::format_level::{FormatLevel, Only};
+use protocol::format_level::FormatLevel;
 use protocol::id::{GuestId, ProjectId};
 use protocol::time::Span;
 use testkit::world::{at_ms, clip_id};
@@ -25,7 +26,7 @@ use super::generate::{Source, days};
 use super::pipeline::NODE;
 use super::studio::{EDITOR, MANAGER, Proposer, Studio, USERS};
 use crate::golden::name_of_command;
-use crate::users::{is_denied, person};
+use crate::users::{is_denied, user};
 
 /// A situation that the default seeds must reach, because a rule is at risk in it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -88,8 +89,8 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Runs one command or transaction. Half of the steps add one of the `wanted` kinds.
-    pub(super) fn step(&mut self, wanted: &[&Command]) {
+    /// Runs one command or transaction. Half of the steps add one of the `targets` kinds.
+    pub(super) fn step(&mut self, targets: &[&Command]) {
         self.pass_time();
         let caller = self.caller();
         let is_link = matches!(caller.who, Principal::Account(it) if is_link_account(&it));
@@ -100,7 +101,7 @@ impl<'a> Run<'a> {
             self.propose(caller, &command);
         }
         if self.studio.rng.one_in(2)
-            && let Some(command) = (0..4).find_map(|_| self.pursue(caller, wanted))
+            && let Some(command) = (0..4).find_map(|_| self.pursue(caller, targets))
         {
             self.propose(caller, &command);
         }
@@ -122,9 +123,8 @@ impl<'a> Run<'a> {
     /// Picks a caller, favouring editors and those with the most permissions.
     fn caller(&mut self) -> Actor {
         let Studio { catalog, rng, .. } = &mut self.studio;
-        let user = |number| Principal::Account(account_of(person(number)));
-        let tokens = catalog.api_tokens();
-        let token = rng.pick(tokens.filter(|it| it.person.is_none() && it.upload_link.is_none()));
+        let user = |number| Principal::Account(account_of(user(number)));
+        let token = rng.pick(catalog.api_tokens());
         let links = (rng.pick(catalog.shares()), rng.pick(catalog.upload_links()));
         let project = Some(rng.project()).filter(|id| catalog.project(*id).is_some());
         let project = project.unwrap_or(ProjectId::LIBRARY);
@@ -157,10 +157,10 @@ impl<'a> Run<'a> {
         self.studio.generator(caller).like(sample)
     }
 
-    /// Generates one of the `wanted` kinds, or a related one that can create the object it needs.
-    fn pursue(&mut self, caller: Actor, wanted: &[&Command]) -> Option<Command> {
+    /// Generates one of the `targets` kinds, or a related one that can create the object it needs.
+    fn pursue(&mut self, caller: Actor, targets: &[&Command]) -> Option<Command> {
         let rng = &mut self.studio.rng;
-        let mut sample = *rng.pick(wanted)?;
+        let mut sample = *rng.pick(targets)?;
         if rng.one_in(6) {
             let samples = self.samples.iter();
             sample = rng.pick(samples.filter(|it| discriminant(*it) == discriminant(sample)))?;
@@ -187,9 +187,9 @@ impl<'a> Run<'a> {
         let is_of_node =
             source != Source::Client || (is_purge(command) && self.studio.rng.one_in(3));
         let reply = self.apply((!is_of_node).then_some(caller), command);
-        if let (Command::Sequence(Only(SequenceCommand::Open(open))), Ok(_)) = (command, reply) {
+        if let (Command::Sequence(SequenceCommand::Open(open)), Ok(_)) = (command, reply) {
             let mut pack = self.studio.generator(caller).upload();
-            *pack.sequence = Some(open.video);
+            pack.sequence = Some(open.video);
             drop(self.apply(Some(caller), &Command::OpenUpload(pack)));
         }
     }
@@ -204,7 +204,7 @@ impl<'a> Run<'a> {
         // This part is too large for one chunk. It has no effect, because its subclip doesn't exist.
         parts.extend(self.studio.rng.maybe(4, |_| {
             let (subject, value) = (Subject::Frames(clip_id(0)), "0".repeat(70_000));
-            Command::Expect(Only(Expectation { subject, value }))
+            Command::Expect(Expectation { subject, value })
         }));
         let salt = self.studio.rng.fresh().to_le_bytes();
         let Ok(transaction) = Transaction::new(self.studio.catalog.level(), &salt, &parts) else {
@@ -239,7 +239,7 @@ impl<'a> Run<'a> {
                 && (reply.is_err() || self.studio.catalog == twin.studio.catalog));
         if !is_equal {
             let example = format!("{parts:?} by {by:?}: {reply:?}, not {expected:?}");
-            self.note(Broken::TransactionDiffersFromParts, &example);
+            self.record(Broken::TransactionDiffersFromParts, &example);
         }
         twin.report.broken.append(&mut self.report.broken);
         self.report.broken = twin.report.broken;
@@ -251,7 +251,7 @@ impl<'a> Run<'a> {
         self.check(&before, by, Some(command), &reply);
         let choice = self.studio.rng.below(16);
         if choice < 2 && !is_retry_harmless(before, by, command, choice == 0) {
-            self.note(Broken::RetryChangedSomething, &format!("{command:?}"));
+            self.record(Broken::RetryChangedSomething, &format!("{command:?}"));
         }
         reply
     }
@@ -278,11 +278,11 @@ impl<'a> Run<'a> {
             self.ledger.record(before, after, step.author());
         }
         for rule in broken {
-            self.note(rule, &format!("{command:?} by {by:?}: {reply:?}"));
+            self.record(rule, &format!("{command:?} by {by:?}: {reply:?}"));
         }
     }
 
-    fn note(&mut self, rule: Broken, example: &str) {
+    fn record(&mut self, rule: Broken, example: &str) {
         let (seed, step) = self.position;
         let example = format!("seed {seed}, step {step}: {example:.1500}");
         self.report.broken.entry(rule).or_insert(example);
@@ -299,9 +299,9 @@ fn situations(step: &Step<'_>) -> Vec<Situation> {
             Situation::SharedSubclipChangeRefused
         }
         (
-            Some(Command::People(Only(UserCommand::RemoveProject { .. }))),
-            Err(Rejection::WrongState { state, .. }),
-        ) if state.contains("string-outs") => Situation::ProjectWithStringoutsKept,
+            Some(Command::Users(UserCommand::RemoveProject { .. })),
+            Err(Rejection::Coded(Reason::ProjectHasStringouts)),
+        ) => Situation::ProjectWithStringoutsKept,
         (Some(Command::Review(ReviewCommand::CreateMarker(_))), Ok(_)) if is_by_guest => {
             Situation::GuestCommented
         }
@@ -326,13 +326,16 @@ fn situations(step: &Step<'_>) -> Vec<Situation> {
     vec![situation]
 }
 
-fn is_held(pair: &SyncedSound) -> bool {
+fn is_held(pair: &SyncedAudio) -> bool {
     !pair.is_used && pair.conflict.is_some()
 }
 
 /// Whether a command was refused because it would change a review link.
 fn is_for_guests(reply: &Result<Reply, Rejection>) -> bool {
-    matches!(reply, Err(Rejection::Denied(Only(why))) if why.contains("what guests get"))
+    matches!(
+        reply,
+        Err(Rejection::Coded(Reason::ChangesReviewLink { .. }))
+    )
 }
 
 const fn is_upload(command: &Command) -> bool {
@@ -345,13 +348,11 @@ const fn is_upload(command: &Command) -> bool {
 const fn is_purge(command: &Command) -> bool {
     matches!(
         command,
-        Command::Trash(Only(
+        Command::Trash(
             TrashCommand::Delete { .. }
-                | TrashCommand::DeleteThread(_)
-                | TrashCommand::DeleteClip(_)
-        )) | Command::Stringout(Only(catalog::editing::stringout::StringoutCommand::Purge(
-            _
-        )))
+                | TrashCommand::DeleteThread(..)
+                | TrashCommand::DeleteClip(..)
+        ) | Command::Stringout(catalog::editing::stringout::StringoutCommand::Purge(_))
     )
 }
 
@@ -365,11 +366,9 @@ fn is_risky(sample: &Command) -> bool {
             | Command::ChangeClip(_)
             | Command::DeleteClip { .. }
             | Command::Stringout(_)
-            | Command::Sequence(Only(SequenceCommand::Open(_)))
-            | Command::Share(Only(ShareCommand::Change(_)))
-            | Command::People(Only(
-                UserCommand::MoveVideos(_) | UserCommand::ChangeProject(_)
-            ))
+            | Command::Sequence(SequenceCommand::Open(_))
+            | Command::Share(ShareCommand::Change(_))
+            | Command::Users(UserCommand::MoveVideos(_) | UserCommand::ChangeProject(_))
             | Command::Review(
                 ReviewCommand::CreateMarker(_)
                     | ReviewCommand::CreateComment(_)

@@ -9,29 +9,27 @@ use catalog::access::users::{ChangeProject, CreateProject, UserCommand, account_
 use catalog::command::CreateClip;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::edit::{Edit, NewItem};
-use catalog::library::bins::CreateBin;
-use catalog::library::tags::SetLabels;
 use catalog::review::ReviewCommand;
 use catalog::review::review_link::{ShareCommand, ShareItem, ShareOptions};
 use catalog::sequence::SequenceCommand;
 use catalog::upload::card::{AddFile, CardCommand};
 use catalog::upload::link::{CreateUploadLink, UploadLinkCommand};
 use catalog::{Catalog, Command, Rejection, Reply, Stamp};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::{StringoutId, UploadLinkId, VideoId};
 use protocol::media::FrameRange;
 use protocol::review_link::Download;
 use protocol::role::AccessLevel;
-use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use testkit::world::{at_ms, bin_id, card_id, clip_id, node};
+use testkit::{commands, samples};
 
 use super::generate::{Generator, days, new_marker, new_share};
 use super::pipeline::{NODE, new_shot};
 use super::rng::Rng;
 use crate::golden::{name_of_command, samples};
-use crate::users::{create, member, person, project};
+use crate::users::{create, member, project, user};
 
 /// Number of users; the first is an administrator.
 pub(super) const USERS: u64 = 6;
@@ -71,22 +69,17 @@ impl Studio {
             rng: Rng::new(seed),
             accepted: BTreeSet::new(),
         };
-        studio.must(
-            None,
-            Command::AnnounceNode {
-                node: Box::new(node(1)),
-            },
-        );
+        studio.must(None, commands::announce(node(1)));
         for number in 0..USERS {
-            studio.people(create(number, number == 0));
+            studio.users(create(number, number == 0));
         }
         for number in 1..=PROJECTS {
             let (project, name) = (project(number), format!("Project {number}"));
-            studio.people(UserCommand::CreateProject(CreateProject { project, name }));
+            studio.users(UserCommand::CreateProject(CreateProject { project, name }));
             for (user, role) in (1..).zip(AccessLevel::ALL) {
-                studio.people(member(number, user, role));
+                studio.users(member(number, user, role));
             }
-            studio.people(UserCommand::ChangeProject(ChangeProject {
+            studio.users(UserCommand::ChangeProject(ChangeProject {
                 project,
                 editors_download_originals: Some(number != 1),
                 locked_until: (number == 2).then(|| at_ms(0) + days(90)),
@@ -115,11 +108,7 @@ impl Studio {
         let mut reply = Reply::Already;
         for command in commands {
             self.index += 1;
-            let stamp = Stamp {
-                index: self.index,
-                sequence: 0,
-                at: self.now,
-            };
+            let stamp = Stamp::new(self.index, self.now);
             reply = self.catalog.apply_by(stamp, by, command).reply?;
         }
         self.accepted
@@ -132,8 +121,8 @@ impl Studio {
         self.apply(by, command).expect("accepted");
     }
 
-    pub(crate) fn people(&mut self, command: UserCommand) {
-        self.must(None, Command::People(Only(command)));
+    pub(crate) fn users(&mut self, command: UserCommand) {
+        self.must(None, Command::Users(command));
     }
 
     /// Advances the catalogue's time by `span`.
@@ -141,7 +130,7 @@ impl Studio {
         self.now = self.now + span;
         self.must(
             None,
-            Command::AuditCommand(Only(AuditCommand::Archived { last: 0 })),
+            Command::AuditCommand(AuditCommand::Archived { last: 0 }),
         );
     }
 
@@ -152,10 +141,10 @@ impl Studio {
         let video = open.video;
         self.must(Some(by), Command::OpenUpload(open));
         if let Some(path) = path {
-            let (video, place) = (Some(video), place(number, path));
+            let (video, location) = (Some(video), location(number, path));
             self.must(
                 Some(by),
-                Command::Card(CardCommand::File(AddFile { video, place })),
+                Command::Card(CardCommand::File(AddFile { video, location })),
             );
         }
         self.ingest();
@@ -171,9 +160,8 @@ impl Studio {
     /// originals. Editors can't download originals in the first project, or share in the second, so
     /// these two get every kind of link.
     pub(super) fn fill(&mut self) {
-        let node = Box::new(node(2));
-        self.must(None, Command::AnnounceNode { node });
-        self.people(UserCommand::ChangeProject(ChangeProject {
+        self.must(None, commands::announce(node(2)));
+        self.users(UserCommand::ChangeProject(ChangeProject {
             project: project(2),
             editors_share: Some(false),
             ..ChangeProject::default()
@@ -182,7 +170,7 @@ impl Studio {
             self.upload(number, Some("A001.braw"));
             let videos = [Some("B001.mov"), None].map(|path| self.upload(number, path));
             let marker = ReviewCommand::CreateMarker(new_marker(self.rng.fresh(), videos[0]));
-            self.must(Some(user(2, number)), Command::Review(marker));
+            self.must(Some(actor(2, number)), Command::Review(marker));
             self.share(number, videos.map(ShareItem::Video).into(), None);
         }
         for number in 1..=2 {
@@ -195,8 +183,8 @@ impl Studio {
         if self.catalog.level() >= FormatLevel::THIRD {
             // This project has a string-out but no videos.
             let (project, name) = (project(PROJECTS + 1), "Edits".to_owned());
-            self.people(UserCommand::CreateProject(CreateProject { project, name }));
-            self.add_stringout(user(0, PROJECTS + 1), Vec::new());
+            self.users(UserCommand::CreateProject(CreateProject { project, name }));
+            self.add_stringout(actor(0, PROJECTS + 1), Vec::new());
         }
         for _ in 0..6 {
             self.advance();
@@ -234,25 +222,19 @@ impl Studio {
     /// Shares a bin, a subclip and a latest version. Returns another video, which isn't shared.
     fn share_selections(&mut self, number: u64) -> VideoId {
         let [video, latest] = [None; 2].map(|path| self.upload(number, path));
-        let (by, bin) = (Some(user(EDITOR, number)), bin_id(number));
-        let (name, parent) = (self.rng.name(), Since(None));
-        let label = SetLabels {
-            videos: vec![video],
-            add_tags: Vec::new(),
-            remove_tags: Vec::new(),
-            add_bins: vec![bin],
-            remove_bins: Vec::new(),
-        };
+        let (by, bin) = (Some(actor(EDITOR, number)), bin_id(number));
+        let (name, parent) = (self.rng.name(), None);
+        let label = commands::add_to_bin(video, bin);
         let clip = CreateClip {
             clip: clip_id(number),
             video: latest,
             name: self.rng.name(),
             frames: FrameRange { start: 5, end: 10 },
-            mode: Mode::default(),
+            ..Default::default()
         };
-        let create = ReviewCommand::CreateBin(CreateBin { bin, name, parent });
-        self.must(by, Command::Review(create));
-        self.must(by, Command::Review(ReviewCommand::Label(label)));
+        let create = commands::create_bin(bin, name, parent);
+        self.must(by, create);
+        self.must(by, label);
         self.must(by, Command::CreateClip(clip));
         let subclip = ShareItem::Clip(clip_id(number));
         for item in [ShareItem::Bin(bin), subclip, ShareItem::NewestOf(latest)] {
@@ -274,7 +256,7 @@ impl Studio {
             before: None,
         }];
         let options = ShareOptions {
-            stringouts: vec![self.add_stringout(user(EDITOR, number), edits)],
+            stringouts: vec![self.add_stringout(actor(EDITOR, number), edits)],
             restricts_subclips: true,
             ..ShareOptions::default()
         };
@@ -287,12 +269,12 @@ impl Studio {
 
     /// Shares the latest version of an image sequence, and creates an upload link for its audio.
     fn share_shot(&mut self, number: u64) {
-        let by = user(EDITOR, number);
+        let by = actor(EDITOR, number);
         let open = new_shot(&self.rng.name(), self.rng.fresh());
         let shot = open.video;
         self.must(Some(by), SequenceCommand::Open(Box::new(open)).into());
         let mut pack = self.generator(by).upload();
-        *pack.sequence = Some(shot);
+        pack.sequence = Some(shot);
         self.must(Some(by), Command::OpenUpload(pack));
         self.share(number, vec![ShareItem::NewestOf(shot)], None);
         let create = UploadLinkCommand::Create(Box::new(CreateUploadLink {
@@ -304,8 +286,8 @@ impl Studio {
             expires_at: at_ms(0) + days(90),
             limit_bytes: 1000,
         }));
-        let create = Command::Access(AccessCommand::UploadLink(Only(create)));
-        self.must(Some(user(MANAGER, number)), create);
+        let create = Command::Access(AccessCommand::UploadLink(create));
+        self.must(Some(actor(MANAGER, number)), create);
     }
 
     fn add_stringout(&mut self, by: Actor, edits: Vec<Edit>) -> StringoutId {
@@ -316,24 +298,21 @@ impl Studio {
             name,
             edits,
         };
-        self.must(Some(by), Command::Stringout(Only(create)));
+        self.must(Some(by), Command::Stringout(create));
         stringout
     }
 
     /// Creates a review link that offers every download.
     fn share(&mut self, number: u64, items: Vec<ShareItem>, options: Option<ShareOptions>) {
         let mut link = new_share(self.rng.fresh(), items, Download::ALL.into());
-        *link.options = options.unwrap_or_default();
-        let create = Command::Share(Only(ShareCommand::Create(Box::new(link))));
-        self.must(Some(user(MANAGER, number)), create);
+        link.options = options.unwrap_or_default();
+        let create = Command::Share(ShareCommand::Create(Box::new(link)));
+        self.must(Some(actor(MANAGER, number)), create);
     }
 }
 
-pub(crate) fn user(number: u64, in_project: u64) -> Actor {
-    Actor {
-        who: Principal::Account(account_of(person(number))),
-        project: project(in_project),
-    }
+pub(crate) fn actor(number: u64, in_project: u64) -> Actor {
+    commands::actor(account_of(user(number)), project(in_project))
 }
 
 fn machine(in_project: u64) -> Actor {
@@ -344,12 +323,9 @@ fn machine(in_project: u64) -> Actor {
 }
 
 /// A path on the card of the project `number`.
-pub(super) fn place(number: u64, path: &str) -> Place {
-    Place {
-        files: Since(None),
-        expected: Since::default(),
-        card: card_id(number),
+pub(super) fn location(number: u64, path: &str) -> CardLocation {
+    CardLocation {
         name: "card".to_owned(),
-        path: path.to_owned(),
+        ..samples::location(card_id(number), path)
     }
 }

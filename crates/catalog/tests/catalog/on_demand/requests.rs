@@ -59,7 +59,7 @@ fn the_background_render_continues_behind_the_prefetched_segments() {
     let piece = farm.parent().pieces[number as usize];
     assert!((piece.start..piece.end).contains(&(109 * 50)));
     let job = farm.catalog().job_of_unit(farm.parent, request.unit);
-    assert!(farm.catalog().is_wanted(job.unwrap(), at_ms(farm.now_ms)));
+    assert!(farm.catalog().is_awaited(job.unwrap(), at_ms(farm.now_ms)));
 }
 
 #[test]
@@ -159,6 +159,6 @@ fn requests_for_what_does_not_exist_are_refused() {
         ));
     }
     let mut unseekable = Farm::with(1, Lazy::Always, probe(1920, 1080, 15_000, true));
-    assert!(!*unseekable.parent().is_lazy);
+    assert!(!unseekable.parent().is_lazy);
     assert!(unseekable.send(unseekable.request(1, TOP, 0, 0)).is_err());
 }

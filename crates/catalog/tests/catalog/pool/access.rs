@@ -1,32 +1,30 @@
 //! Tests what a pool worker can read and propose.
 
-use catalog::access::users::{MoveVideos, UserCommand};
 use catalog::cluster::node::Node;
 use catalog::cluster::pool::Departure;
 use catalog::command::CreateClip;
-use catalog::editing::audio_sync::{AudioSyncRecord, FoundBy, SyncState, SyncedSound};
-use catalog::library::tags::SetLabels;
+use catalog::editing::audio_sync::{AudioSyncRecord, FoundBy, SyncState, SyncedAudio};
 use catalog::library::video::Video;
 use catalog::render::job::Work;
-use catalog::review::ReviewCommand;
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
+use protocol::format_level::FormatLevel;
 use protocol::id::NodeId;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
+use testkit::commands;
 use testkit::world::{blob, clip_id, node, video_id};
 
-use super::{Farm, LEARNER, LEASE, POOL, VOTER, announce, limit, people, remove, request, seal};
+use super::{Farm, LEARNER, LEASE, POOL, VOTER, announce, limit, remove, request, seal, users};
 use crate::golden::samples;
 use crate::users::project;
 
 impl Farm {
     /// The catalogue that `worker` builds from the records that it is sent.
     fn view_of(&self, worker: NodeId) -> Catalog {
-        let told = self.catalog.own_work(worker);
-        let view = Catalog::from_records(told.records());
-        assert_eq!(view.own_work(worker), told);
+        let work = self.catalog.own_work(worker);
+        let view = Catalog::from_records(work.records());
+        assert_eq!(view.own_work(worker), work);
         view
     }
 
@@ -46,13 +44,7 @@ fn a_worker_is_sent_only_its_own_jobs() {
     let mut farm = Farm::new();
     let (own, other) = (farm.piece(1, 1), farm.piece(2, 1));
     let (worker, neighbour) = (farm.admit(1), farm.admit(2));
-    farm.must(Command::Review(ReviewCommand::Label(SetLabels {
-        videos: vec![video_id(1)],
-        add_tags: vec!["Unannounced sequel".to_owned()],
-        remove_tags: Vec::new(),
-        add_bins: Vec::new(),
-        remove_bins: Vec::new(),
-    })));
+    farm.must(commands::add_tag(video_id(1), "Unannounced sequel"));
     farm.must(limit(&[project(1), project(2)]));
     assert!(farm.readable(worker).is_empty());
     farm.must(farm.assign(own, worker));
@@ -73,7 +65,7 @@ fn a_worker_is_sent_only_its_own_jobs() {
     );
     let pool = view.pool(POOL).unwrap();
     assert!(pool.tokens.is_empty() && pool.projects.is_none());
-    assert_eq!(view.projects().count() + view.people().count(), 0);
+    assert_eq!(view.projects().count() + view.users().count(), 0);
     assert!(!view.was_removed_from_pool(worker));
 
     farm.must(remove(worker, Departure::Lost));
@@ -85,10 +77,7 @@ fn a_worker_is_sent_only_its_own_jobs() {
 
 #[test]
 fn access_ends_as_soon_as_the_pool_loses_the_project() {
-    let moved = people(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video_id(1)],
-        to: project(2),
-    }));
+    let moved = users(commands::move_video(video_id(1), project(2)));
     for change in [limit(&[project(2)]), seal(1, &[]), moved] {
         let mut farm = Farm::new();
         farm.must(seal(2, &[]));
@@ -119,18 +108,15 @@ fn a_synced_recording_needs_its_own_project_to_allow_the_pool() {
     let (piece, worker, video) = (farm.piece(1, 1), farm.admit(1), video_id(1));
     farm.piece(2, 2);
     farm.must(seal(2, &[]));
-    farm.insert(Record::SyncedSound(Only(AudioSyncRecord::Pair(
-        SyncedSound {
-            video,
-            recording: video_id(2),
-            start_ns: 0,
-            found_by: FoundBy::Timecode,
-            state: SyncState::Right,
-            is_used: true,
-            is_automatic: Since(false),
-            conflict: Since(None),
-        },
-    ))));
+    farm.insert(Record::SyncedAudio(AudioSyncRecord::Pair(SyncedAudio {
+        video,
+        recording: video_id(2),
+        start_ns: 0,
+        found_by: FoundBy::Timecode,
+        state: SyncState::Accepted,
+        is_used: true,
+        ..Default::default()
+    })));
     // A piece doesn't read the recording.
     farm.must(farm.assign(piece, worker));
     assert_eq!(farm.readable(worker), [1]);
@@ -142,6 +128,7 @@ fn a_synced_recording_needs_its_own_project_to_allow_the_pool() {
         name: "Take".to_owned(),
         frames: FrameRange { start: 0, end: 10 },
         mode: Mode::Encode,
+        ..Default::default()
     }));
     farm.must(Command::RenderClip { clip: clip_id(1) });
     let clip = farm.queued(1, Work::Clip);
@@ -161,7 +148,7 @@ fn a_worker_reads_the_camera_proxy_instead_of_the_raw_file() {
     let (job, worker) = (farm.upload(1, 1), farm.admit(1));
     farm.upload(2, 2);
     farm.insert(Record::Video(Video {
-        shown_from: Since(Some(video_id(2))),
+        shown_from: Some(video_id(2)),
         ..Video::clone(farm.catalog.video(video_id(1)).unwrap())
     }));
     farm.must(farm.assign(job, worker));
@@ -210,8 +197,8 @@ fn a_pool_worker_proposes_only_for_its_own_attempts() {
             assert!(!catalog.can_propose(worker, &request(other, 0, command)));
         }
         for command in &forbidden {
-            let asked = request(worker, 0, command.clone());
-            assert!(!catalog.can_propose(worker, &asked), "{command:?}");
+            let request = request(worker, 0, command.clone());
+            assert!(!catalog.can_propose(worker, &request), "{command:?}");
         }
     }
 }

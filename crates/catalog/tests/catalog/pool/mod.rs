@@ -9,28 +9,26 @@ mod worker;
 use std::collections::BTreeSet;
 
 use catalog::access::caller::{Actor, Caller};
-use catalog::access::users::{ChangeProject, CreateProject, UserCommand};
+use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::cluster::node::{Node, Role};
 use catalog::cluster::pool::{
-    AcceptResult, AdmitWorker, ChangePool, Departure, POOL_TOKENS_MAX, POOLS_MAX, PoolCommand,
+    AcceptResult, ChangePool, Departure, POOL_TOKENS_MAX, POOLS_MAX, PoolCommand,
 };
-use catalog::command::{
-    AssignJob, CompleteUpload, DuplicateJob, FailJob, FinishJob, JobResult, ReleaseJob, RenewLease,
-};
+use catalog::command::{AssignJob, DuplicateJob, FailJob, JobResult, ReleaseJob, RenewLease};
 use catalog::render::generation::UnitState;
 use catalog::render::job::{Job, Kind, Work};
 use catalog::request_dedup::{RequestId, SessionId};
-use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command, Rejection, Reply, Request, Stamp, invariant};
-use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
 use protocol::failure::FailureClass;
+use protocol::format_level::FormatLevel;
 use protocol::id::{JobId, NodeId, ProjectId};
 use protocol::job::Progress;
 use protocol::role::AccessLevel;
 use protocol::time::{Span, Timestamp};
+use testkit::commands::{self, announce};
 use testkit::world::{at_ms, blob, failure, node, probe, result_of, upload_id, video_id};
 
-use crate::model::user;
+use crate::model::actor;
 use crate::users::{ADMIN, create, is_denied, member, project};
 
 const POOL: &str = "night";
@@ -65,15 +63,12 @@ impl Farm {
                 ..node(id.0)
             }));
         }
-        farm.must(people(create(ADMIN, true)));
-        farm.must(people(create(MANAGER, false)));
+        farm.must(users(create(ADMIN, true)));
+        farm.must(users(create(MANAGER, false)));
         for number in 1..=2 {
             let (project, name) = (project(number), format!("Project {number}"));
-            farm.must(people(UserCommand::CreateProject(CreateProject {
-                project,
-                name,
-            })));
-            farm.must(people(member(number, MANAGER, AccessLevel::Manager)));
+            farm.must(users(commands::create_project(project, name)));
+            farm.must(users(member(number, MANAGER, AccessLevel::Manager)));
         }
         farm.must(create_token(POOL, TOKEN, None));
         farm
@@ -81,11 +76,7 @@ impl Farm {
 
     fn stamp(&mut self) -> Stamp {
         self.index += 1;
-        Stamp {
-            index: self.index,
-            sequence: 0,
-            at: self.now,
-        }
+        Stamp::new(self.index, self.now)
     }
 
     #[track_caller]
@@ -125,21 +116,10 @@ impl Farm {
     /// Uploads a video to a project, and returns the job that probes it.
     fn upload(&mut self, number: u64, in_project: u64) -> JobId {
         let (upload, video) = (upload_id(number), video_id(number));
-        let open = Command::OpenUpload(OpenUpload {
-            upload,
-            video,
-            filename: format!("{number}.mov"),
-            size_bytes: 1,
-            node: VOTER,
-            sequence: Since(None),
-        });
+        let open = commands::open_upload(upload, video, format!("{number}.mov"), 1, VOTER);
         let by = Caller::Node.in_project(VOTER, project(in_project)).by();
         self.apply_by(by, open).expect("new");
-        self.must(Command::CompleteUpload(CompleteUpload {
-            upload,
-            blob: blob(number),
-            node: VOTER,
-        }));
+        self.must(commands::complete_upload(upload, blob(number), VOTER));
         self.queued(number, Work::Probe)
     }
 
@@ -180,13 +160,13 @@ impl Farm {
     }
 
     fn duplicate(&self, job: JobId, node: NodeId) -> Command {
-        Command::DuplicateJob(Only(DuplicateJob {
+        Command::DuplicateJob(DuplicateJob {
             job,
             epoch: self.job(job).epoch,
             node,
             lease_until: self.now + LEASE,
             placement: None,
-        }))
+        })
     }
 
     fn renew(&self, job: JobId, node: NodeId, lease: Span) -> Command {
@@ -205,12 +185,7 @@ impl Farm {
             Kind::Probe => JobResult::Probe(Box::new(probe(640, 360, 25, false))),
             Kind::Unit { .. } => result_of(&self.catalog, record),
         };
-        Command::FinishJob(FinishJob {
-            job,
-            epoch: record.epoch,
-            node,
-            result,
-        })
+        commands::finish_job(job, record.epoch, node, result)
     }
 
     fn accept(&self, job: JobId, worker: NodeId, holder: NodeId) -> Command {
@@ -240,22 +215,18 @@ impl Farm {
             job,
             epoch: self.job(job).epoch,
             reason: "test".to_owned(),
-            node: Since(node),
+            node,
+            ..Default::default()
         })
     }
 }
 
 fn pool(command: PoolCommand) -> Command {
-    Command::Pool(Only(command))
+    Command::Pool(command)
 }
 
-fn people(command: UserCommand) -> Command {
-    Command::People(Only(command))
-}
-
-fn announce(node: Node) -> Command {
-    let node = Box::new(node);
-    Command::AnnounceNode { node }
+fn users(command: UserCommand) -> Command {
+    Command::Users(command)
 }
 
 fn unchanged(name: &str) -> ChangePool {
@@ -293,21 +264,16 @@ fn limit(projects: &[ProjectId]) -> Command {
 }
 
 fn seal(number: u64, pools: &[&str]) -> Command {
-    people(UserCommand::ChangeProject(ChangeProject {
+    users(UserCommand::ChangeProject(ChangeProject {
         project: project(number),
         is_sealed: Some(true),
-        pools: Since(Some(pools.iter().copied().map(str::to_owned).collect())),
+        pools: Some(pools.iter().copied().map(str::to_owned).collect()),
         ..ChangeProject::default()
     }))
 }
 
 fn admit(token: u64, key: u64) -> Command {
-    pool(PoolCommand::AdmitWorker(AdmitWorker {
-        token: blob(token),
-        key: blob(key),
-        host: "blade".to_owned(),
-        levels: FormatLevels::OWN,
-    }))
+    pool(commands::admit_worker(blob(token), blob(key), "blade"))
 }
 
 #[track_caller]
@@ -331,7 +297,7 @@ fn request(node: NodeId, number: u64, command: Command) -> Request {
             answered_below: number,
         }),
         once: None,
-        by: Since(None),
+        by: None,
         command,
     }
 }
@@ -399,7 +365,7 @@ fn a_new_pool_does_not_inherit_the_access_of_a_removed_one() {
 fn a_pool_stays_limited_when_its_only_project_is_removed() {
     let mut farm = Farm::new();
     farm.must(limit(&[project(1)]));
-    farm.must(people(UserCommand::RemoveProject {
+    farm.must(users(UserCommand::RemoveProject {
         project: project(1),
     }));
     farm.must(create_token(POOL, 2, None));
@@ -412,7 +378,7 @@ fn a_pool_stays_limited_when_its_only_project_is_removed() {
 #[test]
 fn administrators_manage_pools_and_a_sealed_project_sees_their_changes() {
     let mut farm = Farm::new();
-    let (admin, manager) = (Some(user(ADMIN, 1)), Some(user(MANAGER, 1)));
+    let (admin, manager) = (Some(actor(ADMIN, 1)), Some(actor(MANAGER, 1)));
     farm.must(seal(1, &[]));
     assert!(is_denied(&farm.apply_by(admin, seal(1, &[POOL]))));
     farm.apply_by(manager, seal(1, &[POOL])).unwrap();
@@ -443,7 +409,7 @@ fn administrators_manage_pools_and_a_sealed_project_sees_their_changes() {
         },
         PoolCommand::RemovePool { pool: pool() },
     ] {
-        farm.apply_by(admin, Command::Pool(Only(command))).unwrap();
+        farm.apply_by(admin, Command::Pool(command)).unwrap();
     }
     let entries = farm.catalog.audit_entries_after(before);
     let entries: Vec<_> = entries

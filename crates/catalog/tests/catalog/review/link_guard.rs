@@ -1,47 +1,42 @@
 //! Tests that what guests get changes only with the permission to share it.
 
 use catalog::access::caller::Caller;
-use catalog::cluster::format_level::RaiseLevel;
-use catalog::command::{ChangeClip, CompleteUpload, CreateClip, RenameVideo};
+use catalog::command::{ChangeClip, CreateClip};
 use catalog::editing::audio_sync::{
     AudioMatch, AudioMatches, AudioSyncCommand, Choice, DecideAudioMatch, FoundBy, SyncState,
 };
-use catalog::editing::proxy::{CreateProxy, ProxyCommand};
 use catalog::editing::proxy_rule::{PutRule, RuleCommand};
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::edit::{Edit, NewItem};
-use catalog::library::bins::CreateBin;
-use catalog::library::tags::SetLabels;
 use catalog::render::generation::Stage;
 use catalog::render::job::{Kind, State};
 use catalog::review::review_link::ShareOptions;
-use catalog::sequence::command::{OpenSequence, SetFrames};
+use catalog::sequence::command::SetFrames;
 use catalog::sequence::{Contents, Origin, SequenceCommand, changed_ranges};
-use catalog::upload::OpenUpload;
 use catalog::upload::link::{CreateUploadLink, UploadLinkCommand, link_account};
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, RuleId, StringoutId, UploadLinkId};
 use protocol::media::probe::{Probe, VideoTrack};
 use protocol::preset::Preset;
 use protocol::sequence::list::{Frame, FrameList, Location};
-use testkit::world::{blob, clip_id, proxy_id, rendered, upload_id};
+use testkit::commands;
+use testkit::world::{blob, clip_id, proxy_id, rendered};
 
 use super::*;
 use crate::sequence::{header_probe, pattern};
-use crate::users::person;
 
 const MANAGER: u64 = 4;
 const NODE: NodeId = NodeId(1);
 
-fn user(number: u64) -> Actor {
-    Actor {
-        who: Principal::Account(catalog::access::users::account_of(person(number))),
-        project: project(1),
-    }
+fn actor(number: u64) -> Actor {
+    commands::actor(
+        catalog::access::users::account_of(crate::users::user(number)),
+        project(1),
+    )
 }
 
 fn editor() -> Actor {
-    user(EDITOR + 1)
+    actor(EDITOR + 1)
 }
 
 /// A project whose editors can't share, with the subclip 5 to 10 of video 1, and a bin and a
@@ -49,10 +44,9 @@ fn editor() -> Actor {
 fn studio(level: FormatLevel) -> World {
     let mut world = World::cinema();
     for to in (2..=level.number()).map(FormatLevel::new) {
-        let nodes = [NODE].into();
-        world.must(None, Command::RaiseLevel(Only(RaiseLevel { to, nodes })));
+        world.must(None, commands::raise_level(to));
     }
-    world.people(UserCommand::ChangeProject(ChangeProject {
+    world.users(UserCommand::ChangeProject(ChangeProject {
         project: project(1),
         editors_share: Some(false),
         ..ChangeProject::default()
@@ -69,22 +63,18 @@ fn studio(level: FormatLevel) -> World {
             video: video_id(1),
             name: "Select".to_owned(),
             frames: FrameRange { start: 5, end: 10 },
-            mode: protocol::subclip::Mode::default(),
+            ..Default::default()
         }),
-        Command::Review(ReviewCommand::CreateBin(CreateBin {
-            bin: bin_id(1),
-            name: "Client".to_owned(),
-            parent: Since(None),
-        })),
+        commands::create_bin(bin_id(1), "Client", None),
         into_bin(3),
-        Command::Stringout(Only(StringoutCommand::Create {
+        Command::Stringout(StringoutCommand::Create {
             stringout: StringoutId::LEAST,
             name: "Selects".to_owned(),
             edits: vec![Edit::Add {
                 items: vec![item],
                 before: None,
             }],
-        })),
+        }),
     ] {
         world.must(Some(editor()), command);
     }
@@ -92,19 +82,13 @@ fn studio(level: FormatLevel) -> World {
 }
 
 fn into_bin(video: u64) -> Command {
-    Command::Review(ReviewCommand::Label(SetLabels {
-        videos: vec![video_id(video)],
-        add_tags: Vec::new(),
-        remove_tags: Vec::new(),
-        add_bins: vec![bin_id(1)],
-        remove_bins: Vec::new(),
-    }))
+    commands::add_to_bin(video_id(video), bin_id(1))
 }
 
 fn link(items: Vec<ShareItem>, options: ShareOptions) -> Command {
     let mut command = share(1, items);
-    if let Command::Share(Only(ShareCommand::Create(new))) = &mut command {
-        *new.options = options;
+    if let Command::Share(ShareCommand::Create(new)) = &mut command {
+        new.options = options;
     }
     command
 }
@@ -127,13 +111,8 @@ impl World {
             let Some(job) = waiting.cloned() else { break };
             let mut steps = if job.kind == Kind::Probe {
                 let assign = catalog::command::AssignJob::new(job.id, NODE, at_ms(1_000_000));
-                let finish = FinishJob {
-                    job: job.id,
-                    epoch: job.epoch + 1,
-                    node: NODE,
-                    result: JobResult::Probe(Box::new(found.clone())),
-                };
-                vec![Command::AssignJob(assign), Command::FinishJob(finish)]
+                let finish = commands::finish_probe(job.id, job.epoch + 1, NODE, found.clone());
+                vec![Command::AssignJob(assign), finish]
             } else {
                 rendered(&self.catalog, &job, at_ms(1_000_000)).to_vec()
             };
@@ -146,34 +125,16 @@ impl World {
     }
 
     fn add_wav(&mut self, by: Actor, number: u64, name: &str) {
-        let open = OpenUpload {
-            upload: upload_id(number),
-            video: video_id(number),
-            filename: name.to_owned(),
-            size_bytes: 1,
-            node: NODE,
-            sequence: Since(None),
-        };
-        self.must(Some(by), Command::OpenUpload(open));
-        let complete = CompleteUpload {
-            upload: upload_id(number),
-            blob: blob(number),
-            node: NODE,
-        };
-        self.must(None, Command::CompleteUpload(complete));
+        let open = commands::open(number, name, 1, NODE);
+        self.must(Some(by), open);
+        let complete = commands::complete(number, NODE);
+        self.must(None, complete);
         self.settle(&recording());
     }
 
     fn add_shot(&mut self, by: Actor, number: u64, name: &str) {
-        let open = OpenSequence {
-            video: video_id(number),
-            pattern: pattern(name),
-            folder: String::new(),
-            origin: Origin::Uploaded,
-            expected: None,
-            settings: protocol::sequence::Settings::default(),
-        };
-        self.must(Some(by), SequenceCommand::Open(Box::new(open)).into());
+        let open = commands::open_sequence(video_id(number), pattern(name), "", Origin::Uploaded);
+        self.must(Some(by), open.into());
         let list = FrameList {
             pattern: pattern(name),
             packs: Vec::new(),
@@ -210,12 +171,9 @@ impl World {
             expires_at: at_ms(1_000_000),
             limit_bytes: 1000,
         }));
-        let create = catalog::access::api_token::AccessCommand::UploadLink(Only(create));
-        self.must(Some(user(MANAGER)), Command::Access(create));
-        Actor {
-            who: Principal::Account(link_account(id)),
-            project: project(1),
-        }
+        let create = catalog::access::api_token::AccessCommand::UploadLink(create);
+        self.must(Some(actor(MANAGER)), Command::Access(create));
+        commands::actor(link_account(id), project(1))
     }
 
     fn audio(&self, video: u64) -> Option<VideoId> {
@@ -239,16 +197,9 @@ fn changes() -> Vec<(Command, Command)> {
         frames: Some(FrameRange { start: 0, end: 25 }),
         mode: None,
     });
-    let rename = Command::RenameVideo(RenameVideo {
-        video: video_id(1),
-        filename: "other.mov".to_owned(),
-    });
-    let proxy = Command::Proxy(ProxyCommand::Create(CreateProxy {
-        proxy: proxy_id(1),
-        video: video_id(1),
-        preset: Preset::built_in().remove(0).name,
-    }));
-    let trash = Command::Trash(Only(TrashCommand::Put { video: video_id(1) }));
+    let rename = commands::rename(video_id(1), "other.mov");
+    let proxy = commands::create_proxy(proxy_id(1), video_id(1), Preset::built_in().remove(0).name);
+    let trash = Command::Trash(TrashCommand::Put { video: video_id(1) });
     vec![
         (link(vec![ShareItem::Clip(clip_id(1))], restricted), widen),
         (share(1, vec![ShareItem::Bin(bin_id(1))]), into_bin(4)),
@@ -267,7 +218,7 @@ fn changes() -> Vec<(Command, Command)> {
 fn an_editor_who_cannot_share_cannot_change_an_active_link() {
     for (link, command) in changes() {
         let mut world = studio(FormatLevel::FOURTH);
-        world.must(Some(user(MANAGER)), link);
+        world.must(Some(actor(MANAGER)), link);
         let before = world.catalog.clone();
         let refusal = world.apply(Some(editor()), command.clone()).unwrap_err();
         assert!(refusal.to_string().contains("\"Link 1\""), "{refusal}");
@@ -275,13 +226,13 @@ fn an_editor_who_cannot_share_cannot_change_an_active_link() {
         let records = |catalog: &Catalog| catalog.records().skip(1).collect::<Vec<_>>();
         assert_eq!(records(&world.catalog), records(&before));
 
-        world.clone().must(Some(user(MANAGER)), command.clone());
+        world.clone().must(Some(actor(MANAGER)), command.clone());
         world.must(Some(editor()), stacked(5, 4));
         let disable = ChangeShare {
             is_ended: Some(true),
             ..change(1)
         };
-        world.must(Some(user(MANAGER)), changed(disable));
+        world.must(Some(actor(MANAGER)), changed(disable));
         world.must(Some(editor()), command);
     }
 }
@@ -290,17 +241,17 @@ fn an_editor_who_cannot_share_cannot_change_an_active_link() {
 fn the_proposing_node_protects_links_below_level_4() {
     for (link, command) in changes() {
         let mut world = studio(FormatLevel::THIRD);
-        world.must(Some(user(MANAGER)), link);
+        world.must(Some(actor(MANAGER)), link);
         let propose = |by| world.catalog.proposals(Caller::Client(by), command.clone());
-        assert!(matches!(propose(editor()), Err(Rejection::Denied(_))));
-        propose(user(MANAGER)).expect("accepted");
+        assert!(is_denied(&propose(editor()).map(|_| Reply::Done)));
+        propose(actor(MANAGER)).expect("accepted");
     }
 }
 
 #[test]
 fn adding_to_a_link_with_originals_needs_permission_to_download_them() {
     let mut world = studio(FormatLevel::FOURTH);
-    world.people(UserCommand::ChangeProject(ChangeProject {
+    world.users(UserCommand::ChangeProject(ChangeProject {
         project: project(1),
         editors_share: Some(true),
         editors_download_originals: Some(false),
@@ -312,7 +263,7 @@ fn adding_to_a_link_with_originals_needs_permission_to_download_them() {
         downloads: Some([Download::Original].into()),
         ..change(1)
     };
-    world.must(Some(user(MANAGER)), changed(originals));
+    world.must(Some(actor(MANAGER)), changed(originals));
     assert!(is_denied(&world.editor(into_bin(5))));
 }
 
@@ -323,16 +274,9 @@ fn an_unprobed_version_cannot_join_a_shared_stringout() {
         stringouts: vec![StringoutId::LEAST],
         ..ShareOptions::default()
     };
-    world.must(Some(user(MANAGER)), link(Vec::new(), options));
-    let open = OpenUpload {
-        upload: upload_id(11),
-        video: video_id(11),
-        filename: "v2.mov".to_owned(),
-        size_bytes: 1,
-        node: NODE,
-        sequence: Since(None),
-    };
-    world.must(Some(editor()), Command::OpenUpload(open));
+    world.must(Some(actor(MANAGER)), link(Vec::new(), options));
+    let open = commands::open(11, "v2.mov", 1, NODE);
+    world.must(Some(editor()), open);
     assert!(is_denied(&world.editor(stacked(11, 3))));
 }
 
@@ -344,7 +288,7 @@ fn audio_from_an_upload_link_waits_for_confirmation() {
     let guest = world.upload_link();
     world.add_wav(guest, 12, "sh020_comp_v002.wav");
     assert_eq!(world.audio(10), Some(video_id(11)));
-    let suggested = world.catalog.synced_sound(video_id(10), video_id(12));
+    let suggested = world.catalog.synced_audio(video_id(10), video_id(12));
     assert_eq!(suggested.unwrap().state, SyncState::Doubtful);
 
     let confirm = AudioSyncCommand::Settle(DecideAudioMatch {
@@ -353,28 +297,28 @@ fn audio_from_an_upload_link_waits_for_confirmation() {
         start_ns: None,
         choice: Choice::Use,
     });
-    world.must(Some(editor()), Command::SyncedSound(Only(confirm)));
+    world.must(Some(editor()), Command::SyncedAudio(confirm));
     assert_eq!(world.audio(10), Some(video_id(12)));
 }
 
 #[test]
 fn a_waveform_match_waits_only_if_it_would_change_a_link() {
     let mut world = studio(FormatLevel::FOURTH);
-    world.must(Some(user(MANAGER)), share(1, vec![video(1)]));
+    world.must(Some(actor(MANAGER)), share(1, vec![video(1)]));
     world.add_wav(editor(), 11, "take.wav");
-    let places = [1, 3].map(|number| AudioMatch {
+    let matches = [1, 3].map(|number| AudioMatch {
         video: video_id(number),
         start_ns: 0,
-        found_by: FoundBy::Listening,
+        found_by: FoundBy::Waveform,
         is_sure: true,
-        conflict: Since(None),
+        conflict: None,
     });
     let found = AudioSyncCommand::Found(AudioMatches {
         recording: video_id(11),
         until: video_id(11),
-        places: places.to_vec(),
+        matches: matches.to_vec(),
     });
-    world.must(None, Command::SyncedSound(Only(found)));
+    world.must(None, Command::SyncedAudio(found));
     assert_eq!([1, 3].map(|it| world.audio(it)), [None, Some(video_id(11))]);
 }
 
@@ -383,8 +327,8 @@ fn a_new_version_reaches_a_link_only_if_its_uploader_can_share() {
     let mut world = studio(FormatLevel::FOURTH);
     world.add_shot(editor(), 10, "sh020_v001");
     let latest = ShareItem::NewestOf(video_id(10));
-    world.must(Some(user(MANAGER)), share(1, vec![latest]));
-    world.add_shot(user(MANAGER), 11, "sh020_v002");
+    world.must(Some(actor(MANAGER)), share(1, vec![latest]));
+    world.add_shot(actor(MANAGER), 11, "sh020_v002");
     world.add_shot(editor(), 12, "sh020_v003");
     assert_eq!(world.shows(1), [video_id(11)]);
     let new = world.catalog.video(video_id(12)).unwrap();
@@ -395,7 +339,7 @@ fn a_new_version_reaches_a_link_only_if_its_uploader_can_share() {
 
 fn rule(filter: &[(&str, &str)]) -> Command {
     let filter = filter.iter().map(|it| (it.0.to_owned(), it.1.to_owned()));
-    Command::Rule(Only(RuleCommand::Put(Box::new(PutRule {
+    Command::Rule(RuleCommand::Put(Box::new(PutRule {
         rule: RuleId::LEAST,
         name: "Dailies".to_owned(),
         project: Some(project(1)),
@@ -404,13 +348,13 @@ fn rule(filter: &[(&str, &str)]) -> Command {
         is_on: true,
         is_for_past: true,
         priority: protocol::job::Priority::Low,
-    }))))
+    })))
 }
 
 /// Applies the rule. Returns the numbers of proxies of the videos 1 and 3, and of skipped videos.
 fn apply_rule(world: &mut World) -> ([usize; 2], u64) {
     for due in world.catalog.due_rule_applications() {
-        world.must(None, Command::Rule(Only(RuleCommand::Apply(due))));
+        world.must(None, Command::Rule(RuleCommand::Apply(due)));
     }
     let all = &world.catalog;
     let proxies = [1, 3].map(|it| all.proxies_of_video(video_id(it)).count());
@@ -421,8 +365,8 @@ fn apply_rule(world: &mut World) -> ([usize; 2], u64) {
 #[test]
 fn an_editors_rule_skips_shared_videos_until_a_manager_saves_it() {
     let mut world = studio(FormatLevel::FOURTH);
-    world.must(Some(user(MANAGER)), share(1, vec![video(1)]));
-    for (by, expected) in [(editor(), ([0, 1], 1)), (user(MANAGER), ([1, 1], 0))] {
+    world.must(Some(actor(MANAGER)), share(1, vec![video(1)]));
+    for (by, expected) in [(editor(), ([0, 1], 1)), (actor(MANAGER), ([1, 1], 0))] {
         world.must(Some(by), rule(&[]));
         assert_eq!(apply_rule(&mut world), expected);
     }
@@ -431,11 +375,11 @@ fn an_editors_rule_skips_shared_videos_until_a_manager_saves_it() {
 #[test]
 fn an_editor_cannot_publish_a_proxy_through_a_managers_rule() {
     let mut world = studio(FormatLevel::FOURTH);
-    world.must(Some(user(MANAGER)), share(1, vec![video(1)]));
-    world.must(Some(user(MANAGER)), rule(&[("bin", "Client")]));
+    world.must(Some(actor(MANAGER)), share(1, vec![video(1)]));
+    world.must(Some(actor(MANAGER)), rule(&[("bin", "Client")]));
     world.must(Some(editor()), into_bin(1));
     assert_eq!(apply_rule(&mut world), ([0, 1], 1));
-    world.must(Some(user(MANAGER)), rule(&[("bin", "Client")]));
+    world.must(Some(actor(MANAGER)), rule(&[("bin", "Client")]));
     assert_eq!(apply_rule(&mut world), ([1, 1], 0));
 }
 
@@ -443,6 +387,6 @@ fn an_editor_cannot_publish_a_proxy_through_a_managers_rule() {
 fn a_guest_of_a_subclip_comments_only_on_its_frames() {
     let mut world = studio(FormatLevel::FOURTH);
     let subclip = ShareItem::Clip(clip_id(1));
-    world.must(Some(user(MANAGER)), share(1, vec![subclip]));
+    world.must(Some(actor(MANAGER)), share(1, vec![subclip]));
     assert!(is_denied(&world.guest(1, 1, pin(1, 1, "On frame 3"))));
 }

@@ -6,23 +6,22 @@ mod pending_approval;
 mod stringouts;
 
 use catalog::access::caller::{Actor, Principal};
-use catalog::access::users::{ChangeProject, MoveVideos, UserCommand};
-use catalog::command::{FinishJob, JobResult};
+use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::library::trash::TrashCommand;
 use catalog::review::ReviewCommand;
 use catalog::review::approval::SetApproval;
 use catalog::review::comment::{ChangeMarker, CreateMarker, TEXTS_PER_VIDEO_MAX_BYTES};
 use catalog::review::drawing::Draw;
 use catalog::review::review_link::{
-    ChangeShare, CreateShare, Lead, ShareCommand, ShareItem, ShareSecret, Visit,
+    ChangeShare, CreateShare, Lead, ShareCommand, ShareItem, ShareOptions, ShareSecret, Visit,
 };
 use catalog::review::version::AddVersion;
 use catalog::{Catalog, Command, Rejection, Reply, Stamp};
-use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{BinId, GuestId, NodeId, ShareId, StackId, StrokeId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::review_link::{Decision, Download, Point, Shape};
+use testkit::commands;
 use testkit::world::{at_ms, bin_id, bytes_of, marker_id, node, probe, video_id};
 
 use crate::users::{EDITOR, World, is_denied, project};
@@ -36,39 +35,30 @@ fn guest_id(number: u64) -> GuestId {
 }
 
 pub(crate) fn share(number: u64, items: Vec<ShareItem>) -> Command {
-    Command::Share(Only(ShareCommand::Create(Box::new(CreateShare {
+    Command::Share(ShareCommand::Create(Box::new(CreateShare {
         share: share_id(number),
         secret: ShareSecret([1; 16]),
         title: format!("Link {number}"),
         welcome: String::new(),
         items,
-        passphrase: None,
+        password: None,
         ends_at: None,
         comments: true,
-        options: Since::default(),
-        verdicts: true,
+        options: ShareOptions::default(),
+        approvals: true,
         downloads: [Download::Proxy].into(),
-    }))))
+    })))
 }
 
 fn change(number: u64) -> ChangeShare {
     ChangeShare {
         share: share_id(number),
-        title: None,
-        welcome: None,
-        items: None,
-        passphrase: None,
-        ends_at: None,
-        is_ended: None,
-        comments: None,
-        options: Since::default(),
-        verdicts: None,
-        downloads: None,
+        ..Default::default()
     }
 }
 
 fn changed(change: ChangeShare) -> Command {
-    Command::Share(Only(ShareCommand::Change(Box::new(change))))
+    Command::Share(ShareCommand::Change(Box::new(change)))
 }
 
 pub(crate) fn pin(number: u64, video: u64, text: &str) -> Command {
@@ -79,47 +69,40 @@ pub(crate) fn pin(number: u64, video: u64, text: &str) -> Command {
         colour: Colour::Red,
         text: text.to_owned(),
         author: "Client".to_owned(),
-        is_shared: Since::default(),
-        carried: Since::default(),
+        ..Default::default()
     }))
 }
 
 fn reword(number: u64, text: &str) -> Command {
     Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
         marker: marker_id(number),
-        frames: None,
-        colour: None,
         text: Some(text.to_owned()),
-        resolved: None,
-        by: String::new(),
-        previous: Since::default(),
-        is_shared: Since::default(),
+        ..Default::default()
     }))
 }
 
-pub(crate) fn verdict(video: u64, decision: Option<Decision>) -> Command {
-    Command::Review(ReviewCommand::SetApproval(Only(SetApproval {
+pub(crate) fn approval(video: u64, decision: Option<Decision>) -> Command {
+    Command::Review(ReviewCommand::SetApproval(SetApproval {
         video: video_id(video),
         name: "Client".to_owned(),
         decision,
-    })))
+    }))
 }
 
 pub(crate) fn stacked(video: u64, onto: u64) -> Command {
-    Command::Review(ReviewCommand::AddVersion(Only(AddVersion {
+    Command::Review(ReviewCommand::AddVersion(AddVersion {
         video: video_id(video),
         onto: video_id(onto),
         stack: StackId::derived(at_ms(0), video * 100 + onto, 42),
-    })))
+    }))
 }
 
 impl World {
     /// The `studio` fixture with three more videos in the first project. All videos are probed.
     pub(crate) fn cinema() -> Self {
         let mut world = Self::studio();
-        let node = Box::new(node(1));
         world
-            .apply(None, Command::AnnounceNode { node })
+            .apply(None, commands::announce(node(1)))
             .expect("announced");
         for number in 3..=5 {
             world.upload(number, project(1));
@@ -133,12 +116,8 @@ impl World {
             ));
             world.apply(None, assign).expect("assigned");
             let epoch = world.catalog.job(job.id).expect("the job").epoch;
-            let finish = Command::FinishJob(FinishJob {
-                job: job.id,
-                epoch,
-                node: NodeId(1),
-                result: JobResult::Probe(Box::new(probe(1920, 1080, 100, false))),
-            });
+            let finish =
+                commands::finish_probe(job.id, epoch, NodeId(1), probe(1920, 1080, 100, false));
             world.apply(None, finish).expect("analysed");
         }
         world
@@ -193,12 +172,9 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     assert_eq!(world.guest(1, 1, reword(1, "too dark")), Ok(Reply::Done));
     // A guest's comment is always visible to guests, even if the command marks it as internal.
     let marker = world.catalog.marker(marker_id(1)).expect("the marker");
-    assert!(*marker.is_shared);
+    assert!(marker.is_shared);
     // Guests have no other permissions.
-    let rename = Command::RenameVideo(catalog::command::RenameVideo {
-        video: video_id(1),
-        filename: "mine.mov".to_owned(),
-    });
+    let rename = commands::rename(video_id(1), "mine.mov");
     assert!(is_denied(&world.guest(1, 1, rename)));
     let end = ChangeShare {
         is_ended: Some(true),
@@ -213,15 +189,15 @@ fn guests_write_where_their_link_allows_it_and_change_only_their_own() {
     };
     world.editor(changed(silent)).expect("changed");
     assert!(is_denied(&world.guest(1, 1, reword(1, "again"))));
-    let approve = verdict(1, Some(Decision::Approved));
+    let approve = approval(1, Some(Decision::Approved));
     assert_eq!(world.guest(1, 1, approve.clone()), Ok(Reply::Done));
     world.editor(changed(end)).expect("ended");
     assert!(is_denied(&world.guest(1, 1, approve)));
     assert_eq!(world.shows(1), []);
     // The approval outlives the review link.
-    let delete = Command::Share(Only(ShareCommand::Delete { share: share_id(1) }));
+    let delete = Command::Share(ShareCommand::Delete { share: share_id(1) });
     world.editor(delete).expect("deleted");
-    let approvals = world.catalog.verdicts(video_id(1));
+    let approvals = world.catalog.approvals(video_id(1));
     assert_eq!(approvals[0].link.as_deref(), Some("Link 1"));
 }
 
@@ -237,15 +213,12 @@ fn a_link_shows_what_its_items_are_at_that_moment() {
             remove_tags: vec![],
             add_bins,
             remove_bins,
+            ..Default::default()
         }))
     };
     for (bin, parent) in [(1, None), (2, Some(bin_id(1)))] {
-        let create = ReviewCommand::CreateBin(catalog::library::bins::CreateBin {
-            bin: bin_id(bin),
-            name: format!("Bin {bin}"),
-            parent: Since(parent),
-        });
-        world.editor(Command::Review(create)).expect("a bin");
+        let create = commands::create_bin(bin_id(bin), format!("Bin {bin}"), parent);
+        world.editor(create).expect("a bin");
     }
     let items = vec![
         video(1),
@@ -260,13 +233,10 @@ fn a_link_shows_what_its_items_are_at_that_moment() {
     world.editor(in_bin(false)).expect("sorted");
     world.editor(stacked(5, 3)).expect("a new version");
     assert_eq!(world.shows(1), [video_id(1), video_id(5)]);
-    let put = |video| Command::Trash(Only(TrashCommand::Put { video }));
+    let put = |video| Command::Trash(TrashCommand::Put { video });
     world.editor(put(video_id(5))).expect("deleted");
     assert_eq!(world.shows(1), [video_id(1), video_id(3)]);
-    world.people(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video_id(1)],
-        to: project(2),
-    }));
+    world.users(commands::move_video(video_id(1), project(2)));
     assert_eq!(world.shows(1), [video_id(3)]);
     let closed = |is_closed| {
         UserCommand::ChangeProject(ChangeProject {
@@ -275,9 +245,9 @@ fn a_link_shows_what_its_items_are_at_that_moment() {
             ..ChangeProject::default()
         })
     };
-    world.people(closed(true));
+    world.users(closed(true));
     assert_eq!(world.shows(1), []);
-    world.people(closed(false));
+    world.users(closed(false));
     assert_eq!(world.shows(1), [video_id(3)]);
 }
 
@@ -315,16 +285,16 @@ fn links_need_a_permission_and_only_show_their_own_project() {
             ..ChangeProject::default()
         })
     };
-    world.people(rule(false, true));
+    world.users(rule(false, true));
     assert!(is_denied(&world.editor(share(1, vec![video(1)]))));
-    world.people(rule(true, false));
+    world.users(rule(true, false));
     world.editor(share(1, vec![video(1)])).expect("a link");
     let originals = ChangeShare {
         downloads: Some([Download::Original].into()),
         ..change(1)
     };
     assert!(is_denied(&world.editor(changed(originals.clone()))));
-    world.people(rule(true, true));
+    world.users(rule(true, true));
     world.editor(changed(originals)).expect("allowed");
 }
 
@@ -343,11 +313,7 @@ fn guests_cannot_use_up_the_room_of_the_team() {
             },
             project: project(1),
         };
-        let stamp = Stamp {
-            index: 10_000 + number,
-            sequence: 0,
-            at: world.catalog.at(),
-        };
+        let stamp = Stamp::new(10_000 + number, world.catalog.at());
         let command = pin(number, 1, &long);
         let outcome = world.catalog.apply_by(stamp, Some(by), command);
         if let Err(refused) = outcome.reply {
@@ -377,7 +343,7 @@ fn versions_are_stacked_taken_apart_and_survive_the_trash() {
     world.editor(stacked(3, 5)).expect("moved to the end");
     assert_eq!(versions(&world, 1), [1, 4, 5, 3]);
     assert!(world.by(0, stacked(2, 1)).is_err(), "another project");
-    let trash = |command| Command::Trash(Only(command));
+    let trash = |command| Command::Trash(command);
     let video = video_id(4);
     world
         .editor(trash(TrashCommand::Put { video }))
@@ -387,15 +353,12 @@ fn versions_are_stacked_taken_apart_and_survive_the_trash() {
         .editor(trash(TrashCommand::Restore { video }))
         .expect("back");
     assert_eq!(versions(&world, 1), [1, 4, 5, 3]);
-    let apart = Command::Review(ReviewCommand::RemoveVersion { video: Only(video) });
+    let apart = Command::Review(ReviewCommand::RemoveVersion { video });
     world.editor(apart).expect("taken apart");
     assert_eq!(versions(&world, 4), [4]);
     assert_eq!(versions(&world, 1), [1, 5, 3]);
     // At this format level, moving a version to another project removes it from its stack.
-    world.people(UserCommand::MoveVideos(MoveVideos {
-        videos: vec![video_id(1)],
-        to: project(2),
-    }));
+    world.users(commands::move_video(video_id(1), project(2)));
     assert_eq!(versions(&world, 1), [1]);
     assert_eq!(versions(&world, 3), [5, 3]);
 }
@@ -406,14 +369,14 @@ fn drawings_of_two_authors_are_both_kept_and_restored_from_the_trash() {
     world.editor(share(1, vec![video(1)])).expect("a link");
     world.editor(pin(1, 1, "here")).expect("a marker");
     let draw = |number, points| {
-        Command::Review(ReviewCommand::Draw(Only(Draw {
+        Command::Review(ReviewCommand::Draw(Draw {
             stroke: StrokeId::derived(at_ms(0), number, 43),
             marker: marker_id(1),
             shape: Shape::Arrow,
             colour: Colour::Red,
             width: 300,
             points,
-        })))
+        }))
     };
     let line = vec![Point(0, 0), Point(65_535, 65_535)];
     world.editor(draw(1, line.clone())).expect("drawn");
@@ -422,11 +385,11 @@ fn drawings_of_two_authors_are_both_kept_and_restored_from_the_trash() {
     let strokes = |world: &World| world.catalog.strokes(marker_id(1)).count();
     assert_eq!(strokes(&world), 2);
     let erase = |number| {
-        let stroke = Only((marker_id(1), StrokeId::derived(at_ms(0), number, 43)));
+        let stroke = (marker_id(1), StrokeId::derived(at_ms(0), number, 43));
         Command::Review(ReviewCommand::DeleteStroke { stroke })
     };
     assert!(is_denied(&world.guest(1, 1, erase(1))));
-    let trash = |command| Command::Trash(Only(command));
+    let trash = |command| Command::Trash(command);
     let video = video_id(1);
     world
         .editor(trash(TrashCommand::Put { video }))
@@ -450,7 +413,7 @@ fn snapshots_keep_links_versions_and_approvals_and_a_restore_revokes_the_links()
     world.editor(share(1, vec![video(1)])).expect("a link");
     world.editor(stacked(3, 1)).expect("stacked");
     world
-        .guest(1, 1, verdict(1, Some(Decision::NeedsChanges)))
+        .guest(1, 1, approval(1, Some(Decision::NeedsChanges)))
         .expect("a verdict");
     let visit = |watched| Visit {
         share: share_id(1),
@@ -462,7 +425,7 @@ fn snapshots_keep_links_versions_and_approvals_and_a_restore_revokes_the_links()
     };
     for watched in [700, 300] {
         let visits = vec![visit(watched)];
-        let visited = Command::Share(Only(ShareCommand::Visited { visits }));
+        let visited = Command::Share(ShareCommand::Visited { visits });
         world.apply(None, visited).expect("counted");
     }
     let known = world.catalog.visit(share_id(1), guest_id(1));
@@ -475,9 +438,7 @@ fn snapshots_keep_links_versions_and_approvals_and_a_restore_revokes_the_links()
         frame: 12,
         is_playing: true,
     });
-    world
-        .apply(None, Command::Share(Only(lead)))
-        .expect("leads");
+    world.apply(None, Command::Share(lead)).expect("leads");
     let again = Catalog::from_records(world.catalog.records());
     assert_eq!(again, world.catalog);
     assert_eq!(bytes_of(&again), bytes_of(&world.catalog));
@@ -492,14 +453,14 @@ fn users_and_guests_have_one_approval_each() {
     let mut world = World::cinema();
     world.editor(share(1, vec![video(1)])).expect("a link");
     for guest in [1, 1, 2] {
-        let approve = verdict(1, Some(Decision::Approved));
+        let approve = approval(1, Some(Decision::Approved));
         world.guest(1, guest, approve).expect("given");
     }
     world
-        .by(2, verdict(1, Some(Decision::NeedsChanges)))
+        .by(2, approval(1, Some(Decision::NeedsChanges)))
         .expect("given");
-    assert!(is_denied(&world.by(1, verdict(1, None))), "a viewer");
-    assert_eq!(world.catalog.verdicts(video_id(1)).len(), 3);
-    world.guest(1, 1, verdict(1, None)).expect("taken back");
-    assert_eq!(world.catalog.verdicts(video_id(1)).len(), 2);
+    assert!(is_denied(&world.by(1, approval(1, None))), "a viewer");
+    assert_eq!(world.catalog.approvals(video_id(1)).len(), 3);
+    world.guest(1, 1, approval(1, None)).expect("taken back");
+    assert_eq!(world.catalog.approvals(video_id(1)).len(), 2);
 }

@@ -4,19 +4,20 @@ use catalog::access::users::{ChangeUser, UserCommand};
 use catalog::library::query::VideoQuery;
 use catalog::review::approval::Reviewer;
 use catalog::review::pending_approval::{RequestApproval, ReviewerFilter};
-use protocol::id::PersonId;
+use protocol::id::UserId;
 use protocol::review_link::ReviewState;
+use testkit::commands;
 
 use super::*;
-use crate::users::person;
+use crate::users::user;
 
-fn ask(video: u64, who: PersonId, is_asked: bool) -> Command {
-    Command::Review(ReviewCommand::RequestApproval(Only(RequestApproval {
+fn ask(video: u64, who: UserId, is_requested: bool) -> Command {
+    Command::Review(ReviewCommand::RequestApproval(RequestApproval {
         video: video_id(video),
-        reviewer: Reviewer::Person(who),
+        reviewer: Reviewer::User(who),
         name: String::new(),
-        is_asked,
-    })))
+        is_requested,
+    }))
 }
 
 impl World {
@@ -41,10 +42,10 @@ impl World {
 #[test]
 fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
     let mut world = World::cinema();
-    let editor = person(EDITOR + 1);
+    let editor = user(EDITOR + 1);
     let name = world
         .catalog
-        .person(editor)
+        .user(editor)
         .expect("there")
         .shown()
         .to_owned();
@@ -57,7 +58,7 @@ fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
     assert_eq!(world.awaited(1), [(name.clone(), false)]);
     assert_eq!(state(&world, 1), Some(ReviewState::Waiting));
     world
-        .editor(verdict(1, Some(Decision::Approved)))
+        .editor(approval(1, Some(Decision::Approved)))
         .expect("judged");
     assert!(world.awaited(1).is_empty());
     assert_eq!(state(&world, 1), Some(ReviewState::Approved));
@@ -72,9 +73,9 @@ fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
         waits_for: Some(who),
         ..VideoQuery::default()
     };
-    assert_eq!(world.listed(waits_for(ReviewerFilter::Person(editor))), [3]);
-    let nobody = ReviewerFilter::Name("nobody".to_owned());
-    assert!(world.listed(waits_for(nobody)).is_empty());
+    assert_eq!(world.listed(waits_for(ReviewerFilter::User(editor))), [3]);
+    let unknown = ReviewerFilter::Name("nobody".to_owned());
+    assert!(world.listed(waits_for(unknown)).is_empty());
     let newest = || VideoQuery {
         is_newest: true,
         projects: Some([project(1)].into()),
@@ -96,7 +97,7 @@ fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
     assert_eq!((world.awaited(3), state(&world, 3)), (vec![], None));
 
     // While the newest version is in the trash, the previous one is listed instead.
-    let trash = |command| Command::Trash(Only(command));
+    let trash = |command| Command::Trash(command);
     let video = video_id(3);
     world
         .editor(trash(TrashCommand::Put { video }))
@@ -106,10 +107,7 @@ fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
         .editor(trash(TrashCommand::Restore { video }))
         .expect("back");
     assert_eq!(world.listed(newest()), [3, 4, 5]);
-    let rename = Command::RenameVideo(catalog::command::RenameVideo {
-        video: video_id(1),
-        filename: "another.mov".to_owned(),
-    });
+    let rename = commands::rename(video_id(1), "another.mov");
     world.editor(rename).expect("renamed");
     assert_eq!(world.listed(newest()), [3, 4, 5]);
 }
@@ -122,7 +120,7 @@ fn a_video_waits_for_guests_while_their_link_requests_approval() {
         .expect("a link");
     assert_eq!(world.awaited(1), [("Link 1".to_owned(), true)]);
     world
-        .guest(1, 1, verdict(1, Some(Decision::NeedsChanges)))
+        .guest(1, 1, approval(1, Some(Decision::NeedsChanges)))
         .expect("judged");
     assert!(world.awaited(1).is_empty());
     world.editor(stacked(3, 1)).expect("stacked");
@@ -138,15 +136,13 @@ fn a_video_waits_for_guests_while_their_link_requests_approval() {
 #[test]
 fn a_video_does_not_wait_for_disabled_users() {
     let mut world = World::cinema();
-    let reviewer = person(2);
+    let reviewer = user(2);
     world.editor(ask(1, reviewer, true)).expect("asked");
     assert_eq!(world.awaited(1).len(), 1);
-    world.people(UserCommand::ChangeUser(ChangeUser {
-        person: reviewer,
+    world.users(UserCommand::ChangeUser(ChangeUser {
+        user: reviewer,
         is_disabled: Some(true),
-        name: None,
-        full_name: None,
-        is_admin: None,
+        ..Default::default()
     }));
     assert!(world.awaited(1).is_empty());
 }

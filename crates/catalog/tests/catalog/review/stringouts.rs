@@ -7,6 +7,7 @@ use catalog::editing::stringout::timeline::{Timeline, TimelineId};
 use catalog::render::job::{Job, Kind, State};
 use protocol::id::StringoutId;
 use protocol::media::FrameRate;
+use testkit::commands;
 use testkit::world::rendered;
 
 use super::*;
@@ -15,7 +16,7 @@ const ID: StringoutId = StringoutId::LEAST;
 const TIMELINE: TimelineId = TimelineId::Stringout(ID);
 
 fn command(command: StringoutCommand) -> Command {
-    Command::Stringout(Only(command))
+    Command::Stringout(command)
 }
 
 fn edit(edit: Edit) -> Command {
@@ -39,7 +40,7 @@ fn add(items: Vec<NewItem>) -> Command {
 }
 
 fn trash(world: &mut World, action: fn(VideoId) -> TrashCommand, video: u64) {
-    let command = Command::Trash(Only(action(video_id(video))));
+    let command = Command::Trash(action(video_id(video)));
     world.apply(None, command).expect("accepted");
 }
 
@@ -149,20 +150,15 @@ fn a_full_stringout_with_the_longest_names_fits_into_a_snapshot() {
 #[test]
 fn a_deleted_or_moved_source_is_a_gap_until_it_is_back() {
     let mut world = selects();
-    let move_to = |to| {
-        UserCommand::MoveVideos(MoveVideos {
-            videos: vec![video_id(4)],
-            to: project(to),
-        })
-    };
+    let move_to = |to| commands::move_video(video_id(4), project(to));
     trash(&mut world, |video| TrashCommand::Put { video }, 3);
-    world.people(move_to(2));
+    world.users(move_to(2));
     assert_eq!(
         (videos(&world), timeline(&world).frames()),
         (vec![1, 0, 0], 60)
     );
     trash(&mut world, |video| TrashCommand::Restore { video }, 3);
-    world.people(move_to(1));
+    world.users(move_to(1));
     assert_eq!(videos(&world), [1, 3, 4]);
 }
 
@@ -193,7 +189,7 @@ fn only_changed_pieces_and_the_audio_are_rendered_again() {
     };
     world.editor(edit(reorder)).unwrap();
     assert_eq!(videos(&world), [4, 1, 3]);
-    assert!(world.catalog.wanted_timelines(at_ms(0)).is_empty());
+    assert!(world.catalog.needed_timelines(at_ms(0)).is_empty());
     assert_eq!(render(&mut world), 1);
     trash(&mut world, |video| TrashCommand::Put { video }, 3);
     assert!(world.catalog.rendered(&timeline(&world)).is_none());
@@ -256,7 +252,7 @@ fn a_link_lets_guests_comment_without_sharing_the_sources() {
     link.options.stringouts = Some(vec![ID]);
     world.editor(changed(link)).unwrap();
     assert_eq!(world.shows(1), []);
-    assert_eq!(world.catalog.wanted_timelines(at_ms(0)), [TIMELINE].into());
+    assert_eq!(world.catalog.needed_timelines(at_ms(0)), [TIMELINE].into());
     assert_eq!(world.guest(1, 1, pin(1, 1, "Good")), Ok(Reply::Done));
     assert!(is_denied(&world.guest(1, 1, pin(2, 5, "Not included"))));
     assert!(is_denied(&world.guest(1, 1, edit(Edit::Remove(vec![1])))));
@@ -273,7 +269,7 @@ fn a_lock_keeps_a_stringout_in_the_trash() {
     assert!(is_denied(&world.editor(purge.clone())));
     assert_eq!(world.catalog.expired_stringouts(later), [ID]);
     assert_eq!(world.clone().by(EDITOR + 2, purge.clone()), Ok(Reply::Done));
-    world.people(UserCommand::ChangeProject(ChangeProject {
+    world.users(UserCommand::ChangeProject(ChangeProject {
         project: project(1),
         locked_until: Some(at_ms(1 << 33)),
         ..ChangeProject::default()

@@ -4,13 +4,13 @@ use catalog::command::CreateClip;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::review::carry_comments::{CarriedComment, CarryComments};
 use catalog::review::comment::ChangeMarker;
-use catalog::sequence::command::OpenSequence;
-use catalog::sequence::{Origin, SequenceCommand};
+use catalog::sequence::Origin;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, invariant};
 use protocol::id::{MarkerId, NodeId, StringoutId};
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
+use testkit::commands;
 use testkit::world::{clip_id, upload_id, video_id};
 
 use super::*;
@@ -38,10 +38,11 @@ impl Studio {
             name: "Intro".to_owned(),
             frames: FRAMES,
             mode: Mode::Smart,
+            ..Default::default()
         };
         self.must(None, Command::CreateClip(clip));
-        self.must(Some(user(REVIEWER, project)), comment(video));
-        self.must(Some(user(EDITOR, project)), reply());
+        self.must(Some(actor(REVIEWER, project)), comment(video));
+        self.must(Some(actor(EDITOR, project)), reply());
         video
     }
 }
@@ -59,19 +60,19 @@ fn delete_reply() -> Command {
 fn a_deleted_subclip_stays_until_its_expiry_and_the_end_of_the_lock() {
     for (project, periods) in [(OPEN, 1), (LOCKED, 3)] {
         let mut studio = at(FormatLevel::FOURTH);
-        let key = Only((studio.reviewed(project), clip_id(1)));
+        let (video, clip) = (studio.reviewed(project), clip_id(1));
         let before = studio.catalog.clip(clip_id(1)).cloned();
         studio.by(EDITOR, delete_clip()).unwrap();
         assert_eq!(
             Catalog::from_records(studio.catalog.records()),
             studio.catalog
         );
-        let restore = trash(TrashCommand::RestoreClip(key));
+        let restore = trash(TrashCommand::RestoreClip(video, clip));
         assert!(is_denied(&studio.by(REVIEWER, restore.clone())));
         studio.by(EDITOR, restore).unwrap();
         assert_eq!(studio.catalog.clip(clip_id(1)).cloned(), before);
         studio.by(EDITOR, delete_clip()).unwrap();
-        let purge = trash(TrashCommand::DeleteClip(key));
+        let purge = trash(TrashCommand::DeleteClip(video, clip));
         for _ in 0..periods {
             studio.apply(None, purge.clone()).unwrap_err();
             studio.wait(KEPT_FOR);
@@ -88,7 +89,7 @@ fn a_deleted_reply_returns_to_its_thread_or_outlives_it() {
     let video = studio.reviewed(OPEN);
     let before = studio.catalog.comment(comment_id(1)).cloned();
     let id = MarkerId::from_uuid(*comment_id(1).as_uuid());
-    let restore = trash(TrashCommand::RestoreThread(Only((video, id))));
+    let restore = trash(TrashCommand::RestoreThread(video, id));
     studio.by(EDITOR, delete_reply()).unwrap();
     studio.by(EDITOR, restore.clone()).unwrap();
     assert_eq!(studio.catalog.comment(comment_id(1)).cloned(), before);
@@ -96,7 +97,7 @@ fn a_deleted_reply_returns_to_its_thread_or_outlives_it() {
     studio.by(EDITOR, delete_reply()).unwrap();
     studio.by(MANAGER, delete_comment()).unwrap();
     studio.by(EDITOR, restore.clone()).unwrap_err();
-    let purge = TrashCommand::DeleteThread(Only((video, marker_id(1))));
+    let purge = TrashCommand::DeleteThread(video, marker_id(1));
     studio.by(MANAGER, trash(purge)).unwrap();
     studio.by(EDITOR, restore).unwrap();
     assert_eq!(studio.catalog.marker(id).unwrap().text, "Internal");
@@ -109,13 +110,8 @@ fn a_comment_that_is_withdrawn_twice_keeps_both_texts() {
     studio.reviewed(OPEN);
     let edit = Command::Review(ReviewCommand::ChangeMarker(ChangeMarker {
         marker: marker_id(1),
-        frames: None,
-        colour: None,
         text: Some("Second".to_owned()),
-        resolved: None,
-        by: String::new(),
-        previous: Since(None),
-        is_shared: Since(None),
+        ..Default::default()
     }));
     for command in [delete_comment(), edit, delete_comment()] {
         studio.by(REVIEWER, command).unwrap();
@@ -128,7 +124,7 @@ fn unstacking_a_version_moves_its_carried_comments_to_the_trash() {
     let mut studio = at(FormatLevel::FOURTH);
     let (onto, video) = (studio.reviewed(OPEN), studio.upload(OPEN, None));
     let stack = StackId::derived(at_ms(0), 1, 1);
-    let notes = vec![CarriedComment {
+    let comments = vec![CarriedComment {
         from: marker_id(1),
         marker: marker_id(2),
         frames: Some(FRAMES),
@@ -136,9 +132,9 @@ fn unstacking_a_version_moves_its_carried_comments_to_the_trash() {
     }];
     let (from, to) = (onto, video);
     for command in [
-        ReviewCommand::AddVersion(Only(AddVersion { video, onto, stack })),
-        ReviewCommand::CarryComments(Only(CarryComments { from, to, notes })),
-        ReviewCommand::RemoveVersion { video: Only(video) },
+        ReviewCommand::AddVersion(AddVersion { video, onto, stack }),
+        ReviewCommand::CarryComments(CarryComments { from, to, comments }),
+        ReviewCommand::RemoveVersion { video },
     ] {
         studio.wait(protocol::time::Span::from_secs(1));
         studio.must(None, Command::Review(command));
@@ -178,7 +174,7 @@ fn below_format_level_4_a_lock_refuses_deletions_that_would_be_permanent() {
 #[test]
 fn a_project_with_stringouts_is_not_empty() {
     let id = StringoutId::derived(at_ms(0), 1, 1);
-    let remove = people(UserCommand::RemoveProject {
+    let remove = users(UserCommand::RemoveProject {
         project: project(OPEN),
     });
     for mut studio in [FormatLevel::THIRD, FormatLevel::FOURTH].map(at) {
@@ -188,11 +184,11 @@ fn a_project_with_stringouts_is_not_empty() {
             edits: Vec::new(),
         };
         for step in [create, StringoutCommand::Trash(id)] {
-            studio.by(MANAGER, Command::Stringout(Only(step))).unwrap();
+            studio.by(MANAGER, Command::Stringout(step)).unwrap();
             let refused = studio.by(MANAGER, remove.clone()).unwrap_err();
             assert!(refused.to_string().contains("string-outs"), "{refused}");
         }
-        let purge = Command::Stringout(Only(StringoutCommand::Purge(id)));
+        let purge = Command::Stringout(StringoutCommand::Purge(id));
         studio.by(MANAGER, purge).unwrap();
         assert_eq!(studio.last_action(), "stringout.purge");
         studio.by(MANAGER, remove.clone()).unwrap();
@@ -203,15 +199,13 @@ fn a_project_with_stringouts_is_not_empty() {
 fn frames_from_another_user_are_logged_at_once() {
     let mut studio = at(FormatLevel::FOURTH);
     let video = video_id(900);
-    let open = SequenceCommand::Open(Box::new(OpenSequence {
+    let open = commands::open_sequence(
         video,
-        pattern: "sh010.####.exr".parse().unwrap(),
-        folder: String::new(),
-        origin: Origin::Uploaded,
-        expected: None,
-        settings: protocol::sequence::Settings::default(),
-    }));
-    studio.must(Some(user(EDITOR, LOCKED)), open.into());
+        "sh010.####.exr".parse().unwrap(),
+        "",
+        Origin::Uploaded,
+    );
+    studio.must(Some(actor(EDITOR, LOCKED)), open.into());
     let uploads = [(EDITOR, 1), (MANAGER, 2), (MANAGER, 2), (EDITOR, 3)];
     for (number, (by, entries)) in (901..).zip(uploads) {
         let pack = Command::OpenUpload(OpenUpload {
@@ -220,7 +214,8 @@ fn frames_from_another_user_are_logged_at_once() {
             filename: "frames.tar".to_owned(),
             size_bytes: 2048,
             node: NodeId(1),
-            sequence: Since(Some(video)),
+            sequence: Some(video),
+            ..Default::default()
         });
         studio.by(by, pack).unwrap();
         assert_eq!(studio.actions_on(video).len(), entries);
@@ -235,7 +230,7 @@ fn the_audit_log_of_a_video_has_its_upload_its_moves_and_an_automatic_deletion()
         videos: videos.into(),
         to: project(LOCKED),
     });
-    studio.by(MANAGER, people(moved)).unwrap();
+    studio.by(MANAGER, users(moved)).unwrap();
     for video in videos {
         studio.must(None, trash(TrashCommand::Put { video }));
         let expected = [

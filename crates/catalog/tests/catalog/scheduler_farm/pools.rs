@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::cluster::format_level::RaiseLevel;
 use catalog::cluster::node::{Node, Role};
-use catalog::cluster::pool::{AdmitWorker, ChangePool, PoolCommand};
+use catalog::cluster::pool::{ChangePool, PoolCommand};
 use catalog::command::{FinishJob, PublishUnit};
 use catalog::render::job::Class;
 use catalog::render::priority::{PriorityCommand, SetPriority};
@@ -14,11 +14,12 @@ use catalog::render::scheduler::{
 };
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command, Reply};
-use protocol::cluster::format_level::{FormatLevel, FormatLevels, Only, Since};
 use protocol::cluster::node_status::{Hold, PauseReason, StatusReport};
 use protocol::failure::FailureClass;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BlobHash, NodeId};
 use protocol::job::Priority;
+use testkit::commands;
 use testkit::world::{self, World, at_ms, failure, fresh_reports, video_id};
 
 use super::publishing::PROBLEM;
@@ -172,12 +173,7 @@ fn apply(world: &mut World, command: Command) -> Reply {
 }
 
 fn announce(world: &mut World, node: Node) {
-    apply(
-        world,
-        Command::AnnounceNode {
-            node: Box::new(node),
-        },
-    );
+    apply(world, commands::announce(node));
 }
 
 fn voter(id: u64, slots: u16) -> Node {
@@ -202,18 +198,14 @@ fn cluster(slots: u16, frames: u64) -> World {
     let mut world = World::default();
     announce(&mut world, voter(1, slots));
     for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
-        let nodes = [NodeId(1)].into();
-        apply(
-            &mut world,
-            Command::RaiseLevel(Only(RaiseLevel { to, nodes })),
-        );
+        apply(&mut world, commands::raise_level(to));
     }
     let create = PoolCommand::CreateToken {
         pool: limit(0),
         token: BlobHash::of(b"token"),
         expires_at: None,
     };
-    apply(&mut world, Command::Pool(Only(create)));
+    apply(&mut world, Command::Pool(create));
     add_video(&mut world, 1, frames);
     world
 }
@@ -225,13 +217,8 @@ fn add_video(world: &mut World, number: u64, frames: u64) {
 }
 
 fn add_worker(world: &mut World, slots: u16) {
-    let admit = PoolCommand::AdmitWorker(AdmitWorker {
-        token: BlobHash::of(b"token"),
-        key: BlobHash::of(b"key"),
-        host: "blade".to_owned(),
-        levels: FormatLevels::OWN,
-    });
-    let Reply::NodeAdmitted { node: id, .. } = apply(world, Command::Pool(Only(admit))) else {
+    let admit = commands::admit_worker(BlobHash::of(b"token"), BlobHash::of(b"key"), "blade");
+    let Reply::NodeAdmitted { node: id, .. } = apply(world, Command::Pool(admit)) else {
         panic!("the worker was not admitted");
     };
     announce(
@@ -250,7 +237,7 @@ fn reports(world: &World) -> Reports {
 
 fn with_problem(mut reports: Reports, id: u64) -> Reports {
     let report = reports.get_mut(&NodeId(id)).expect("the node reports");
-    report.publish_problem = Since(Some(PROBLEM.to_owned()));
+    report.publish_problem = Some(PROBLEM.to_owned());
     reports
 }
 
@@ -269,33 +256,30 @@ fn demand_follows_the_queue_the_slots_and_the_limit() {
     let of = |world: &World, reports: &Reports| {
         demand::of_pools(&world.catalog, reports, at_ms(0))["night"]
     };
-    let wanted = |world: &World| of(world, &reports(world)).workers_wanted;
+    let workers = |world: &World| of(world, &reports(world)).workers_wanted;
     let pieces = world.catalog.waiting_jobs(Class::Bulk, usize::MAX).count();
     let pieces = u32::try_from(pieces).unwrap();
     assert!(pieces > 50);
     assert_eq!(of(&world, &reports(&world)).jobs_queued, pieces + 1);
     // The voter is about to take the thumbnails and two pieces.
-    assert_eq!(wanted(&world), (pieces - 2).div_ceil(5));
+    assert_eq!(workers(&world), (pieces - 2).div_ceil(5));
     assert_eq!(
         of(&world, &with_problem(reports(&world), 1)).workers_wanted,
         0
     );
     add_worker(&mut world, 10);
-    assert_eq!(wanted(&world), (pieces - 2).div_ceil(10));
+    assert_eq!(workers(&world), (pieces - 2).div_ceil(10));
     schedule(&mut world);
     assert_eq!(
-        wanted(&world),
+        workers(&world),
         (pieces - 2).div_ceil(10),
         "busy workers count"
     );
-    apply(
-        &mut world,
-        Command::Pool(Only(PoolCommand::ChangePool(limit(3)))),
-    );
-    assert_eq!(wanted(&world), 3);
+    apply(&mut world, Command::Pool(PoolCommand::ChangePool(limit(3))));
+    assert_eq!(workers(&world), 3);
 
     let small = cluster(2, 50);
-    assert_eq!(wanted(&small), 0);
+    assert_eq!(workers(&small), 0);
 }
 
 #[test]
@@ -311,16 +295,16 @@ fn nodes_without_slots_are_one_sentence_if_nothing_else_can_render() {
 #[test]
 fn a_pool_without_a_token_says_so_and_wants_no_workers() {
     let mut world = cluster(0, 20_001);
-    let wanted = |world: &World| {
+    let workers = |world: &World| {
         demand::of_pools(&world.catalog, &reports(world), at_ms(0))["night"].workers_wanted
     };
-    assert!(wanted(&world) > 0);
+    assert!(workers(&world) > 0);
     let revoke = PoolCommand::RevokeToken {
         pool: "night".to_owned(),
         token: BlobHash::of(b"token"),
     };
-    apply(&mut world, Command::Pool(Only(revoke)));
-    assert_eq!(wanted(&world), 0);
+    apply(&mut world, Command::Pool(revoke));
+    assert_eq!(workers(&world), 0);
     assert_eq!(
         last_sentence(&View::of(&world.catalog, &reports(&world), at_ms(0))),
         "Pool night has no workers and no valid token; create one with `reelmesh tokens create --pool night`."
@@ -416,7 +400,7 @@ fn playlists_are_written_by_the_leader_unless_only_another_node_can() {
     assert_eq!(below_level_3, Some(NodeId(2)));
     for to in [FormatLevel::SECOND, FormatLevel::THIRD] {
         let nodes = [NodeId(1), NodeId(2)].into();
-        let raise = Command::RaiseLevel(Only(RaiseLevel { to, nodes }));
+        let raise = Command::RaiseLevel(RaiseLevel { to, nodes });
         apply(&mut world, raise);
     }
     let writer =

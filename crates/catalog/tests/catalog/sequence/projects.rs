@@ -2,19 +2,18 @@
 
 use catalog::access::caller::Caller;
 use catalog::access::users::{MoveVideos, UserCommand};
-use catalog::command::CompleteUpload;
 use catalog::sequence::command::OpenSequence;
 use catalog::sequence::{Origin, SequenceCommand};
 use catalog::upload::OpenUpload;
 use catalog::{Command, Reply};
-use protocol::cluster::format_level::{Only, Since};
 use protocol::id::ProjectId;
 use protocol::sequence::Settings;
-use testkit::world::{blob, upload_id, video_id};
+use testkit::commands;
+use testkit::world::{upload_id, video_id};
 
 use super::{NODE, pattern};
 use crate::fields::studio;
-use crate::model::user;
+use crate::model::actor;
 use crate::users::{World, is_denied, project};
 
 const REVIEWER: u64 = 2;
@@ -40,16 +39,13 @@ pub(crate) fn open_pack(number: u64, sequence: u64) -> Command {
         filename: "frames.tar".to_owned(),
         size_bytes: 1000,
         node: NODE,
-        sequence: Since(Some(video_id(sequence))),
+        sequence: Some(video_id(sequence)),
+        ..Default::default()
     })
 }
 
 pub(crate) fn complete_pack(number: u64) -> Command {
-    Command::CompleteUpload(CompleteUpload {
-        upload: upload_id(number),
-        blob: blob(number),
-        node: NODE,
-    })
+    commands::complete(number, NODE)
 }
 
 fn with_shot_in(number: u64) -> World {
@@ -62,7 +58,7 @@ fn with_shot_in(number: u64) -> World {
 
 fn projects_of_packs(world: &World) -> Vec<ProjectId> {
     let packs = world.catalog.packs_of(video_id(SHOT));
-    packs.map(|pack| *pack.project).collect()
+    packs.map(|pack| pack.project).collect()
 }
 
 #[test]
@@ -85,7 +81,7 @@ fn packs_move_with_their_sequence_and_never_alone() {
     }
     let move_video = |number| {
         let (videos, to) = (vec![video_id(number)], project(2));
-        Command::People(Only(UserCommand::MoveVideos(MoveVideos { videos, to })))
+        Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to }))
     };
     assert_eq!(world.apply(None, move_video(10)), Ok(Reply::Already));
     assert_eq!(world.apply(None, move_video(SHOT)), Ok(Reply::Done));
@@ -98,11 +94,11 @@ fn frames_follow_a_moved_shot_only_for_its_editors() {
     let target = |world: &World, caller: Caller| {
         (world.catalog).project_for_frames(caller, None, "renders", &pattern("sh010"))
     };
-    let caller = |number| Caller::Client(user(number, 1)).in_project(NODE, ProjectId::LIBRARY);
+    let caller = |number| Caller::Client(actor(number, 1)).in_project(NODE, ProjectId::LIBRARY);
     assert_eq!(target(&world, Caller::Node), ProjectId::LIBRARY);
 
     let (videos, to) = (vec![video_id(SHOT)], project(1));
-    let moved = Command::People(Only(UserCommand::MoveVideos(MoveVideos { videos, to })));
+    let moved = Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to }));
     assert_eq!(world.apply(None, moved), Ok(Reply::Done));
     assert_eq!(target(&world, Caller::Node), project(1));
     assert_eq!(target(&world, caller(EDITOR)), project(1));
@@ -112,17 +108,15 @@ fn frames_follow_a_moved_shot_only_for_its_editors() {
 #[test]
 fn a_new_version_follows_a_moved_shot_of_the_same_storage() {
     let mut world = studio();
-    let first = SequenceCommand::Open(Box::new(OpenSequence {
-        video: video_id(SHOT),
-        pattern: pattern("sh010_v001"),
-        folder: "renders".to_owned(),
-        origin: Origin::Watched,
-        expected: None,
-        settings: Settings::default(),
-    }));
+    let first = commands::open_sequence(
+        video_id(SHOT),
+        pattern("sh010_v001"),
+        "renders",
+        Origin::Watched,
+    );
     world.apply(None, first.into()).unwrap();
     let (videos, to) = (vec![video_id(SHOT)], project(1));
-    let moved = Command::People(Only(UserCommand::MoveVideos(MoveVideos { videos, to })));
+    let moved = Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to }));
     assert_eq!(world.apply(None, moved), Ok(Reply::Done));
     let target = |storage: Option<&str>, name: &str| {
         (world.catalog).project_for_frames(Caller::Node, storage, "renders", &pattern(name))

@@ -1,6 +1,7 @@
 //! Tests a string-out with gaps, a repeated item and three frame rates in every format.
 
-use protocol::media::{FrameRate, Resolution};
+use protocol::media::FrameRate;
+use testkit_base::samples;
 
 use super::*;
 use crate::interchange::read::{self, Duplicates};
@@ -52,10 +53,7 @@ fn fixture() -> (Stringout, Vec<Source>) {
         }
     }
     let format = protocol::stringout::Format {
-        size: Resolution {
-            width: 1280,
-            height: 720,
-        },
+        size: samples::resolution(1280, 720),
         rate: FrameRate::new(25, 1).unwrap(),
     };
     (Stringout { format, items }, sources.into())
@@ -98,7 +96,7 @@ fn every_timeline_is_imported_again_with_its_repeated_item() {
 
 #[test]
 fn an_edl_has_black_gaps_and_one_frame_rate() {
-    let Document { text, remarks } = export(Format::Edl);
+    let Document { text, warnings } = export(Format::Edl);
     let lines = [
         "001  BL       V     C        00:00:00:00 00:00:00:05 01:00:00:00 01:00:00:05\r\n\r\n",
         "002  A001R1AB AA/V  C        23:59:58:05 23:59:58:15 01:00:00:05 01:00:00:15",
@@ -108,7 +106,7 @@ fn an_edl_has_black_gaps_and_one_frame_rate() {
         "007  BL       V     C        00:00:00:00 00:00:00:02 01:00:02:23 01:00:03:00",
     ];
     check(&text, &lines);
-    check(&remarks.join(" "), &["converted to 25 fps", "3 items"]);
+    check(&warnings.join(" "), &["converted to 25 fps", "3 items"]);
 }
 
 #[test]
@@ -155,7 +153,10 @@ fn an_edited_event_overrides_its_native_timecodes() {
     for format in [Format::Ale, Format::Edl] {
         let text = export(format).text;
         let list = read::parse(text.replacen("23:59:58:05", "23:59:58:06", 1)).unwrap();
-        assert_eq!(list.cuts[0].range.told(), ["23:59:58:06", "23:59:58:15"]);
+        assert_eq!(
+            list.cuts[0].range.describe(),
+            ["23:59:58:06", "23:59:58:15"]
+        );
     }
 }
 

@@ -14,7 +14,7 @@ use self::geometry::ReportedAspect;
 use super::codec::Container;
 use super::first_frame::FirstFrame;
 use super::index::Index;
-use super::remarks::Remarks;
+use super::notices::Notices;
 use super::scan::{Scan, Stream};
 use super::video_format::field_fraction;
 use crate::codec::VideoCodec;
@@ -41,7 +41,7 @@ impl Source<'_> {
     pub(super) fn apply(
         self,
         mut video: VideoTrack,
-        remarks: &mut Remarks,
+        notices: &mut Notices,
     ) -> Result<VideoTrack, Failure> {
         let mut metadata = self.metadata()?;
         let ignored = geometry::decide(&mut video, &metadata, self.reported_aspect());
@@ -53,7 +53,7 @@ impl Source<'_> {
         let codec = VideoCodec::named(&video.codec);
         if first.has_alpha_stream {
             if codec.is_some_and(VideoCodec::can_decode_alpha_stream) {
-                *video.alpha = Alpha::Straight;
+                video.alpha = Alpha::Straight;
                 // Only the demuxer reads the block additions that contain the alpha stream.
                 video.random_access = false;
             } else {
@@ -62,13 +62,13 @@ impl Source<'_> {
         } else if let Some(codec) = codec
             && alpha::is_in_frames(self.path, self.container, codec, first)?
         {
-            *video.alpha = if metadata.is_premultiplied {
+            video.alpha = if metadata.is_premultiplied {
                 Alpha::Premultiplied
             } else {
                 Alpha::Straight
             };
         }
-        unsupported::warnings(metadata.features).for_each(|text| remarks.warn(text));
+        unsupported::warnings(metadata.features).for_each(|text| notices.warn(text));
         Ok(video)
     }
 

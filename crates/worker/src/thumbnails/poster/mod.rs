@@ -134,18 +134,18 @@ fn choose_by_index(
     description: &Pipeline,
     keys: &[u32],
 ) -> Result<gst::Sample, Failure> {
-    let frames = input.probe.pictures();
+    let frames = input.probe.source_frames();
     let mut best = None;
-    let mut looked_at = Vec::new();
+    let mut tried = Vec::new();
     for position in POSITIONS_PERMILLE {
-        let wanted = frames * position / 1000;
-        let before = keys.partition_point(|key| u64::from(*key) <= wanted);
+        let target = frames * position / 1000;
+        let before = keys.partition_point(|key| u64::from(*key) <= target);
         let key = before.checked_sub(1).and_then(|index| keys.get(index));
         let start = key.map_or(0, |key| u64::from(*key));
-        if looked_at.contains(&start) {
+        if tried.contains(&start) {
             continue;
         }
-        looked_at.push(start);
+        tried.push(start);
         let range = FrameRange {
             start,
             end: start + 1,
@@ -224,7 +224,7 @@ fn choose_by_seeking(input: Input<'_>, description: &Pipeline) -> Result<gst::Sa
     // mxfdemux 1.22 sometimes aborts the process on a seek (`find_edit_entry`).
     let mut seekable = input.probe.container != "mxf";
     // tsdemux seeks by the clock, which the rewrite can slow down.
-    seekable &= *input.probe.found.programme != protocol::media::programme::Programme::Rewritten;
+    seekable &= input.probe.found.programme != protocol::media::programme::Programme::Rewritten;
     let mut found = false;
     for position in POSITIONS_PERMILLE.into_iter().filter(|_| seekable) {
         let at = (input.probe.video.frame_rate).frame_to_ns(input.probe.frames_before_hold())

@@ -5,7 +5,8 @@ mod stand_in;
 use protocol::media::FrameRange;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{Request, Task};
+use protocol::worker::Task;
+use testkit_base::samples;
 
 use self::stand_in::{FRAMES, level};
 use super::acceptance::proxy;
@@ -24,14 +25,7 @@ fn clips_are_read_by_an_installed_element() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let clip = folder.path().join("original");
     std::fs::write(&clip, "raw").expect("writable");
-    let facts = worker::probe::run(&Request {
-        input: clip.to_str().expect("a plain path").to_owned(),
-        parts: Vec::new(),
-        filename: "A001_C001.BRAW".to_owned(),
-        output: String::new(),
-        task: Task::Probe,
-        gpu: None,
-    });
+    let facts = worker::probe::run(&samples::probe_request(&clip, "A001_C001.BRAW"));
     let facts = facts.expect("there is an element");
     media::verify::facts(&facts).expect("plausible");
     assert_eq!(
@@ -52,15 +46,16 @@ fn clips_are_read_by_an_installed_element() {
     ] {
         rendered(&clip, &folder.path().join(name), &task).expect(name);
     }
-    let sound = folder.path().join("sound");
-    let manifest = rendered(&clip, &sound, &audio(&facts).expect("offered")).expect("rendered");
-    let samples = left_channel(&sound, &manifest.tracks[0]);
+    let audio_track = folder.path().join("sound");
+    let manifest =
+        rendered(&clip, &audio_track, &audio(&facts).expect("offered")).expect("rendered");
+    let samples = left_channel(&audio_track, &manifest.tracks[0]);
     assert!(amplitude(&samples, 440.0) > 0.2);
 
     let presets = Preset::built_in();
     let (_folder, path, _) = proxy(&clip, &facts, &presets[0]).expect("made");
-    let wanted: Vec<u8> = (0..FRAMES).map(level).collect();
-    assert_eq!(levels(&path), wanted);
+    let expected: Vec<u8> = (0..FRAMES).map(level).collect();
+    assert_eq!(levels(&path), expected);
     let whole = FrameRange {
         start: 0,
         end: FRAMES,
@@ -69,6 +64,6 @@ fn clips_are_read_by_an_installed_element() {
         let (_folder, path) = cut(&clip, &facts, frames, Mode::Encode).expect("cut");
         levels(&path)
     });
-    assert_eq!(clips[0].len(), wanted.len());
+    assert_eq!(clips[0].len(), expected.len());
     assert_eq!(clips[0][26..52], clips[1]);
 }

@@ -4,14 +4,14 @@
 use std::path::{Path, PathBuf};
 
 use media::verify;
-use protocol::cluster::format_level::Since;
 use protocol::media::manifest::{Manifest, Track};
 use protocol::media::probe::Probe;
-use protocol::media::{FrameRange, Rendition, Resolution};
+use protocol::media::{FrameRange, Resolution};
 use protocol::preset::Preset;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::{AudioTask, LadderTask, Request, StillsTask, Task, Urgency};
+use protocol::worker::{AudioTask, LadderTask, StillsTask, Task, Urgency};
 use tempfile::TempDir;
+use testkit_base::samples;
 
 use super::compare::{
     COARSE_DIFFERENCE_MAX, DIFFERENCE_MAX, POSTER_DIFFERENCE_MAX, frequency, limited, same_audio,
@@ -60,7 +60,7 @@ pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
     for (name, part) in [
         ("ladder", video.ladder()),
         ("piece", video.piece()),
-        ("sound", video.sound()),
+        ("sound", video.audio()),
         ("stills", video.stills()),
         ("proxy", video.edit_proxy()),
         ("clip", video.clip()),
@@ -110,22 +110,22 @@ impl<'a> Rendered<'a> {
         let files: Vec<Streams> = std::iter::once(&source).chain(results).cloned().collect();
         let mut decoded = reference::decode(&files, self.found.video.display)?;
         if !images {
-            decoded[0].pictures.clear();
+            decoded[0].frames.clear();
         }
         let (source, results) = decoded
             .split_first_mut()
             .expect("the source is the first file");
         let mut results = &*results;
         let mut complaints = Vec::new();
-        let frames = source.pictures.len() as u64;
+        let frames = source.frames.len() as u64;
         if let Some(truth) = self.truth {
             truth.arrange(source);
-        } else if images && frames != self.found.pictures() {
-            let found = self.found.pictures();
+        } else if images && frames != self.found.source_frames() {
+            let found = self.found.source_frames();
             complaints.push(format!("frames by ffmpeg: {found} instead of {frames}"));
-        } else if let Some(last) = source.pictures.last().cloned() {
-            let held = (0..*self.found.video.held_frames).map(|_| last.clone());
-            source.pictures.extend(held);
+        } else if let Some(last) = source.frames.last().cloned() {
+            let held = (0..self.found.video.held_frames).map(|_| last.clone());
+            source.frames.extend(held);
         }
         for (name, part) in parts {
             let (own, others) = results.split_at(part.files.len());
@@ -164,10 +164,10 @@ impl<'a> Rendered<'a> {
         Ok(Some(Part {
             files: vec![Streams::of_result(file, true, 0)],
             compare: Box::new(move |source, results| {
-                let shown = &results[0].pictures;
+                let shown = &results[0].frames;
                 counts(shown.len(), self.found.video.frames)?;
                 let source_frame = shows(self.map(&manifest));
-                let frames = &source.pictures;
+                let frames = &source.frames;
                 same_frames(self.found, frames, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
@@ -191,13 +191,13 @@ impl<'a> Rendered<'a> {
         Ok(Some(Part {
             files: vec![Streams::of_result(file, true, 0)],
             compare: Box::new(move |source, results| {
-                let shown = &results[0].pictures;
+                let shown = &results[0].frames;
                 counts(shown.len(), range.len())?;
                 let start = usize::try_from(start).expect("small");
                 let map = self.map(&manifest);
                 let source_frame =
                     |frame: usize| map.map_or(start + frame, |map| map[frame] as usize);
-                let frames = &source.pictures;
+                let frames = &source.frames;
                 same_frames(self.found, frames, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
@@ -217,29 +217,21 @@ impl<'a> Rendered<'a> {
             .max(1);
         let gop_frames = u32::try_from(video.frame_rate.frames_in_ms(500)).expect("small");
         let task = Task::Ladder(LadderTask {
-            probe: self.found.clone(),
-            frames,
-            renditions: vec![Rendition {
-                name: "full".to_owned(),
-                resolution: Resolution {
-                    width: (display.width / part).max(2),
-                    height: (display.height / part).max(2),
-                }
-                .even(),
-                video_kbps: 6000,
-                skipped: Since(0),
-                codec: Since::default(),
-            }],
-            kept: None,
-            cuts: Vec::new(),
-            first_segment: 0,
-            keys: Vec::new(),
-            gop_frames,
-            segment_frames: gop_frames * 2,
-            threads: 2,
-            cells: None,
             by_index,
-            urgency: Urgency::Background,
+            ..samples::ladder_task(
+                self.found.clone(),
+                frames,
+                vec![samples::rendition(
+                    "full",
+                    Resolution {
+                        width: (display.width / part).max(2),
+                        height: (display.height / part).max(2),
+                    }
+                    .even(),
+                    6000,
+                )],
+                gop_frames,
+            )
         });
         let (folder, manifest) = self.render(&task)?;
         let track = manifest.tracks.first().ok_or("no track")?;
@@ -248,7 +240,7 @@ impl<'a> Rendered<'a> {
     }
 
     /// Renders the audio, to compare each rendition that contains a single source track.
-    fn sound(self) -> Result<Option<Part<'a>>, String> {
+    fn audio(self) -> Result<Option<Part<'a>>, String> {
         if self.found.audio.is_empty() {
             return Ok(None);
         }
@@ -280,17 +272,17 @@ impl<'a> Rendered<'a> {
         Ok(Some(Part {
             files,
             compare: Box::new(move |source, results| {
-                let heard: Vec<&[f32]> = results.iter().map(|file| &*file.sounds[&0]).collect();
+                let heard: Vec<&[f32]> = results.iter().map(|file| &*file.audio[&0]).collect();
                 for (position, heard) in positions.into_iter().zip(&heard) {
                     let track = &self.found.audio[position];
                     let is_limited = track.codec.contains("pcm") && track.sample_bits >= 32;
                     self.same_track(position, source, heard, is_limited)?;
                 }
                 let sides: String = heard.iter().map(|heard| side(heard)).collect();
-                if let Some(wanted) = option(self.expect, "sides")
-                    && wanted != sides
+                if let Some(expected) = option(self.expect, "sides")
+                    && expected != sides
                 {
-                    return Err(format!("sides: {sides} instead of {wanted}"));
+                    return Err(format!("sides: {sides} instead of {expected}"));
                 }
                 self.same_tones(&heard)
             }),
@@ -311,7 +303,7 @@ impl<'a> Rendered<'a> {
         Ok(self.truth.map(|_| Part {
             files: vec![Streams::of_result(file, true, 0)],
             compare: Box::new(move |source, results| {
-                let (frames, poster) = (&source.pictures, &results[0].pictures);
+                let (frames, poster) = (&source.frames, &results[0].frames);
                 let shows = |frame| {
                     same_frames(self.found, frames, poster, POSTER_DIFFERENCE_MAX, |_| frame)
                 };
@@ -349,14 +341,14 @@ impl<'a> Rendered<'a> {
         Ok(Some(Part {
             files: vec![Streams::of_result(file, true, tracks.len()).cropped()],
             compare: Box::new(move |source, results| {
-                let shown = &results[0].pictures;
+                let shown = &results[0].frames;
                 counts(shown.len(), found.video.frames)?;
                 let source_frame =
                     shows(made.frame_map.as_deref().filter(|_| self.truth.is_none()));
                 let allowed = COARSE_DIFFERENCE_MAX;
-                same_frames(found, &source.pictures, shown, allowed, source_frame)
+                same_frames(found, &source.frames, shown, allowed, source_frame)
                     .map_err(|what| format!("{}: {what}", preset.name))?;
-                let heard: Vec<&[f32]> = results[0].sounds.values().map(Vec::as_slice).collect();
+                let heard: Vec<&[f32]> = results[0].audio.values().map(Vec::as_slice).collect();
                 for (number, heard) in tracks.into_iter().zip(&heard) {
                     self.same_track(number, source, heard, false)?;
                 }
@@ -408,14 +400,14 @@ impl<'a> Rendered<'a> {
         Part {
             files: vec![Streams::of_result(file, true, 0)],
             compare: Box::new(move |source, results| {
-                let shown = &results[0].pictures;
+                let shown = &results[0].frames;
                 counts(shown.len(), range.len())?;
                 if self.found.video.variable_frame_rate && self.truth.is_none() {
                     return Ok(());
                 }
                 let start = usize::try_from(range.start).expect("small");
                 let source_frame = |frame| start + frame;
-                let images = &source.pictures;
+                let images = &source.frames;
                 same_frames(self.found, images, shown, DIFFERENCE_MAX, source_frame)
             }),
             _folder: folder,
@@ -424,15 +416,7 @@ impl<'a> Rendered<'a> {
 
     fn render(self, task: &Task) -> Result<(TempDir, Manifest), String> {
         let folder = tempfile::tempdir().expect("a temporary folder");
-        let text = |path: &Path| path.to_str().expect("a plain path").to_owned();
-        let request = Request {
-            input: text(self.path),
-            parts: Vec::new(),
-            filename: "holiday.mov".to_owned(),
-            output: text(folder.path()),
-            task: task.clone(),
-            gpu: None,
-        };
+        let request = samples::request(self.path, "holiday.mov", folder.path(), task.clone());
         worker::render(&request, &mut |_| ())
             .map_err(|failure| format!("{} {}", failure.code, failure.detail))?;
         let manifest = verify::unit(folder.path(), task).map_err(|error| error.to_string())?;
@@ -446,12 +430,12 @@ impl<'a> Rendered<'a> {
         heard: &[f32],
         is_limited: bool,
     ) -> Result<(), String> {
-        let Some(wanted) = source.sounds.get(&number) else {
+        let Some(expected) = source.audio.get(&number) else {
             return Ok(());
         };
-        let limited = is_limited.then(|| limited(wanted));
-        let wanted = limited.as_ref().unwrap_or(wanted);
-        same_audio(self.found, wanted, heard).map_err(|what| format!("track {number}: {what}"))
+        let limited = is_limited.then(|| limited(expected));
+        let expected = limited.as_ref().unwrap_or(expected);
+        same_audio(self.found, expected, heard).map_err(|what| format!("track {number}: {what}"))
     }
 
     fn same_tones(self, heard: &[&[f32]]) -> Result<(), String> {
@@ -460,11 +444,11 @@ impl<'a> Rendered<'a> {
     }
 }
 
-fn counts(shown: usize, wanted: u64) -> Result<(), String> {
-    if shown as u64 == wanted {
+fn counts(shown: usize, expected: u64) -> Result<(), String> {
+    if shown as u64 == expected {
         return Ok(());
     }
-    Err(format!("{shown} frames instead of {wanted}"))
+    Err(format!("{shown} frames instead of {expected}"))
 }
 
 /// Returns a function that maps each frame of a rendered file to the source frame that it shows.
@@ -482,12 +466,7 @@ fn keep(file: &Path) {
 
 /// Joins a track to one file, as a player does.
 fn joined(folder: &Path, track: &Track) -> PathBuf {
-    let mut bytes = std::fs::read(folder.join(&track.init.name)).expect("the init segment");
-    for segment in &track.segments {
-        bytes.extend(std::fs::read(folder.join(&segment.object.name)).expect("a segment"));
-    }
-    let path = folder.join(format!("{}.mp4", track.name));
-    std::fs::write(&path, bytes).expect("written");
+    let path = crate::render::joined(folder, track);
     keep(&path);
     path
 }

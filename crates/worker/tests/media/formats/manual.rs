@@ -8,7 +8,7 @@ use super::sample::TestVideo;
 use super::table;
 use crate::cases::{Expect, cases};
 
-const PAGE: &str = "../../docs/reference/formats.md";
+const PAGE: &str = "../../docs/reference/media-formats.md";
 const BEGIN: &str = "<!-- formats: written by the tests of the worker, REELMESH_BLESS=1 -->\n";
 const END: &str = "<!-- end of formats -->\n";
 
@@ -123,7 +123,7 @@ impl CodecTable {
 #[test]
 fn the_manual_lists_the_tested_formats() {
     let (mut video, mut audio) = (CodecTable::default(), CodecTable::default());
-    for file in table::films() {
+    for file in table::test_videos() {
         // The commands of reported files share a prelude that names codecs which they don't use.
         if option(&file.expect, "refused").is_some() || file.name.starts_with("reported-") {
             continue;
@@ -153,10 +153,10 @@ fn the_manual_lists_the_tested_formats() {
     let page = std::fs::read_to_string(&path).expect("the manual");
     let (before, rest) = page.split_once(BEGIN).expect("the place of the tables");
     let (_, after) = rest.split_once(END).expect("their end");
-    let wanted = format!("{before}{tables}{after}");
+    let expected = format!("{before}{tables}{after}");
     if std::env::var_os("REELMESH_BLESS").is_some() {
-        std::fs::write(&path, wanted).expect("the manual can be written");
+        std::fs::write(&path, expected).expect("the manual can be written");
         return;
     }
-    assert!(page == wanted, "run this test with REELMESH_BLESS=1");
+    assert!(page == expected, "run this test with REELMESH_BLESS=1");
 }

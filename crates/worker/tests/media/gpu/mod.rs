@@ -6,13 +6,13 @@ mod machine;
 
 use std::path::{Path, PathBuf};
 
-use protocol::cluster::format_level::Since;
 use protocol::gpu::{Filters, Gpu};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Resolution};
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
 use protocol::worker::{ClipTask, Encoder, LadderTask, Output, Task};
+use testkit_base::samples;
 
 use self::conformance::{assert_similar, check, decode, source};
 use self::machine::{Machine, Rendered};
@@ -58,13 +58,8 @@ fn proxy(probe: &Probe, preset: &str) -> Task {
 /// A re-encoded subclip of three frames.
 fn clip(probe: &Probe) -> Task {
     Task::Clip(ClipTask {
-        probe: probe.clone(),
-        recording: None,
         size_bytes: 1 << 16,
-        frames: FrameRange { start: 2, end: 5 },
-        mode: Mode::Encode,
-        encoder: Some(Encoder::X264),
-        threads: 2,
+        ..samples::clip_task(probe.clone(), FrameRange { start: 2, end: 5 }, Mode::Encode)
     })
 }
 
@@ -118,7 +113,7 @@ fn every_encoder_conforms() {
     for (rendition, (width, height)) in task.renditions.iter_mut().zip([(426, 240), (320, 180)]) {
         rendition.resolution = Resolution { width, height };
     }
-    task.renditions[1].skipped = Since(1);
+    task.renditions[1].skipped = 1;
     check(&nvidia, &input, &task, None);
     for (machine, gpu) in [(&nvidia, nv_gpu), (&nvidia, cuda_gpu), (&va, va_gpu)] {
         let [decoded, uploaded, encoded] = usage(&check(machine, &input, &task, Some(&gpu)));

@@ -10,8 +10,9 @@ use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{ClipTask, Encoder, Output, Request, Task, Urgency};
+use protocol::worker::{ClipTask, Output, Request, Task, Urgency};
 use tempfile::TempDir;
+use testkit_base::samples;
 
 use crate::audio_files::made;
 use crate::render::{audio, joined, ladder};
@@ -192,21 +193,22 @@ impl Card {
         let video = &probe.video;
         assert_eq!((video.frames, video.variable_frame_rate), (FRAMES, false));
         assert!(video.random_access);
-        assert_eq!(probe.found.parts.0 as usize, self.files.len() - 1);
-        assert_eq!(probe.warnings.0, Vec::<String>::new());
+        assert_eq!(probe.found.parts as usize, self.files.len() - 1);
+        assert_eq!(probe.warnings, Vec::<String>::new());
         let note = format!("recorded in {} files", self.files.len());
-        assert!(probe.remarks.iter().any(|remark| remark.contains(&note)));
+        assert!(probe.notices.iter().any(|notice| notice.contains(&note)));
         let [all, part] = [(0, FRAMES), (17, 44)].map(|(start, end)| FrameRange { start, end });
         let expected = |frames: FrameRange| (frames.start..frames.end).collect::<Vec<_>>();
         let check_clicks = |found: Vec<u64>, frames: FrameRange| {
             let range = frames.start * SAMPLES..frames.end * SAMPLES;
-            let wanted = (4800..range.end).step_by(19_200);
-            let wanted: Vec<u64> = wanted
+            let expected = (4800..range.end).step_by(19_200);
+            let expected: Vec<u64> = expected
                 .filter_map(|at| at.checked_sub(range.start))
                 .collect();
             let is_near = |(a, b): (&u64, &u64)| a.abs_diff(*b) <= tolerance;
-            let is_equal = found.len() == wanted.len() && found.iter().zip(&wanted).all(is_near);
-            assert!(is_equal, "{found:?} instead of {wanted:?}");
+            let is_equal =
+                found.len() == expected.len() && found.iter().zip(&expected).all(is_near);
+            assert!(is_equal, "{found:?} instead of {expected:?}");
         };
         for frames in [all, part] {
             assert_eq!(self.ladder_numbers(&probe, frames), expected(frames));
@@ -229,13 +231,8 @@ impl Card {
         let modes = [Mode::Smart, Mode::Instant, Mode::Encode];
         for mode in modes.into_iter().take(if is_copyable { 3 } else { 1 }) {
             let (manifest, folder) = self.render(&Task::Clip(ClipTask {
-                probe: probe.clone(),
-                recording: None,
-                size_bytes: 1 << 20,
-                frames: part,
-                mode,
-                encoder: (mode != Mode::Instant).then_some(Encoder::X264),
                 threads: 1,
+                ..samples::clip_task(probe.clone(), part, mode)
             }));
             let clip = folder.join(manifest.clip.expect("a subclip").name);
             assert_eq!(self.numbers(&clip), expected(part), "{mode:?}");
@@ -271,7 +268,7 @@ fn mpeg2_in_a_transport_stream_is_joined() {
 fn the_ends_of_transport_streams_show_which_continues_which() {
     let card = Card::transport_stream("m2ts", 192, &format!("{X264} -c:a ac3"));
     let ends = card.files.chunks(1).map(|file| {
-        let ends = card.probe(file).expect("readable").found.ends.0;
+        let ends = card.probe(file).expect("readable").found.ends;
         ends.expect("it could be joined")
     });
     let ends: Vec<_> = ends.collect();
@@ -321,7 +318,7 @@ fn aac_priming_and_longer_audio_do_not_add_up() {
     // Packets of AAC cannot be cut, so a file's audio can be off by half of one.
     let probe = card.check(512 + 16);
     let first = card.probe(&card.files[..1]).expect("readable");
-    assert!(first.found.recording.0.at.is_some());
+    assert!(first.found.recording.at.is_some());
     assert_eq!(probe.found.recording, first.found.recording);
     assert_eq!(timecode(&probe), Some(TIMECODE));
 }
@@ -370,7 +367,7 @@ fn files_with_different_formats_are_not_joined() {
         }
         let format = |file| {
             let ends = card.probe(std::slice::from_ref(file)).expect("readable");
-            ends.found.ends.0.expect("it could be joined").format
+            ends.found.ends.expect("it could be joined").format
         };
         for other in &card.files[1..] {
             assert_ne!(format(other), format(&card.files[0]));

@@ -17,8 +17,8 @@ use catalog::Catalog;
 use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::Permissions;
 use coordinator::raft::Handle;
+use node_auth::oidc::form_encoded;
 use node_base::runtime::Reading;
-use node_core::auth::oidc::form_encoded;
 use protocol::api_token::{ParseSecretError, Secret};
 use protocol::id::BlobHash;
 use protocol::time::Timestamp;
@@ -77,10 +77,10 @@ impl Identity {
     }
 
     /// The client's current permissions.
-    pub(crate) fn rights(&self, catalog: &Catalog, now: Timestamp) -> Permissions {
+    pub(crate) fn permissions(&self, catalog: &Catalog, now: Timestamp) -> Permissions {
         match self.account(catalog, now) {
-            Some(account) => catalog.rights(&account),
-            None if self.is_machine || !catalog.has_people() => Permissions::ALL,
+            Some(account) => catalog.permissions(&account),
+            None if self.is_machine || !catalog.has_users() => Permissions::ALL,
             None => Permissions::NONE,
         }
     }
@@ -107,8 +107,8 @@ pub(crate) async fn authenticate_request(
 ) -> Response {
     let path = request.uri().path();
     let is_api = path.starts_with("/api/v1/");
-    let has_people = gate.catalog.read(Catalog::has_people);
-    let bearer_token = if is_api || gate.is_required || has_people {
+    let has_users = gate.catalog.read(Catalog::has_users);
+    let bearer_token = if is_api || gate.is_required || has_users {
         bearer_token(request.headers())
     } else {
         Ok(None)
@@ -125,7 +125,7 @@ pub(crate) async fn authenticate_request(
     };
     // An upload ticket lets the web UI resume an upload here after its own node has failed.
     let ticket = secret.map_or_else(|| tus::ticket::owner(&gate.catalog, &request), |_| None);
-    let loopback = if has_people {
+    let loopback = if has_users {
         Loopback::Untrusted
     } else {
         gate.loopback
@@ -140,40 +140,40 @@ pub(crate) async fn authenticate_request(
         return Error::forbidden().into_response();
     };
     let is_public = permission.is_public();
-    let (owner, mut rights, home) = gate.catalog.read(|catalog| {
-        let rights = identity.rights(catalog, now);
-        let home = catalog.home(&rights).unwrap_or_default();
-        (identity.account(catalog, now), rights, home)
+    let (owner, mut permissions, home) = gate.catalog.read(|catalog| {
+        let permissions = identity.permissions(catalog, now);
+        let home = catalog.home(&permissions).unwrap_or_default();
+        (identity.account(catalog, now), permissions, home)
     });
     // Reject users once this node has been out of contact with the cluster for too long, because
     // their permissions may have been revoked.
-    if has_people && local.is_none() && !is_public && gate.out_of_contact.read() > gate.stale_for {
+    if has_users && local.is_none() && !is_public && gate.out_of_contact.read() > gate.stale_for {
         if !is_api && request.extensions().get::<MatchedPath>().is_none() {
             // Serve the web UI without any data, so that it can say why.
-            rights = Permissions::NONE;
+            permissions = Permissions::NONE;
         } else if path != CONNECTION {
             return Error::out_of_contact().into_response();
         }
     }
-    if secret.is_some() && owner.is_none() && !signs_in && !(is_public && has_people) {
+    if secret.is_some() && owner.is_none() && !signs_in && !(is_public && has_users) {
         return refuse(&request, Error::token_unknown());
     }
-    let is_required = gate.is_required || has_people;
+    let is_required = gate.is_required || has_users;
     if is_required && owner.is_none() && local.is_none() && !is_public {
         return refuse(&request, Error::token_missing());
     }
     if permission == RouteAccess::Machine && local.is_none() {
         return Error::not_local().into_response();
     }
-    if has_people {
-        if let Err(error) = gate.permit(permission, &mut request, &rights).await {
+    if has_users {
+        if let Err(error) = gate.permit(permission, &mut request, &permissions).await {
             return error.into_response();
         }
         if permission == RouteAccess::Admin {
             local = Some(Local::of_admin());
         }
     }
-    let by = has_people.then(|| Actor {
+    let by = has_users.then(|| Actor {
         who: owner.map_or_else(
             || Principal::Machine(gate.catalog.node()),
             Principal::Account,
@@ -183,14 +183,14 @@ pub(crate) async fn authenticate_request(
     let known = request.extensions_mut();
     known.insert(identity);
     known.insert(by.map_or(Caller::Node, Caller::Client));
-    known.insert(Access(Arc::new(rights)));
+    known.insert(Access(Arc::new(permissions)));
     if let Some(owner) = owner {
         known.insert(Owner(owner));
     }
     if let Some(local) = local {
         known.insert(local);
     }
-    let is_restricted = has_people && is_api && !is_public;
+    let is_restricted = has_users && is_api && !is_public;
     let mut response = next.run(request).await;
     if is_restricted {
         keep_private(response.headers_mut());
@@ -216,10 +216,10 @@ impl AuthPolicy {
         &self,
         permission: RouteAccess,
         request: &mut Request,
-        rights: &Permissions,
+        permissions: &Permissions,
     ) -> Result<(), Error> {
         match permission {
-            RouteAccess::Admin if rights.is_admin => Ok(()),
+            RouteAccess::Admin if permissions.is_admin => Ok(()),
             RouteAccess::Admin => Err(Error::not_allowed("Only administrators can do this.")),
             RouteAccess::On(kind, act) => {
                 // Percent-decoded, so that this is the id that the handler gets.
@@ -228,7 +228,7 @@ impl AuthPolicy {
                 let id = params.iter().find(|(name, _)| *name == "id");
                 let (_, id) = id.ok_or_else(Error::forbidden)?;
                 self.catalog
-                    .read(|catalog| permissions::check(catalog, rights, act, kind, id))
+                    .read(|catalog| permissions::check(catalog, permissions, act, kind, id))
             }
             RouteAccess::Public(_)
             | RouteAccess::ReviewLink
@@ -247,25 +247,25 @@ fn permission(request: &Request) -> Option<RouteAccess> {
     match request.extensions().get::<MatchedPath>() {
         Some(route) => PERMISSIONS.find(request.method(), route.as_str()),
         // Browsers without a token are redirected to the sign-in page.
-        None if wants_page(request) || request.uri().path().starts_with("/api/") => {
+        None if accepts_html(request) || request.uri().path().starts_with("/api/") => {
             Some(RouteAccess::Account)
         }
         None => Some(UI_FILES),
     }
 }
 
-fn wants_page(request: &Request) -> bool {
+fn accepts_html(request: &Request) -> bool {
     request.method() == Method::GET && accepts_pages(request.headers())
 }
 
 /// Redirects browsers to the sign-in page; API clients get the problem document.
 fn refuse(request: &Request, error: Error) -> Response {
-    if wants_page(request) && !request.uri().path().starts_with("/api/v1/") {
-        let wanted = request
+    if accepts_html(request) && !request.uri().path().starts_with("/api/v1/") {
+        let requested = request
             .uri()
             .path_and_query()
             .map_or("/", |path| path.as_str());
-        let next = match return_url::path(wanted).as_str() {
+        let next = match return_url::path(requested).as_str() {
             "/" => String::new(),
             next => format!("?next={}", form_encoded(next)),
         };

@@ -8,17 +8,16 @@ use axum::http::{Extensions, StatusCode};
 use axum::response::{Html, IntoResponse, Redirect, Response};
 use catalog::Command;
 use catalog::access::caller::{Actor, Caller, Principal};
-use catalog::access::users::{ChangeUser, Person, SetPassword, SignIn as Remember, UserCommand};
+use catalog::access::users::{ChangeUser, SetPassword, SignIn as Remember, User, UserCommand};
 use catalog::notify::NotifyCommand;
 use coordinator::raft::idempotency::side_step;
+use node_auth::password::LENGTH;
 use node_base::authority;
-use node_core::auth::password::LENGTH;
 use protocol::api_token::Secret;
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::http::Page;
 use protocol::http::access::users::{Me, MyChange, MyProject, SignIn, SignInEntry, SignedIn};
 use protocol::http::problem::Problem;
-use protocol::id::{BlobHash, PersonId};
+use protocol::id::{BlobHash, UserId};
 use protocol::time::{Span, Timestamp};
 use serde::Deserialize;
 
@@ -53,13 +52,13 @@ pub(crate) async fn sign_in(
     State(api): State<Api>,
     headers: HeaderMap,
     extensions: Extensions,
-    Json(wanted): Json<SignIn>,
+    Json(request): Json<SignIn>,
 ) -> Result<Response, Error> {
     let SignIn {
         name,
         password,
         token_name,
-    } = wanted;
+    } = request;
     let user = check(&api, &extensions, &name, password).await?;
     let life = if token_name.is_some() {
         TOKEN_VALID_FOR
@@ -69,15 +68,15 @@ pub(crate) async fn sign_in(
     let is_token = token_name.is_some();
     let label = token_name.unwrap_or_else(|| browser(&headers));
     let sign_in = NewSignIn {
-        person: user.id,
+        user: user.id,
         label,
         life,
-        is_by_directory: false,
+        is_sso: false,
         sso_session: None,
     };
     let (secret, valid_until) = create_session(&api, sign_in).await?;
     let answer = axum::Json(SignedIn {
-        person: shown(&user),
+        user: shown(&user),
         token: is_token.then(|| secret.to_string()),
         valid_until,
     });
@@ -107,7 +106,7 @@ async fn check(
     extensions: &Extensions,
     name: &str,
     password: String,
-) -> Result<Person, Error> {
+) -> Result<User, Error> {
     let user = api.catalog.read(|catalog| {
         let user = catalog.user_by_name(name);
         user.filter(|user| !user.is_disabled).cloned()
@@ -117,32 +116,33 @@ async fn check(
         Some(Peer::Network(address)) => address.ip().to_canonical().to_string(),
         Some(Peer::Socket) | None => String::new(),
     };
-    let is_right = api
+    let is_correct = api
         .passwords
         .verify(name, &address, password, stored)
         .await?;
-    if !is_right {
+    if !is_correct {
         tracing::warn!(address, "sign-in failed");
     }
-    user.filter(|_| is_right).ok_or_else(Error::sign_in_refused)
+    user.filter(|_| is_correct)
+        .ok_or_else(Error::sign_in_refused)
 }
 
 /// Parameters of a new session for a browser, an API client or the CLI.
 pub(crate) struct NewSignIn {
-    pub(crate) person: PersonId,
+    pub(crate) user: UserId,
     pub(crate) label: String,
     pub(crate) life: Span,
-    pub(crate) is_by_directory: bool,
+    pub(crate) is_sso: bool,
     pub(crate) sso_session: Option<BlobHash>,
 }
 
 impl NewSignIn {
-    fn browser(person: PersonId, headers: &HeaderMap) -> Self {
+    fn browser(user: UserId, headers: &HeaderMap) -> Self {
         Self {
-            person,
+            user,
             label: browser(headers),
             life: SIGNED_IN_FOR,
-            is_by_directory: false,
+            is_sso: false,
             sso_session: None,
         }
     }
@@ -168,20 +168,18 @@ pub(crate) async fn store(
     let label = sign_in.label.chars().filter(|letter| !letter.is_control());
     let session = Remember {
         credential,
-        person: sign_in.person,
+        user: sign_in.user,
         label: label.take(LABEL_MAX_CHARS).collect(),
         valid_until,
-        is_by_directory: sign_in.is_by_directory,
-        sso_session: Since(
-            sign_in
-                .sso_session
-                .filter(|_| api.catalog.level() >= FormatLevel::THIRD),
-        ),
+        is_sso: sign_in.is_sso,
+        sso_session: sign_in
+            .sso_session
+            .filter(|_| api.catalog.level().stores_sso_sessions()),
     };
     if offline_sign_in::is_open(api) {
         offline_sign_in::store(api, session).await?;
     } else {
-        let command = Command::People(Only(UserCommand::SignIn(session)));
+        let command = Command::Users(UserCommand::SignIn(session));
         let stored = api.catalog.propose(Caller::Node, command).await;
         stored.map_err(|error| Error::from(error).during(Blocked::SignIn))?;
     }
@@ -191,7 +189,7 @@ pub(crate) async fn store(
 /// Revokes the session for the secret whose hash is `credential`.
 async fn revoke(api: &Api, credential: BlobHash) -> Result<(), Error> {
     if !offline_sign_in::end(api, credential).await? {
-        let command = Command::People(Only(UserCommand::SignOut { credential }));
+        let command = Command::Users(UserCommand::SignOut { credential });
         api.catalog.propose(Caller::Node, command).await?;
     }
     Ok(())
@@ -273,22 +271,22 @@ pub(crate) async fn me(State(api): State<Api>, access: Access) -> axum::Json<Me>
 
 pub(crate) fn describe(api: &Api, access: &Access) -> Me {
     api.catalog.read(|catalog| {
-        let rights = &access.0;
+        let permissions = &access.0;
         let visible = catalog.projects().filter_map(|project| {
             Some(MyProject {
                 id: project.id,
                 name: project.name.clone(),
-                level: rights.level(project.id)?,
+                level: permissions.level(project.id)?,
             })
         });
         let mut projects: Vec<MyProject> = visible.collect();
         projects.sort_by_cached_key(|project| protocol::name::folded(&project.name));
-        let user = rights.person.and_then(|id| catalog.person(id));
+        let user = permissions.user.and_then(|id| catalog.user(id));
         Me {
-            has_people: catalog.has_people(),
-            person: user.map(shown),
-            is_admin: rights.is_admin,
-            has_directory: api.oidc.is_some(),
+            has_users: catalog.has_users(),
+            user: user.map(shown),
+            is_admin: permissions.is_admin,
+            has_sso: api.oidc.is_some(),
             mail: user
                 .filter(|user| catalog.has_mail() && node_notify::mail::reaches(&user.name))
                 .map(|user| catalog.mail_choice(user.id)),
@@ -307,7 +305,7 @@ pub(crate) async fn change_me(
     headers: HeaderMap,
     Json(change): Json<MyChange>,
 ) -> Result<Response, Error> {
-    let Some(id) = access.person() else {
+    let Some(id) = access.user() else {
         let detail = "You must be signed in as a user to change account settings.";
         return Err(Error::not_allowed(detail));
     };
@@ -315,7 +313,7 @@ pub(crate) async fn change_me(
     if let Some(password) = &change.password {
         let name = api
             .catalog
-            .read(|catalog| catalog.person(id).map(|one| one.name.clone()));
+            .read(|catalog| catalog.user(id).map(|one| one.name.clone()));
         let old = change.old_password.unwrap_or_default();
         check(&api, &extensions, &name.unwrap_or_default(), old).await?;
         check_length(password)?;
@@ -323,19 +321,17 @@ pub(crate) async fn change_me(
     let mut commands = Vec::new();
     if let Some(full_name) = change.full_name {
         let change = UserCommand::ChangeUser(ChangeUser {
-            person: id,
-            name: None,
+            user: id,
             full_name: Some(full_name.trim().to_owned()),
-            is_admin: None,
-            is_disabled: None,
+            ..Default::default()
         });
-        commands.push(Command::People(Only(change)));
+        commands.push(Command::Users(change));
     }
     let mut mail = change.mail.map(|choice| {
-        let choose = NotifyCommand::ChooseMail { person: id, choice };
-        Command::Notify(Only(choose))
+        let choose = NotifyCommand::ChooseMail { user: id, choice };
+        Command::Notify(choose)
     });
-    if api.catalog.level() >= FormatLevel::FOURTH {
+    if api.catalog.level().lets_users_choose_mail() {
         commands.extend(mail.take());
     }
     let ends_sessions = change.password.is_some();
@@ -343,7 +339,6 @@ pub(crate) async fn change_me(
         commands.push(password_command(&api, id, password, None).await?);
     }
     api.catalog.propose_all(as_user(&api, id), commands).await?;
-    // Below format level 4, only a node can change the email preference.
     if let Some(mail) = mail {
         side_step(api.catalog.propose(Caller::Node, mail)).await?;
     }
@@ -360,10 +355,9 @@ pub(crate) async fn change_me(
     Ok(response)
 }
 
-/// Returns the caller for a change that a user makes to their own account. Below format level 3,
-/// only administrators can change accounts, so the caller is the node instead of the user.
-fn as_user(api: &Api, user: PersonId) -> Caller {
-    if api.catalog.level() < FormatLevel::THIRD {
+/// Returns the caller for a change that a user makes to their own account.
+fn as_user(api: &Api, user: UserId) -> Caller {
+    if !api.catalog.level().lets_users_change_account() {
         return Caller::Node;
     }
     Caller::Client(Actor {
@@ -383,18 +377,18 @@ fn check_length(password: &str) -> Result<(), Error> {
 
 async fn password_command(
     api: &Api,
-    person: PersonId,
+    user: UserId,
     password: String,
     invitation: Option<BlobHash>,
 ) -> Result<Command, Error> {
     check_length(&password)?;
     let password = api.passwords.hash(password).await?;
     let set = UserCommand::SetPassword(SetPassword {
-        person,
+        user,
         password,
         invitation,
     });
-    Ok(Command::People(Only(set)))
+    Ok(Command::Users(set))
 }
 
 /// List your sessions
@@ -407,7 +401,7 @@ pub(crate) async fn sessions(
 ) -> axum::Json<Page<SignInEntry>> {
     let mut items: Vec<SignInEntry> = api.catalog.read(|catalog| {
         let own = access
-            .person()
+            .user()
             .into_iter()
             .flat_map(|id| catalog.credentials_of(id));
         own.map(|one| SignInEntry {
@@ -437,7 +431,7 @@ pub(crate) async fn end_session(
 ) -> Result<StatusCode, Error> {
     let found = api.catalog.read(|catalog| {
         let mut own = access
-            .person()
+            .user()
             .into_iter()
             .flat_map(|id| catalog.credentials_of(id));
         own.find(|one| one.hash.short() == id).map(|one| one.hash)
@@ -467,12 +461,12 @@ pub(crate) async fn invitation_page(
     invitation(&api, &user, &link.code, "").into_response()
 }
 
-fn invitation(api: &Api, user: &Person, code: &str, message: &str) -> Html<String> {
-    let company = if api.oidc.is_some() { "" } else { "hidden" };
+fn invitation(api: &Api, user: &User, code: &str, message: &str) -> Html<String> {
+    let sso_hidden = if api.oidc.is_some() { "" } else { "hidden" };
     let page = include_str!("invitation.html");
     let page = page
         .replace("{message}", message)
-        .replace("{company}", company)
+        .replace("{company}", sso_hidden)
         .replace("{name}", &escaped(&user.name))
         .replace("{code}", &escaped(code));
     Html(account_page("Welcome to Reelmesh", &page))
@@ -528,7 +522,7 @@ pub(crate) async fn choose_password(
 async fn choose(
     api: &Api,
     headers: &HeaderMap,
-    user: &Person,
+    user: &User,
     chosen: PasswordForm,
 ) -> Result<Response, Error> {
     chosen.check()?;
@@ -542,7 +536,7 @@ async fn choose(
     Ok(response)
 }
 
-fn invited(api: &Api, code: &str) -> Option<Person> {
+fn invited(api: &Api, code: &str) -> Option<User> {
     let hash = code.parse::<Secret>().ok()?.hash();
     let now = api.catalog.now();
     api.catalog

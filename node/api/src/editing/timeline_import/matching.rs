@@ -16,7 +16,7 @@ use protocol::http::editing::timeline_import::{
 use protocol::media::FrameRange;
 use protocol::subclip::Clock;
 
-use super::find::CandidateVideos;
+use super::candidates::CandidateVideos;
 use super::plan;
 use crate::editing::source::checked_name;
 use crate::error::sentence;
@@ -60,7 +60,7 @@ impl MatchedTimeline {
             format: list.kind.as_str().to_owned(),
             title: list.title.clone(),
             lines: lines.collect(),
-            remarks: list.remarks(),
+            warnings: list.warnings(),
         }
     }
 
@@ -107,7 +107,7 @@ fn line(
         .offers
         .iter()
         .map(|offer| candidate(catalog, videos, cut, offer));
-    let [start, end] = cut.range.told();
+    let [start, end] = cut.range.describe();
     ImportLine {
         line,
         media: cut.media().to_owned(),

@@ -11,6 +11,7 @@ use catalog::library::fields::ChangeFields;
 use catalog::sequence::{Origin, Sequence, SequenceCommand, command};
 use catalog::{Command, Reply};
 use protocol::fields::{Changes, Fields};
+use protocol::format_level::FormatLevel;
 use protocol::http::library::sequence::{OpenSequence, OpenedSequence};
 use protocol::http::library::video::Video;
 use protocol::http::problem::Problem;
@@ -19,10 +20,10 @@ use protocol::sequence::Settings;
 use protocol::sequence::name::Selection;
 
 use crate::access::permissions::Access;
-use crate::cluster::format_level::require_third;
+use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
 use crate::server::extract::{Id, Json};
-use crate::server::idempotency::new_id;
+use crate::server::idempotency_header::new_id;
 use crate::state::Api;
 
 /// Find or create an image sequence
@@ -41,23 +42,27 @@ pub(crate) async fn open(
     State(api): State<Api>,
     caller: Caller,
     access: Access,
-    Json(wanted): Json<OpenSequence>,
+    Json(request): Json<OpenSequence>,
 ) -> Result<(StatusCode, axum::Json<OpenedSequence>), Error> {
-    require_third(&api, "Uploading an image sequence")?;
-    let project = access.project(&api.catalog, wanted.project)?;
+    require_level(
+        &api,
+        FormatLevel::has_image_sequences,
+        "Uploading an image sequence",
+    )?;
+    let project = access.project(&api.catalog, request.project)?;
     if api.catalog.is_disconnected() {
         let detail = "Image sequences can't be uploaded while this site is disconnected. Try again when it has reconnected.";
         return Err(Error::unavailable("sequence_needs_connection", detail));
     }
-    let selection = wanted.pattern.parse::<Selection>();
+    let selection = request.pattern.parse::<Selection>();
     let selection =
         selection.map_err(|error| Error::bad_request("bad_pattern", sentence(&error)))?;
-    let changes: Changes = (wanted.fields.into_iter())
+    let changes: Changes = (request.fields.into_iter())
         .map(|(name, value)| (name, Some(value)))
         .collect();
     let mut caller = caller.in_project(api.catalog.node(), project);
-    if wanted.project.is_none() {
-        let (folder, pattern) = (&wanted.folder, &selection.pattern);
+    if request.project.is_none() {
+        let (folder, pattern) = (&request.folder, &selection.pattern);
         let project =
             (api.catalog).read(|all| all.project_for_frames(caller, None, folder, pattern));
         caller = caller.in_project(api.catalog.node(), project);
@@ -66,18 +71,18 @@ pub(crate) async fn open(
     // If another request creates the sequence first, changing the fields of `id` fails with 404,
     // and the `consistent` middleware repeats this request.
     let known = api.catalog.read(|all| {
-        let known = all.find_sequence(caller.project(), &wanted.folder, &selection.pattern)?;
-        Some((known.id, (*known.fields).clone()))
+        let known = all.find_sequence(caller.project(), &request.folder, &selection.pattern)?;
+        Some((known.id, known.fields.clone()))
     });
     let (video, fields) = known.unwrap_or_else(|| (id, Fields::new()));
     super::fields::check(&fields, &changes)?;
     let open = SequenceCommand::Open(Box::new(command::OpenSequence {
         video: id,
         pattern: selection.pattern,
-        folder: wanted.folder,
+        folder: request.folder,
         origin: Origin::Uploaded,
-        expected: wanted.expected.or(selection.range),
-        settings: wanted.settings,
+        expected: request.expected.or(selection.range),
+        settings: request.settings,
     }));
     let mut commands = vec![Command::from(open)];
     if !changes.is_empty() {
@@ -140,7 +145,11 @@ pub(crate) async fn set_defaults(
     Json(settings): Json<Settings>,
 ) -> Result<axum::Json<Settings>, Error> {
     defaults_of(&api, &access, project)?;
-    require_third(&api, "Changing the settings of image sequences")?;
+    require_level(
+        &api,
+        FormatLevel::has_image_sequences,
+        "Changing the settings of image sequences",
+    )?;
     let set = SequenceCommand::SetDefaults { project, settings };
     api.catalog.propose(caller, set.into()).await?;
     defaults_of(&api, &access, project).map(axum::Json)

@@ -25,7 +25,7 @@ use crate::error::Error;
 use crate::state::Api;
 pub(crate) use client::Client;
 pub(super) use playlists::{multivariant_cache_control, text};
-pub(super) use request::want;
+pub(super) use request::prioritise_frame;
 
 /// Cached plans and playlists: about as many as are watched at the same time.
 const PLANS_MAX: usize = 64;
@@ -62,7 +62,7 @@ pub(crate) fn is_active(catalog: &Catalog, generation: &Generation) -> bool {
     catalog.renders_on_demand(generation)
         && match generation.stage {
             Stage::Building => has_not_failed(),
-            Stage::Published => *generation.is_lazy,
+            Stage::Published => generation.is_lazy,
             Stage::Retired => false,
         }
 }
@@ -71,7 +71,8 @@ pub(crate) fn is_active(catalog: &Catalog, generation: &Generation) -> bool {
 /// them only during its first render, but players that started then keep using them.
 fn has_full_playlists(catalog: &Catalog, generation: &Generation) -> bool {
     catalog.renders_on_demand(generation)
-        || (generation.update.is_some() && node_core::playlists::is_finished(catalog, generation))
+        || (generation.update.is_some()
+            && node_storage::playlists::is_finished(catalog, generation))
 }
 
 /// Whether `name` is a rendition that is rendered only on demand.
@@ -110,7 +111,7 @@ fn successor(catalog: &Catalog, old: &Generation) -> Option<GenerationId> {
     let has_same_segments = new.renditions == old.renditions
         && (new.gop_frames, new.segment_frames) == (old.gop_frames, old.segment_frames)
         && new.cuts == old.cuts;
-    (*old.is_lazy && new.id != old.id && has_same_segments).then_some(new.id)
+    (old.is_lazy && new.id != old.id && has_same_segments).then_some(new.id)
 }
 
 async fn own_file(

@@ -8,8 +8,7 @@ use catalog::render::generation::Generation;
 use catalog::render::on_demand::{self, RequestSegment, Stream};
 use catalog::render::scheduler::on_demand_obstacle;
 use catalog::{Catalog, Command};
-use node_core::renditions::is_adopted;
-use protocol::cluster::format_level::Only;
+use node_storage::renditions::is_adopted;
 use protocol::id::VideoId;
 use protocol::job::Unit;
 use tracing::debug;
@@ -18,7 +17,7 @@ use super::{Client, plan};
 use crate::state::Api;
 
 pub(super) fn command(request: RequestSegment) -> Command {
-    Command::Delivery(DeliveryCommand::RequestSegment(Only(request)))
+    Command::Delivery(DeliveryCommand::RequestSegment(request))
 }
 
 /// Why no node can render any part of `video` now.
@@ -64,7 +63,7 @@ fn adopted_unit(catalog: &Catalog, request: &RequestSegment) -> Option<Unit> {
     let frame = segments.get(usize::try_from(request.segment).ok()?)?.start;
     let (ranges, unit): (_, fn(u32) -> Unit) = match request.stream {
         Stream::Video(_) => (&generation.pieces, Unit::Piece),
-        Stream::Audio => (&generation.sound, Unit::Audio),
+        Stream::Audio => (&generation.audio, Unit::Audio),
     };
     let (number, _) = (0..).zip(ranges).find(|(_, range)| frame < range.end)?;
     Some(unit(number)).filter(|unit| is_adopted(generation, *unit))
@@ -72,7 +71,12 @@ fn adopted_unit(catalog: &Catalog, request: &RequestSegment) -> Option<Unit> {
 
 /// Records that a viewer is about to play `frame`, and starts rendering its audio. The video has to
 /// wait until the player has chosen a rendition.
-pub(in crate::playback) fn want(api: &Api, generation: &Generation, frame: u64, client: Client) {
+pub(in crate::playback) fn prioritise_frame(
+    api: &Api,
+    generation: &Generation,
+    frame: u64,
+    client: Client,
+) {
     let Ok(plan) = plan::of(api, generation) else {
         return;
     };

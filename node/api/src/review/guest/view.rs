@@ -9,7 +9,7 @@ use catalog::review::approval::Reviewer;
 use catalog::review::comment::Marker;
 use catalog::review::review_link::Leading;
 use media::hls::names;
-use node_core::playlists::has_waveform;
+use node_storage::playlists::has_waveform;
 use protocol::http::library::sequence::Sequence;
 use protocol::http::library::video::Thumbnail;
 use protocol::http::review::review_link as body;
@@ -41,12 +41,12 @@ pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
         let timelines = catalog.shared_timelines(share).into_iter();
         let timelines = timelines.filter_map(|id| catalog.timeline(id));
         let timelines = timelines.map(|it| timeline::video(catalog, guest, &it));
-        let sender = share.created_by.and_then(|id| catalog.person(id));
+        let sender = share.created_by.and_then(|id| catalog.user(id));
         body::Review {
             title: share.title.clone(),
             welcome: share.welcome.clone(),
             comments: share.comments,
-            verdicts: share.verdicts,
+            approvals: share.approvals,
             download: share.downloads.iter().copied().collect(),
             ends_at: share.ends_at,
             name: visit.map_or_else(String::new, |visit| visit.name.clone()),
@@ -102,9 +102,9 @@ fn video(
             marker.frames.start < clip.frames.end && clip.frames.start < marker.frames.end
         })
     };
-    let notes = catalog
+    let comments = catalog
         .markers_of_video(id)
-        .filter(|marker| *marker.is_shared)
+        .filter(|marker| marker.is_shared)
         .filter(is_within);
     let peaks = |generation| match &clip {
         Some(_) => has_audio(catalog, generation).then(|| names::peaks_url(id, generation)),
@@ -123,7 +123,7 @@ fn video(
         height: probe.map(|probe| probe.video.display.height),
         log: (probe.filter(|probe| !probe.video.hdr))
             .and_then(|probe| probe.found.recording.log.clone()),
-        look: colour_transform::shown(catalog, video),
+        colour_transform: colour_transform::shown(catalog, video),
         sequence: view::sequence(catalog, video).map(|sequence| Sequence {
             folder: String::new(),
             ..sequence
@@ -143,8 +143,10 @@ fn video(
         }),
         version: version.map_or(1, |version| version as u64 + 1),
         versions: versions.len() as u64,
-        notes: notes.map(|marker| note(catalog, guest, marker)).collect(),
-        verdicts: verdicts(catalog, guest, id),
+        comments: comments
+            .map(|marker| shared_comment(catalog, guest, marker))
+            .collect(),
+        approvals: approvals(catalog, guest, id),
         files: files(catalog, guest, video, clip.map(|clip| clip.id)),
         mp4_url: offers_mp4.then(|| guest.mp4_url(id)),
         timeline: None,
@@ -168,7 +170,11 @@ fn thumbnails(catalog: &Catalog, guest: &Guest, video: &Video) -> Vec<Thumbnail>
         .collect()
 }
 
-pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::ReviewNote {
+pub(super) fn shared_comment(
+    catalog: &Catalog,
+    guest: &Guest,
+    marker: &Marker,
+) -> body::SharedComment {
     let video = catalog.video(marker.video);
     let probe = video.and_then(|video| video.probe.as_deref());
     let clock = probe.and_then(Clock::of);
@@ -177,8 +183,8 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
     let is_mine = |by: Option<AuthorId>| by == Some(AuthorId::Guest(guest.id));
     let comments = catalog
         .comments_of_marker(marker.id)
-        .filter(|comment| *comment.is_shared);
-    body::ReviewNote {
+        .filter(|comment| comment.is_shared);
+    body::SharedComment {
         id: marker.id,
         in_frame: marker.frames.start,
         out_frame: marker.frames.end,
@@ -188,9 +194,9 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
         out_timecode: timecode(marker.frames.end),
         colour: marker.colour,
         text: public_text(catalog, &marker.text),
-        author: public_name(&marker.author, is_guest(*marker.by)),
-        is_guest: is_guest(*marker.by),
-        is_mine: is_mine(*marker.by),
+        author: public_name(&marker.author, is_guest(marker.by)),
+        is_guest: is_guest(marker.by),
+        is_mine: is_mine(marker.by),
         created_at: marker.created_at,
         edited_at: marker.edited_at,
         resolved_at: marker.resolved.as_ref().map(|resolved| resolved.at),
@@ -199,9 +205,9 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
             .map(|comment| body::ReviewComment {
                 id: comment.id,
                 text: public_text(catalog, &comment.text),
-                author: public_name(&comment.author, is_guest(*comment.by)),
-                is_guest: is_guest(*comment.by),
-                is_mine: is_mine(*comment.by),
+                author: public_name(&comment.author, is_guest(comment.by)),
+                is_guest: is_guest(comment.by),
+                is_mine: is_mine(comment.by),
                 created_at: comment.created_at,
                 edited_at: comment.edited_at,
             })
@@ -209,14 +215,14 @@ pub(super) fn note(catalog: &Catalog, guest: &Guest, marker: &Marker) -> body::R
     }
 }
 
-pub(super) fn verdicts(
+pub(super) fn approvals(
     catalog: &Catalog,
     guest: &Guest,
     video: VideoId,
-) -> Vec<body::ReviewVerdict> {
-    let verdicts = catalog.verdicts(video).into_iter();
-    verdicts
-        .map(|approval| body::ReviewVerdict {
+) -> Vec<body::ReviewApproval> {
+    let approvals = catalog.approvals(video).into_iter();
+    approvals
+        .map(|approval| body::ReviewApproval {
             name: public_name(
                 &approval.name,
                 matches!(approval.reviewer, Reviewer::Guest(_)),
@@ -239,7 +245,7 @@ fn public_name(name: &str, is_guest: bool) -> String {
 fn public_text(catalog: &Catalog, text: &str) -> String {
     let mut text = text.to_owned();
     if text.matches('@').count() > 1 {
-        for user in catalog.people().filter(|user| user.name.contains('@')) {
+        for user in catalog.users().filter(|user| user.name.contains('@')) {
             let mention = format!("@{}", user.name);
             if text.contains(&mention) {
                 text = text.replace(&mention, &format!("@{}", public_name(&user.name, false)));

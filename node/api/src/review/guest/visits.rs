@@ -9,7 +9,6 @@ use std::time::Duration;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::review::review_link::{ShareCommand, Visit};
-use protocol::cluster::format_level::Only;
 use protocol::id::{GuestId, ShareId, VideoId};
 use protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
@@ -36,21 +35,21 @@ impl Visits {
     }
 
     pub(super) fn opened(&self, guest: &Guest, now: Timestamp) {
-        self.note(guest, now, |_| {});
+        self.record(guest, now, |_| {});
     }
 
     pub(super) fn named(&self, guest: &Guest, name: &str, now: Timestamp) {
-        self.note(guest, now, |visit| name.clone_into(&mut visit.name));
+        self.record(guest, now, |visit| name.clone_into(&mut visit.name));
     }
 
     pub(super) fn watched(&self, guest: &Guest, video: VideoId, permille: u16, now: Timestamp) {
-        self.note(guest, now, |visit| {
+        self.record(guest, now, |visit| {
             let known = visit.watched.entry(video).or_default();
             *known = (*known).max(permille);
         });
     }
 
-    fn note(&self, guest: &Guest, now: Timestamp, change: impl FnOnce(&mut Visit)) {
+    fn record(&self, guest: &Guest, now: Timestamp, change: impl FnOnce(&mut Visit)) {
         let mut visits = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let key = (guest.share.id, guest.id);
         if visits.len() >= WAITING_MAX && !visits.contains_key(&key) {
@@ -117,7 +116,7 @@ pub(crate) async fn run(api: Api, shutdown: CancellationToken) {
 
 /// Writes one batch to the catalogue, and returns whether that succeeded.
 async fn store(api: &Api, visits: Vec<Visit>) -> bool {
-    let visited = Command::Share(Only(ShareCommand::Visited { visits }));
+    let visited = Command::Share(ShareCommand::Visited { visits });
     let stored = api.catalog.propose(Caller::Node, visited).await;
     if let Err(error) = &stored {
         debug!(%error, "cannot store review link visits");

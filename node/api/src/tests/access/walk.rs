@@ -6,14 +6,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::access::users::{
-    ChangeProject, CreateProject, Member, MoveVideos, SetMember, UserCommand, account_of,
+    ChangeProject, CreateProject, Member, SetMember, UserCommand, account_of,
 };
 use protocol::id::{BlobHash, ProjectId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
 use serde_json::{Value, json};
+use testkit::commands;
 
-use super::users::person;
+use super::users::user;
 use crate::route::{Declaration, RouteAccess};
 use crate::routes;
 use crate::tests::*;
@@ -43,13 +44,10 @@ impl Walk {
         let (node, _) = Node::studio().await;
         let project = ProjectId::derived(Timestamp::from_millis(1), 2, 2);
         let name = "Sealed".to_owned();
-        node.people(UserCommand::CreateProject(CreateProject { project, name }))
+        node.users(UserCommand::CreateProject(CreateProject { project, name }))
             .await;
-        let (member, level) = (
-            Member::Person(person("manager")),
-            Some(AccessLevel::Manager),
-        );
-        node.people(UserCommand::SetMember(SetMember {
+        let (member, level) = (Member::User(user("manager")), Some(AccessLevel::Manager));
+        node.users(UserCommand::SetMember(SetMember {
             project,
             member,
             level,
@@ -60,20 +58,16 @@ impl Walk {
             is_sealed: Some(true),
             ..ChangeProject::default()
         };
-        node.people(UserCommand::ChangeProject(sealed)).await;
+        node.users(UserCommand::ChangeProject(sealed)).await;
         for number in 2..8_u8 {
             let name = format!("video{number}x.mov");
             let (video, _) = fixture::probed(&node.catalog, number.into(), &name, &[number]).await;
             let to = if number % 2 == 0 {
                 project
             } else {
-                access::users::film()
+                access::users::test_project()
             };
-            node.people(UserCommand::MoveVideos(MoveVideos {
-                videos: vec![video],
-                to,
-            }))
-            .await;
+            node.users(commands::move_video(video, to)).await;
         }
         let document = serde_json::from_str(&crate::openapi::json()).unwrap();
         Self {
@@ -115,13 +109,13 @@ impl Walk {
                 () if has(&["shares"]) => all(c.shares().map(|one| one.id)),
                 () if has(&["job"]) => all(c.jobs().map(|one| one.id)),
                 () if has(&["cards"]) => all(c.cards().map(|one| one.id)),
-                () if has(&["member", "person"]) => all(c.people().map(|one| one.id)),
+                () if has(&["member", "person"]) => all(c.users().map(|one| one.id)),
                 () => return None,
             })
         })?;
-        let place = self.below(ids.len().max(1));
+        let index = self.below(ids.len().max(1));
         Some(
-            ids.get(place)
+            ids.get(index)
                 .cloned()
                 .unwrap_or_else(|| uuid::Uuid::max().to_string()),
         )
@@ -201,18 +195,18 @@ impl Walk {
         (path, body.unwrap_or_default())
     }
 
-    fn note_homes(&mut self, c: &Catalog) {
-        let of = |video| *c.original(video).unwrap().project;
+    fn record_homes(&mut self, c: &Catalog) {
+        let of = |video| c.original(video).unwrap().project;
         let names = (c
             .originals_after(None)
-            .map(|one| (&one.filename, *one.project)))
+            .map(|one| (&one.filename, one.project)))
         .chain(c.clips().map(|one| (&one.name, of(one.video))))
         .chain(c.markers().map(|one| (&one.text, of(one.video))))
         .chain(c.comments().map(|one| (&one.text, of(one.video))))
         .chain((c.trashed_clips()).map(|one| (&one.clip.name, of(one.clip.video))))
         .chain((c.trashed_threads()).map(|one| (&one.marker.text, of(one.marker.video))))
         .chain(c.upload_links().map(|one| (&one.title, one.project)))
-        .chain(c.bins().map(|one| (&one.name, *one.project)))
+        .chain(c.bins().map(|one| (&one.name, one.project)))
         .chain(c.stringouts().map(|one| (&one.name, one.project)))
         .chain(c.shares().map(|one| (&one.title, one.project)));
         for (name, project) in names.filter(|(name, _)| name.contains('x')) {
@@ -225,7 +219,7 @@ impl Walk {
         let role = ROLES[self.below(ROLES.len())];
         let (path, body) = self.request(route);
         let before = self.node.catalog.read(Catalog::clone);
-        self.note_homes(&before);
+        self.record_homes(&before);
         let answer = self
             .node
             .by(role, route.method.as_str(), &path, &body)
@@ -238,11 +232,11 @@ impl Walk {
         );
 
         assert!(![410, 500].contains(&answer.status.as_u16()), "{step}");
-        let rights = before.rights(&account_of(person(role)));
+        let permissions = before.permissions(&account_of(user(role)));
         for (name, homes) in &self.homes {
             let is_known = homes
                 .iter()
-                .any(|id| rights.sees(*id) || before.manages(&rights, *id));
+                .any(|id| permissions.sees(*id) || before.manages(&permissions, *id));
             assert!(
                 is_known || body.contains(name) || !text.contains(name),
                 "reveals {name}: {step}"

@@ -4,7 +4,7 @@ use protocol::http::Page;
 use protocol::http::editing::proxy_rule::{ProxyRule, ProxyRuleEstimate};
 use protocol::http::review::Bin;
 
-use crate::tests::access::users::film;
+use crate::tests::access::users::test_project;
 use crate::tests::*;
 
 const RULES: &str = "/api/v1/rules";
@@ -15,7 +15,7 @@ async fn editors_make_rules_for_their_projects_and_administrators_for_all() {
     let of = |project: &str, filter: &str| {
         format!(r#"{{"name":"Dailies","project":{project},"filter":{filter},"past":true}}"#)
     };
-    let project = format!(r#""{}""#, film());
+    let project = format!(r#""{}""#, test_project());
     let mine = of(&project, r#"{"q":"reel"}"#);
     let all = of("null", "{}");
     for (role, body, status, code) in [
@@ -33,9 +33,9 @@ async fn editors_make_rules_for_their_projects_and_administrators_for_all() {
         refused.check_problem(status, code);
     }
     let estimate = format!("{RULES}/estimate");
-    let told: ProxyRuleEstimate = node.by("editor", "POST", &estimate, &mine).await.json();
-    assert_eq!(told.proxies, 1);
-    assert!(told.size_bytes > 0 && told.duration_ms > 0);
+    let estimated: ProxyRuleEstimate = node.by("editor", "POST", &estimate, &mine).await.json();
+    assert_eq!(estimated.proxies, 1);
+    assert!(estimated.size_bytes > 0 && estimated.duration_ms > 0);
     let made = node.by("editor", "POST", RULES, &mine).await;
     assert_eq!(made.status, StatusCode::CREATED);
     let made: ProxyRule = made.json();
@@ -62,7 +62,7 @@ async fn editors_make_rules_for_their_projects_and_administrators_for_all() {
 #[tokio::test]
 async fn a_rule_whose_bin_is_gone_says_so_and_can_be_turned_off() {
     let (node, _) = Node::studio().await;
-    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, film());
+    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, test_project());
     let bin: Bin = node.by("editor", "POST", "/api/v1/bins", &bin).await.json();
     let rule = r#"{"name":"Dailies","filter":{"bin":"night"}}"#;
     let rule: ProxyRule = node.by("admin", "POST", RULES, rule).await.json();

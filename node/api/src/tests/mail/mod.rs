@@ -2,7 +2,7 @@
 
 mod server;
 
-use catalog::access::users::{ChangeUser, Member, SetMember, UserCommand};
+use catalog::access::users::{ChangeUser, UserCommand};
 use node_base::config::{Mail, MailTls, PublicUrl};
 use node_notify::Mailer;
 use node_notify::mail::Service;
@@ -10,8 +10,9 @@ use protocol::http::access::users::{Invitation, Me};
 use protocol::role::MailChoice;
 use protocol::time::{Span, Timestamp};
 use server::{MailServer, PASSWORD, ReceivedMail, USER};
+use testkit::commands;
 
-use super::access::users::{film, person};
+use super::access::users::{test_project, user};
 use super::*;
 
 /// When the first emails are due. The test clock is frozen.
@@ -41,12 +42,11 @@ impl Studio {
     async fn new() -> Self {
         let (mut node, video) = Node::studio().await;
         for (role, name) in [("viewer", "Ana Sá"), ("reviewer", "Ben"), ("manager", "Mo")] {
-            node.people(UserCommand::ChangeUser(ChangeUser {
-                person: person(role),
+            node.users(UserCommand::ChangeUser(ChangeUser {
+                user: user(role),
                 name: Some(format!("{role}@studio.example")),
                 full_name: Some(name.to_owned()),
-                is_admin: None,
-                is_disabled: None,
+                ..Default::default()
             }))
             .await;
         }
@@ -105,11 +105,7 @@ async fn permissions_are_checked_when_an_email_is_sent() {
     studio.comment("reviewer", "@Ana Sá @Mo").await;
     studio
         .node
-        .people(UserCommand::SetMember(SetMember {
-            project: film(),
-            member: Member::Person(person("viewer")),
-            level: None,
-        }))
+        .users(commands::set_member(test_project(), user("viewer"), None))
         .await;
     let mails = studio.sent_at(DUE).await;
     let to: Vec<&str> = mails.iter().map(|mail| mail.to.as_str()).collect();
@@ -251,7 +247,7 @@ async fn invitations_are_sent_to_names_that_are_addresses() {
 async fn a_video_lists_the_users_who_can_view_it() {
     let studio = Studio::new().await;
     let path = format!("/api/v1/videos/{}/people", studio.video);
-    let page: protocol::http::Page<protocol::http::access::users::Person> =
+    let page: protocol::http::Page<protocol::http::access::users::User> =
         studio.node.by("viewer", "GET", &path, "").await.json();
     let names: Vec<&str> = page.items.iter().map(|one| one.name.as_str()).collect();
     let expected = [

@@ -1,10 +1,10 @@
 //! Tests of private playback, CDN URLs, and priority hints from viewers.
 
 use catalog::Command;
-use catalog::access::caller::Caller;
 use catalog::cluster::settings::Settings;
 use catalog::playback::{AddKey, DeliveryCommand, Secret};
 use node_base::runtime::now;
+use node_storage::blob::fixture::propose;
 use protocol::http::library::video::Video;
 use protocol::http::playback::Grant;
 use protocol::job::Unit;
@@ -24,10 +24,7 @@ async fn private_videos_need_a_grant() {
         delivery_private: true,
         ..Settings::default()
     };
-    node.catalog
-        .propose(Caller::Node, Command::SetSettings { settings })
-        .await
-        .unwrap();
+    propose(&node.catalog, Command::SetSettings { settings }).await;
     node.call(Method::POST, &ask, &[], "")
         .await
         .check_problem(503, "no_signing_key");
@@ -40,10 +37,7 @@ async fn private_videos_need_a_grant() {
             after,
             secret: Secret([u8::try_from(after).unwrap() + 1; 32]),
         });
-        node.catalog
-            .propose(Caller::Node, Command::Delivery(add))
-            .await
-            .unwrap();
+        propose(&node.catalog, Command::Delivery(add)).await;
     };
     rotate(0).await;
     let grant: Grant = node.call(Method::POST, &ask, &[], "").await.json();
@@ -121,13 +115,10 @@ async fn all_playback_urls_have_the_address_of_the_cdn() {
         delivery_base_url: "https://cdn.example.com/reel".to_owned(),
         ..Settings::default()
     };
-    node.catalog
-        .propose(Caller::Node, Command::SetSettings { settings })
-        .await
-        .unwrap();
+    propose(&node.catalog, Command::SetSettings { settings }).await;
     let video: Video = node.get(&format!("/api/v1/videos/{id}")).await.json();
-    let wanted = format!("https://cdn.example.com/reel/hls/{id}/{generation}/master.m3u8");
-    assert_eq!(video.hls_url, Some(wanted));
+    let expected = format!("https://cdn.example.com/reel/hls/{id}/{generation}/master.m3u8");
+    assert_eq!(video.hls_url, Some(expected));
 }
 
 #[tokio::test]
@@ -145,7 +136,7 @@ async fn a_disconnected_node_offers_its_own_urls_instead_of_the_cdn() {
         secret: Secret([1; 32]),
     });
     for command in [Command::SetSettings { settings }, Command::Delivery(key)] {
-        node.catalog.propose(Caller::Node, command).await.unwrap();
+        propose(&node.catalog, command).await;
     }
     let (url, path) = (
         format!("/api/v1/videos/{id}"),
@@ -169,10 +160,10 @@ async fn watching_a_growing_video_prioritises_its_next_piece() {
     let node = Node::new().await;
     let (id, _) =
         fixture::probed_as(&node.catalog, 1, "a.mov", ORIGINAL, fixture::long_probe()).await;
-    let want = format!("/api/v1/videos/{id}/want");
+    let hint_url = format!("/api/v1/videos/{id}/want");
     let json = [("content-type", "application/json")];
     let hint = node
-        .call(Method::POST, &want, &json, "{\"frame\": 899}")
+        .call(Method::POST, &hint_url, &json, "{\"frame\": 899}")
         .await;
     assert_eq!(hint.status, StatusCode::ACCEPTED);
     let mut changes = node.catalog.changes();
@@ -185,11 +176,11 @@ async fn watching_a_growing_video_prioritises_its_next_piece() {
     );
     // A second hint within the rate limit is accepted but dropped.
     let hint = node
-        .call(Method::POST, &want, &json, "{\"frame\": 0}")
+        .call(Method::POST, &hint_url, &json, "{\"frame\": 0}")
         .await;
     assert_eq!(hint.status, StatusCode::ACCEPTED);
     assert_eq!(node.catalog.read(|c| c.piece_requests().len()), 1);
-    node.call(Method::POST, &want, &json, "{\"frame\": -1}")
+    node.call(Method::POST, &hint_url, &json, "{\"frame\": -1}")
         .await
         .check_problem(422, "bad_body");
 }

@@ -5,17 +5,16 @@ use std::ops::Range;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::settings::Settings;
-use catalog::command::FailJob;
 use catalog::playback::{AddKey, DeliveryCommand, Secret};
 use catalog::render::on_demand::Stream;
 use futures::FutureExt as _;
-use protocol::cluster::format_level::{Only, Since};
 use protocol::failure::{Failure, FailureClass};
 use protocol::http::library::video::Video;
 use protocol::http::playback::Grant;
 use protocol::job::Unit;
 use protocol::media::Lazy;
 use protocol::media::probe::VideoTrack;
+use testkit::commands;
 
 use super::cmaf::{self, FRAME, SETS};
 use crate::tests::*;
@@ -225,8 +224,10 @@ async fn published_pieces_serve_segments_without_renders() {
 #[tokio::test]
 async fn a_seek_starts_the_audio_and_places_the_init_segment() {
     let it = Probed::new().await;
-    let want = format!("/api/v1/videos/{}/want", it.id);
-    it.node.json(Method::POST, &want, "{\"frame\":610}").await;
+    let hint_url = format!("/api/v1/videos/{}/want", it.id);
+    it.node
+        .json(Method::POST, &hint_url, "{\"frame\":610}")
+        .await;
     it.until_queued(Stream::Audio, 3).await;
     let init = it.get_rendered("720p/init.mp4", HD, 10).await;
     assert_eq!(init.body, cmaf::video_init());
@@ -296,12 +297,7 @@ async fn a_failed_render_is_reported_with_its_reason() {
         let job = |c: &Catalog| c.job_of_unit(render, Unit::Piece(0)).unwrap().id;
         let job = it.node.catalog.read(job);
         let failure = Failure::new(FailureClass::Input, "damaged", "A frame is damaged.", "");
-        let command = Command::FailJob(FailJob {
-            job,
-            epoch: cmaf::assign(&it.node, job).await,
-            node: cmaf::ME,
-            failure,
-        });
+        let command = commands::fail_job(job, cmaf::assign(&it.node, job).await, cmaf::ME, failure);
         it.propose(command).await;
     };
     let (held, ()) = tokio::join!(it.get(name), fail);
@@ -357,7 +353,7 @@ async fn trashing_a_video_ends_its_waiting_requests() {
 #[tokio::test]
 async fn a_lazy_video_renders_its_larger_renditions_when_they_are_watched() {
     let mut settings = Settings::default();
-    settings.ladder.lazy = Since(Lazy::Always);
+    settings.ladder.lazy = Lazy::Always;
     let it = Probed::with(settings).await;
     it.finish_video().await;
     let renditions = it.video().await.renditions.into_iter();
@@ -389,10 +385,10 @@ async fn a_lazy_video_renders_its_larger_renditions_when_they_are_watched() {
 #[tokio::test]
 async fn a_viewer_continues_when_all_renditions_of_a_lazy_video_are_rendered() {
     let mut settings = Settings::default();
-    settings.ladder.lazy = Since(Lazy::Always);
+    settings.ladder.lazy = Lazy::Always;
     let it = Probed::with(settings).await;
     it.finish_video().await;
-    let all = DeliveryCommand::RenderAllRenditions(Only(it.id));
+    let all = DeliveryCommand::RenderAllRenditions(it.id);
     it.propose(Command::Delivery(all)).await;
     let video = |c: &Catalog| Arc::clone(c.video(it.id).unwrap());
     let new = it.node.catalog.read(video).building.unwrap();

@@ -3,10 +3,11 @@
 use futures::StreamExt as _;
 use protocol::http::Page;
 use protocol::http::access::users::Me;
-use protocol::http::library::trash::HistoryEntry;
+use protocol::http::library::trash::AuditEntry;
 use protocol::http::library::video::Video;
 use protocol::http::review::Marker;
-use protocol::http::review::review_link::{Review, ReviewNote, Share, Versions};
+use protocol::http::review::review_link::{Review, Share, SharedComment, Versions};
+use testkit::{commands, samples};
 
 use crate::tests::*;
 
@@ -68,7 +69,7 @@ impl Node {
 }
 
 /// Requests for the routes of a review link, each with a valid body.
-fn guest_requests(video: VideoId, note: &str, comment: &str) -> Vec<(Method, String, String)> {
+fn guest_requests(video: VideoId, marker: &str, comment: &str) -> Vec<(Method, String, String)> {
     let text = r#"{"text":"x","name":"Guest"}"#;
     let requests = [
         ("GET", "/review".to_owned(), ""),
@@ -91,16 +92,16 @@ fn guest_requests(video: VideoId, note: &str, comment: &str) -> Vec<(Method, Str
             r#"{"permille":5}"#,
         ),
         ("PUT", "/leading".to_owned(), r#"{"video":null}"#),
-        ("POST", format!("/notes/{note}/comments"), text),
+        ("POST", format!("/notes/{marker}/comments"), text),
         (
             "POST",
-            format!("/notes/{note}/strokes"),
+            format!("/notes/{marker}/strokes"),
             r#"{"shape":"pen","points":[[1,1]]}"#,
         ),
-        ("PATCH", format!("/notes/{note}"), r#"{"text":"y"}"#),
+        ("PATCH", format!("/notes/{marker}"), r#"{"text":"y"}"#),
         ("PATCH", format!("/comments/{comment}"), r#"{"text":"y"}"#),
         ("DELETE", format!("/comments/{comment}"), ""),
-        ("DELETE", format!("/notes/{note}"), ""),
+        ("DELETE", format!("/notes/{marker}"), ""),
     ];
     requests
         .into_iter()
@@ -125,15 +126,15 @@ async fn review_routes_need_the_password_and_an_active_link() {
         }))
         .await;
     assert_eq!(share.title, "Reel é.mov");
-    assert!(share.has_passphrase && share.is_open);
+    assert!(share.has_password && share.is_open);
     let guest = Browser::new(&node, &share);
     let none = "01a20fe8-28c5-7254-b34b-0c5202948d8f";
     check_all(&guest, &guest_requests(video, none, none), 401).await;
     let page = guest.get("").await;
     let text = String::from_utf8_lossy(&page.body).into_owned();
     assert!(!text.contains("Reel é"), "the page tells nothing before");
-    let unlock = async |passphrase: &str| {
-        let body = serde_json::json!({ "passphrase": passphrase });
+    let unlock = async |password: &str| {
+        let body = serde_json::json!({ "passphrase": password });
         guest.ask(Method::POST, "/passphrase", &body).await
     };
     unlock("open barley")
@@ -143,18 +144,18 @@ async fn review_routes_need_the_password_and_an_active_link() {
     assert_eq!(guest.review().await.videos.len(), 1);
 
     // Once the guest has a comment and a reply, every request succeeds.
-    let note = serde_json::json!({ "in_frame": 1, "text": "dark", "name": "Guest" });
-    let note: ReviewNote = guest
-        .ask(Method::POST, &format!("/videos/{video}/notes"), &note)
+    let comment = serde_json::json!({ "in_frame": 1, "text": "dark", "name": "Guest" });
+    let comment: SharedComment = guest
+        .ask(Method::POST, &format!("/videos/{video}/notes"), &comment)
         .await
         .json();
     let reply = serde_json::json!({ "text": "very", "name": "Guest" });
-    let path = format!("/notes/{}/comments", note.id);
-    let note: ReviewNote = guest.ask(Method::POST, &path, &reply).await.json();
+    let path = format!("/notes/{}/comments", comment.id);
+    let comment: SharedComment = guest.ask(Method::POST, &path, &reply).await.json();
     let paths = guest_requests(
         video,
-        &note.id.to_string(),
-        &note.comments[0].id.to_string(),
+        &comment.id.to_string(),
+        &comment.comments[0].id.to_string(),
     );
     for (method, path, body) in paths.iter().filter(|(_, path, _)| path != "/events") {
         let body = serde_json::from_str(body).unwrap_or_default();
@@ -187,14 +188,14 @@ async fn review_routes_need_the_password_and_an_active_link() {
 #[tokio::test]
 async fn guests_see_no_internal_data() {
     let (node, video) = Node::studio().await;
-    let note = |text: &str, shared: bool| {
+    let comment = |text: &str, shared: bool| {
         serde_json::json!({ "in_frame": 1, "text": text, "shared": shared }).to_string()
     };
     let markers = format!("/api/v1/videos/{video}/markers");
-    node.by("editor", "POST", &markers, &note("internal", false))
+    node.by("editor", "POST", &markers, &comment("internal", false))
         .await;
     let shared: Marker = node
-        .by("editor", "POST", &markers, &note("for the client", true))
+        .by("editor", "POST", &markers, &comment("for the client", true))
         .await
         .json();
     let comments = format!("/api/v1/markers/{}/comments", shared.id);
@@ -209,9 +210,12 @@ async fn guests_see_no_internal_data() {
         .await;
     let guest = Browser::new(&node, &share);
     let review = guest.review().await;
-    let notes = &review.videos[0].notes;
-    assert_eq!(notes.len(), 1);
-    assert_eq!((notes[0].comments.len(), notes[0].is_mine), (1, false));
+    let comments = &review.videos[0].comments;
+    assert_eq!(comments.len(), 1);
+    assert_eq!(
+        (comments[0].comments.len(), comments[0].is_mine),
+        (1, false)
+    );
     let hash = node
         .catalog
         .read(|catalog| catalog.video(video).unwrap().blob);
@@ -255,26 +259,30 @@ async fn guest_comments_reach_the_team_and_only_the_author_can_edit_them() {
         "strokes": [{ "shape": "box", "points": [[0, 0], [65535, 65535]] }],
     });
     let path = format!("/videos/{video}/notes");
-    let note: ReviewNote = ana.ask(Method::POST, &path, &new).await.json();
+    let comment: SharedComment = ana.ask(Method::POST, &path, &new).await.json();
     assert_eq!(
-        (note.author.as_str(), note.strokes.len(), note.is_mine),
+        (
+            comment.author.as_str(),
+            comment.strokes.len(),
+            comment.is_mine
+        ),
         ("Ana", 1, true)
     );
     let seen = ben.review().await;
-    assert!(!seen.videos[0].notes[0].is_mine);
-    let path = format!("/notes/{}", note.id);
+    assert!(!seen.videos[0].comments[0].is_mine);
+    let path = format!("/notes/{}", comment.id);
     let change = serde_json::json!({ "text": "fine" });
     let refused = ben.ask(Method::PATCH, &path, &change).await;
     assert_eq!(refused.status, StatusCode::FORBIDDEN);
     let unnamed = serde_json::json!({ "in_frame": 2, "text": "x", "name": " " });
-    let notes = format!("/videos/{video}/notes");
-    ben.ask(Method::POST, &notes, &unnamed)
+    let comments_path = format!("/videos/{video}/notes");
+    ben.ask(Method::POST, &comments_path, &unnamed)
         .await
         .check_problem(422, "name_missing");
-    let verdict = serde_json::json!({ "decision": "needs_changes", "name": "Ana" });
+    let approval = serde_json::json!({ "decision": "needs_changes", "name": "Ana" });
     let path = format!("/videos/{video}/verdict");
     assert_eq!(
-        ana.ask(Method::PUT, &path, &verdict).await.status,
+        ana.ask(Method::PUT, &path, &approval).await.status,
         StatusCode::OK
     );
 
@@ -293,9 +301,9 @@ async fn guest_comments_reach_the_team_and_only_the_author_can_edit_them() {
         .by("viewer", "GET", &format!("/api/v1/videos/{video}"), "")
         .await
         .json();
-    assert_eq!(shown.verdicts[0].link.as_deref(), Some("Cut 3"));
-    let trail: Page<HistoryEntry> = node.by("manager", "GET", "/api/v1/trail", "").await.json();
-    let texts: Vec<&str> = trail
+    assert_eq!(shown.approvals[0].link.as_deref(), Some("Cut 3"));
+    let audit_log: Page<AuditEntry> = node.by("manager", "GET", "/api/v1/trail", "").await.json();
+    let texts: Vec<&str> = audit_log
         .items
         .iter()
         .map(|entry| entry.text.as_str())
@@ -375,7 +383,7 @@ async fn review_links_need_the_share_permission() {
         .await
         .check_problem(404, "share_not_found");
     let me: Me = node.by("editor", "GET", "/api/v1/me", "").await.json();
-    assert_eq!(share.created_by, me.person.map(|person| person.name));
+    assert_eq!(share.created_by, me.user.map(|user| user.name));
     let gone = node.by("manager", "DELETE", &path, "").await;
     assert_eq!(gone.status, StatusCode::NO_CONTENT);
     assert_eq!(
@@ -434,9 +442,9 @@ async fn guests_of_a_subclip_read_and_write_only_its_comments() {
 
     let refused = part.ask(Method::POST, &path, &new(7, 8)).await;
     assert_eq!(refused.status, StatusCode::UNPROCESSABLE_ENTITY);
-    let trimmed: ReviewNote = part.ask(Method::POST, &path, &new(3, 8)).await.json();
+    let trimmed: SharedComment = part.ask(Method::POST, &path, &new(3, 8)).await.json();
     assert_eq!((trimmed.in_frame, trimmed.out_frame), (3, 5));
-    let outside: ReviewNote = whole.ask(Method::POST, &path, &new(7, 8)).await.json();
+    let outside: SharedComment = whole.ask(Method::POST, &path, &new(7, 8)).await.json();
     let path = format!("/notes/{}/comments", outside.id);
     let reply = json!({ "text": "x", "name": "Ben" });
     let refused = part.ask(Method::POST, &path, &reply).await;
@@ -453,8 +461,8 @@ async fn a_link_to_a_subclip_plays_nothing_once_the_render_is_cancelled() {
     let (node, _) = Node::studio().await;
     let probe = fixture::long_probe();
     let (video, _) = fixture::probed_as(&node.catalog, 99, "long.mov", b"long", probe).await;
-    let (videos, to) = (vec![video], access::users::film());
-    node.people(UserCommand::MoveVideos(MoveVideos { videos, to }))
+    let (videos, to) = (vec![video], access::users::test_project());
+    node.users(UserCommand::MoveVideos(MoveVideos { videos, to }))
         .await;
     let start = |unit| matches!(unit, Unit::Piece(0) | Unit::Audio(0));
     fixture::render_some(&node.catalog, video, &node.outbox(), start).await;
@@ -483,11 +491,9 @@ async fn a_link_to_a_subclip_plays_nothing_once_the_render_is_cancelled() {
 /// Uploads the two chapters of a recording, and probes them until they are joined.
 async fn spanned_recording(node: &Node) -> [VideoId; 2] {
     use catalog::access::caller::Caller;
-    use catalog::command::{AssignJob, CompleteUpload, FinishJob, JobResult};
+    use catalog::command::{AssignJob, JobResult};
     use catalog::render::job::{Kind, State};
-    use catalog::upload::OpenUpload;
     use catalog::upload::card::{AddFile, CardCommand};
-    use protocol::cluster::format_level::Since;
     use protocol::id::{BlobHash, NodeId};
     use testkit::world::{at_ms, card_id, probe, upload_id, video_id};
 
@@ -499,34 +505,17 @@ async fn spanned_recording(node: &Node) -> [VideoId; 2] {
         let (blob, spool) = (BlobHash::of(name.as_bytes()), node.data.path().join(name));
         std::fs::write(&spool, name).unwrap();
         node.api.blobs.adopt(&spool, &blob).unwrap();
-        let open = OpenUpload {
-            upload,
-            video,
-            filename: name.to_owned(),
-            size_bytes: name.len() as u64,
-            node: NodeId(1),
-            sequence: Since(None),
-        };
-        propose(catalog::Command::OpenUpload(open)).await;
-        let place = protocol::upload::card::Place {
-            files: Since(None),
-            expected: Since::default(),
-            card: card_id(1),
-            name: "A001".to_owned(),
-            path: name.to_owned(),
-        };
+        let open = commands::open_upload(upload, video, name, name.len() as u64, NodeId(1));
+        propose(open).await;
+        let location = samples::location(card_id(1), name);
         let video = Some(video);
         propose(catalog::Command::Card(CardCommand::File(AddFile {
             video,
-            place,
+            location,
         })))
         .await;
-        let complete = CompleteUpload {
-            upload,
-            blob,
-            node: NodeId(1),
-        };
-        propose(catalog::Command::CompleteUpload(complete)).await;
+        let complete = commands::complete_upload(upload, blob, NodeId(1));
+        propose(complete).await;
     }
     while let Some((job, epoch, inputs)) = node.catalog.read(|all| {
         let mut jobs = all.jobs();
@@ -534,18 +523,13 @@ async fn spanned_recording(node: &Node) -> [VideoId; 2] {
         Some((job.id, job.epoch + 1, all.inputs_of(job).count()))
     }) {
         let mut found = probe(320, 180, 100 * inputs as u64, true);
-        found.found.ends = Since((inputs == 1).then(protocol::media::probe::Ends::default));
-        found.found.parts = Since(u32::try_from(inputs - 1).unwrap());
+        found.found.ends = (inputs == 1).then(protocol::media::probe::Ends::default);
+        found.found.parts = u32::try_from(inputs - 1).unwrap();
         let assign = AssignJob::new(job, NodeId(1), at_ms(15_000));
         propose(catalog::Command::AssignJob(assign)).await;
         let result = JobResult::Probe(Box::new(found));
-        let finish = FinishJob {
-            job,
-            epoch,
-            node: NodeId(1),
-            result,
-        };
-        propose(catalog::Command::FinishJob(finish)).await;
+        let finish = commands::finish_job(job, epoch, NodeId(1), result);
+        propose(finish).await;
     }
     [71, 72].map(video_id)
 }

@@ -14,7 +14,6 @@ use catalog::Catalog;
 use catalog::upload::link::is_link_account;
 use coordinator::raft::Handle as Catalogue;
 use node_base::runtime::now;
-use protocol::cluster::format_level::FormatLevel;
 use protocol::id::{BlobHash, UploadId};
 use protocol::time::{Span, Timestamp};
 use ring::hmac;
@@ -51,7 +50,7 @@ pub fn owner(catalogue: &Catalogue, request: &Request) -> Option<BlobHash> {
     }
     catalogue.read(|state| {
         let owner = state.owner(state.video_of_upload(upload)?.id)?;
-        let is_known = state.api_token(&owner).is_some();
+        let is_known = state.account(&owner).is_some();
         let secrets = secrets(state, &owner);
         let is_signed = (secrets.iter()).any(|secret| is_valid(given, secret, upload, now()));
         (is_known && is_signed).then_some(owner)
@@ -75,14 +74,13 @@ fn secrets(state: &Catalog, owner: &BlobHash) -> Vec<BlobHash> {
     if is_link_account(owner) {
         return Vec::new();
     }
-    let account = state.api_token(owner);
-    if account.is_none_or(|account| account.person.is_none()) {
+    let account = state.account(owner);
+    if account.is_none_or(|account| account.user().is_none()) {
         return vec![*owner];
     }
     let keys = state.signing_keys().iter();
     let keyed = keys.map(|key| BlobHash::from(blake3::keyed_hash(&key.secret.0, owner.as_bytes())));
-    // Below format level 3, the cluster can have older nodes, which use only the account.
-    let legacy = (state.level() < FormatLevel::THIRD).then_some(*owner);
+    let legacy = (!state.level().signs_upload_tickets()).then_some(*owner);
     keyed.chain(legacy).collect()
 }
 
@@ -120,24 +118,20 @@ mod tests {
     use catalog::access::users::{CreateUser, UserCommand, account_of};
     use catalog::playback::{AddKey, DeliveryCommand, Secret};
     use catalog::{Command, Stamp};
-    use protocol::cluster::format_level::Only;
-    use protocol::id::PersonId;
+    use protocol::format_level::FormatLevel;
+    use protocol::id::UserId;
 
     use super::*;
 
     #[test]
     fn a_users_ticket_needs_a_signing_key_from_format_level_3() {
         let at = Timestamp::from_millis(1_800_000_000_000);
-        let (person, upload) = (PersonId::derived(at, 1, 0), UploadId::derived(at, 1, 1));
-        let account = account_of(person);
+        let (user, upload) = (UserId::derived(at, 1, 0), UploadId::derived(at, 1, 1));
+        let account = account_of(user);
         for (level, accepts_legacy) in [(FormatLevel::new(2), true), (FormatLevel::THIRD, false)] {
             let mut state = Catalog::at_level(level);
             let apply = |state: &mut Catalog, index, command| {
-                let stamp = Stamp {
-                    index,
-                    sequence: 0,
-                    at,
-                };
+                let stamp = Stamp::new(index, at);
                 state.apply(stamp, command).reply.unwrap();
             };
             let add_key = |after, byte| {
@@ -145,13 +139,12 @@ mod tests {
                 Command::Delivery(DeliveryCommand::AddKey(AddKey { after, secret }))
             };
             let user = UserCommand::CreateUser(CreateUser {
-                person,
+                user,
                 name: "ana".to_owned(),
-                full_name: String::new(),
                 is_admin: true,
-                invitation: None,
+                ..Default::default()
             });
-            apply(&mut state, 1, Command::People(Only(user)));
+            apply(&mut state, 1, Command::Users(user));
             apply(&mut state, 2, add_key(0, 1));
             let issued = issue(&state, &account, upload, at).unwrap();
             apply(&mut state, 3, add_key(1, 2));

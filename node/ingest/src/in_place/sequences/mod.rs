@@ -20,9 +20,8 @@ use coordinator::raft;
 use node_base::listing::filter::Filter;
 use node_base::listing::frames::FrameFilter;
 use node_base::runtime::now;
-use node_core::blob::Fetcher;
-use node_core::sequence::{ProposeError, Reader};
-use protocol::cluster::format_level::FormatLevel;
+use node_storage::blob::Fetcher;
+use node_storage::sequence::{ProposeError, Reader};
 use protocol::id::BlobHash;
 use protocol::time::{Span, Timestamp};
 use tokio::time::Instant;
@@ -47,7 +46,7 @@ enum Error {
     #[error("It can't be synced with the library: {0}.")]
     Catalog(#[from] raft::Error),
     #[error("Its frame list is unavailable: {0}.")]
-    Load(#[from] node_core::sequence::Error),
+    Load(#[from] node_storage::sequence::Error),
     #[error("Its frame list can't be replaced: {0}.")]
     Save(#[from] ProposeError),
     #[error("{0}")]
@@ -170,7 +169,12 @@ impl Sequences {
         let warnings = if !is_ready || !self.turn.share(now).is_some_and(Shard::is_first) {
             self.refreshed_at = None;
             Vec::new()
-        } else if self.lists.catalog.read(Catalog::level) < FormatLevel::THIRD {
+        } else if !self
+            .lists
+            .catalog
+            .read(Catalog::level)
+            .has_image_sequences()
+        {
             vec![NEEDS_UPGRADE.to_owned()]
         } else {
             if let Err(error) = self.poll(now).await {

@@ -3,15 +3,16 @@
 use std::path::PathBuf;
 use std::time::UNIX_EPOCH;
 
-use catalog::command::{AssignJob, FinishJob, JobResult};
-use catalog::library::tags::SetLabels;
+use catalog::command::AssignJob;
 use catalog::library::trash::TrashCommand;
 use catalog::render::job::Phase;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::CreateMarker;
+use protocol::format_level::FormatLevel;
 use protocol::id::MarkerId;
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
+use testkit::commands;
 use testkit::world::{at_ms, probe};
 
 use super::super::essence::tests::{atom, mov};
@@ -98,12 +99,12 @@ impl Studio {
             let job = (self.catalog).read(|all| all.jobs_of_video(video).next().unwrap().id);
             let assign = AssignJob::new(job, NodeId(1), at_ms(15_000));
             self.propose(Command::AssignJob(assign)).await;
-            self.propose(Command::FinishJob(FinishJob {
+            self.propose(commands::finish_probe(
                 job,
-                epoch: 1,
-                node: NodeId(1),
-                result: JobResult::Probe(Box::new(probe(320, 180, 50, false))),
-            }))
+                1,
+                NodeId(1),
+                probe(320, 180, 50, false),
+            ))
             .await;
         }
         self.propose(Command::Review(ReviewCommand::CreateMarker(CreateMarker {
@@ -113,8 +114,7 @@ impl Studio {
             colour: Colour::Red,
             text: "Focus".to_owned(),
             author: "Ida".to_owned(),
-            is_shared: Since(false),
-            carried: Since(None),
+            ..Default::default()
         })))
         .await;
         video
@@ -124,8 +124,8 @@ impl Studio {
     pub(super) fn file_of(&self, video: VideoId) -> Option<String> {
         self.catalog.read(|all| {
             assert!(all.markers_of_video(video).next().is_some());
-            let place = all.video(video).unwrap().in_place.as_deref().unwrap();
-            place.missing.is_none().then(|| place.path.clone())
+            let location = all.video(video).unwrap().in_place.as_deref().unwrap();
+            location.missing.is_none().then(|| location.path.clone())
         })
     }
 
@@ -150,15 +150,7 @@ async fn a_copy_is_merged_with_its_tags_when_the_source_is_deleted() {
     studio.put("Archive/b.mp4", &mp4(1, "take"));
     studio.sync().await;
     let copy = studio.video("Archive/b.mp4").id;
-    studio
-        .propose(Command::Review(ReviewCommand::Label(SetLabels {
-            videos: vec![copy],
-            add_tags: vec!["archived".to_owned()],
-            remove_tags: Vec::new(),
-            add_bins: Vec::new(),
-            remove_bins: Vec::new(),
-        })))
-        .await;
+    studio.propose(commands::add_tag(copy, "archived")).await;
     studio.remove("a.mp4");
     studio.sync().await;
     assert_eq!(studio.at("Archive/b.mp4"), Some((video, None)));
@@ -180,7 +172,7 @@ async fn two_commented_copies_share_the_remaining_file() {
     for one in [video, copy] {
         assert_eq!(studio.file_of(one).as_deref(), Some("c.mp4"));
     }
-    let trash = |command| Command::Trash(Only(command));
+    let trash = |command| Command::Trash(command);
     studio
         .propose(trash(TrashCommand::Put { video: copy }))
         .await;
@@ -339,7 +331,7 @@ async fn a_new_mount_point_keeps_the_videos_or_points_to_the_name() {
         studio.sync().await;
         let there = |all: &Catalog| all.video_in_folder("raid-1", "a.mp4").unwrap().id;
         assert_eq!(studio.catalog.read(there) == video, !is_touched);
-        let warnings = studio.told.borrow().join(" ");
+        let warnings = studio.warnings.borrow().join(" ");
         assert_eq!(warnings.contains("set name = \"san\""), is_touched);
     }
 }

@@ -8,25 +8,36 @@ use std::fs;
 use std::path::Path;
 
 use catalog::access::caller::Caller;
-use catalog::command::CompleteUpload;
 use catalog::library::in_place::Loss;
 use catalog::library::video::Video;
-use catalog::upload::OpenUpload;
 use node_base::listing;
 use node_base::listing::deliveries::Deliveries;
-use node_core::blob::Fetcher;
-use node_core::origin::Origin;
-use protocol::cluster::format_level::Since;
+use node_storage::blob::Fetcher;
+use node_storage::blob::fixture::propose;
+use node_storage::origin::Origin;
 use protocol::id::{BlobHash, NodeId, UploadId};
+use testkit::commands;
 
 use super::*;
+
+/// Options for the only in-place storage of a cluster.
+fn storage_options(name: &str, source: Source) -> Options {
+    Options {
+        name: name.to_owned(),
+        source,
+        filter: Filter::default(),
+        configured: [name.to_owned()].into(),
+        project: None,
+        is_expected: true,
+    }
+}
 
 struct Studio {
     dir: tempfile::TempDir,
     catalog: Handle,
     blobs: Store,
     service: Service,
-    told: watch::Receiver<Vec<String>>,
+    warnings: watch::Receiver<Vec<String>>,
     now: i64,
 }
 
@@ -36,30 +47,23 @@ impl Studio {
         let san = dir.path().join("san");
         fs::create_dir(&san).unwrap();
         let catalog = Handle::in_memory(NodeId(1));
-        let announced = node_core::blob::fixture::announce(NodeId(1), "");
-        catalog.propose(Caller::Node, announced).await.unwrap();
+        let announced = node_storage::blob::fixture::announce(NodeId(1), "");
+        propose(&catalog, announced).await;
         let blobs = Store::open(dir.path().join("blobs")).unwrap();
-        blobs.read_in_place(node_core::blob::in_place::InPlace {
+        blobs.read_in_place(node_storage::blob::in_place::InPlace {
             folders: [("san".to_owned(), san.clone())].into(),
             buckets: BTreeMap::new(),
             catalog: catalog.clone(),
         });
-        let options = Options {
-            name: "san".to_owned(),
-            source: Source::Folder(Folder::new(san, u64::MAX)),
-            filter: Filter::default(),
-            configured: ["san".to_owned()].into(),
-            project: None,
-            is_expected: true,
-        };
+        let options = storage_options("san", Source::Folder(Folder::new(san, u64::MAX)));
         let (_, statuses) = watch::channel(Table::default());
-        let (service, told) = Service::new(options, catalog.clone(), blobs.clone(), statuses);
+        let (service, warnings) = Service::new(options, catalog.clone(), blobs.clone(), statuses);
         Self {
             dir,
             catalog,
             blobs,
             service,
-            told,
+            warnings,
             now: 0,
         }
     }
@@ -166,16 +170,16 @@ async fn the_warning_about_an_invalid_name_ends_when_the_file_is_renamed() {
     let mut settings = studio.catalog.read(|all| all.settings().clone());
     settings.filename_max_chars = 100;
     let command = Command::SetSettings { settings };
-    studio.catalog.propose(Caller::Node, command).await.unwrap();
+    propose(&studio.catalog, command).await;
     let too_long = format!("{}.mov", "a".repeat(100));
     studio.write(&too_long, "one");
     studio.settle().await;
-    assert_eq!(studio.told.borrow().len(), 1);
+    assert_eq!(studio.warnings.borrow().len(), 1);
 
     studio.rename(&too_long, "a.mov");
     studio.settle().await;
     assert!(studio.at("a.mov").is_some());
-    assert!(studio.told.borrow().is_empty());
+    assert!(studio.warnings.borrow().is_empty());
 }
 
 #[tokio::test]
@@ -195,20 +199,24 @@ async fn an_unmounted_folder_loses_no_videos() {
     assert_eq!(holders(&studio), [NodeId(1)]);
     fs::rename(&san, &away).unwrap();
     studio.settle().await;
-    assert!(studio.told.borrow()[0].contains("cannot be read"));
+    assert!(studio.warnings.borrow()[0].contains("cannot be read"));
     let now = Timestamp::from_millis(studio.now);
     studio.service.step(now).await;
-    assert_eq!(studio.told.borrow().len(), 1, "until it is listed again");
+    assert_eq!(
+        studio.warnings.borrow().len(),
+        1,
+        "until it is listed again"
+    );
     // Simulate an unmounted share: the mount point is an empty folder.
     fs::create_dir(&san).unwrap();
     studio.settle().await;
-    assert!(studio.told.borrow()[0].contains("is empty"));
+    assert!(studio.warnings.borrow()[0].contains("is empty"));
     assert_eq!(studio.at("a.mov"), known);
     assert!(holders(&studio).is_empty());
     fs::remove_dir(&san).unwrap();
     fs::rename(&away, &san).unwrap();
     studio.settle().await;
-    assert!(studio.told.borrow().is_empty());
+    assert!(studio.warnings.borrow().is_empty());
     assert_eq!(holders(&studio), [NodeId(1)]);
 }
 
@@ -231,7 +239,7 @@ async fn originals_are_read_in_place_and_hashed_later() {
         .read(|all| all.jobs().map(|job| job.id).collect::<Vec<_>>())
     {
         let cancel = Command::CancelJob { job };
-        studio.catalog.propose(Caller::Node, cancel).await.unwrap();
+        propose(&studio.catalog, cancel).await;
     }
     let (id, found, state) = hasher.next(&mut None).unwrap();
     assert_eq!((id, found.as_str()), (video.id, "a.mov"));
@@ -252,15 +260,11 @@ async fn a_file_is_hashed_before_its_probe_if_no_node_with_the_folder_renders() 
     studio.write("a.mov", "one");
     studio.settle().await;
     assert_eq!(studio.hasher().next(&mut None), None);
-    let mut announce = node_core::blob::fixture::announce(NodeId(1), "");
+    let mut announce = node_storage::blob::fixture::announce(NodeId(1), "");
     if let Command::AnnounceNode { node } = &mut announce {
         node.slots = 0;
     }
-    studio
-        .catalog
-        .propose(Caller::Node, announce)
-        .await
-        .unwrap();
+    propose(&studio.catalog, announce).await;
     let (video, ..) = studio.hasher().next(&mut None).unwrap();
     assert_eq!(video, studio.video("a.mov").id);
 }
@@ -275,7 +279,7 @@ async fn a_copy_with_another_time_is_recognised_by_its_content() {
         video: video.id,
         state: video.state_in_place().unwrap(),
         hash: BlobHash::of(b"one"),
-        essence: Since(None),
+        essence: None,
     };
     let files = vec![hashed];
     studio
@@ -302,22 +306,22 @@ async fn a_copy_with_another_time_is_recognised_by_its_content() {
 }
 
 /// Lists the bucket, and returns its video and the warnings about it.
-async fn listed(service: &mut Service, told: &watch::Receiver<Vec<String>>) -> (Video, String) {
+async fn listed(service: &mut Service, warnings: &watch::Receiver<Vec<String>>) -> (Video, String) {
     service.due = None;
     service.step(Timestamp::from_millis(0)).await;
     service.due = None;
     service.step(Timestamp::from_millis(0)).await;
     let video = |all: &Catalog| all.video_in_folder("footage", "Day 1/a.mov").cloned();
     let found = service.catalog.read(video).expect("it was listed");
-    (found, told.borrow().join(" "))
+    (found, warnings.borrow().join(" "))
 }
 
 #[tokio::test]
 async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     let dir = tempfile::tempdir().unwrap();
     let catalog = Handle::in_memory(NodeId(1));
-    let announced = node_core::blob::fixture::announce(NodeId(1), "");
-    catalog.propose(Caller::Node, announced).await.unwrap();
+    let announced = node_storage::blob::fixture::announce(NodeId(1), "");
+    propose(&catalog, announced).await;
     let store = Arc::new(object_store::memory::InMemory::new());
     for (key, content) in [("Day 1/a.mov", "footage"), ("Day 1/a.xml", "a sidecar")] {
         let key = key.into();
@@ -327,7 +331,7 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     let origin = Origin::over(store, true);
     let blobs = Store::open(dir.path().join("blobs")).unwrap();
     fs::create_dir(dir.path().join("blobs/incoming")).unwrap();
-    blobs.read_in_place(node_core::blob::in_place::InPlace {
+    blobs.read_in_place(node_storage::blob::in_place::InPlace {
         folders: BTreeMap::new(),
         buckets: [("footage".to_owned(), origin.clone())].into(),
         catalog: catalog.clone(),
@@ -340,33 +344,26 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
             read_at_most_bytes,
             originals: originals.clone(),
         };
-        let options = Options {
-            name: "footage".to_owned(),
-            source: Source::Bucket(bucket.clone()),
-            filter: Filter::default(),
-            configured: ["footage".to_owned()].into(),
-            project: None,
-            is_expected: true,
-        };
-        let (service, told) =
+        let options = storage_options("footage", Source::Bucket(bucket.clone()));
+        let (service, warnings) =
             Service::new(options, catalog.clone(), blobs.clone(), statuses.clone());
         let (turn, questions) = (service.turn.clone(), Arc::clone(&service.questions));
         let folder = "footage".to_owned();
         let reader = Reader::new(folder, bucket, catalog.clone(), turn, questions);
-        (service, told, reader)
+        (service, warnings, reader)
     };
 
-    let (mut service, told, mut reader) = start(0);
-    let (video, said) = listed(&mut service, &told).await;
+    let (mut service, warnings, mut reader) = start(0);
+    let (video, said) = listed(&mut service, &warnings).await;
     assert!(
         said.contains(": 1 of 1.") && said.contains("\"1MiB\""),
         "{said}"
     );
     assert!(!reader.step().await.unwrap() && video.is_unread());
 
-    let (mut service, told, mut reader) = start(1 << 30);
+    let (mut service, warnings, mut reader) = start(1 << 30);
     assert!(reader.step().await.unwrap());
-    let (video, said) = listed(&mut service, &told).await;
+    let (video, said) = listed(&mut service, &warnings).await;
     let hash = BlobHash::of(b"footage");
     assert_eq!((video.blob, said.as_str()), (Some(hash), ""));
     assert_eq!(video.copies, [NodeId(1)]);
@@ -374,12 +371,9 @@ async fn a_bucket_is_read_once_and_only_as_far_as_it_may_be() {
     assert!(!reader.step().await.unwrap());
     let job = catalog.read(|all| all.jobs_of_video(video.id).next().map(|job| job.id));
     let job = job.expect("it is to be analysed");
-    catalog
-        .propose(Caller::Node, Command::CancelJob { job })
-        .await
-        .unwrap();
+    propose(&catalog, Command::CancelJob { job }).await;
     reader.step().await.unwrap();
-    assert!(listed(&mut service, &told).await.0.copies.is_empty());
+    assert!(listed(&mut service, &warnings).await.0.copies.is_empty());
 
     // A copy that was removed is downloaded again for the next job.
     fs::remove_file(blobs.path(&hash)).unwrap();
@@ -394,18 +388,17 @@ async fn files_are_probed_while_uploads_fill_the_queue() {
     for _ in 0..WAITING_MAX {
         let id = uuid::Uuid::now_v7();
         let (upload, node) = (UploadId::from_uuid(id), NodeId(1));
-        let open = Command::OpenUpload(OpenUpload {
+        let open = commands::open_upload(
             upload,
-            video: VideoId::from_uuid(id),
-            filename: format!("{id}.mov"),
-            size_bytes: 16,
+            VideoId::from_uuid(id),
+            format!("{id}.mov"),
+            16,
             node,
-            sequence: Since(None),
-        });
+        );
         let blob = BlobHash::of(id.as_bytes());
-        let complete = Command::CompleteUpload(CompleteUpload { upload, blob, node });
+        let complete = commands::complete_upload(upload, blob, node);
         for command in [open, complete] {
-            studio.catalog.propose(Caller::Node, command).await.unwrap();
+            propose(&studio.catalog, command).await;
         }
     }
     assert_eq!(studio.catalog.read(|all| all.jobs().count()), WAITING_MAX);

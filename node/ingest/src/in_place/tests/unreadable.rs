@@ -2,8 +2,9 @@
 
 use catalog::command::{AssignJob, FailJob};
 use catalog::render::job::{Job, Phase};
-use node_core::origin::fake_store::{Behaviour, FakeStore};
+use node_storage::origin::fake_store::{Behaviour, FakeStore};
 use protocol::failure::{Failure, FailureClass};
+use protocol::legacy::readiness::HAS_ARCHIVED;
 use testkit::world::at_ms;
 
 use super::identity::mp4;
@@ -70,14 +71,14 @@ async fn a_changed_file_with_a_read_error_is_reported_and_read_again_with_backof
         tokio::time::advance(Duration::from_secs(backoff_s - 10)).await;
         studio.scan().await;
         assert_eq!(next(), None);
-        assert!(studio.told.borrow()[0].contains("cannot be read, such as \"a.mp4\""));
+        assert!(studio.warnings.borrow()[0].contains("cannot be read, such as \"a.mp4\""));
         tokio::time::advance(Duration::from_secs(10)).await;
         studio.scan().await;
     }
     studio.sync().await;
     let hash = BlobHash::of(&mp4(2, "take"));
     assert_eq!(studio.video("a.mp4").blob, Some(hash));
-    assert!(studio.told.borrow().is_empty());
+    assert!(studio.warnings.borrow().is_empty());
 }
 
 #[tokio::test]
@@ -98,26 +99,19 @@ async fn an_archived_object_is_reported_and_not_requested_again() {
         read_at_most_bytes: 1 << 30,
         originals: Fetcher::alone(blobs.clone(), catalog.clone()),
     };
-    let options = Options {
-        name: "footage".to_owned(),
-        source: Source::Bucket(bucket.clone()),
-        filter: Filter::default(),
-        configured: ["footage".to_owned()].into(),
-        project: None,
-        is_expected: true,
-    };
+    let options = storage_options("footage", Source::Bucket(bucket.clone()));
     let (_, statuses) = watch::channel(Table::default());
-    let (mut service, told) = Service::new(options, catalog.clone(), blobs, statuses);
+    let (mut service, warnings) = Service::new(options, catalog.clone(), blobs, statuses);
     let (turn, requests) = (service.turn.clone(), Arc::clone(&service.questions));
     let mut reader = Reader::new("footage".to_owned(), bucket, catalog, turn, requests);
-    listed(&mut service, &told).await;
+    listed(&mut service, &warnings).await;
     assert!(reader.step().await.unwrap(), "no pause before other files");
-    let (video, warnings) = listed(&mut service, &told).await;
+    let (video, warnings) = listed(&mut service, &warnings).await;
     assert!(video.is_archived() && video.failure.is_none());
     assert!(warnings.contains(HAS_ARCHIVED), "{warnings}");
-    let count = store.asked().len();
+    let count = store.requests().len();
     for _ in 0..3 {
         assert!(!reader.step().await.unwrap());
     }
-    assert_eq!(store.asked().len(), count);
+    assert_eq!(store.requests().len(), count);
 }

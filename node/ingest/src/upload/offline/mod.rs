@@ -4,7 +4,7 @@
 //! has the same ids and its import is idempotent. Complete items are imported by the sync service;
 //! an unfinished one becomes an ordinary upload through [`Handle::promote`].
 
-mod filing;
+mod card_files;
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -17,13 +17,12 @@ use catalog::upload::offline::{File, Item, ItemId};
 use catalog::{Catalog, Command, Reply};
 use coordinator::raft;
 use node_base::runtime::{blocking, now};
-use protocol::cluster::format_level::Since;
 use protocol::id::{BlobHash, NodeId, UploadId, VideoId};
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
 use tracing::info;
 
-pub use filing::add_to_card;
-pub(super) use filing::store_duplicate;
+pub use card_files::add_to_card;
+pub(super) use card_files::store_duplicate;
 
 use super::Error;
 use super::active_upload::ActiveUpload;
@@ -64,30 +63,28 @@ async fn unless_offline<T>(
 
 /// The caller that uploaded a video, as far as the catalogue records it.
 pub(super) fn uploader(catalog: &Catalog, video: VideoId, node: NodeId) -> Option<Caller> {
-    let project = *catalog.video(video)?.project;
-    Some(
-        match catalog.owner(video).filter(|_| catalog.has_people()) {
-            Some(owner) => Caller::Client(Actor {
-                who: Principal::Account(owner),
-                project,
-            }),
-            None => Caller::Node.in_project(node, project),
-        },
-    )
+    let project = catalog.video(video)?.project;
+    Some(match catalog.owner(video).filter(|_| catalog.has_users()) {
+        Some(owner) => Caller::Client(Actor {
+            who: Principal::Account(owner),
+            project,
+        }),
+        None => Caller::Node.in_project(node, project),
+    })
 }
 
 /// The record with which `node` continues an open upload that the local view shows.
 fn continued(catalog: &Catalog, upload: UploadId, node: NodeId) -> Option<File> {
     let open = catalog.upload(upload)?;
     let video = catalog.video(open.video)?;
-    let place = video.slots.first().and_then(|slot| {
+    let location = video.slots.first().and_then(|slot| {
         let card = catalog.card(slot.card)?;
-        Some(Place {
+        Some(CardLocation {
             card: card.id,
             name: card.name.clone(),
             path: slot.path.clone(),
             files: card.files,
-            expected: Since(None),
+            expected: None,
         })
     });
     Some(File {
@@ -99,7 +96,7 @@ fn continued(catalog: &Catalog, upload: UploadId, node: NodeId) -> Option<File> 
         by: uploader(catalog, video.id, node)?.by(),
         token: catalog.owner(video.id),
         key: open.key,
-        place,
+        location,
         at: open.opened_at,
         node,
         copies: Vec::new(),
@@ -121,7 +118,7 @@ fn admitted(catalog: &raft::Handle, caller: Caller, open: OpenUpload) -> Result<
         by: caller.by(),
         token: None,
         key: None,
-        place: None,
+        location: None,
         at: now(),
         node: open.node,
         copies: Vec::new(),
@@ -298,9 +295,9 @@ impl Handle {
         if open.node != node {
             self.claim(&open, live).await?;
         }
-        if let Some(place) = self.current_place(live, file).await {
+        if let Some(location) = self.current_location(live, file).await {
             let video = Some(file.video);
-            let add = Command::Card(CardCommand::File(AddFile { video, place }));
+            let add = Command::Card(CardCommand::File(AddFile { video, location }));
             if self.try_propose(caller, add).await?.is_none() {
                 return Ok(false);
             }
@@ -312,7 +309,7 @@ impl Handle {
     }
 
     /// Chooses the file's card again, because another site may have used its path during the outage.
-    async fn current_place(&self, live: &ActiveUpload, file: &File) -> Option<Place> {
+    async fn current_location(&self, live: &ActiveUpload, file: &File) -> Option<CardLocation> {
         let (replica, project) = (self.replica(), file.project());
         let matcher = Matcher {
             catalog: &replica,
@@ -325,13 +322,15 @@ impl Handle {
             blob: None,
             first_chunk,
         };
-        let place = matcher.destination(file.place.clone()?, incoming).await?;
+        let location = matcher
+            .destination(file.location.clone()?, incoming)
+            .await?;
         // The id in the item is already a stored id, even if its card doesn't exist yet.
-        if file.place.as_ref() == Some(&place) {
-            return Some(place);
+        if file.location.as_ref() == Some(&location) {
+            return Some(location);
         }
-        let card = replica.read(|all| stored_id(all, place.card, project));
-        Some(Place { card, ..place })
+        let card = replica.read(|all| stored_id(all, location.card, project));
+        Some(CardLocation { card, ..location })
     }
 
     /// Terminates a finished tus upload on this node if the catalogue can't record that yet.
@@ -349,7 +348,7 @@ impl Handle {
         if !is_finished || !(is_offline || self.has_item(meta.video)) {
             return Ok(false);
         }
-        blocking(move || live.change_meta(|meta| *meta.is_terminated = true)).await?;
+        blocking(move || live.change_meta(|meta| meta.is_terminated = true)).await?;
         Ok(true)
     }
 }

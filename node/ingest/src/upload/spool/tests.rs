@@ -1,9 +1,9 @@
 //! Tests of the spool: durability, damage, and open files of idle uploads.
 
+use std::os::unix::fs::FileExt as _;
 use std::sync::{LazyLock, Mutex};
 
 use proptest::prelude::*;
-use protocol::cluster::format_level::Since;
 use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use protocol::upload::{CHUNK_SIZE, ChunkHash, Layout};
@@ -22,9 +22,9 @@ fn meta(size_bytes: u64) -> Meta {
         stage: Stage::Receiving,
         shape: Shape::Whole,
         owner: None,
-        deferred_place: Since(None),
-        is_terminated: Since(false),
-        sequence: Since(None),
+        deferred_location: None,
+        is_terminated: false,
+        sequence: None,
     }
 }
 

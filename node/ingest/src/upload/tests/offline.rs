@@ -5,35 +5,30 @@ use catalog::cluster::membership::ClusterCommand;
 use catalog::placement::MarkDamaged;
 use catalog::upload::card::CardCommand;
 use node_base::card_manifest::{CardManifest, ManifestFile};
-use protocol::cluster::format_level::{Only, Since};
+use node_storage::blob::fixture::propose;
 use protocol::id::{CardId, ProjectId, UploadId, VideoId};
-use protocol::upload::card::Place;
+use protocol::upload::card::CardLocation;
+use testkit::samples;
 
 use super::*;
 use crate::upload::card_identity::CardHistory;
 
-fn place(path: &str) -> Place {
-    Place {
-        card: CardId::of_key("A001"),
-        name: "A001".to_owned(),
-        path: path.to_owned(),
-        files: Since(Some(4)),
-        expected: Since::default(),
+fn location(path: &str) -> CardLocation {
+    CardLocation {
+        files: Some(4),
+        ..samples::location(CardId::of_key("A001"), path)
     }
 }
 
 impl World {
     /// Imports the complete items, as the sync service does.
     async fn sync(&self) {
-        let announce = node_core::blob::fixture::announce(NodeId(1), "");
-        self.catalogue
-            .propose(Caller::Node, announce)
-            .await
-            .unwrap();
+        let announce = node_storage::blob::fixture::announce(NodeId(1), "");
+        propose(&self.catalogue, announce).await;
         let pending = self.catalogue.pending();
         for item in pending.own_items().iter().filter(|item| item.is_complete()) {
             for command in item.commands(NodeId(1), true, false) {
-                self.catalogue.propose(Caller::Node, command).await.unwrap();
+                propose(&self.catalogue, command).await;
             }
             pending.remove(item.id()).await.unwrap();
         }
@@ -77,7 +72,7 @@ impl Node {
 
     async fn upload_to_card(&self, path: &std::path::Path, at: &str) -> Finished {
         let source = Arc::new(
-            Source::open_of_card(path, Some(place(at)))
+            Source::open_of_card(path, Some(location(at)))
                 .unwrap()
                 .unwrap(),
         );
@@ -181,7 +176,7 @@ async fn terminating_a_finished_upload_offline_keeps_its_video() {
     assert!(
         world
             .catalogue
-            .read(|all| *all.video(video).unwrap().is_upload_terminated)
+            .read(|all| all.video(video).unwrap().is_upload_terminated)
     );
     node.stop().await;
 }
@@ -198,11 +193,11 @@ async fn an_upload_on_an_unreachable_node_starts_again_here_under_the_same_id() 
         filename: "reel.mov".to_owned(),
         size_bytes: 100,
         node: NodeId(2),
-        sequence: Since(None),
+        ..Default::default()
     };
     let (video, key) = (open.video, Source::open(&path).unwrap().unwrap().key());
     let open = open.into_command(Some(key), None);
-    world.catalogue.propose(Caller::Node, open).await.unwrap();
+    propose(&world.catalogue, open).await;
     world.catalogue.simulate_outage(true);
     assert_eq!(node.upload(&path).await.unwrap().video, video);
     world.catalogue.simulate_outage(false);
@@ -221,20 +216,20 @@ async fn a_card_is_uploaded_offline_with_its_sidecars_and_empty_files() {
     let (sidecar, _) = world.file("C1.XML", 9);
     node.upload_to_card(&sidecar, "C1.XML").await;
     let connection = node.connect().await;
-    let empty = upload_client::file_empty(&connection, place("EMPTY.TXT"), None, None);
+    let empty = upload_client::file_empty(&connection, location("EMPTY.TXT"), None, None);
     empty.await.unwrap();
-    let copy = Source::open_of_card(&sidecar, Some(place("BACKUP/C1.XML"))).unwrap();
+    let copy = Source::open_of_card(&sidecar, Some(location("BACKUP/C1.XML"))).unwrap();
     let known = upload_client::known(&connection, &Arc::new(copy.unwrap()), |_| ()).await;
     assert!(!known.unwrap().unwrap().was_sent);
     let check = |all: &catalog::Catalog| {
         let card = all.cards().next().unwrap();
         let files = all.files_of_card(card.id);
-        let files: Vec<_> = files.map(|(path, file)| (path, file.is_kept)).collect();
+        let files: Vec<_> = files.map(|(path, file)| (path, !file.is_media())).collect();
         assert_eq!(
             files,
             [("BACKUP/C1.XML", true), ("C1.MP4", false), ("C1.XML", true)]
         );
-        assert_eq!((card.empty.len(), *card.files), (1, Some(4)));
+        assert_eq!((card.empty.len(), card.files), (1, Some(4)));
     };
     node.handle.catalogue().read(check);
     world.catalogue.simulate_outage(false);
@@ -250,15 +245,11 @@ async fn uploading_a_lost_original_again_repairs_its_video_on_the_same_card() {
     let (path, blob) = world.file("C1.MP4", 100);
     let video = node.upload_to_card(&path, "C1.MP4").await.video;
     let (holder, blobs) = (NodeId(1), vec![blob]);
-    let damaged = ClusterCommand::MarkDamaged(Only(MarkDamaged {
+    let damaged = ClusterCommand::MarkDamaged(MarkDamaged {
         node: holder,
         blobs,
-    }));
-    world
-        .catalogue
-        .propose(Caller::Node, Command::Cluster(damaged))
-        .await
-        .unwrap();
+    });
+    propose(&world.catalogue, Command::Cluster(damaged)).await;
     node.blobs.remove(&blob).unwrap();
     assert!(
         world
@@ -280,13 +271,13 @@ async fn uploading_an_unreachable_original_again_gives_its_video_a_copy() {
     let node = world.start();
     let (path, blob) = world.file("C1.MP4", 100);
     let (me, holder) = (NodeId(1), NodeId(2));
-    let (video, uploaded) = node_core::blob::fixture::upload(1, blob, 100, holder);
-    let announced = [me, holder].map(|id| node_core::blob::fixture::announce(id, ""));
+    let (video, uploaded) = node_storage::blob::fixture::upload(1, blob, 100, holder);
+    let announced = [me, holder].map(|id| node_storage::blob::fixture::announce(id, ""));
     for command in announced.into_iter().chain(uploaded) {
         let done = world.catalogue.propose(Caller::Node, command).await;
         done.unwrap();
     }
-    let on_card = place("C1.MP4");
+    let on_card = location("C1.MP4");
     let filed = node.handle.file(Caller::Node, Some(video), &on_card).await;
     filed.unwrap();
     world.catalogue.set_offline([holder].into());
@@ -315,19 +306,19 @@ async fn a_file_count_never_becomes_an_empty_file() {
     let (path, _) = world.file("C1.MP4", 100);
     let video = node.upload_to_card(&path, "C1.MP4").await.video;
     world.catalogue.simulate_outage(true);
-    let counted = Place {
-        files: Since(Some(5)),
-        ..place("C1.MP4")
+    let counted = CardLocation {
+        files: Some(5),
+        ..location("C1.MP4")
     };
     let filed = node.handle.file(Caller::Node, Some(video), &counted);
     filed.await.unwrap();
     let card = counted.card;
-    let count = (node.handle.catalogue()).read(|all| *all.card(card).unwrap().files);
+    let count = (node.handle.catalogue()).read(|all| all.card(card).unwrap().files);
     assert_eq!(count, Some(5));
 
     world.catalogue.simulate_outage(false);
     let delete = Command::Card(CardCommand::Delete { card });
-    world.catalogue.propose(Caller::Node, delete).await.unwrap();
+    propose(&world.catalogue, delete).await;
     world.sync().await;
     assert_eq!(world.catalogue.read(|all| all.cards().count()), 0);
     node.stop().await;

@@ -2,56 +2,40 @@
 
 use catalog::Command;
 use catalog::access::caller::Caller;
-use catalog::access::users::{
-    ChangeProject, CreateProject, CreateUser, Member, SetMember, SignIn, UserCommand,
-};
+use catalog::access::users::{ChangeProject, SignIn, UserCommand};
 use protocol::api_token::Secret;
-use protocol::cluster::format_level::Only;
-use protocol::id::{PersonId, ProjectId};
+use protocol::id::{ProjectId, UserId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
+use testkit::commands;
 
 use super::*;
 
 impl World {
-    async fn people(&self, command: UserCommand) {
-        let command = Command::People(Only(command));
+    async fn users(&self, command: UserCommand) {
+        let command = Command::Users(command);
         self.catalogue.propose(Caller::Node, command).await.unwrap();
     }
 
     /// Adds a signed-in user with the editor role in a project of their own.
     async fn editor(&self, number: u8) -> Secret {
         let at = Timestamp::from_millis(1);
-        let person = PersonId::derived(at, number.into(), 1);
+        let user = UserId::derived(at, number.into(), 1);
         let project = ProjectId::derived(at, number.into(), 2);
         let secret = Secret::from_bytes([number; 32]);
         for command in [
-            UserCommand::CreateUser(CreateUser {
-                person,
-                name: format!("person {number}"),
-                full_name: String::new(),
-                is_admin: number == 1,
-                invitation: None,
-            }),
-            UserCommand::CreateProject(CreateProject {
-                project,
-                name: format!("project {number}"),
-            }),
-            UserCommand::SetMember(SetMember {
-                project,
-                member: Member::Person(person),
-                level: Some(AccessLevel::Editor),
-            }),
+            commands::create_user(user, format!("person {number}"), number == 1),
+            commands::create_project(project, format!("project {number}")),
+            commands::set_member(project, user, Some(AccessLevel::Editor)),
             UserCommand::SignIn(SignIn {
                 credential: secret.hash(),
-                person,
+                user,
                 label: "test".to_owned(),
                 valid_until: Timestamp::from_millis(i64::MAX / 2),
-                is_by_directory: false,
-                sso_session: protocol::cluster::format_level::Since(None),
+                ..Default::default()
             }),
         ] {
-            self.people(command).await;
+            self.users(command).await;
         }
         secret
     }
@@ -151,12 +135,12 @@ async fn a_file_that_is_uploaded_to_two_projects_is_added_to_both() {
         sent.await.unwrap().video
     };
     let videos = [upload(project(1)).await, upload(project(2)).await];
-    for (video, wanted) in videos.into_iter().zip([project(1), project(2)]) {
+    for (video, expected) in videos.into_iter().zip([project(1), project(2)]) {
         let found = world
             .catalogue
-            .read(|all| all.video(video).map(|video| *video.project));
-        assert_eq!(found, Some(wanted));
-        assert_eq!(upload(wanted).await, video, "a repeat adds nothing");
+            .read(|all| all.video(video).map(|video| video.project));
+        assert_eq!(found, Some(expected));
+        assert_eq!(upload(expected).await, video, "a repeat adds nothing");
     }
     node.stop().await;
 }
@@ -171,7 +155,7 @@ async fn an_archived_project_is_named_only_to_users_who_can_see_it() {
         is_closed: Some(true),
         ..ChangeProject::default()
     };
-    world.people(UserCommand::ChangeProject(archive)).await;
+    world.users(UserCommand::ChangeProject(archive)).await;
     let refusal = |secret: Secret| {
         let caller = node
             .handle

@@ -10,7 +10,7 @@ use catalog::notify::NotifyCommand;
 use catalog::review::ReviewCommand;
 use catalog::upload::card::CardCommand;
 use catalog::upload::resume::IngestCommand;
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 
 use super::*;
 
@@ -31,7 +31,7 @@ impl Step<'_> {
                 Command::Cluster(_)
                     | Command::Pool(_)
                     | Command::DeleteVideo { .. }
-                    | Command::Trash(Only(TrashCommand::Delete { .. }))
+                    | Command::Trash(TrashCommand::Delete { .. })
             )
         );
         for id in self.projects().filter(|id| !is_global && self.changes(*id)) {
@@ -72,7 +72,7 @@ impl Step<'_> {
             Some(
                 Command::Proxy(ProxyCommand::SaveLutPart(_))
                 | Command::Review(ReviewCommand::MarkRead(_))
-                | Command::Notify(Only(NotifyCommand::ChooseMail { .. })),
+                | Command::Notify(NotifyCommand::ChooseMail { .. }),
             ) => return true,
             _ => return false,
         };
@@ -98,7 +98,7 @@ impl Step<'_> {
 
     fn manages_video(&self, video: VideoId) -> bool {
         let video = self.before.original(video).expect("checked by the caller");
-        self.role(*video.project) == Some(AccessLevel::Manager)
+        self.role(video.project) == Some(AccessLevel::Manager)
     }
 
     fn is_author(&self, author: Option<AuthorId>) -> bool {
@@ -106,13 +106,13 @@ impl Step<'_> {
             (Some(Principal::Guest { guest, .. }), Some(AuthorId::Guest(author))) => {
                 guest == author
             }
-            (Some(Principal::Account(account)), Some(AuthorId::Person(author))) => {
+            (Some(Principal::Account(account)), Some(AuthorId::User(author))) => {
                 account == catalog::access::users::account_of(author)
             }
             (Some(Principal::Account(account)), Some(AuthorId::Token(_))) => self
                 .before
-                .api_token(&account)
-                .is_some_and(|token| token.person.is_none()),
+                .account(&account)
+                .is_some_and(|token| token.user().is_none()),
             _ => false,
         }
     }
@@ -121,7 +121,7 @@ impl Step<'_> {
         self.before.comments().all(|reply| {
             self.after.comment(reply.id).is_some()
                 || self.after.video(reply.video).is_none()
-                || self.is_author(*reply.by)
+                || self.is_author(reply.by)
                 // Unstacking a version removes the comments that were copied to it.
                 || self.before.marker(reply.marker).is_some_and(|it| it.carried.is_some())
                 || self.manages_video(reply.video)
@@ -139,10 +139,10 @@ impl Step<'_> {
                 .comment(old.id)
                 .is_some_and(|new| new.text != old.text)
         });
-        let mut authors = markers.map(|one| *one.by).chain(replies.map(|one| *one.by));
+        let mut authors = markers.map(|one| one.by).chain(replies.map(|one| one.by));
         let restores = matches!(
             self.command,
-            Some(Command::Trash(Only(TrashCommand::RestoreThread(_))))
+            Some(Command::Trash(TrashCommand::RestoreThread(..)))
         );
         restores
             || authors.all(|by| matches!(by, None | Some(AuthorId::Token(_))) || self.is_author(by))
@@ -151,7 +151,7 @@ impl Step<'_> {
     fn keeps_stacks(&self) -> bool {
         let is_move = matches!(
             self.command,
-            Some(Command::People(Only(UserCommand::MoveVideos(_))))
+            Some(Command::Users(UserCommand::MoveVideos(_)))
         );
         !is_move
             || self.before.videos().all(|video| {
@@ -164,7 +164,8 @@ impl Step<'_> {
                         .is_some_and(|one| one.project != video.project)
                 };
                 // A pack or a card file moves with its video, even if it has been stacked.
-                let is_kept = |id: &VideoId| self.before.video(*id).is_some_and(|it| it.is_kept);
+                let is_kept =
+                    |id: &VideoId| self.before.video(*id).is_some_and(|it| !it.is_media());
                 versions == self.after.versions(video.id)
                     || versions.iter().any(is_kept)
                     || (self.before.level() < FormatLevel::THIRD && versions.iter().any(is_apart))
@@ -187,7 +188,7 @@ impl Step<'_> {
     pub(super) fn is_about_accounts(&self) -> bool {
         matches!(
             self.command,
-            Some(Command::People(Only(UserCommand::RemoveUser { .. })))
+            Some(Command::Users(UserCommand::RemoveUser { .. }))
         )
     }
 
@@ -196,12 +197,12 @@ impl Step<'_> {
         let is_in = |video| {
             self.before
                 .video(video)
-                .is_some_and(|one| *one.project == project)
+                .is_some_and(|one| one.project == project)
         };
         let has_clip = |one: &Addition| matches!(one, Addition::Clip(clip) if is_in(clip.video));
         let least = match self.command {
-            Some(Command::People(_)) => AccessLevel::Manager,
-            Some(Command::Add(Only(additions))) if !additions.iter().any(has_clip) => {
+            Some(Command::Users(_)) => AccessLevel::Manager,
+            Some(Command::Add(additions)) if !additions.iter().any(has_clip) => {
                 AccessLevel::Reviewer
             }
             _ if is_comment => AccessLevel::Reviewer,
@@ -216,14 +217,14 @@ impl Step<'_> {
     /// project, and reveals no name that is hidden from them.
     fn is_private(&self, entry: &Entry) -> bool {
         let catalog = self.after;
-        catalog.api_tokens().all(|token| {
-            if !catalog.can_see_entry(&catalog.rights(&token.hash), entry) {
+        catalog.accounts().all(|token| {
+            if !catalog.can_see_entry(&catalog.permissions(&token.hash), entry) {
                 return true;
             }
             let role = |project| role(catalog, &token.hash, project);
             let is_admin = token
-                .person
-                .and_then(|id| catalog.person(id))
+                .user()
+                .and_then(|id| catalog.user(id))
                 .is_some_and(|user| user.is_admin);
             let is_of_cluster = entry.project == ProjectId::LIBRARY
                 && self.command.is_some_and(is_of_cluster)
@@ -253,7 +254,7 @@ impl Step<'_> {
 pub(in crate::model) const fn is_comment(command: &Command) -> bool {
     matches!(
         command,
-        Command::Trash(Only(TrashCommand::RestoreThread(_)))
+        Command::Trash(TrashCommand::RestoreThread(..))
             | Command::Review(
                 ReviewCommand::CreateMarker(_)
                     | ReviewCommand::ChangeMarker(_)
@@ -270,16 +271,14 @@ pub(in crate::model) const fn is_comment(command: &Command) -> bool {
 
 fn is_of_cluster(command: &Command) -> bool {
     match command {
-        Command::Notify(Only(NotifyCommand::CreateWebhook(new))) => new.project.is_none(),
-        Command::Rule(Only(catalog::editing::proxy_rule::RuleCommand::Put(put))) => {
-            put.project.is_none()
-        }
+        Command::Notify(NotifyCommand::CreateWebhook(new)) => new.project.is_none(),
+        Command::Rule(catalog::editing::proxy_rule::RuleCommand::Put(put)) => put.project.is_none(),
         Command::Proxy(command) => !matches!(
             command,
             ProxyCommand::Create(_) | ProxyCommand::Delete { .. }
         ),
-        Command::AuditCommand(Only(note)) => !matches!(
-            note,
+        Command::AuditCommand(audit) => !matches!(
+            audit,
             catalog::access::audit_log::AuditCommand::Original { .. }
         ),
         Command::Access(command) => !matches!(
@@ -295,7 +294,7 @@ fn is_of_cluster(command: &Command) -> bool {
 fn names_in(catalog: &Catalog, project: ProjectId) -> Vec<String> {
     let videos = catalog
         .originals_after(None)
-        .filter(|video| *video.project == project);
+        .filter(|video| video.project == project);
     let videos = videos.flat_map(|video| {
         let clips = catalog
             .clips_of_video(video.id)
@@ -304,7 +303,7 @@ fn names_in(catalog: &Catalog, project: ProjectId) -> Vec<String> {
     });
     let bins = catalog
         .bins()
-        .filter(|bin| *bin.project == project)
+        .filter(|bin| bin.project == project)
         .map(|bin| bin.name.clone());
     let links = catalog
         .shares()
@@ -319,7 +318,7 @@ fn names_in(catalog: &Catalog, project: ProjectId) -> Vec<String> {
 fn content(catalog: &Catalog, project: ProjectId) -> impl PartialEq {
     let videos = catalog
         .originals_after(None)
-        .filter(|it| *it.project == project);
+        .filter(|it| it.project == project);
     let videos: BTreeSet<_> = videos.map(|it| it.id).collect();
     let is_in = |video| videos.contains(&video);
     let settings = catalog
@@ -360,7 +359,7 @@ fn content(catalog: &Catalog, project: ProjectId) -> impl PartialEq {
         markers,
         catalog
             .bins()
-            .filter(|one| *one.project == project)
+            .filter(|one| one.project == project)
             .collect::<Vec<_>>(),
         catalog
             .shares()

@@ -1,7 +1,7 @@
 //! What guests get changes only with the permission to share it, and guests write only inside it.
 
 use catalog::access::api_token::AccessCommand;
-use catalog::editing::colour_transform::Look;
+use catalog::editing::colour_transform::ColourTransform;
 use catalog::editing::stringout::timeline::Timeline;
 use catalog::library::video::Video;
 use catalog::review::comment::Marker;
@@ -29,7 +29,7 @@ enum Fact {
     /// A video, and another file that has its frames or its audio.
     Input(VideoId, VideoId),
     AudioOffset(i64),
-    ColourTransform(Look),
+    ColourTransform(ColourTransform),
     SequenceSettings(Settings, Option<AppliedSettings>),
     Proxy(VideoId, ProxyId),
 }
@@ -72,7 +72,7 @@ impl Step<'_> {
             }
             Fact::Input(video, file) if was_shown(video) => self.ledger.uploaders.get(&file),
             Fact::Proxy(video, id) if was_shown(video) => {
-                let rule = (*self.after.proxy(id)?.rule)?;
+                let rule = self.after.proxy(id)?.rule?;
                 self.ledger.rule_authors.get(&rule)
             }
             _ => None,
@@ -141,9 +141,9 @@ impl Step<'_> {
         };
         let mut written = after.markers().filter(is_written);
         let mut approved =
-            (before.videos()).filter(|it| before.verdicts(it.id) != after.verdicts(it.id));
-        written.all(|it| link.comments && *it.is_shared && is_shown(it))
-            && approved.all(|it| link.verdicts && can_approve(it.id))
+            (before.videos()).filter(|it| before.approvals(it.id) != after.approvals(it.id));
+        written.all(|it| link.comments && it.is_shared && is_shown(it))
+            && approved.all(|it| link.approvals && can_approve(it.id))
     }
 
     /// Whether audio from an upload link was used only for videos from the same link.
@@ -161,7 +161,7 @@ impl Step<'_> {
 
 fn facts(catalog: &Catalog, link: &Share) -> Vec<Fact> {
     let offers = |kind| link.downloads.contains(&kind);
-    let (downloads, options) = (link.downloads.clone(), link.options.0.clone());
+    let (downloads, options) = (link.downloads.clone(), link.options.clone());
     let mut facts = vec![Fact::Terms(downloads, options, link.comments)];
     for (id, clip) in catalog.shared(link) {
         let video = catalog.video(id).expect("it is shared");
@@ -203,12 +203,12 @@ fn media_facts(catalog: &Catalog, video: &Video) -> Vec<Fact> {
     let files = catalog.packs_of(video.id).map(|it| it.id);
     let files = files.chain(video.span().parts.iter().copied());
     let files = files
-        .chain(*video.shown_from)
+        .chain(video.shown_from)
         .chain(audio.map(|it| it.recording));
     let mut facts = vec![Fact::Video(video.id)];
     facts.extend(files.map(|file| Fact::Input(video.id, file)));
     facts.extend(audio.map(|it| Fact::AudioOffset(it.start_ns)));
-    facts.extend((catalog.look(video)).map(|(it, _)| Fact::ColourTransform(it)));
+    facts.extend((catalog.colour_transform(video)).map(|(it, _)| Fact::ColourTransform(it)));
     facts.extend(
         (video.sequence()).map(|it| Fact::SequenceSettings(it.settings.clone(), it.applied())),
     );

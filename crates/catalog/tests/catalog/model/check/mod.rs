@@ -16,7 +16,6 @@ use catalog::idempotency::IdempotencyKey;
 use catalog::request_dedup::{RequestId, SessionId};
 use catalog::upload::offline::SyncStep;
 use catalog::{Catalog, Command, Rejection, Reply, Request, Stamp};
-use protocol::cluster::format_level::{Only, Since};
 use protocol::id::{BlobHash, ProjectId, RuleId, VideoId};
 use protocol::role::AccessLevel;
 use protocol::time::{Span, Timestamp};
@@ -67,7 +66,7 @@ pub(super) struct Ledger {
 impl Ledger {
     pub(super) fn record(&mut self, before: &Catalog, after: &Catalog, by: Option<Principal>) {
         for video in after.originals_after(None) {
-            if let Some(until) = after.project(*video.project).and_then(|it| it.locked_until) {
+            if let Some(until) = after.project(video.project).and_then(|it| it.locked_until) {
                 let lock = self.locks.entry(video.id).or_insert(until);
                 *lock = until.max(*lock);
             }
@@ -122,7 +121,7 @@ impl Step<'_> {
     /// The client that is responsible for this step, even if a node relays it.
     pub(super) fn author(&self) -> Option<Principal> {
         let by = match self.command {
-            Some(Command::Offline(Only(steps))) => match steps.first()? {
+            Some(Command::Offline(steps)) => match steps.first()? {
                 SyncStep::File { file, .. } => file.by,
                 _ => None,
             },
@@ -175,7 +174,7 @@ pub(super) fn is_retry_harmless(
             request: blob(2),
             number: 0,
         }),
-        by: Since(by),
+        by,
         command: command.clone(),
     };
     let first = catalog.apply_once(next_stamp(&catalog), request.clone());
@@ -190,11 +189,7 @@ pub(super) fn is_retry_harmless(
 
 /// A stamp for a command on a copy of the catalogue.
 fn next_stamp(catalog: &Catalog) -> Stamp {
-    Stamp {
-        index: 1 << 40,
-        sequence: 0,
-        at: catalog.at() + Span::from_secs(1),
-    }
+    Stamp::new(1 << 40, catalog.at() + Span::from_secs(1))
 }
 
 fn role_of(catalog: &Catalog, who: Principal, project: ProjectId) -> Option<AccessLevel> {
@@ -206,18 +201,12 @@ fn role_of(catalog: &Catalog, who: Principal, project: ProjectId) -> Option<Acce
 }
 
 fn role(catalog: &Catalog, account: &BlobHash, project: ProjectId) -> Option<AccessLevel> {
-    let (token, project) = (catalog.api_token(account)?, catalog.project(project)?);
-    let Some(user) = token.person.and_then(|id| catalog.person(id)) else {
-        return token
-            .scope
-            .as_ref()?
-            .projects
-            .as_ref()?
-            .get(&project.id)
-            .copied();
+    let (token, project) = (catalog.account(account)?, catalog.project(project)?);
+    let Some(user) = token.user().and_then(|id| catalog.user(id)) else {
+        return token.scope()?.projects.as_ref()?.get(&project.id).copied();
     };
     let includes = |member: &Member| match member {
-        Member::Person(id) => *id == user.id,
+        Member::User(id) => *id == user.id,
         Member::Group(id) => catalog
             .group(*id)
             .is_some_and(|group| group.members.contains(&user.id)),

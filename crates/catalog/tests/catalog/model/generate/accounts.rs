@@ -24,10 +24,10 @@ impl Generator<'_> {
         let token = blob(self.rng.fresh());
         // The samples all name the same API token.
         match command {
-            AccessCommand::CreateToken(it) => (it.token, *it.scope) = (token, scope),
+            AccessCommand::CreateToken(it) => (it.token, it.scope) = (token, scope),
             AccessCommand::SetQuota(it) => it.quota_bytes = Some(self.rng.fresh()),
-            AccessCommand::SetScope(Only(it)) => it.scope = scope,
-            AccessCommand::ReplaceSecret(Only(it)) => {
+            AccessCommand::SetScope(it) => it.scope = scope,
+            AccessCommand::ReplaceSecret(it) => {
                 (it.token, it.previous_until) = (token, self.catalog.at());
             }
             AccessCommand::OpenUpload(it) => {
@@ -36,16 +36,16 @@ impl Generator<'_> {
                     it.token = account;
                 }
             }
-            AccessCommand::UploadLink(Only(UploadLinkCommand::Create(it))) => {
+            AccessCommand::UploadLink(UploadLinkCommand::Create(it)) => {
                 it.id = UploadLinkId::derived(at_ms(0), self.rng.fresh(), 60);
                 (it.project, it.title) = (self.by.project, self.rng.name());
                 it.expires_at = self.catalog.at() + days(90);
             }
-            AccessCommand::UploadLink(Only(UploadLinkCommand::Change(it))) => {
+            AccessCommand::UploadLink(UploadLinkCommand::Change(it)) => {
                 it.id = self.rng.pick(self.catalog.upload_links())?.id;
                 (it.expires_at, it.is_disabled) = (None, self.rng.flag());
             }
-            AccessCommand::UploadLink(Only(UploadLinkCommand::Delete(id))) => {
+            AccessCommand::UploadLink(UploadLinkCommand::Delete(id)) => {
                 *id = self.rng.pick(self.catalog.upload_links())?.id;
             }
             AccessCommand::RevokeToken { .. } | AccessCommand::SetBranding(_) => {}
@@ -53,22 +53,22 @@ impl Generator<'_> {
         Some(())
     }
 
-    pub(super) fn people(&mut self, sample: &UserCommand) -> Option<UserCommand> {
+    pub(super) fn users(&mut self, sample: &UserCommand) -> Option<UserCommand> {
         let now = self.catalog.at();
-        let (person, project) = (self.rng.user(), self.rng.project());
+        let (user, project) = (self.rng.user(), self.rng.project());
         Some(match sample {
             UserCommand::CreateUser(_) => create(self.rng.below(USERS + 1), false),
             UserCommand::ChangeUser(_) => UserCommand::ChangeUser(ChangeUser {
-                person,
-                name: None,
+                user,
                 full_name: Some(self.rng.name()),
                 is_admin: self.rng.flag(),
                 is_disabled: self.rng.maybe(4, |rng| rng.one_in(3)),
+                ..Default::default()
             }),
-            UserCommand::RemoveUser { .. } => UserCommand::RemoveUser { person },
-            UserCommand::Invite(invite) => UserCommand::Invite(Invite { person, ..*invite }),
+            UserCommand::RemoveUser { .. } => UserCommand::RemoveUser { user },
+            UserCommand::Invite(invite) => UserCommand::Invite(Invite { user, ..*invite }),
             UserCommand::SetPassword(_) => UserCommand::SetPassword(SetPassword {
-                person,
+                user,
                 password: self.rng.name(),
                 invitation: None,
             }),
@@ -76,8 +76,8 @@ impl Generator<'_> {
                 group: Group {
                     id: self.rng.group(),
                     name: self.rng.name(),
-                    members: [person].into(),
-                    directory_name: None,
+                    members: [user].into(),
+                    ..Default::default()
                 },
             },
             UserCommand::RemoveGroup { .. } => UserCommand::RemoveGroup {
@@ -91,7 +91,7 @@ impl Generator<'_> {
                 let (catalog, is_any) = (self.catalog, self.rng.one_in(4));
                 let projects = catalog.projects().map(|it| it.id);
                 let projects =
-                    projects.filter(|id| is_any || catalog.videos().all(|it| *it.project != *id));
+                    projects.filter(|id| is_any || catalog.videos().all(|it| it.project != *id));
                 UserCommand::RemoveProject {
                     project: self.rng.pick(projects)?,
                 }
@@ -103,16 +103,14 @@ impl Generator<'_> {
                 is_sealed: self.rng.flag(),
                 is_closed: self.rng.maybe(2, |rng| rng.one_in(6)),
                 locked_until: self.rng.maybe(4, |rng| now + days(1 + rng.below(60))),
-                pools: Since(
-                    (self.rng.pick(self.catalog.pools())).map(|pool| [pool.name.clone()].into()),
-                ),
+                pools: (self.rng.pick(self.catalog.pools())).map(|pool| [pool.name.clone()].into()),
                 ..ChangeProject::default()
             }),
             UserCommand::SetMember(_) => {
                 let member = if self.rng.one_in(3) {
                     Member::Group(self.rng.group())
                 } else {
-                    Member::Person(person)
+                    Member::User(user)
                 };
                 let level = self
                     .rng
@@ -131,11 +129,11 @@ impl Generator<'_> {
             UserCommand::SsoSignIn(it) => UserCommand::SsoSignIn(SsoSignIn {
                 join: None,
                 is_admin: self.rng.flag(),
-                new: crate::users::person(USERS),
+                new: crate::users::user(USERS),
                 ..it.clone()
             }),
             UserCommand::SignIn(it) => UserCommand::SignIn(SignIn {
-                person: self.rng.pick([person, crate::users::person(USERS)])?,
+                user: self.rng.pick([user, crate::users::user(USERS)])?,
                 valid_until: self.tomorrow(),
                 ..it.clone()
             }),
@@ -162,8 +160,8 @@ impl Generator<'_> {
                 (*webhook, *message) = (id, delivery?.message);
             }
             NotifyCommand::Answered(it) => (it.webhook, it.message) = (id, delivery?.message),
-            NotifyCommand::ChooseMail { person, .. } | NotifyCommand::Mailed { person, .. } => {
-                *person = self.rng.user();
+            NotifyCommand::ChooseMail { user, .. } | NotifyCommand::Mailed { user, .. } => {
+                *user = self.rng.user();
             }
             NotifyCommand::SetMail { .. } => {}
         }

@@ -12,24 +12,23 @@ use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Principal};
 use catalog::command::{AssignJob, ChangeClip, CreateClip};
 use catalog::editing::bulk_add::Addition;
-use catalog::editing::colour_transform::{Look, TransformScope};
+use catalog::editing::colour_transform::{ColourTransform, TransformScope};
 use catalog::expectation::Subject;
 use catalog::library::video::Video;
 use catalog::render::generation::Stage;
 use catalog::render::job::State;
 use catalog::render::priority::PriorityCommand;
 use catalog::review::comment::CreateMarker;
-use catalog::review::review_link::{CreateShare, ShareItem, ShareSecret};
+use catalog::review::review_link::{CreateShare, ShareItem, ShareOptions, ShareSecret};
 use catalog::transaction::TransactionCommand;
 use catalog::upload::OpenUpload;
 use catalog::{Catalog, Command};
-use protocol::cluster::format_level::{FormatLevel, Only, Since};
 use protocol::codec;
+use protocol::format_level::FormatLevel;
 use protocol::id::{BinId, ClipId, JobId, ProjectId, ShareId, VideoId};
 use protocol::marker::Colour;
 use protocol::media::FrameRange;
 use protocol::review_link::Download;
-use protocol::subclip::Mode;
 use protocol::time::{Span, Timestamp};
 use testkit::world::{at_ms, blob, clip_id, marker_id, upload_id, video_id};
 
@@ -68,7 +67,7 @@ impl<'a> Generator<'a> {
             Command::SetSettings { settings } => {
                 settings.clone_from(self.catalog.settings());
                 settings.copies = self.rng.pick(1..3)?;
-                *settings.trash_kept_for = Some(days(1 + self.rng.below(40)));
+                settings.trash_kept_for = Some(days(1 + self.rng.below(40)));
             }
             Command::OpenUpload(open) => *open = self.any_upload(),
             Command::CompleteUpload(it) => {
@@ -80,7 +79,7 @@ impl<'a> Generator<'a> {
                 let job = self.job_in(|state| *state == State::Waiting)?;
                 *it = AssignJob::new(job, self.member()?, self.tomorrow());
             }
-            Command::DuplicateJob(Only(it)) => {
+            Command::DuplicateJob(it) => {
                 (it.job, it.epoch, _) = self.attempt()?;
                 (it.node, it.lease_until) = (self.member()?, self.tomorrow());
             }
@@ -113,7 +112,7 @@ impl<'a> Generator<'a> {
             }
             Command::RenameVideo(it) => (it.video, it.filename) = (self.video()?, self.rng.name()),
             Command::DeleteVideo { video }
-            | Command::AuditCommand(Only(AuditCommand::Original { video })) => {
+            | Command::AuditCommand(AuditCommand::Original { video }) => {
                 *video = self.video()?;
             }
             Command::CreateClip(it) => *it = self.new_clip()?,
@@ -126,30 +125,30 @@ impl<'a> Generator<'a> {
                 };
             }
             Command::DeleteClip { clip } | Command::RenderClip { clip } => *clip = self.clip()?,
-            Command::Add(Only(additions)) => {
+            Command::Add(additions) => {
                 let marker = self.new_marker()?;
                 let drawings = vec![self.drawing(marker.marker), self.drawing(marker.marker)];
                 let clip = Addition::Clip(self.new_clip()?);
                 *additions = vec![Addition::Marker(marker, drawings), clip];
             }
-            Command::ChangeFields(Only(it)) => {
+            Command::ChangeFields(it) => {
                 it.video = self.video()?;
                 it.changes = [("shot".to_owned(), self.rng.maybe(2, Rng::name))].into();
             }
-            Command::SetLook(Only(it)) => {
+            Command::SetColourTransform(it) => {
                 it.of = if self.rng.one_in(2) {
                     TransformScope::Video(self.video()?)
                 } else {
                     TransformScope::Project(self.by.project)
                 };
-                it.look = self.rng.maybe(2, |_| Look::Off);
+                it.colour_transform = self.rng.maybe(2, |_| ColourTransform::Off);
             }
-            Command::Expect(Only(it)) => {
+            Command::Expect(it) => {
                 it.subject = Subject::Rating(self.video()?);
                 it.value = u8::from(self.rng.one_in(3)).to_string();
             }
-            Command::ClipMetadata(Only(it)) => it.file = self.file(|it| !it.slots.is_empty())?.id,
-            Command::AuditCommand(Only(AuditCommand::Archived { last })) => {
+            Command::ClipMetadata(it) => it.file = self.file(|it| !it.slots.is_empty())?.id,
+            Command::AuditCommand(AuditCommand::Archived { last }) => {
                 *last = self.catalog.audit_entries_after(0).next()?.number;
             }
             Command::Offline(_) => *command = self.offline_upload()?,
@@ -158,25 +157,25 @@ impl<'a> Generator<'a> {
             Command::Cluster(it) => self.cluster(it)?,
             Command::Delivery(it) => self.delivery(it)?,
             Command::Ingest(it) => self.ingest(it)?,
-            Command::InPlace(Only(it)) => self.in_place(it)?,
-            Command::Notify(Only(it)) => self.notify(it)?,
-            Command::People(Only(it)) => *it = self.people(it)?,
-            Command::Pool(Only(it)) => self.pool(it)?,
+            Command::InPlace(it) => self.in_place(it)?,
+            Command::Notify(it) => self.notify(it)?,
+            Command::Users(it) => *it = self.users(it)?,
+            Command::Pool(it) => self.pool(it)?,
             Command::Proxy(it) => self.proxy(it)?,
             Command::Review(it) => *it = self.review(it)?,
-            Command::Rule(Only(it)) => self.rule(it)?,
-            Command::Sequence(Only(it)) => self.sequence(it)?,
-            Command::Share(Only(it)) => self.share(it)?,
-            Command::Stringout(Only(it)) => self.stringout(it)?,
-            Command::SyncedSound(Only(it)) => self.audio_sync(it)?,
-            Command::Trash(Only(it)) => self.trash(it)?,
+            Command::Rule(it) => self.rule(it)?,
+            Command::Sequence(it) => self.sequence(it)?,
+            Command::Share(it) => self.share(it)?,
+            Command::Stringout(it) => self.stringout(it)?,
+            Command::SyncedAudio(it) => self.audio_sync(it)?,
+            Command::Trash(it) => self.trash(it)?,
             // These samples are parts of an incomplete transaction. `Run` builds complete ones.
-            Command::Transaction(Only(
+            Command::Transaction(
                 TransactionCommand::Stage(_)
                 | TransactionCommand::Commit(_)
                 | TransactionCommand::Discard(_),
-            ))
-            | Command::AuditCommand(Only(AuditCommand::Backup | AuditCommand::Keys))
+            )
+            | Command::AuditCommand(AuditCommand::Backup | AuditCommand::Keys)
             | Command::RaiseLevel(_) => {}
         }
         Some(())
@@ -190,7 +189,7 @@ impl<'a> Generator<'a> {
             filename: self.rng.name(),
             size_bytes: 1,
             node: NODE,
-            sequence: Since(None),
+            ..Default::default()
         }
     }
 
@@ -198,7 +197,7 @@ impl<'a> Generator<'a> {
     fn any_upload(&mut self) -> OpenUpload {
         let mut open = self.upload();
         match (self.rng.below(4), self.shot()) {
-            (0, Some((shot, _))) => *open.sequence = Some(shot),
+            (0, Some((shot, _))) => open.sequence = Some(shot),
             (1 | 2, Some((_, name))) => open.filename = format!("{name}.wav"),
             _ => {}
         }
@@ -211,7 +210,7 @@ impl<'a> Generator<'a> {
             video: self.video()?,
             name: self.rng.name(),
             frames: self.rng.frames(),
-            mode: Mode::default(),
+            ..Default::default()
         })
     }
 
@@ -235,12 +234,12 @@ impl<'a> Generator<'a> {
     /// Like [`Self::nearby`], for items that belong to a video.
     fn on_video<T>(&mut self, items: impl Iterator<Item = (VideoId, T)>) -> Option<T> {
         let catalog = self.catalog;
-        self.nearby(items.filter_map(|(video, it)| Some((*catalog.original(video)?.project, it))))
+        self.nearby(items.filter_map(|(video, it)| Some((catalog.original(video)?.project, it))))
     }
 
-    fn file(&mut self, is_wanted: impl Fn(&Video) -> bool) -> Option<&'a Video> {
-        let files = self.catalog.videos().filter(|it| is_wanted(it));
-        self.nearby(files.map(|it| (*it.project, &**it)))
+    fn file(&mut self, is_match: impl Fn(&Video) -> bool) -> Option<&'a Video> {
+        let files = self.catalog.videos().filter(|it| is_match(it));
+        self.nearby(files.map(|it| (it.project, &**it)))
     }
 
     /// Picks a video. Packs are rare, because few commands accept them.
@@ -259,8 +258,8 @@ impl<'a> Generator<'a> {
         Some((shot.id, shot.sequence()?.pattern.prefix.split('_').next()?))
     }
 
-    fn job_in(&mut self, is_wanted: impl Fn(&State) -> bool) -> Option<JobId> {
-        let jobs = self.catalog.jobs().filter(|job| is_wanted(&job.state));
+    fn job_in(&mut self, is_match: impl Fn(&State) -> bool) -> Option<JobId> {
+        let jobs = self.catalog.jobs().filter(|job| is_match(&job.state));
         Some(self.rng.pick(jobs)?.id)
     }
 
@@ -269,7 +268,7 @@ impl<'a> Generator<'a> {
     }
 
     fn bin(&mut self) -> Option<BinId> {
-        self.nearby(self.catalog.bins().map(|it| (*it.project, it.id)))
+        self.nearby(self.catalog.bins().map(|it| (it.project, it.id)))
     }
 
     fn tomorrow(&self) -> Timestamp {
@@ -286,11 +285,9 @@ pub(crate) fn new_marker(number: u64, video: VideoId) -> CreateMarker {
         marker: marker_id(number),
         video,
         frames: FrameRange { start: 0, end: 1 },
-        colour: Colour::default(),
         text: format!("n{number}x"),
-        author: String::new(),
-        is_shared: Since(true),
-        carried: Since(None),
+        is_shared: true,
+        ..Default::default()
     }
 }
 
@@ -305,11 +302,11 @@ pub(crate) fn new_share(
         title: format!("n{number}x"),
         welcome: String::new(),
         items,
-        passphrase: None,
+        password: None,
         ends_at: None,
         comments: true,
-        options: Since::default(),
-        verdicts: true,
+        options: ShareOptions::default(),
+        approvals: true,
         downloads,
     }
 }

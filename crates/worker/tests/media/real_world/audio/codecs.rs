@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::subclip::Mode;
 
 use super::{H264, MODES, RATE, Source, VIDEO, decoded, floats, peak, samples, tone};
@@ -95,10 +95,10 @@ fn blu_ray_pcm_with_24_bits_is_decoded_exactly() {
 
         let mut older = source.probe.clone();
         older.limit_to(FormatLevel::SECOND);
-        let remark =
+        let notice =
             "Audio track 1 was skipped because its codec (bluray_pcm) needs format level 3.";
         assert!(
-            older.audio.is_empty() && older.remarks == [remark],
+            older.audio.is_empty() && older.notices == [notice],
             "{older:?}"
         );
     }
@@ -192,7 +192,7 @@ fn a_track_with_garbage_in_an_audio_only_file_is_skipped() {
     let arguments = format!("{} -map 0 -map 0 -c:a aac", tone("0.5", "1"));
     let source = Source::changed("a.m4a", &arguments, |path, bytes| destroy(path, bytes, 0));
     let warning = "Audio track 1 was skipped because its data can't be decoded.";
-    assert_eq!(*source.probe.warnings, [warning]);
+    assert_eq!(source.probe.warnings, [warning]);
     assert!((amplitude(&source.rendition(), 440.0) - 0.5).abs() < 0.02);
 }
 
@@ -241,7 +241,7 @@ fn a_track_that_tsdemux_does_not_expose_causes_a_warning() {
     ] {
         let arguments = format!("{} -strict -2 -c:a:0 {codec} {options}", with_tracks(2));
         let source = Source::new("a.ts", arguments.trim_end());
-        assert_eq!(*source.probe.warnings, warning.as_slice(), "{arguments}");
+        assert_eq!(source.probe.warnings, warning.as_slice(), "{arguments}");
         assert_eq!(source.probe.audio.len(), 2 - usize::from(warning.is_some()));
         assert!(peak(&source.rendition()) > 0.2, "{arguments}");
     }

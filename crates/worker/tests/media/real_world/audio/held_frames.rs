@@ -1,6 +1,6 @@
 //! Audio that starts before the first frame or ends after the last.
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::media::FrameRange;
 use protocol::subclip::Mode;
 use protocol::worker::{AudioTask, Task};
@@ -61,7 +61,7 @@ fn the_last_frame_is_held_in_every_container() {
         let (probe, frames) = (&source.probe, source.probe.video.frames);
         // Codec padding can add a frame.
         assert!((74..=76).contains(&frames), "{name}: {frames}");
-        assert_eq!(probe.pictures(), 25, "{name}");
+        assert_eq!(probe.source_frames(), 25, "{name}");
         assert_eq!(probe.video.duration_ns, frames * 40_000_000, "{name}");
         assert!(
             probe.warnings.is_empty() && probe.web.entries.is_empty(),
@@ -109,7 +109,7 @@ fn the_last_frame_of_a_variable_rate_video_is_held() {
     let gap = "-vf select=not(between(n\\,5\\,9)) -vsync vfr";
     let source = longer("a.mp4", &format!("{gap} {H264}"));
     assert_eq!(
-        (source.probe.video.frames, source.probe.pictures()),
+        (source.probe.video.frames, source.probe.source_frames()),
         (75, 20)
     );
     let mut expected = held(0, 75);
@@ -127,7 +127,7 @@ fn the_last_frame_of_a_variable_rate_video_is_held() {
 fn a_single_frame_lasts_as_long_as_its_audio() {
     let source = longer("a.mp4", &format!("-vf trim=end_frame=1 {H264}"));
     assert_eq!(
-        (source.probe.video.frames, source.probe.pictures()),
+        (source.probe.video.frames, source.probe.source_frames()),
         (75, 1)
     );
     check_ladder(&source, 0, 75, &[0; 75]);
@@ -169,7 +169,7 @@ fn audio_that_is_left_out_causes_a_warning_unless_it_is_padding() {
                 &format!("-itsoffset {offset} {VIDEO} {audio} {codecs}"),
             );
             assert_eq!(source.probe.video.frames, 25, "{name} {seconds}");
-            assert_eq!(*source.probe.warnings, expected, "{name} {seconds}");
+            assert_eq!(source.probe.warnings, expected, "{name} {seconds}");
         }
     }
 }
@@ -188,16 +188,16 @@ fn audio_that_starts_late_is_held_until_its_end() {
 }
 
 #[test]
-fn older_format_levels_get_a_remark_instead_of_held_frames() {
+fn older_format_levels_get_a_notice_instead_of_held_frames() {
     let mut probe = longer("a.mp4", H264).probe;
     let refused = probe.web.refused.as_deref();
     assert_eq!(refused, Some("its audio is longer than its video"));
     probe.limit_to(FormatLevel::SECOND);
     let video = &probe.video;
     assert_eq!(
-        (video.frames, *video.held_frames, video.duration_ns),
+        (video.frames, video.held_frames, video.duration_ns),
         (25, 0, 1_000_000_000)
     );
-    let remark = "The audio continues for 2.0 s after the last frame. That part is left out, because holding the last frame needs format level 3.";
-    assert_eq!(probe.remarks, [remark]);
+    let notice = "The audio continues for 2.0 s after the last frame. That part is left out, because holding the last frame needs format level 3.";
+    assert_eq!(probe.notices, [notice]);
 }

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use protocol::cluster::format_level::FormatLevel;
+use protocol::format_level::FormatLevel;
 use protocol::media::programme::Programme;
 
 use super::outputs::Source;
@@ -14,11 +14,11 @@ const MPEG4: &str = " -c:v mpeg4 -q:v 2 -g 30 -sc_threshold 1000000000";
 fn a_stream_without_a_seek_index_is_not_searched_again() {
     let found = probe(&Source::new("in.ts", MPEG4).path).expect("accepted");
     assert!(found.found.seeking.index.is_empty());
-    assert_eq!(*found.found.programme, Programme::Stable);
+    assert_eq!(found.found.programme, Programme::Stable);
 }
 
 #[test]
-fn a_change_of_pids_is_recorded_or_gets_a_remark() {
+fn a_change_of_pids_is_recorded_or_gets_a_notice() {
     let moved = Source::new("in.ts", &format!("{MPEG4} -mpegts_start_pid 512"));
     let moved = fs::read(&moved.path).expect("it was generated");
     let source = Source::new("in.ts", MPEG4).changed(|bytes| {
@@ -28,12 +28,12 @@ fn a_change_of_pids_is_recorded_or_gets_a_remark() {
         [&bytes[..table], &moved[table..]].concat()
     });
     let mut found = source.check(&(0..60).collect::<Vec<_>>());
-    assert_eq!(*found.found.programme, Programme::Rewritten);
+    assert_eq!(found.found.programme, Programme::Rewritten);
     found.limit_to(FormatLevel::SECOND);
-    assert_eq!(*found.found.programme, Programme::Unknown);
+    assert_eq!(found.found.programme, Programme::Unknown);
     assert!(
         found
-            .remarks
+            .notices
             .iter()
             .any(|it| it == Programme::BELOW_LEVEL_3)
     );

@@ -2,11 +2,11 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use catalog::Command;
-use catalog::access::caller::{Actor, Caller, Principal};
+use catalog::access::caller::Caller;
 use catalog::upload::link::link_account;
 use protocol::http::upload::link::UploadLink;
 use serde_json::{Value, json};
+use testkit::commands;
 
 use super::*;
 
@@ -87,7 +87,7 @@ impl Node {
 #[tokio::test]
 async fn the_setup_link_creates_one_administrator() {
     let (node, code) = (Node::new(true), setup_code());
-    let users = || node.catalog.read(|all| all.people().count());
+    let users = || node.catalog.read(|all| all.users().count());
     let wrong = Secret::from_bytes([1; 32]).to_string();
     assert_eq!(set_up(&node, &wrong, "ana", PASSWORD).await.status(), 410);
     assert_eq!(set_up(&node, &code, "ana", "typo").await.status(), 422);
@@ -140,7 +140,7 @@ async fn a_guest_uploads_to_one_project_and_sees_nothing() {
         .catalog
         .read(|all| all.videos().next().cloned())
         .unwrap();
-    assert_eq!((*video.project, video.slots.len()), (link.project, 0));
+    assert_eq!((video.project, video.slots.len()), (link.project, 0));
     let log = text(node.admin("GET /trail", Value::Null).await).await;
     assert!(log.contains("Drone (upload link) uploaded a.mov"), "{log}");
     let links: Page<UploadLink> = read(node.admin("GET /upload-links", Value::Null).await).await;
@@ -155,14 +155,8 @@ async fn a_guest_uploads_to_one_project_and_sees_nothing() {
             .read(|all| all.authenticate(&account, all.at())),
         None
     );
-    let caller = Caller::Client(Actor {
-        who: Principal::Account(account),
-        project: link.project,
-    });
-    let rename = Command::RenameVideo(catalog::command::RenameVideo {
-        video: video.id,
-        filename: "b.mov".to_owned(),
-    });
+    let caller = Caller::Client(commands::actor(account, link.project));
+    let rename = commands::rename(video.id, "b.mov");
     node.catalog.propose(caller, rename).await.unwrap_err();
 }
 

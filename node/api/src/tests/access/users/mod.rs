@@ -5,21 +5,19 @@ mod leaks;
 use catalog::Command;
 use catalog::access::api_token::{AccessCommand, CreateApiToken};
 use catalog::access::caller::Caller;
-use catalog::access::users::{
-    CreateProject, CreateUser, Member, MoveVideos, Permission, SetMember, SignIn, UserCommand,
-};
+use catalog::access::users::{Permission, SignIn, UserCommand};
 use catalog::library::trash::TrashCommand;
 use futures::StreamExt as _;
 use protocol::api_token::Secret;
-use protocol::cluster::format_level::{Only, Since};
 use protocol::http::Page;
 use protocol::http::access::users::{Me, Project};
-use protocol::http::library::trash::{HistoryEntry, TrashedVideo};
+use protocol::http::library::trash::{AuditEntry, TrashedVideo};
 use protocol::http::library::video::Video;
 use protocol::http::review::{Bin, Facets, Marker};
-use protocol::id::{BlobHash, PersonId, ProjectId};
+use protocol::id::{BlobHash, ProjectId, UserId};
 use protocol::role::AccessLevel;
 use protocol::time::Timestamp;
+use testkit::commands;
 
 use crate::route::RouteAccess;
 use crate::routes;
@@ -36,15 +34,15 @@ const ROLES: [(&str, Option<AccessLevel>); 6] = [
 ];
 
 fn number_of(role: &str) -> u64 {
-    let place = ROLES.iter().position(|(name, _)| *name == role).unwrap();
-    place as u64
+    let index = ROLES.iter().position(|(name, _)| *name == role).unwrap();
+    index as u64
 }
 
-pub(crate) fn person(role: &str) -> PersonId {
-    PersonId::derived(Timestamp::from_millis(1), number_of(role), 1)
+pub(crate) fn user(role: &str) -> UserId {
+    UserId::derived(Timestamp::from_millis(1), number_of(role), 1)
 }
 
-pub(crate) fn film() -> ProjectId {
+pub(crate) fn test_project() -> ProjectId {
     ProjectId::derived(Timestamp::from_millis(1), 1, 2)
 }
 
@@ -53,8 +51,8 @@ pub(crate) fn secret(role: &str) -> Secret {
 }
 
 impl Node {
-    pub(crate) async fn people(&self, command: UserCommand) {
-        let command = Command::People(Only(command));
+    pub(crate) async fn users(&self, command: UserCommand) {
+        let command = Command::Users(command);
         self.catalog.propose(Caller::Node, command).await.unwrap();
     }
 
@@ -63,44 +61,31 @@ impl Node {
         let node = Self::new().await;
         let (video, _) = node.ready().await;
         for (role, level) in ROLES {
-            node.people(UserCommand::CreateUser(CreateUser {
-                person: person(role),
-                name: role.to_owned(),
-                full_name: String::new(),
-                is_admin: role == "admin",
-                invitation: None,
-            }))
-            .await;
-            if role == "admin" {
-                node.people(UserCommand::CreateProject(CreateProject {
-                    project: film(),
-                    name: "Film".to_owned(),
-                }))
+            node.users(commands::create_user(user(role), role, role == "admin"))
                 .await;
+            if role == "admin" {
+                node.users(commands::create_project(test_project(), "Film"))
+                    .await;
             }
-            node.people(UserCommand::SignIn(SignIn {
+            node.users(UserCommand::SignIn(SignIn {
                 credential: secret(role).hash(),
-                person: person(role),
+                user: user(role),
                 label: "test".to_owned(),
                 valid_until: Timestamp::from_millis(i64::MAX / 2),
-                is_by_directory: false,
-                sso_session: Since(None),
+                ..Default::default()
             }))
             .await;
             if let Some(level) = level {
-                node.people(UserCommand::SetMember(SetMember {
-                    project: film(),
-                    member: Member::Person(person(role)),
-                    level: Some(level),
-                }))
+                node.users(commands::set_member(
+                    test_project(),
+                    user(role),
+                    Some(level),
+                ))
                 .await;
             }
         }
-        node.people(UserCommand::MoveVideos(MoveVideos {
-            videos: vec![video],
-            to: film(),
-        }))
-        .await;
+        node.users(commands::move_video(video, test_project()))
+            .await;
         (node, video)
     }
 
@@ -229,11 +214,11 @@ async fn lists_tell_nothing_about_other_projects() {
     let tag = format!(r#"{{"videos":["{video}"],"add_tags":["Secret"]}}"#);
     let tagged = node.by("editor", "POST", "/api/v1/labels", &tag).await;
     assert_eq!(tagged.status, StatusCode::NO_CONTENT);
-    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, film());
+    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, test_project());
     let made = node.by("editor", "POST", "/api/v1/bins", &bin).await;
     assert_eq!(made.status, StatusCode::CREATED);
     let made: Bin = made.json();
-    assert_eq!(made.project, film());
+    assert_eq!(made.project, test_project());
     let denied = node.by("outsider", "POST", "/api/v1/bins", &bin).await;
     denied.check_problem(404, "project_not_found");
     for (role, count) in [("outsider", 0), ("viewer", 1), ("admin", 1)] {
@@ -284,8 +269,8 @@ async fn a_bin_does_not_move_into_one_that_is_not_seen() {
         .by("admin", "POST", "/api/v1/bins", hidden)
         .await
         .json();
-    assert_ne!(hidden.project, film());
-    let own = format!(r#"{{"name":"Night","project":"{}"}}"#, film());
+    assert_ne!(hidden.project, test_project());
+    let own = format!(r#"{{"name":"Night","project":"{}"}}"#, test_project());
     let own: Bin = node.by("editor", "POST", "/api/v1/bins", &own).await.json();
     let into = format!(r#"{{"parent":"{}"}}"#, hidden.id);
     let path = format!("/api/v1/bins/{}/parent", own.id);
@@ -310,8 +295,7 @@ async fn names_of_damaged_originals_reach_those_who_see_the_video() {
     let create = AccessCommand::CreateToken(CreateApiToken {
         token: token.hash(),
         name: "farm".to_owned(),
-        quota_bytes: None,
-        scope: Since(None),
+        ..Default::default()
     });
     let create = Command::Access(create);
     node.catalog.propose(Caller::Node, create).await.unwrap();
@@ -345,7 +329,7 @@ async fn ids_in_bodies_and_queries_are_checked_too() {
     let marker = format!("/api/v1/videos/{video}/markers");
     let pin = r#"{"in_frame":1,"text":"dark"}"#;
     let pin: Marker = node.by("reviewer", "POST", &marker, pin).await.json();
-    let film = film();
+    let test_project = test_project();
     let form = format!("videos={video}");
     for (method, path, body, code) in [
         (
@@ -362,13 +346,13 @@ async fn ids_in_bodies_and_queries_are_checked_too() {
         ),
         (
             "POST",
-            format!("projects/{film}/videos"),
+            format!("projects/{test_project}/videos"),
             r#"{"videos":[]}"#,
             "project_not_found",
         ),
         (
             "PUT",
-            format!("projects/{film}/members/x"),
+            format!("projects/{test_project}/members/x"),
             r#"{"level":"viewer"}"#,
             "project_not_found",
         ),
@@ -406,16 +390,12 @@ async fn ids_in_bodies_and_queries_are_checked_too() {
     }
     // Managing the project in the path gives no access to the video in the body.
     let own = ProjectId::derived(Timestamp::from_millis(1), 7, 2);
-    node.people(UserCommand::CreateProject(CreateProject {
-        project: own,
-        name: "Own".to_owned(),
-    }))
-    .await;
-    node.people(UserCommand::SetMember(SetMember {
-        project: own,
-        member: Member::Person(person("outsider")),
-        level: Some(AccessLevel::Manager),
-    }))
+    node.users(commands::create_project(own, "Own")).await;
+    node.users(commands::set_member(
+        own,
+        user("outsider"),
+        Some(AccessLevel::Manager),
+    ))
     .await;
     let take = format!(r#"{{"videos":["{video}"]}}"#);
     node.by(
@@ -518,15 +498,15 @@ async fn a_browser_signs_a_terminal_in() {
     assert_eq!(status().await, StatusCode::UNAUTHORIZED);
     let page = format!("/terminal?key={}&name=%3Cb%3Ebay", own.hash());
     let html = [("accept", "text/html")];
-    let stranger = node.get_with(&page, &html).await;
-    assert_eq!(stranger.status, StatusCode::SEE_OTHER);
+    let anonymous = node.get_with(&page, &html).await;
+    assert_eq!(anonymous.status, StatusCode::SEE_OTHER);
     assert!(
-        stranger
+        anonymous
             .header("location")
             .starts_with("/api/v1/sign-in?next=%2Fterminal%3Fkey")
     );
-    let asked = node.by("viewer", "GET", &page, "").await;
-    let text = String::from_utf8_lossy(&asked.body).into_owned();
+    let response = node.by("viewer", "GET", &page, "").await;
+    let text = String::from_utf8_lossy(&response.body).into_owned();
     assert!(
         text.contains("&lt;b&gt;bay")
             && text.contains(&protocol::api_token::device_code(&own.hash()))
@@ -555,7 +535,7 @@ async fn comments_belong_to_their_author() {
     let marker: Marker = node.by("reviewer", "POST", &path, pin).await.json();
     assert_eq!(
         (marker.author.as_str(), marker.author_id),
-        ("reviewer", Some(person("reviewer")))
+        ("reviewer", Some(user("reviewer")))
     );
     let path = format!("/api/v1/markers/{}", marker.id);
     let edit = r#"{"text":"bright"}"#;
@@ -599,12 +579,8 @@ async fn events_are_filtered_by_current_permissions() {
     while !text.contains("new.mov") {
         text += str::from_utf8(&viewer.next().await.unwrap().unwrap()).unwrap();
     }
-    node.people(UserCommand::SetMember(SetMember {
-        project: film(),
-        member: Member::Person(person("viewer")),
-        level: None,
-    }))
-    .await;
+    node.users(commands::set_member(test_project(), user("viewer"), None))
+        .await;
     while !text.contains("event: reset") {
         text += str::from_utf8(&viewer.next().await.unwrap().unwrap()).unwrap();
     }
@@ -642,23 +618,23 @@ async fn restoring_a_video_is_recorded_in_the_audit_log() {
         .check_problem(404, "video_not_found");
     let back: Video = node.by("editor", "POST", &restore, "").await.json();
     assert!(back.hls_url.is_some(), "it plays at once");
-    let trail: Page<HistoryEntry> = node.by("manager", "GET", "/api/v1/trail", "").await.json();
-    let told: Vec<&str> = trail
+    let audit_log: Page<AuditEntry> = node.by("manager", "GET", "/api/v1/trail", "").await.json();
+    let actions: Vec<&str> = audit_log
         .items
         .iter()
         .map(|entry| entry.text.as_str())
         .take(2)
         .collect();
     assert_eq!(
-        told,
+        actions,
         [
             "editor restored Reel é.mov from the trash",
             "editor moved Reel é.mov to the trash",
         ]
     );
-    let none: Page<HistoryEntry> = node.by("editor", "GET", "/api/v1/trail", "").await.json();
+    let none: Page<AuditEntry> = node.by("editor", "GET", "/api/v1/trail", "").await.json();
     assert!(none.items.is_empty());
-    let put = Command::Trash(Only(TrashCommand::Put { video }));
+    let put = Command::Trash(TrashCommand::Put { video });
     node.catalog.propose(Caller::Node, put).await.unwrap();
     let gone = node.by("manager", "DELETE", &forever, "").await;
     assert_eq!(gone.status, StatusCode::NO_CONTENT);
@@ -671,7 +647,7 @@ async fn restoring_a_video_is_recorded_in_the_audit_log() {
 async fn the_first_administrator_signs_in_by_the_link() {
     let node = Node::new().await;
     let me: Me = node.get("/api/v1/me").await.json();
-    assert!(!me.has_people && me.is_admin);
+    assert!(!me.has_users && me.is_admin);
     let new = r#"{"name":"ana@studio.example","is_admin":true}"#;
     // The first user cannot be created over the network.
     let refused = node.json(Method::POST, "/api/v1/people", new).await;
@@ -720,7 +696,7 @@ async fn the_first_administrator_signs_in_by_the_link() {
         .get_with("/api/v1/me", &[("cookie", &cookie)])
         .await
         .json();
-    assert_eq!(me.person.unwrap().name, "ana@studio.example");
+    assert_eq!(me.user.unwrap().name, "ana@studio.example");
     assert_eq!(choose("correct+horse").await.status, StatusCode::GONE);
 
     let body = "name=ANA@studio.example&password=correct+horse";
@@ -770,8 +746,7 @@ async fn an_administrator_who_revokes_a_token_cancels_its_uploads() {
     let create = AccessCommand::CreateToken(CreateApiToken {
         token,
         name: "ingest".to_owned(),
-        quota_bytes: None,
-        scope: Since(None),
+        ..Default::default()
     });
     let upload = UploadId::from_uuid(uuid::Uuid::now_v7());
     let open = catalog::upload::OpenUpload {
@@ -780,7 +755,7 @@ async fn an_administrator_who_revokes_a_token_cancels_its_uploads() {
         filename: "reel.mov".to_owned(),
         size_bytes: 10,
         node: node.catalog.node(),
-        sequence: Since(None),
+        ..Default::default()
     };
     for command in [
         Command::Access(create),
@@ -799,12 +774,12 @@ async fn an_administrator_who_revokes_a_token_cancels_its_uploads() {
 #[tokio::test]
 async fn adding_to_an_archived_project_names_it_only_to_its_managers() {
     let (node, _) = Node::studio().await;
-    let path = format!("/api/v1/projects/{}", film());
+    let path = format!("/api/v1/projects/{}", test_project());
     let archived = node
         .by("manager", "PATCH", &path, r#"{"is_closed":true}"#)
         .await;
     assert_eq!(archived.status, StatusCode::OK);
-    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, film());
+    let bin = format!(r#"{{"name":"Night","project":"{}"}}"#, test_project());
     for (role, is_named) in [("admin", true), ("outsider", false)] {
         let answer = node.by(role, "POST", "/api/v1/bins", &bin).await;
         let body = String::from_utf8_lossy(&answer.body);

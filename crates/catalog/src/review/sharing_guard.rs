@@ -1,0 +1,274 @@
+//! Pure: what guests get changes only with the permission to share it (format level 4).
+//!
+//! A caller's command is judged by its result: the contents of each review link that the caller
+//! couldn't create must be the same afterwards. Automatic changes can't be refused, so they ask
+//! [`Catalog::needs_approval`] first. Comments and approvals have their own permissions.
+
+use std::collections::BTreeSet;
+
+use protocol::http::library::sequence::AppliedSettings;
+use protocol::id::{BlobHash, ClipId, ProjectId, ProxyId, ShareId, VideoId};
+use protocol::media::FrameRange;
+use protocol::review_link::Download;
+use protocol::sequence::{NumberRange, Settings};
+use protocol::subclip::Mode;
+
+use super::review_link::{Share, ShareItem};
+use crate::Catalog;
+use crate::access::authorize;
+use crate::access::caller::Actor;
+use crate::access::users::{Permission, Permissions};
+use crate::context::Context;
+use crate::editing::colour_transform::ColourTransform;
+use crate::editing::proxy_rule::Rule;
+use crate::editing::stringout::timeline::{Timeline, footage_probe};
+use crate::library::video::Video;
+use crate::outcome::Rejection;
+use crate::rejection::Reason;
+use crate::upload::link::is_link_account;
+
+/// The contents of the links that a caller must leave unchanged.
+#[derive(Debug)]
+pub(crate) struct Guarded(Vec<(ShareId, Contents)>);
+
+/// Everything that a link shows or offers, whether or not it has been rendered yet.
+#[derive(Debug, PartialEq, Eq)]
+struct Contents {
+    videos: Vec<SharedVideo>,
+    timelines: Vec<(Timeline, Vec<Media>)>,
+    /// The versions that its string-outs skip for now, and can show once they have been probed.
+    next_versions: Vec<VideoId>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+struct SharedVideo {
+    filename: String,
+    media: Media,
+    subclip: Option<Subclip>,
+    proxies: Vec<ProxyId>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+struct Subclip {
+    name: String,
+    frames: FrameRange,
+    /// The mode of its file, if the link offers one.
+    file: Option<Mode>,
+}
+
+/// The inputs that determine a video's frames and audio.
+#[derive(Debug, PartialEq, Eq)]
+struct Media {
+    /// Its files, including the packs of a sequence from the start of their upload.
+    files: Vec<VideoId>,
+    sequence: Option<(Settings, Option<AppliedSettings>, Option<NumberRange>)>,
+    colour_transform: Option<ColourTransform>,
+    audio: Option<(VideoId, i64)>,
+}
+
+impl Catalog {
+    /// Records the contents of the active links that `by` could affect but not create. `None` if
+    /// there are none, which is the usual case.
+    pub(crate) fn guard_links(&self, by: Option<Actor>) -> Option<Guarded> {
+        let permissions = self.permissions(&authorize::account(&by?)?);
+        let may = |act, project| self.permits(&permissions, act, project);
+        let mut projects: BTreeSet<ProjectId> = self.projects().map(|it| it.id).collect();
+        projects.retain(|id| {
+            may(Permission::Edit, *id)
+                && !(may(Permission::Share, *id) && may(Permission::DownloadOriginal, *id))
+        });
+        projects.first()?;
+        let links = self.links_beyond(&permissions);
+        let links = links.filter(|link| projects.contains(&link.project));
+        let links: Vec<_> = links.map(|link| (link.id, self.contents(link))).collect();
+        (!links.is_empty()).then_some(Guarded(links))
+    }
+
+    /// Refuses if a guarded link is still active, and has other contents than before.
+    pub(crate) fn check_links(&self, before: &Guarded) -> Result<(), Rejection> {
+        let changed = before.0.iter().find_map(|(id, contents)| {
+            (self.open_share(*id, self.at)).filter(|link| self.contents(link) != *contents)
+        });
+        changed.map_or(Ok(()), |link| {
+            let title = link.title.clone();
+            Err(Reason::ChangesReviewLink { title }.into())
+        })
+    }
+
+    /// Whether a user has to approve that `file` becomes part of the frames or audio of `video`.
+    pub(crate) fn needs_approval(&self, file: VideoId, video: VideoId) -> bool {
+        let Some(account) = self.added_by(file) else {
+            return false;
+        };
+        if is_link_account(&account) && self.added_by(video) != Some(account) {
+            return true;
+        }
+        let permissions = self.permissions(&account);
+        (self.links_beyond(&permissions)).any(|link| self.shows_frames_of(link, video))
+    }
+
+    /// Whether a user has to approve that `new` replaces `newest` as the latest version.
+    pub(crate) fn version_needs_approval(&self, new: VideoId, newest: VideoId) -> bool {
+        let follows = |link: &Share| {
+            let can_follow =
+                |it: &ShareItem| matches!(it, ShareItem::NewestOf(_) | ShareItem::Bin(_));
+            let timelines = self.shared_timelines(link).into_iter();
+            let mut timelines = timelines.filter_map(|id| self.timeline(id));
+            (link.items.iter().any(can_follow) && self.shares_video(link, newest))
+                || timelines.any(|it| {
+                    it.sources()
+                        .any(|it| it.follows_newest && it.video == newest)
+                })
+        };
+        let permissions = self.added_by(new).map(|account| self.permissions(&account));
+        permissions.is_some_and(|permissions| self.links_beyond(&permissions).any(follows))
+    }
+
+    /// The video that an image sequence would be the next version of, if that needs approval.
+    pub fn pending_version(&self, video: &Video) -> Option<VideoId> {
+        let project = self.project(video.project)?;
+        let is_restricted = !project.editors_share || !project.editors_download_originals;
+        if !is_restricted || video.sequence.is_none() || self.has_versions(video.id) {
+            return None;
+        }
+        let previous = self.version_candidates(video.id).first().copied();
+        previous.filter(|previous| self.version_needs_approval(video.id, *previous))
+    }
+
+    /// The videos that `rule` must skip, because an active link offers their proxies, and an account
+    /// that couldn't create it has saved the rule, or has edited the video since.
+    pub(crate) fn with_guarded_proxies(&self, rule: &Rule) -> BTreeSet<VideoId> {
+        let links = self.active_links();
+        let mut guarded = BTreeSet::new();
+        for link in links.filter(|link| link.downloads.contains(&Download::Proxy)) {
+            let is_beyond = |account: BlobHash| !self.can_create(&self.permissions(&account), link);
+            let is_edited = |id: &VideoId| {
+                let edit = self.video(*id).and_then(|video| video.edited.as_deref());
+                edit.is_some_and(|(by, at)| {
+                    *at > link.created_at.max(rule.saved_at) && is_beyond(*by)
+                })
+            };
+            let is_rule_beyond = rule.saved_by.is_some_and(is_beyond);
+            let whole = self.shared(link).into_iter();
+            let whole = whole.filter_map(|(id, clip)| clip.is_none().then_some(id));
+            guarded.extend(whole.filter(|id| is_rule_beyond || is_edited(id)));
+        }
+        guarded
+    }
+
+    /// Records the caller in a video that is about to be stored, if it is new to its project or can
+    /// now match other proxy rules.
+    pub(crate) fn attribute(&self, context: &Context, new: &mut Video) {
+        let by = context.by.filter(|_| self.level.guards_review_links());
+        let Some(account) = by.as_ref().and_then(authorize::account) else {
+            return;
+        };
+        let Some(old) = self.video(new.id).filter(|old| old.project == new.project) else {
+            new.added_by = Some(account);
+            return;
+        };
+        if (&old.filename, &old.labels, &old.fields, &old.annotation)
+            != (&new.filename, &new.labels, &new.fields, &new.annotation)
+        {
+            new.edited = Some(Box::new((account, context.at)));
+        }
+    }
+
+    /// Whether a file came through an upload link.
+    pub(crate) fn is_from_guest(&self, file: VideoId) -> bool {
+        self.added_by(file).as_ref().is_some_and(is_link_account)
+    }
+
+    /// The account that is responsible for the automatic changes that a file causes. `None` if a
+    /// node imported it, and below format level 4.
+    fn added_by(&self, file: VideoId) -> Option<BlobHash> {
+        let file = self
+            .video(file)
+            .filter(|_| self.level.guards_review_links())?;
+        file.added_by.or_else(|| self.owner(file.id))
+    }
+
+    /// The active links that an account with these `permissions` couldn't create.
+    fn links_beyond(&self, permissions: &Permissions) -> impl Iterator<Item = &Share> {
+        (self.active_links()).filter(move |link| !self.can_create(permissions, link))
+    }
+
+    fn active_links(&self) -> impl Iterator<Item = &Share> {
+        (self.shares()).filter_map(|link| self.open_share(link.id, self.at))
+    }
+
+    fn can_create(&self, permissions: &Permissions, link: &Share) -> bool {
+        let may = |act| self.permits(permissions, act, link.project);
+        let has_originals = link.downloads.contains(&Download::Original);
+        may(Permission::Share) && (!has_originals || may(Permission::DownloadOriginal))
+    }
+
+    fn contents(&self, link: &Share) -> Contents {
+        let videos = self.shared(link).into_iter();
+        let videos = videos.filter_map(|(id, clip)| self.shared_video(link, self.video(id)?, clip));
+        let timelines = self.shared_timelines(link).into_iter();
+        let timelines = timelines
+            .filter_map(|id| self.timeline(id))
+            .map(|timeline| {
+                let sources = timeline.sources().filter_map(|it| self.video(it.video));
+                let media = sources.map(|video| self.media(video)).collect();
+                (timeline, media)
+            });
+        Contents {
+            videos: videos.collect(),
+            timelines: timelines.collect(),
+            next_versions: self.next_versions(link),
+        }
+    }
+
+    fn next_versions(&self, link: &Share) -> Vec<VideoId> {
+        let stringouts = link.options.stringouts.iter();
+        let stringouts = stringouts.filter_map(|id| self.stringout(*id));
+        let items = stringouts.flat_map(|it| &it.items);
+        let is_skipped = |id: &VideoId| self.video(*id).and_then(|it| footage_probe(it)).is_none();
+        let newest_first = |id| self.versions(id).into_iter().rev();
+        (items.filter(|item| item.follows_newest))
+            .flat_map(|item| newest_first(item.video).take_while(is_skipped))
+            .collect()
+    }
+
+    /// Returns `None` for a sequence without frames, which can expire during any command.
+    fn shared_video(
+        &self,
+        link: &Share,
+        video: &Video,
+        clip: Option<ClipId>,
+    ) -> Option<SharedVideo> {
+        if video.sequence.is_some() && video.blob.is_none() {
+            self.packs_of(video.id).next()?;
+        }
+        let offers = |kind| link.downloads.contains(&kind);
+        let subclip = clip.and_then(|id| self.clip(id)).map(|clip| Subclip {
+            name: clip.name.clone(),
+            frames: clip.frames,
+            file: (offers(Download::Subclip) && clip.rendered.or(clip.rendering).is_some())
+                .then_some(clip.mode),
+        });
+        let proxies = self.proxies_of_video(video.id).map(|proxy| proxy.id);
+        Some(SharedVideo {
+            filename: video.filename.clone(),
+            media: self.media(video),
+            subclip,
+            proxies: proxies
+                .filter(|_| offers(Download::Proxy) && clip.is_none())
+                .collect(),
+        })
+    }
+
+    fn media(&self, video: &Video) -> Media {
+        let parts = video.span().parts.iter().copied();
+        let packs = self.packs_of(video.id).map(|pack| pack.id);
+        let files = [video.id].into_iter().chain(video.shown_from);
+        Media {
+            files: files.chain(parts).chain(packs).collect(),
+            sequence: (video.sequence()).map(|it| (it.settings.clone(), it.applied(), it.expected)),
+            colour_transform: self.colour_transform(video).map(|(transform, _)| transform),
+            audio: (self.active_recording(video.id)).map(|it| (it.recording, it.start_ns)),
+        }
+    }
+}

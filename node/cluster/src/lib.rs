@@ -1,0 +1,17 @@
+//! A node among its peers: Raft over QUIC, membership, the CA, status reports and upgrades.
+
+pub mod ca;
+pub mod ca_server;
+pub mod format_level;
+pub mod membership;
+pub mod node_status;
+mod peer;
+mod raft_client;
+mod raft_server;
+pub mod rolling_upgrade;
+pub mod rpc;
+pub mod settings;
+
+pub use peer::Peers;
+pub use raft_client::{ANY, Client, RefusalReason};
+pub use raft_server::Server;

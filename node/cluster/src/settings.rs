@@ -1,0 +1,362 @@
+//! Compares the cluster-wide settings of a file with the cluster's, and applies them.
+
+use std::path::Path;
+
+use catalog::access::caller::Caller;
+use catalog::editing::proxy::ProxyCommand;
+use catalog::{Catalog, Command};
+use coordinator::raft::{self, Handle};
+use node_base::config::shared::{self, RULES, SITES, Shared};
+use node_base::config::startup::StartedWith;
+use node_base::config::{self, rule};
+use node_base::runtime::now;
+use protocol::format_level::FormatLevel;
+use protocol::media::Lazy;
+use protocol::name::folded;
+use serde_json::Value;
+use tokio::sync::watch;
+
+use crate::node_status::{Table, is_online};
+
+/// The file in the data folder that records the values on which the node's configuration file and
+/// the cluster last agreed.
+pub const RECORD: &str = "settings.json";
+
+/// Largest number of differences that a warning lists.
+const NAMED_MAX: usize = 3;
+
+/// Why the settings could not be applied.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error(transparent)]
+    File(#[from] config::Error),
+    #[error(transparent)]
+    Catalog(#[from] raft::Error),
+}
+
+/// A key with different values in the file and in the cluster.
+struct Difference {
+    key: String,
+    file: Value,
+    /// `None` for a preset that the cluster does not have.
+    cluster: Option<Value>,
+}
+
+fn differences(catalog: &Catalog, file: &Shared) -> Vec<Difference> {
+    let mut cluster = shared::of_cluster(catalog);
+    let differs = |(key, value): (&String, &Value)| {
+        let found = cluster.remove(key);
+        let known = found.as_ref().unwrap_or(&Value::Null);
+        (!is_same(value, known)).then(|| Difference {
+            key: key.clone(),
+            file: value.clone(),
+            cluster: found,
+        })
+    };
+    file.iter().filter_map(differs).collect()
+}
+
+/// Whether two values are equivalent. The project name in a rule is case-insensitive.
+fn is_same(one: &Value, other: &Value) -> bool {
+    let plain = |value: &Value| {
+        let mut value = value.clone();
+        if let Some(Value::String(project)) = value.get_mut("project") {
+            *project = folded(project);
+        }
+        value
+    };
+    one == other || plain(one) == plain(other)
+}
+
+/// Returns entries that delete the rules which are in `agreed` but no longer in `file`.
+pub fn removed_rules(agreed: &Shared, file: &Shared) -> Shared {
+    // Names are case-insensitive, so a rule whose name changed only in case was not removed.
+    let is_in_file = |key: &str| file.keys().any(|other| folded(other) == folded(key));
+    let keys = agreed.keys();
+    let removed = keys.filter(|key| key.starts_with(RULES) && !is_in_file(key));
+    removed.map(|key| (key.clone(), Value::Null)).collect()
+}
+
+/// Returns `file` with entries that delete the rules which were removed from the configuration file
+/// of the node in `data_dir`. Rules that were never in that file, such as those from the web UI,
+/// are kept.
+pub async fn with_removed_rules(data_dir: &Path, file: &Shared) -> Shared {
+    // An API client can also send individual settings, which says nothing about the rules.
+    if !shared::KEYS.iter().all(|key| file.contains_key(*key)) {
+        return file.clone();
+    }
+    let bytes = tokio::fs::read(data_dir.join(RECORD)).await;
+    let record: Value = serde_json::from_slice(&bytes.unwrap_or_default()).unwrap_or_default();
+    let agreed: Shared = serde_json::from_value(record["agreed"].clone()).unwrap_or_default();
+    let mut all = removed_rules(&agreed, file);
+    all.extend(file.clone());
+    all
+}
+
+/// Applies a node's own file like [`apply_with`], but its rules separately. A rule for a project
+/// that doesn't exist yet must not keep a starting node from applying its other settings.
+///
+/// # Errors
+/// As for [`apply_with`].
+pub async fn apply(catalog: &Handle, caller: Caller, file: &Shared) -> Result<Vec<String>, Error> {
+    let entries = file.clone().into_iter();
+    let (rules, others): (Shared, Shared) = entries.partition(|(key, _)| key.starts_with(RULES));
+    let mut sentences = apply_with(catalog, caller, &others, Vec::new()).await?;
+    sentences.extend(apply_with(catalog, caller, &rules, Vec::new()).await?);
+    Ok(sentences)
+}
+
+/// Applies the settings of `file` and then the commands `later`, in one transaction. Settings
+/// missing in the file are kept. Returns a sentence for each change.
+///
+/// A command carries all settings. So two clients that change different settings within one round
+/// trip can revert each other's change; `/readyz` then reports the difference.
+///
+/// # Errors
+/// A value is out of bounds, or the cluster has no leader.
+pub async fn apply_with(
+    catalog: &Handle,
+    caller: Caller,
+    file: &Shared,
+    later: Vec<Command>,
+) -> Result<Vec<String>, Error> {
+    catalog.linearize().await?;
+    let (found, before) =
+        catalog.read(|catalog| (differences(catalog, file), catalog.settings().clone()));
+    let changes = found.iter().map(|one| (one.key.clone(), one.file.clone()));
+    let is_rule = |(key, _): &(String, Value)| key.starts_with(RULES);
+    let (rules, changes): (Vec<_>, Vec<_>) = changes.partition(is_rule);
+    let (settings, presets) = shared::change(&before, &changes.into_iter().collect())?;
+    let (lazy, has_sites) = (settings.ladder.lazy, !settings.sites.is_empty());
+    let mut commands = Vec::new();
+    if settings != before {
+        commands.push(Command::SetSettings { settings });
+    }
+    for mut preset in presets {
+        // The file has no keys for overlays, so keep those that were saved through the API.
+        let known = catalog.read(|catalog| {
+            let known = catalog.preset(&preset.name);
+            known.filter(|known| catalog.is_preset_saved(&known.name))
+        });
+        preset.overlays = known.map(|known| known.overlays).unwrap_or_default();
+        commands.push(Command::Proxy(ProxyCommand::SavePreset { preset }));
+    }
+    // Apply rules last, because a rule can use a preset from the same file.
+    for (key, value) in rules {
+        let name = key.strip_prefix(RULES).unwrap_or_default();
+        let command = catalog.read(|catalog| rule::command(catalog, name, &value))?;
+        commands.extend(command.map(Command::Rule));
+    }
+    commands.extend(later);
+    // Check the format level afterwards, because a proposal waits for one that is being raised.
+    let proposed = catalog.propose_all(caller, commands).await;
+    if let Err(raft::Error::Rejected(_)) = &proposed {
+        check_lazy(lazy, catalog.level())?;
+        check_sites(has_sites, catalog.level())?;
+    }
+    proposed?;
+    Ok(found.iter().map(Difference::made).collect())
+}
+
+/// The settings that the online nodes read when they started.
+pub fn started_with(catalog: &Handle, statuses: &watch::Receiver<Table>) -> StartedWith {
+    let reports = Table::clone(&statuses.borrow());
+    catalog.read(|catalog| {
+        let nodes = catalog.permanent_members().filter_map(|node| {
+            let report = reports.get(&node.id).filter(|it| is_online(it, now()))?;
+            Some((node.name.clone(), report.started_with.clone()))
+        });
+        nodes.collect()
+    })
+}
+
+fn check_lazy(lazy: Lazy, level: FormatLevel) -> Result<(), config::Error> {
+    let is_too_low = lazy != Lazy::Never && !level.renders_on_demand();
+    check_level(is_too_low, "render.lazy", "lazy rendering", level)
+}
+
+fn check_sites(has_sites: bool, level: FormatLevel) -> Result<(), config::Error> {
+    let is_too_low = has_sites && !level.has_sites();
+    check_level(is_too_low, SITES, "a [[site]] section", level)
+}
+
+fn check_level(
+    is_too_low: bool,
+    key: &str,
+    feature: &str,
+    level: FormatLevel,
+) -> Result<(), config::Error> {
+    if !is_too_low {
+        return Ok(());
+    }
+    let problem = format!(
+        "{feature} requires format level 3, but the cluster is at format level {}; upgrade all nodes, then run `reelmesh cluster finalise`",
+        level.number()
+    );
+    Err(config::Error::invalid(key, problem))
+}
+
+impl Difference {
+    /// Describes the change after it was applied.
+    fn made(&self) -> String {
+        let (key, now) = (&self.key, shared::text(&self.file));
+        match &self.cluster {
+            Some(_) if self.file.is_null() && key.starts_with(RULES) => {
+                format!("{key} was deleted.")
+            }
+            Some(before) => format!("{key} is now {now}; it was {}.", shared::text(before)),
+            None => format!("{key} was added: {now}."),
+        }
+    }
+
+    fn standing(&self) -> String {
+        let (key, file) = (&self.key, shared::text(&self.file));
+        match &self.cluster {
+            Some(cluster) => format!(
+                "{key} is {file} in the file and {} in the cluster",
+                shared::text(cluster)
+            ),
+            None => format!("{key} is in the file but not in the cluster"),
+        }
+    }
+}
+
+/// A warning about differences between `file` and the cluster's settings, with the fix.
+pub fn warning(catalog: &Handle, file: &Shared) -> Option<String> {
+    let found = catalog.read(|catalog| differences(catalog, file));
+    if found.is_empty() {
+        return None;
+    }
+    let mut named: Vec<String> = found
+        .iter()
+        .take(NAMED_MAX)
+        .map(Difference::standing)
+        .collect();
+    if found.len() > NAMED_MAX {
+        named.push(format!("and {} more", found.len() - NAMED_MAX));
+    }
+    Some(format!(
+        "This node's configuration file differs from the cluster's settings: {}. Run `reelmesh apply FILE` to apply the file to the cluster, or replace the file if it is outdated.",
+        named.join("; ")
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use node_base::config::Config;
+    use protocol::id::NodeId;
+
+    use super::*;
+
+    const FILE: &str = r#"
+        [[node]]
+        name = "a"
+        [[rule]]
+        name = "Dailies"
+        filter = { camera = "ARRI*", tags = ["Take 1", "good"], bits = 10, hdr = false, rate = 29.97 }
+        [[rule]]
+        name = "All"
+        preset = "dnxhr-lb"
+        past = true
+    "#;
+
+    fn read(text: &str) -> Config {
+        let config: Config = toml::from_str(text).unwrap();
+        config.check().unwrap();
+        config
+    }
+
+    #[tokio::test]
+    async fn the_rules_of_a_file_reach_the_cluster_once() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let defaults = Config::default().shared();
+        apply(&catalog, Caller::Node, &defaults).await.unwrap();
+        let file = read(FILE).shared();
+        let changes = apply(&catalog, Caller::Node, &file).await.unwrap();
+        assert_eq!(changes.len(), 2, "{changes:?}");
+        assert_eq!(apply(&catalog, Caller::Node, &file).await.unwrap(), [""; 0]);
+        catalog.read(|catalog| {
+            let rule = catalog.rule_called("dailies").unwrap();
+            let filter: Vec<String> = (rule.filter.iter())
+                .map(|(name, value)| format!("{name}={value}"))
+                .collect();
+            let expected = "bits=10 camera=ARRI* hdr=false rate=29.97 tags=Take 1,good";
+            assert_eq!(filter.join(" "), expected);
+            assert!(rule.since.is_some());
+        });
+        let other = FILE.replace("ARRI*", "Sony*");
+        let changes = apply(&catalog, Caller::Node, &read(&other).shared())
+            .await
+            .unwrap();
+        assert!(changes[0].starts_with("rule.Dailies is now"), "{changes:?}");
+    }
+
+    #[tokio::test]
+    async fn a_rule_that_cannot_work_is_refused_with_its_name() {
+        let catalog = Handle::in_memory(NodeId(1));
+        for (wrong, expected) in [
+            ("filter = { lens = \"50 mm\" }", "lens"),
+            ("project = \"Feature\"", "Feature"),
+        ] {
+            let text = format!("[[node]]\nname = \"a\"\n[[rule]]\nname = \"x\"\n{wrong}");
+            let refused = apply(&catalog, Caller::Node, &read(&text).shared()).await;
+            let refused = refused.unwrap_err().to_string();
+            assert!(
+                refused.contains("rule \"x\"") && refused.contains(expected),
+                "{refused}"
+            );
+        }
+    }
+
+    #[tokio::test]
+    async fn a_rejected_rule_keeps_the_settings_of_its_request_from_being_applied() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let text = FILE.replace("dnxhr-lb", "unknown");
+        let file = read(&format!("[render]\nlazy = \"in-place\"\n{text}")).shared();
+        let before = catalog.read(shared::of_cluster);
+        let refused = apply_with(&catalog, Caller::Node, &file, Vec::new()).await;
+        assert!(matches!(refused, Err(Error::Catalog(_))), "{refused:?}");
+        assert_eq!(catalog.read(shared::of_cluster), before);
+    }
+
+    #[tokio::test]
+    async fn a_site_is_applied_and_removed_and_needs_format_level_3() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let limit = || catalog.read(|catalog| catalog.site("here")?.bytes_per_s);
+        let file = read("[[site]]\nname = \"here\"\nbandwidth = \"8000kbit/s\"").shared();
+        apply(&catalog, Caller::Node, &file).await.unwrap();
+        assert_eq!((limit(), warning(&catalog, &file)), (Some(1_000_000), None));
+        let changes = apply(&catalog, Caller::Node, &read("").shared()).await;
+        let changes = changes.unwrap();
+        assert!(
+            changes[0].starts_with("site is now not set; it was"),
+            "{changes:?}"
+        );
+        assert_eq!(limit(), None);
+
+        check_sites(false, FormatLevel::SECOND).unwrap();
+        let error = check_sites(true, FormatLevel::SECOND).unwrap_err();
+        assert!(
+            error
+                .to_string()
+                .contains("[[site]] section requires format level 3")
+        );
+    }
+
+    #[tokio::test]
+    async fn lazy_rendering_is_applied_and_needs_format_level_3() {
+        let catalog = Handle::in_memory(NodeId(1));
+        let file = read("[render]\nlazy = \"in-place\"\n[[node]]\nname = \"a\"").shared();
+        apply(&catalog, Caller::Node, &file).await.unwrap();
+        assert_eq!(catalog.read(|c| c.settings().ladder.lazy), Lazy::InPlace);
+
+        check_lazy(Lazy::Never, FormatLevel::FIRST).unwrap();
+        let error = check_lazy(Lazy::InPlace, FormatLevel::FIRST)
+            .unwrap_err()
+            .to_string();
+        assert!(
+            error.starts_with("render.lazy") && error.contains("finalise"),
+            "{error}"
+        );
+    }
+}

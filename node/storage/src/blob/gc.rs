@@ -1,0 +1,258 @@
+//! Garbage collector: removes originals that the catalogue no longer refers to.
+//!
+//! The caller supplies the references from an up-to-date catalogue. A blob that was just adopted
+//! may not be registered yet, so only blobs above a minimum age are removed.
+
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+use protocol::id::BlobHash;
+use tracing::{info, warn};
+
+use super::frame_lists::is_frame_list;
+use super::{Error, Store};
+
+/// Status of a local original in the catalogue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum LocalStatus {
+    Keep,
+    /// No longer needed on this node.
+    Remove,
+    /// No video in the catalogue has ever referred to it.
+    Unknown,
+}
+
+/// Folder for unknown originals that were on this disk before the machine joined the cluster. They
+/// are moved instead of removed, because the catalogue may have been restored from an older backup.
+#[derive(Debug, Clone)]
+pub struct UnknownOriginals {
+    pub folder: PathBuf,
+    pub before: SystemTime,
+}
+
+/// Removes every blob that `fate` marks as unneeded and that was added more than `grace` ago.
+/// Returns the removed blobs. Blocks on the disk.
+///
+/// # Errors
+/// The disk fails; blobs removed before stay removed.
+pub fn sweep(
+    store: &Store,
+    now: SystemTime,
+    grace: Duration,
+    unknown_originals: &UnknownOriginals,
+    fate: impl Fn(&BlobHash) -> LocalStatus,
+) -> Result<Vec<BlobHash>, Error> {
+    sweep_among(store, store.list()?, now, grace, unknown_originals, fate)
+}
+
+/// Like [`sweep`], for the given blobs only.
+pub(super) fn sweep_among(
+    store: &Store,
+    candidates: Vec<BlobHash>,
+    now: SystemTime,
+    grace: Duration,
+    unknown_originals: &UnknownOriginals,
+    fate: impl Fn(&BlobHash) -> LocalStatus,
+) -> Result<Vec<BlobHash>, Error> {
+    let mut gone = Vec::new();
+    for hash in candidates {
+        {
+            // Hold the store's lock, so that the same content cannot be added and registered while
+            // it is being removed.
+            let _closed = store.entrance();
+            let fate = fate(&hash);
+            if fate == LocalStatus::Keep || !is_older(store, &hash, now, grace) {
+                continue;
+            }
+            if store.frame_lists().is_in_use(&hash) {
+                continue;
+            }
+            // A frame list is derived from other files, so it is never worth moving aside.
+            if store
+                .open_blob(&hash)
+                .is_ok_and(|file| is_frame_list(&file))
+            {
+                store.remove(&hash)?;
+                gone.push(hash);
+                continue;
+            }
+            let was_here = is_older(store, &hash, unknown_originals.before, Duration::ZERO);
+            if fate == LocalStatus::Unknown && (was_here || store.is_from_other_cluster(&hash)) {
+                match store.put_aside(&hash, &unknown_originals.folder) {
+                    Ok(path) => {
+                        warn!(path = %path.display(), "found an original that is not in the catalogue and moved it aside; upload it to add it to the library");
+                    }
+                    // It stays where it is, and must not keep the others from being deleted.
+                    Err(error) => warn!(%error, "cannot move an unknown original aside"),
+                }
+                continue;
+            }
+            store.remove(&hash)?;
+        }
+        info!(blob = %hash, "deleted an unreferenced original");
+        gone.push(hash);
+    }
+    Ok(gone)
+}
+
+fn is_older(store: &Store, hash: &BlobHash, now: SystemTime, grace: Duration) -> bool {
+    let age = store
+        .entered_at(hash)
+        .and_then(|at| now.duration_since(at).ok());
+    age.is_some_and(|age| age > grace)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn no_unknown_originals() -> UnknownOriginals {
+        UnknownOriginals {
+            folder: PathBuf::from("/nonexistent"),
+            before: SystemTime::UNIX_EPOCH,
+        }
+    }
+
+    #[test]
+    fn originals_unknown_to_a_restored_catalogue_are_moved_aside() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path().join("blobs")).unwrap();
+        let adopt = |text: &[u8]| {
+            let from = dir.path().join("from");
+            std::fs::write(&from, text).unwrap();
+            let hash = BlobHash::of(text);
+            store.adopt(&from, &hash).unwrap();
+            hash
+        };
+        let (held_elsewhere, unknown) = (adopt(b"held elsewhere"), adopt(b"unknown"));
+        let later = SystemTime::now() + Duration::from_hours(1);
+        let unknown_originals = UnknownOriginals {
+            folder: dir.path().join("found"),
+            before: later,
+        };
+        let fate = |hash: &BlobHash| {
+            if *hash == unknown {
+                LocalStatus::Unknown
+            } else {
+                LocalStatus::Remove
+            }
+        };
+        let gone = sweep(
+            &store,
+            later,
+            Duration::from_mins(1),
+            &unknown_originals,
+            fate,
+        )
+        .unwrap();
+        assert_eq!(gone, vec![held_elsewhere]);
+        assert!(store.list().unwrap().is_empty());
+        let kept = std::fs::read(unknown_originals.folder.join(unknown.to_string())).unwrap();
+        assert_eq!(kept, b"unknown");
+    }
+
+    #[test]
+    fn an_old_frame_list_is_deleted_once_no_job_holds_it() {
+        use protocol::sequence::list::FrameList;
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path().join("blobs")).unwrap();
+        let list = FrameList::new("a.####.exr".parse().unwrap());
+        let (from, hash) = (dir.path().join("from"), BlobHash::of(&list.to_bytes()));
+        std::fs::write(&from, list.to_bytes()).unwrap();
+        store.adopt(&from, &hash).unwrap();
+        let later = SystemTime::now() + Duration::from_hours(1);
+        let unknown = UnknownOriginals {
+            folder: dir.path().join("found"),
+            before: later,
+        };
+        let run = || {
+            let (lists, fate) = (store.frame_lists().recent(), |_: &BlobHash| {
+                LocalStatus::Unknown
+            });
+            sweep_among(&store, lists, later, Duration::ZERO, &unknown, fate).unwrap()
+        };
+        let held = store.frame_lists().insert(hash, list.into());
+        assert!(run().is_empty());
+        drop(held);
+        assert_eq!(run(), [hash]);
+        assert!(!store.stores(&hash) && !unknown.folder.exists());
+    }
+
+    #[test]
+    fn adopting_an_old_blob_again_restarts_its_age() {
+        use std::os::unix::fs::MetadataExt;
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path().join("blobs")).unwrap();
+        let (from, hash) = (dir.path().join("from"), BlobHash::of(b"same"));
+        let adopt = || {
+            std::fs::write(&from, b"same").unwrap();
+            let metadata = store.adopt(&from, &hash).unwrap().metadata().unwrap();
+            (metadata.ctime(), metadata.ctime_nsec())
+        };
+        let before = adopt();
+        // Sleep for longer than the resolution of the file system's timestamps.
+        std::thread::sleep(Duration::from_millis(50));
+        assert!(adopt() > before);
+    }
+
+    #[test]
+    fn a_blob_adopted_during_the_sweep_is_kept() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path().join("blobs")).unwrap();
+        let (from, hash) = (dir.path().join("from"), BlobHash::of(b"same"));
+        std::fs::write(&from, b"same").unwrap();
+        store.adopt(&from, &hash).unwrap();
+        std::fs::write(&from, b"same").unwrap();
+        let later = SystemTime::now() + Duration::from_hours(1);
+        std::thread::scope(|scope| {
+            sweep(
+                &store,
+                later,
+                Duration::from_mins(1),
+                &no_unknown_originals(),
+                |_| {
+                    // The blob is unreferenced here; a second upload of it arrives now.
+                    let (done, adopted) = std::sync::mpsc::channel();
+                    let (store, from) = (&store, &from);
+                    scope.spawn(move || {
+                        store.adopt(from, &hash).unwrap();
+                        let _sent = done.send(());
+                    });
+                    let _waited = adopted.recv_timeout(Duration::from_millis(200));
+                    LocalStatus::Unknown
+                },
+            )
+            .unwrap();
+        });
+        assert!(store.contains(&hash));
+    }
+
+    #[test]
+    fn only_old_unreferenced_blobs_are_removed() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path().join("blobs")).unwrap();
+        let adopt = |text: &[u8]| {
+            let from = dir.path().join("from");
+            std::fs::write(&from, text).unwrap();
+            let hash = BlobHash::of(text);
+            store.adopt(&from, &hash).unwrap();
+            hash
+        };
+        let (named, unnamed) = (adopt(b"named"), adopt(b"unnamed"));
+        let grace = Duration::from_mins(1);
+        let now = SystemTime::now();
+        let fate = |hash: &BlobHash| {
+            if *hash == named {
+                LocalStatus::Keep
+            } else {
+                LocalStatus::Unknown
+            }
+        };
+        let gone = sweep(&store, now, grace, &no_unknown_originals(), fate).unwrap();
+        assert!(gone.is_empty(), "too young");
+        let later = now + 2 * grace;
+        let gone = sweep(&store, later, grace, &no_unknown_originals(), fate).unwrap();
+        assert_eq!(gone, vec![unnamed]);
+        assert_eq!(store.list().unwrap(), vec![named]);
+    }
+}

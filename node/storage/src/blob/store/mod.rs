@@ -1,0 +1,619 @@
+//! The store on disk: read-only files `ab/abcdef…`, named by their BLAKE3 hash.
+//!
+//! A file is synced first and then renamed into the store, so every file in it is complete.
+//! Temporary files that a crash leaves behind are outside the folder.
+//!
+//! Each original has a label file next to it. The chunk hashes of the originals and the list of
+//! damaged ones are stored beside the folder.
+
+use std::collections::BTreeSet;
+use std::fs::{self, File, Permissions};
+use std::io;
+use std::num::NonZeroU64;
+use std::os::unix::fs::{FileExt, MetadataExt, PermissionsExt};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+use std::time::{Duration, SystemTime};
+
+use catalog::library::video::Video;
+use protocol::chunk_hashes::{self, ChunkHashes};
+use protocol::id::{BlobHash, ClusterId};
+use protocol::upload::{ChunkHash, Layout};
+use rustix::fs::{Advice, CWD, RenameFlags};
+use rustix::io::Errno;
+use tokio::sync::watch;
+use tracing::error;
+
+use super::bucket::Object;
+use super::chunk_hashes::ChunkHashStore;
+use super::damage::Damage;
+use super::file_hash::{FileHasher, hash_file};
+use super::frame_lists::{FrameLists, is_frame_list};
+use super::in_place::InPlace;
+use super::labels::Label;
+use super::labels::named_folder::{self, Method};
+use crate::mount::Mount;
+use crate::origin::Origin;
+
+/// Bytes read at once when a file is verified: enough for BLAKE3 to use wide instructions.
+const READ_BYTES: usize = 256 << 10;
+
+/// Empty file beside the chunk hashes, created when this data folder first got labels.
+const LABELS_BEGUN: &str = "labels-begun";
+
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("{action} {path}: {source}")]
+    Io {
+        action: &'static str,
+        path: PathBuf,
+        source: io::Error,
+    },
+    /// The file that is already stored under this hash is damaged. Nothing was changed.
+    #[error("{path} has the wrong size: expected {expected_bytes} bytes, got {found_bytes}")]
+    Damaged {
+        path: PathBuf,
+        found_bytes: u64,
+        expected_bytes: u64,
+    },
+    #[error("the file with hash {0} is not stored on this node")]
+    NotFound(BlobHash),
+}
+
+impl Error {
+    fn io(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Self {
+        move |source| Self::Io {
+            action,
+            path: path.to_owned(),
+            source,
+        }
+    }
+}
+
+/// Space on the disk that holds the store.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Space {
+    /// Space that is available to this process.
+    pub free_bytes: u64,
+    pub total_bytes: u64,
+}
+
+/// Handle to the store. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Store {
+    root: PathBuf,
+    /// Held while a blob is added, and while the garbage collector checks and removes one.
+    entrance: Arc<Mutex<()>>,
+    lists: ChunkHashStore,
+    damage: Damage,
+    frame_lists: FrameLists,
+    /// Locates in-place media on external storage. Unset until the catalogue is open.
+    in_place: Arc<OnceLock<(InPlace, Vec<Mount>)>>,
+    /// Unset on workers without a replica, which write no labels.
+    labelling: Arc<OnceLock<Labelling>>,
+    /// The blobs that this process has added, and has not written a label for.
+    unlabelled: Arc<Mutex<BTreeSet<BlobHash>>>,
+}
+
+#[derive(Debug)]
+struct Labelling {
+    cluster: ClusterId,
+    /// Since when every original that a video uses gets a label; `None` if the disk fails.
+    began_at: Option<SystemTime>,
+    /// Blobs that were added since the label service last checked.
+    adopted: Mutex<Vec<BlobHash>>,
+}
+
+impl Store {
+    /// Opens the store in `root`, and creates the folder if it does not exist.
+    ///
+    /// # Errors
+    /// The folder cannot be created.
+    pub fn open(root: impl Into<PathBuf>) -> Result<Self, Error> {
+        let root = root.into();
+        fs::create_dir_all(&root).map_err(Error::io("cannot create", &root))?;
+        if let Some(parent) = root.parent() {
+            sync_dir(parent)?;
+        }
+        // Outside `root`, where older versions expect only blobs.
+        let beside = root.with_file_name(chunk_hashes::FOLDER);
+        fs::create_dir_all(&beside).map_err(Error::io("cannot create", &beside))?;
+        let damaged = beside.join("damaged");
+        let damage = Damage::open(damaged.clone()).map_err(Error::io("cannot read", &damaged))?;
+        Ok(Self {
+            root,
+            entrance: Arc::default(),
+            lists: ChunkHashStore::new(beside),
+            damage,
+            frame_lists: FrameLists::default(),
+            in_place: Arc::default(),
+            labelling: Arc::default(),
+            unlabelled: Arc::default(),
+        })
+    }
+
+    /// Lets the store also read in-place media from folders on this machine. It never writes to
+    /// them.
+    pub fn read_in_place(&self, in_place: InPlace) {
+        // Set once, when the node starts.
+        let mounts = in_place.folders.values().map(Mount::new).collect();
+        drop(self.in_place.set((in_place, mounts)));
+    }
+
+    /// Moves the file at `from`, whose verified hash is `hash`, into the store: makes it read-only,
+    /// syncs it and renames it. `from` must be on the same file system.
+    ///
+    /// Idempotent: if the blob exists, it is verified, and `from` replaces it only if it is
+    /// damaged. An intact file stays, because a sandboxed worker can open only the inode that it
+    /// started with. The blob's age, which the garbage collector uses, is reset.
+    ///
+    /// # Errors
+    /// The disk fails, or the existing file under this name has a different size and a different
+    /// hash.
+    pub fn adopt(&self, from: &Path, hash: &BlobHash) -> Result<PathBuf, Error> {
+        let to = self.path(hash);
+        let folder = to.parent().expect("a blob is in a subfolder");
+        let file = File::open(from).map_err(Error::io("cannot open", from))?;
+        let size_bytes = file
+            .metadata()
+            .map_err(Error::io("cannot read the metadata of", from))?
+            .len();
+        file.set_permissions(Permissions::from_mode(0o444))
+            .map_err(Error::io("cannot set the permissions of", from))?;
+        file.sync_all().map_err(Error::io("cannot sync", from))?;
+        if is_frame_list(&file) {
+            self.frame_lists.record(*hash);
+        }
+        drop(file);
+        durable::create_dir_all(folder, 0o777).map_err(Error::io("cannot create", folder))?;
+        let mut entrance = self.entrance();
+        match rename_new(from, &to) {
+            Ok(()) => {}
+            Err(Errno::EXIST) => {
+                let found_bytes = fs::metadata(&to)
+                    .map_err(Error::io("cannot read the metadata of", &to))?
+                    .len();
+                if found_bytes != size_bytes && hash_of(from)? != *hash {
+                    return Err(Error::Damaged {
+                        path: to,
+                        found_bytes,
+                        expected_bytes: size_bytes,
+                    });
+                }
+                // Release the lock, so that verifying a large file doesn't block other blobs.
+                drop(entrance);
+                let is_intact = self.verify(hash).unwrap_or(false);
+                entrance = self.entrance();
+                // Renewing fails if the garbage collector has removed the blob meanwhile.
+                if is_intact && self.renew(hash).is_ok() {
+                    fs::remove_file(from).map_err(Error::io("cannot remove", from))?;
+                } else {
+                    fs::rename(from, &to).map_err(Error::io("cannot store", from))?;
+                }
+            }
+            Err(errno) => return Err(Error::io("cannot store", from)(errno.into())),
+        }
+        self.unlabelled().insert(*hash);
+        drop(entrance);
+        sync_dir(folder)?;
+        if let Some(parent) = from.parent() {
+            sync_dir(parent)?;
+        }
+        self.damage.record(hash, false);
+        if let Some(labelling) = self.labelling.get() {
+            let mut adopted = labelling.adopted.lock().expect("no holder panics");
+            adopted.push(*hash);
+        }
+        Ok(to)
+    }
+
+    /// Starts recording new blobs for [`Self::take_adopted`].
+    pub(super) fn start_labelling(&self, cluster: ClusterId) {
+        let mark = self
+            .root
+            .with_file_name(chunk_hashes::FOLDER)
+            .join(LABELS_BEGUN);
+        // This fails at every start except the first.
+        drop(File::create_new(&mark));
+        self.labelling.get_or_init(|| Labelling {
+            cluster,
+            began_at: mark.metadata().and_then(|mark| mark.modified()).ok(),
+            adopted: Mutex::default(),
+        });
+    }
+
+    /// Returns the blobs that were added since the last call.
+    pub(super) fn take_adopted(&self) -> Vec<BlobHash> {
+        self.labelling.get().map_or_else(Vec::new, |labelling| {
+            std::mem::take(&mut *labelling.adopted.lock().expect("no holder panics"))
+        })
+    }
+
+    /// Reads the blob's label, which is empty if there is none.
+    pub(super) fn label(&self, hash: &BlobHash) -> Result<Label, Error> {
+        let blob = self.path(hash);
+        Label::read(&blob).map_err(Error::io("cannot read the label of", &blob))
+    }
+
+    /// Whether the blob may belong to another cluster, such as the one before a restore. Either its
+    /// label says so, or it has no label and appeared without being adopted.
+    pub(super) fn is_from_other_cluster(&self, hash: &BlobHash) -> bool {
+        let Some(own) = self.labelling.get() else {
+            return false;
+        };
+        let Ok(label) = self.label(hash) else {
+            return true;
+        };
+        if !label.files.is_empty() {
+            return label.files.iter().any(|file| file.cluster != own.cluster);
+        }
+        // Older blobs were stored by a release without labels. `entered_at` is rounded down, and
+        // the margin also covers the resolution of the file system's clock.
+        let times = self.entered_at(hash).zip(own.began_at);
+        let is_new = times.is_some_and(|(at, began_at)| at + Duration::from_secs(2) > began_at);
+        is_new && !self.unlabelled().contains(hash)
+    }
+
+    fn unlabelled(&self) -> MutexGuard<'_, BTreeSet<BlobHash>> {
+        self.unlabelled.lock().expect("no holder panics")
+    }
+
+    /// Replaces the blob's label atomically and durably, unless the blob has been removed.
+    pub(super) fn write_label(&self, hash: &BlobHash, label: &Label) -> Result<(), Error> {
+        let blob = self.path(hash);
+        let folder = blob.parent().expect("a blob is in a subfolder");
+        // Labels are written one at a time, so one name is enough and crashes can't pile up files.
+        let temporary = folder.join("label.tmp");
+        let write = || {
+            let mut text = serde_json::to_vec_pretty(label)?;
+            text.push(b'\n');
+            durable::write(&temporary, &text, 0o666)?;
+            let _closed = self.entrance();
+            if blob.is_file() {
+                fs::rename(&temporary, Label::path(&blob))
+            } else {
+                fs::remove_file(&temporary)
+            }
+        };
+        write().map_err(Error::io("cannot write the label of", &blob))?;
+        self.unlabelled().remove(hash);
+        sync_dir(folder)
+    }
+
+    /// Stores the chunk hashes that were computed when the whole blob was read.
+    pub fn keep_chunk_hashes(&self, hash: &BlobHash, size_bytes: u64, chunks: Vec<ChunkHash>) {
+        if chunks.len() > 1
+            && let Some(list) = ChunkHashes::new(hash, size_bytes, chunks)
+        {
+            self.lists.put(hash, list);
+        }
+    }
+
+    /// Returns the chunk hashes of a blob of `size_bytes`; `None` if it has not been read as a
+    /// whole since chunk hashes were introduced. Blocks on the disk.
+    pub fn chunk_hashes(&self, hash: &BlobHash, size_bytes: u64) -> Option<Arc<ChunkHashes>> {
+        if Layout::new(size_bytes)?.chunks() == 1 {
+            return ChunkHashes::of_one_chunk(hash, size_bytes).map(Arc::new);
+        }
+        self.lists.get(hash)
+    }
+
+    /// Drops all chunk hashes from memory.
+    #[cfg(test)]
+    pub(super) fn forget_lists(&self) {
+        self.lists.forget();
+    }
+
+    /// Records that the blob is damaged on this disk.
+    pub fn report_damage(&self, hash: &BlobHash) {
+        if self.damage.record(hash, true) {
+            error!(blob = %hash, "an original on this node's disk is damaged; check the disk");
+        }
+    }
+
+    pub fn is_damaged(&self, hash: &BlobHash) -> bool {
+        self.damage.contains(hash)
+    }
+
+    /// Blobs that are damaged on this disk and not repaired yet.
+    pub fn damaged(&self) -> watch::Receiver<BTreeSet<BlobHash>> {
+        self.damage.watch()
+    }
+
+    /// Records that the blob is undamaged again.
+    pub(super) fn forget_damage(&self, hash: &BlobHash) {
+        self.damage.record(hash, false);
+    }
+
+    /// Overwrites chunk `index` with bytes that the caller has verified.
+    pub(super) fn overwrite_chunk(
+        &self,
+        hash: &BlobHash,
+        layout: Layout,
+        index: u32,
+        bytes: &[u8],
+    ) -> Result<(), Error> {
+        let path = self.path(hash);
+        let failed = |source| Error::io("cannot repair", &path)(source);
+        let set_mode = |mode| fs::set_permissions(&path, Permissions::from_mode(mode));
+        set_mode(0o644).map_err(failed)?;
+        let write = || {
+            let file = File::options().write(true).open(&path)?;
+            file.write_all_at(bytes, layout.offset(index))?;
+            file.set_len(layout.size_bytes())?;
+            file.sync_all()
+        };
+        let written = write();
+        set_mode(0o444).and(written).map_err(failed)
+    }
+
+    /// Takes the lock that blocks adding blobs. The garbage collector holds it from checking a blob
+    /// until it has removed it.
+    pub(crate) fn entrance(&self) -> MutexGuard<'_, ()> {
+        self.entrance.lock().expect("no holder panics")
+    }
+
+    pub(crate) const fn frame_lists(&self) -> &FrameLists {
+        &self.frame_lists
+    }
+
+    /// The mount of the in-place folder called `name`, if this node has it.
+    pub(crate) fn mount(&self, name: &str) -> Option<&Mount> {
+        let (in_place, mounts) = self.in_place.get()?;
+        let path = in_place.folders.get(name)?;
+        mounts.iter().find(|mount| mount.path() == path)
+    }
+
+    /// The in-place bucket called `name`, if this node has access to it.
+    pub(crate) fn bucket(&self, name: &str) -> Option<&Origin> {
+        self.in_place.get()?.0.buckets.get(name)
+    }
+
+    pub fn root(&self) -> &Path {
+        &self.root
+    }
+
+    /// Path of the blob, whether it exists or not.
+    pub fn path(&self, hash: &BlobHash) -> PathBuf {
+        path(&self.root, hash)
+    }
+
+    /// Whether this node can read the blob, from the store or in place.
+    pub fn contains(&self, hash: &BlobHash) -> bool {
+        self.readable(hash).is_some()
+    }
+
+    /// Whether the blob is in the store itself.
+    pub fn stores(&self, hash: &BlobHash) -> bool {
+        self.path(hash).is_file()
+    }
+
+    /// Path of an in-place original under this machine's mount point.
+    pub fn in_place_path(&self, video: &Video) -> Option<PathBuf> {
+        let location = video.in_place.as_deref()?;
+        let folder = self.in_place.get()?.0.folders.get(&location.folder)?;
+        Some(folder.join(&location.path))
+    }
+
+    /// Path at which the blob can be read: in the store, or in place on external storage.
+    pub fn readable(&self, hash: &BlobHash) -> Option<PathBuf> {
+        let path = self.path(hash);
+        if path.is_file() {
+            return Some(path);
+        }
+        let (in_place, mounts) = self.in_place.get()?;
+        in_place.find(hash, mounts)
+    }
+
+    /// The bucket object from which the original can be fetched, if there is one.
+    pub fn object(&self, hash: &BlobHash) -> Option<Object> {
+        self.in_place.get()?.0.object(hash)
+    }
+
+    /// Size of the blob in bytes.
+    ///
+    /// # Errors
+    /// The blob does not exist, or the disk fails.
+    pub fn size(&self, hash: &BlobHash) -> Result<u64, Error> {
+        let path = self.readable(hash).ok_or(Error::NotFound(*hash))?;
+        match fs::metadata(&path) {
+            Ok(metadata) => Ok(metadata.len()),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(Error::NotFound(*hash)),
+            Err(error) => Err(Error::io("cannot read the metadata of", &path)(error)),
+        }
+    }
+
+    /// Opens the blob for reading.
+    ///
+    /// # Errors
+    /// The blob does not exist, or the disk fails.
+    pub fn open_blob(&self, hash: &BlobHash) -> Result<File, Error> {
+        let path = self.readable(hash).ok_or(Error::NotFound(*hash))?;
+        match File::open(&path) {
+            Ok(file) => Ok(file),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Err(Error::NotFound(*hash)),
+            Err(error) => Err(Error::io("cannot open", &path)(error)),
+        }
+    }
+
+    /// Time at which the blob was added or renewed, in whole seconds; `None` if it does not exist.
+    ///
+    /// This is the inode change time: adoption sets it, and neither reading nor a copied
+    /// modification time changes it.
+    pub fn entered_at(&self, hash: &BlobHash) -> Option<SystemTime> {
+        let seconds = self.path(hash).metadata().ok()?.ctime();
+        Some(SystemTime::UNIX_EPOCH + Duration::from_secs(u64::try_from(seconds).ok()?))
+    }
+
+    /// Reads the whole blob from disk, bypassing the page cache, and returns whether it matches its
+    /// hash. Stores the chunk hashes. Blocks for as long as the disk takes.
+    ///
+    /// # Errors
+    /// The blob does not exist, or the disk fails for another reason than lost data.
+    pub fn verify(&self, hash: &BlobHash) -> Result<bool, Error> {
+        let file = self.open_blob(hash)?;
+        // Drop cached pages so that the data comes from the disk. If the kernel cannot drop them,
+        // the cached pages are verified instead.
+        let forget = |offset, length| {
+            let _ = rustix::fs::fadvise(&file, offset, NonZeroU64::new(length), Advice::DontNeed);
+        };
+        forget(0, 0);
+        let path = self.path(hash);
+        let size_bytes = file
+            .metadata()
+            .map_err(Error::io("cannot read the metadata of", &path))?
+            .len();
+        let mut hasher = FileHasher::new(size_bytes);
+        let mut buffer = vec![0; READ_BYTES];
+        let mut offset = 0;
+        loop {
+            let read = match file.read_at(&mut buffer, offset) {
+                Ok(0) => break,
+                Ok(read) => read,
+                // An unreadable sector.
+                Err(error) if error.raw_os_error() == Some(libc::EIO) => return Ok(false),
+                Err(error) => return Err(Error::io("cannot read", &path)(error)),
+            };
+            hasher.update(&buffer[..read]);
+            // Drop the pages just read, or verifying all originals would evict everything else from
+            // the page cache.
+            forget(offset, read as u64);
+            offset += read as u64;
+        }
+        match hasher.finish() {
+            Some((found, chunks)) if found == *hash => {
+                self.keep_chunk_hashes(hash, size_bytes, chunks);
+                Ok(true)
+            }
+            _ => Ok(false),
+        }
+    }
+
+    /// Removes the blob and its label if they exist. Only for the garbage collector, once the
+    /// catalogue no longer refers to it.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn remove(&self, hash: &BlobHash) -> Result<(), Error> {
+        let path = self.path(hash);
+        self.lists.remove(hash);
+        self.frame_lists.forget(hash);
+        self.unlabelled().remove(hash);
+        self.damage.record(hash, false);
+        // The label goes first: after a crash, a label without a blob would never be found.
+        if let Err(error) = fs::remove_file(Label::path(&path))
+            && error.kind() != io::ErrorKind::NotFound
+        {
+            return Err(Error::io("cannot remove the label of", &path)(error));
+        }
+        match fs::remove_file(&path) {
+            Ok(()) => sync_dir(path.parent().expect("a blob is in a subfolder")),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            Err(error) => Err(Error::io("cannot remove", &path)(error)),
+        }
+    }
+
+    /// Resets the age of the blob, which the garbage collector uses.
+    pub fn renew(&self, hash: &BlobHash) -> Result<(), Error> {
+        let path = self.path(hash);
+        // Updates the inode change time, which the garbage collector uses.
+        fs::set_permissions(&path, Permissions::from_mode(0o444))
+            .map_err(Error::io("cannot update the timestamp of", &path))
+    }
+
+    /// Moves the blob into `folder` under the names in its label, and returns the first new path.
+    ///
+    /// # Errors
+    /// The blob does not exist, or the disk fails.
+    pub(super) fn put_aside(&self, hash: &BlobHash, folder: &Path) -> Result<PathBuf, Error> {
+        let from = self.path(hash);
+        let added = named_folder::add(&from, hash, folder, Method::Link);
+        let mut paths = added.map_err(Error::io("cannot move", &from))?;
+        self.remove(hash)?;
+        Ok(paths.swap_remove(0))
+    }
+
+    /// Lists every blob in order of hash. Files whose name is not a hash are ignored.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn list(&self) -> Result<Vec<BlobHash>, Error> {
+        list(&self.root)
+    }
+
+    /// Space on the disk.
+    ///
+    /// # Errors
+    /// The disk fails.
+    pub fn space(&self) -> Result<Space, Error> {
+        let stat = rustix::fs::statvfs(&self.root).map_err(|errno| {
+            Error::io("cannot read the free space of", &self.root)(errno.into())
+        })?;
+        Ok(Space {
+            free_bytes: stat.f_bavail.saturating_mul(stat.f_frsize),
+            total_bytes: stat.f_blocks.saturating_mul(stat.f_frsize),
+        })
+    }
+}
+
+/// Path of a blob in the store at `root`.
+pub(super) fn path(root: &Path, hash: &BlobHash) -> PathBuf {
+    let name = hash.to_string();
+    root.join(&name[..2]).join(name)
+}
+
+/// Lists the blobs of the store at `root` in order of hash.
+pub(super) fn list(root: &Path) -> Result<Vec<BlobHash>, Error> {
+    let mut hashes = Vec::new();
+    for folder in entries(root)? {
+        if !folder.is_dir() {
+            continue;
+        }
+        for path in entries(&folder)? {
+            let name = path.file_name().and_then(|name| name.to_str());
+            if let Some(hash) = name.and_then(|name| name.parse().ok()) {
+                hashes.push(hash);
+            }
+        }
+    }
+    hashes.sort_unstable();
+    Ok(hashes)
+}
+
+fn hash_of(path: &Path) -> Result<BlobHash, Error> {
+    let mut file = File::open(path).map_err(Error::io("cannot open", path))?;
+    let hashed = hash_file(&mut file).map_err(Error::io("cannot read", path));
+    Ok(hashed?.0)
+}
+
+/// Renames unless the target exists.
+pub(super) fn rename_new(from: &Path, to: &Path) -> Result<(), Errno> {
+    match rustix::fs::renameat_with(CWD, from, CWD, to, RenameFlags::NOREPLACE) {
+        // Not supported by the file system: check first. This is safe, because only this process
+        // adopts files, and two files with the same hash are equal.
+        Err(Errno::INVAL | Errno::NOSYS) => {
+            if to.exists() {
+                return Err(Errno::EXIST);
+            }
+            rustix::fs::renameat(CWD, from, CWD, to)
+        }
+        result => result,
+    }
+}
+
+fn entries(dir: &Path) -> Result<Vec<PathBuf>, Error> {
+    fs::read_dir(dir)
+        .and_then(|entries| {
+            entries
+                .map(|entry| entry.map(|entry| entry.path()))
+                .collect()
+        })
+        .map_err(Error::io("cannot list", dir))
+}
+
+fn sync_dir(dir: &Path) -> Result<(), Error> {
+    durable::sync(dir).map_err(Error::io("cannot sync", dir))
+}
+
+#[cfg(test)]
+mod tests;

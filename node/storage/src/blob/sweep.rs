@@ -1,0 +1,181 @@
+//! Deletes unreferenced originals, and copies that were fetched for a job that has finished.
+
+use std::time::{Duration, SystemTime};
+
+use catalog::Catalog;
+use catalog::library::video::Status;
+use catalog::render::job::Phase;
+use coordinator::raft::Handle;
+use node_base::runtime::now;
+use protocol::id::{BlobHash, NodeId};
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+use tracing::warn;
+
+use super::Store;
+use super::gc::{self, LocalStatus, UnknownOriginals};
+use node_cluster::node_status::{Table, is_online};
+
+/// Time between two sweeps.
+const EVERY: Duration = Duration::from_mins(10);
+
+/// Minimum age of an unreferenced original. A video refers to its original moments after the
+/// upload, so this is far longer than needed.
+const GRACE: Duration = Duration::from_mins(10);
+
+/// Time between two sweeps of recent frame lists, and their minimum age. A list is proposed within
+/// seconds of being stored, and is rebuilt if it is lost.
+const LISTS_EVERY: Duration = Duration::from_secs(15);
+const LISTS_GRACE: Duration = Duration::from_secs(45);
+
+/// Decides whether to keep an original. It is kept if this node is a designated holder, is using
+/// it, or may have the only copy that is intact and reachable.
+fn local_status(
+    catalog: &Catalog,
+    hash: &BlobHash,
+    me: NodeId,
+    is_reachable: &impl Fn(NodeId) -> bool,
+) -> LocalStatus {
+    let mut videos = catalog.originals_of_blob(hash).peekable();
+    if videos.peek().is_none() {
+        return LocalStatus::Unknown;
+    }
+    let is_needed = videos.any(|video| {
+        let mut holders = catalog.holders(video).into_iter();
+        !holders.any(|node| is_reachable(node) && !video.damaged_copies.contains(&node))
+            || video.copies.contains(&me)
+            || !matches!(video.status, Status::Ready | Status::Failed | Status::Kept)
+            || catalog
+                .jobs_of_video(video.id)
+                .any(|job| matches!(job.state.phase(), Phase::Waiting | Phase::Running))
+    });
+    if is_needed {
+        LocalStatus::Keep
+    } else {
+        LocalStatus::Remove
+    }
+}
+
+/// Like [`local_status`], and also keeps the originals of uploads that are waiting to sync.
+fn status_with_pending(
+    catalog: &Handle,
+    hash: &BlobHash,
+    is_reachable: &impl Fn(NodeId) -> bool,
+) -> LocalStatus {
+    // The order matters. An import adds the video before it removes the pending item, so one of
+    // these two checks finds the original.
+    if catalog.pending().holds_blob(hash) {
+        return LocalStatus::Keep;
+    }
+    let me = catalog.node();
+    catalog.read(|catalog| local_status(catalog, hash, me, is_reachable))
+}
+
+pub async fn run(
+    catalog: Handle,
+    blobs: Store,
+    unknown_originals: UnknownOriginals,
+    statuses: watch::Receiver<Table>,
+    shutdown: CancellationToken,
+) {
+    let mut swept_at = Instant::now();
+    while shutdown
+        .run_until_cancelled(tokio::time::sleep(LISTS_EVERY))
+        .await
+        .is_some()
+    {
+        let (is_full, lists) = (swept_at.elapsed() >= EVERY, blobs.frame_lists().recent());
+        if is_full {
+            swept_at = Instant::now();
+        } else if lists.is_empty() {
+            continue;
+        }
+        // A stale replica may miss a video that refers to the blob, and with a clock that is ahead,
+        // a new original would seem old.
+        if catalog.linearize().await.is_err() || !catalog.is_clock_confirmed() {
+            continue;
+        }
+        let statuses = statuses.clone();
+        // A node without a replica only has files that it fetched, and gets few status reports.
+        let is_cache = catalog.has_no_replica();
+        let (catalog, blobs, unknown_originals) =
+            (catalog.clone(), blobs.clone(), unknown_originals.clone());
+        let sweep = tokio::task::spawn_blocking(move || {
+            let fate = |hash: &BlobHash| {
+                // A holder can fail during a long sweep, so get the reports for each file.
+                let (reports, at) = (statuses.borrow().clone(), now());
+                let counts = |node: NodeId| {
+                    is_cache
+                        || node == catalog.node()
+                        || reports.get(&node).is_some_and(|it| is_online(it, at))
+                };
+                status_with_pending(&catalog, hash, &counts)
+            };
+            let at = SystemTime::now();
+            if is_full {
+                return gc::sweep(&blobs, at, GRACE, &unknown_originals, fate);
+            }
+            let unreferenced = |hash: &BlobHash| match fate(hash) {
+                LocalStatus::Unknown => LocalStatus::Unknown,
+                LocalStatus::Keep | LocalStatus::Remove => LocalStatus::Keep,
+            };
+            gc::sweep_among(
+                &blobs,
+                lists,
+                at,
+                LISTS_GRACE,
+                &unknown_originals,
+                unreferenced,
+            )
+        });
+        match sweep.await {
+            Ok(Ok(_)) => {}
+            Ok(Err(error)) => warn!(%error, "cannot delete unreferenced originals"),
+            Err(error) => warn!(%error, "the task that deletes unreferenced originals failed"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::Command;
+    use catalog::upload::offline::Item;
+    use testkit::world::{World, at_ms, blob, offline_file};
+
+    use super::super::fixture;
+    use super::*;
+
+    #[tokio::test]
+    async fn an_original_that_is_waiting_to_sync_stays() {
+        let catalog = Handle::in_memory(NodeId(2));
+        let status = |number| status_with_pending(&catalog, &blob(number), &|_| true);
+        let item = Item::File(offline_file(1));
+        let id = item.id();
+        catalog.pending().store_copy(item).await.unwrap();
+        assert_eq!(
+            [status(1), status(2)],
+            [LocalStatus::Keep, LocalStatus::Unknown]
+        );
+        catalog.pending().remove(id).await.unwrap();
+        assert_eq!(status(1), LocalStatus::Unknown);
+    }
+
+    #[test]
+    fn an_unrecorded_copy_stays_while_no_holder_is_reachable() {
+        let (holder, me) = (NodeId(1), NodeId(2));
+        let mut world = World::default();
+        let (video, commands) = fixture::upload(1, blob(1), 1, holder);
+        for command in commands {
+            world.apply(at_ms(0), command).reply.unwrap();
+        }
+        let job = world.catalog.jobs_of_video(video).next().unwrap().id;
+        world
+            .apply(at_ms(0), Command::CancelJob { job })
+            .reply
+            .unwrap();
+        let status = |is_up: bool| local_status(&world.catalog, &blob(1), me, &|_| is_up);
+        assert_eq!(status(true), LocalStatus::Remove);
+        assert_eq!(status(false), LocalStatus::Keep);
+    }
+}

@@ -1,0 +1,12 @@
+//! A node's media storage: originals, the origin and the caches, and transfers between sites.
+
+pub mod bandwidth;
+pub mod blob;
+pub mod edge;
+pub mod empty_trash;
+pub mod mount;
+pub mod offline;
+pub mod origin;
+pub mod playlists;
+pub mod renditions;
+pub mod sequence;
