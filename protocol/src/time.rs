@@ -113,6 +113,12 @@ impl Sub<Span> for Timestamp {
     }
 }
 
+/// Formats a position of `ms` in a video as hours, minutes and seconds.
+pub fn clock(ms: u64) -> String {
+    let secs = ms / 1000;
+    format!("{}:{:02}:{:02}", secs / 3600, secs / 60 % 60, secs % 60)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

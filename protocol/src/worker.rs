@@ -298,6 +298,11 @@ pub struct LadderTask {
 }
 
 impl LadderTask {
+    /// Whether it renders a piece of a video, as opposed to a subclip or segments on demand.
+    pub const fn is_piece(&self) -> bool {
+        self.cells.is_some()
+    }
+
     /// All renditions, copied or encoded, highest first.
     pub fn all(&self) -> impl Iterator<Item = &Rendition> {
         self.kept.iter().chain(&self.renditions)

@@ -8,6 +8,7 @@ use protocol::failure::Failure;
 use protocol::id::{BlobHash, ClipId, GenerationId, JobId, NodeId, UploadId, VideoId};
 use protocol::job::{Progress, Unit};
 use protocol::media::FrameRange;
+use protocol::media::fallback::RenderPath;
 use protocol::media::probe::Probe;
 use protocol::subclip::Mode;
 use protocol::time::Timestamp;
@@ -340,4 +341,10 @@ pub struct UnitTotals {
     /// Number of frames of an image sequence whose file can't be shown.
     #[since(3)]
     pub bad_frames: u32,
+    /// The first and the last frame that are damaged in the source.
+    #[since(4)]
+    pub damage: Option<(u32, u32)>,
+    /// The path on which a subclip or an edit proxy was rendered.
+    #[since(4)]
+    pub path: RenderPath,
 }

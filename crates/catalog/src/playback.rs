@@ -11,6 +11,7 @@ use protocol::time::{Span, Timestamp};
 use super::Catalog;
 use super::context::Context;
 use super::outcome::{Effect, Rejection, Reply};
+use crate::render::fallback::RejectPieces;
 use crate::render::generation::{Stage, UnitState};
 use crate::render::job::{Job, Kind, State};
 use crate::render::on_demand::RequestSegment;
@@ -46,6 +47,9 @@ pub enum DeliveryCommand {
     /// Tries again to join the files of a spanned recording.
     #[since(3)]
     RetryJoin(VideoId) = 5,
+    /// Renders a video again on a safer path. The reply is `Already` if there is none.
+    #[since(4)]
+    RejectPieces(RejectPieces) = 6,
 }
 
 /// Adds a signing key and drops the oldest.
@@ -140,6 +144,7 @@ impl Catalog {
                 self.lose_generation(context, generation)
             }
             DeliveryCommand::RequestSegment(request) => self.request_segment(context, &request),
+            DeliveryCommand::RejectPieces(command) => self.reject_pieces(context, command),
             DeliveryCommand::RetryJoin(video) => self.retry_join(context, video),
             DeliveryCommand::RenderAllRenditions(video) => {
                 self.render_all_renditions(context, video)

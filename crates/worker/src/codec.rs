@@ -4,6 +4,8 @@
 
 use std::fmt::Write as _;
 
+use crate::probe::codec::is_packetised;
+
 /// A video codec, and the elements for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct VideoCodec {
@@ -123,6 +125,22 @@ impl VideoCodec {
     /// Whether its decoder is installed.
     pub fn is_decodable(&self) -> bool {
         self.decoder.is_empty() || gst::ElementFactory::find(self.decoder).is_some()
+    }
+
+    /// The elements for the recovery path in a file of type `container`, if they differ. GStreamer's
+    /// parsers reject some streams that libav decodes, so they are left out where the container
+    /// delimits the frames.
+    pub(crate) fn for_recovery(self, container: &str) -> Option<Self> {
+        let is_delimited = is_packetised(container) || matches!(self.name, "mjpeg" | "png");
+        let decoder = match self.name {
+            "png" => "avdec_png",
+            _ => self.decoder,
+        };
+        (is_delimited && self.parser.ends_with("parse") && self.name != "theora").then_some(Self {
+            parser: "",
+            decoder,
+            ..self
+        })
     }
 
     /// The bin that decodes the video together with the separate alpha stream of WebM.

@@ -10,6 +10,7 @@ pub mod cpu_wait;
 pub mod demo_video;
 pub mod elements;
 pub mod encode;
+mod fallback;
 pub mod gpu;
 mod image;
 mod input;
@@ -31,6 +32,7 @@ use std::fs::File;
 use std::io::{self, Write as _};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::process::ExitCode;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use protocol::failure::{Failure, FailureClass};
@@ -41,6 +43,15 @@ use protocol::worker::{self, Event, Output, Request, Supply, Task};
 /// Interval between progress events. Each one renews the job's lease in the parent and updates the
 /// progress bar.
 const PROGRESS_EVERY: Duration = Duration::from_millis(500);
+
+static TRUSTS_INDEX: AtomicBool = AtomicBool::new(false);
+
+/// For tests: makes this process start decoding at every frame that an index lists as a keyframe,
+/// so that only the checks of the decoded frames can notice a wrong start.
+#[doc(hidden)]
+pub fn trust_index() {
+    TRUSTS_INDEX.store(true, Ordering::Relaxed);
+}
 
 /// Loads GStreamer only, so that it writes its plugin registry to `GST_REGISTRY`.
 ///

@@ -108,6 +108,17 @@ impl Output {
         fs::remove_dir_all(&self.folder).map_err(|error| disk_error(&self.folder, &error))
     }
 
+    /// Removes the folder's contents.
+    pub(super) fn clear(&self) -> Result<(), Failure> {
+        let cleared = fs::read_dir(&self.folder).and_then(|mut entries| {
+            entries.try_for_each(|entry| match entry?.path() {
+                path if path.is_dir() => fs::remove_dir_all(path),
+                path => fs::remove_file(path),
+            })
+        });
+        cleared.map_err(|error| disk_error(&self.folder, &error))
+    }
+
     /// Path of a written file.
     pub(super) fn path(&self, object: &Object) -> String {
         let path = self.folder.join(&object.name);

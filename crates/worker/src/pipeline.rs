@@ -20,6 +20,7 @@ use crate::input::original::Original;
 use crate::input::pcm_reader::PcmFeed;
 use crate::input::sample_reader::SampleFeed;
 use crate::input::{audio_decoders, matroska_time, original};
+use crate::verify::decoder_check::DecoderCheck;
 use crate::video::{
     conform, decoder_pool, full_range, half_prores, hdr_to_sdr, scale, skip_deblocking,
 };
@@ -117,6 +118,10 @@ pub(super) struct Running {
     /// The reader that supplies samples in place of a demuxer, if any. It starts when the pipeline
     /// does.
     feed: Mutex<Option<Feed>>,
+    /// The check of the decoder's output, if it has one.
+    pub(super) decoder_check: Option<DecoderCheck>,
+    /// Whether a demuxer's error only ends its tracks.
+    pub(super) survives_demuxer: bool,
 }
 
 /// A reader that replaces the demuxer.
@@ -199,13 +204,15 @@ impl Running {
             failure_slot: FailureSlot::default(),
             unlinked: Arc::default(),
             feed: Mutex::default(),
+            decoder_check: None,
+            survives_demuxer: false,
         })
     }
 
     /// Builds `description`, which gets its samples from `feed` once it plays.
     pub(super) fn with_feed(description: &Pipeline, feed: SampleFeed) -> Result<Self, Failure> {
-        let running = Self::build(&fed(description))?;
-        feed.keep_shown_frames(&running)?;
+        let mut running = Self::build(&fed(description))?;
+        running.decoder_check = Some(feed.check_frames(&running)?);
         *lock(&running.feed) = Some(Feed::Samples(feed));
         Ok(running)
     }
@@ -471,6 +478,15 @@ impl Running {
         match message.view() {
             gst::MessageView::Eos(_) => Ok(true),
             gst::MessageView::Error(error) if audio_decoders::is_silence(error) => Ok(false),
+            gst::MessageView::Error(error)
+                if self.survives_demuxer
+                    && error.error().is::<gst::StreamError>()
+                    && error.src().is_some_and(|it| it.name() == Pipeline::DEMUX) =>
+            {
+                // The demuxer sends EOS next.
+                super::log(&format!("warning: {}", error.error()));
+                Ok(false)
+            }
             gst::MessageView::Error(error) => Err(self
                 .failure_slot
                 .take()

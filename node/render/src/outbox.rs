@@ -172,11 +172,15 @@ impl Outbox {
 /// The totals that the catalogue records.
 pub(crate) fn totals(manifest: &Manifest) -> UnitTotals {
     let count = manifest.objects().count();
+    let damage = manifest.damage.first().zip(manifest.damage.last());
+    let number = |frame: u64| u32::try_from(frame).unwrap_or(u32::MAX);
     UnitTotals {
         objects: u32::try_from(count).unwrap_or(u32::MAX),
         size_bytes: manifest.size_bytes(),
         frames: manifest.frames.map_or(0, FrameRange::len),
         bad_frames: u32::try_from(manifest.bad_frames.len()).unwrap_or(u32::MAX),
+        damage: damage.map(|(first, last)| (number(first.start), number(last.end.max(1) - 1))),
+        path: manifest.path.unwrap_or_default(),
         ..Default::default()
     }
 }

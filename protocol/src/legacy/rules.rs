@@ -146,6 +146,8 @@ rules! {
     stores_pool_addresses = 4,
     /// A backup for a CLI up to `aa2fe677` needs an envelope.
     wraps_backups = 4,
+    /// A video whose render fails is rendered again on a safer path, and units report damage.
+    falls_back = 4,
 }
 
 impl FormatLevel {

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::id::BlobHash;
+use crate::media::fallback::RenderPath;
 use crate::media::probe::Probe;
 use crate::media::{FrameRange, FrameRate, Resolution};
 
@@ -212,6 +213,15 @@ pub struct Subtitles {
     pub segments: Vec<TextSegment>,
 }
 
+/// A decoded frame at the start or the end of a piece.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SeamFrame {
+    /// Its number in the source, before any conversion of the frame rate.
+    pub frame: u64,
+    /// The brightness of each cell of a grid over the frame.
+    pub cells: Vec<u8>,
+}
+
 /// All files that one job produced for one generation.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
@@ -253,6 +263,15 @@ pub struct Manifest {
     /// The frames of an image sequence that could not be shown.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub bad_frames: Vec<crate::sequence::BadFrame>,
+    /// The frames that were repeated or concealed because the source is damaged, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub damage: Vec<FrameRange>,
+    /// The frames that the neighbouring pieces decode too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub seams: Vec<SeamFrame>,
+    /// The path of a subclip or an edit proxy, if it is not the fastest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub path: Option<RenderPath>,
 }
 
 impl Manifest {

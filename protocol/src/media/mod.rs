@@ -3,6 +3,7 @@
 pub(crate) mod audio_fit;
 pub mod binary;
 pub mod ebml;
+pub mod fallback;
 pub mod isobmff;
 pub mod klv;
 pub mod lead_in;

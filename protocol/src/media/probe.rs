@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::Record;
+use crate::media::fallback::Fallback;
 use crate::media::lead_in::LeadIn;
 use crate::media::programme::Programme;
 use crate::media::{FrameRate, Resolution};
@@ -81,6 +82,10 @@ pub struct Found {
     #[serde(skip)]
     #[since(3)]
     pub sequence: Option<Box<SequenceProbe>>,
+    /// The safer way in which the video is rendered because a faster one failed, if any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[since(4)]
+    pub fallback: Option<Box<Fallback>>,
 }
 
 /// What decides whether one file continues the recording in another.

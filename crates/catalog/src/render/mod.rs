@@ -3,6 +3,7 @@
 pub(crate) mod attempt;
 pub(crate) mod camera_raw;
 mod duplicate;
+pub mod fallback;
 pub mod finished_jobs;
 pub mod generation;
 pub mod job;

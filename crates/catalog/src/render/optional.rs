@@ -37,8 +37,12 @@ impl Generation {
 }
 
 impl Catalog {
-    /// Ends `job`, which has no attempts left. If its unit is optional, both are removed.
+    /// Ends `job`, which has no attempts left. Its video falls back to a safer path if it can. An
+    /// optional unit is removed with its job.
     pub(super) fn fail_or_omit(&mut self, context: &mut Context, job: Job, failure: Failure) {
+        if self.fall_back(context, &job, &failure) {
+            return;
+        }
         if self.level().omits_optional_units()
             && let Kind::Unit { generation, unit } = job.kind
             && is_optional(unit)

@@ -5,6 +5,7 @@
 //! every rendition, with the source's timestamps and the same cuts.
 
 pub mod jpeg;
+mod seams;
 mod sheets;
 mod stringout;
 mod subtitles;
@@ -29,6 +30,7 @@ use protocol::media::{FrameRange, Resolution};
 use protocol::worker::{ClipTask, ProxyTask, StillsTask, Task};
 
 use crate::hls;
+pub use seams::seams;
 
 /// Why a result was rejected.
 #[derive(Debug, thiserror::Error)]

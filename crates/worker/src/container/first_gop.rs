@@ -5,15 +5,16 @@
 
 use std::ops::Range;
 
-use super::coded_frames::{H264, unescape, units};
+use super::bits::Bits;
+use super::coded_frames::{H264, size, unescape, units};
 use super::frame_header::nal_units;
 
 /// Codecs that are known to flag their keyframes in every container.
 const CODECS: [&str; 8] = [
     "av1", "h264", "hevc", "mpeg1", "mpeg2", "mpeg4", "vp8", "vp9",
 ];
-/// Number of frames that are searched for a keyframe. A stream with periodic intra refresh has
-/// none, and is decoded from its start.
+/// Number of frames that are searched for a keyframe. A stream without one is decoded from its
+/// start.
 const SEARCHED_FRAMES: u32 = 1200;
 
 /// How a coded frame depends on others.
@@ -23,6 +24,9 @@ pub enum FrameType {
     Closed,
     /// A keyframe whose leading frames can refer to the previous GOP.
     Open,
+    /// A recovery point of periodic intra refresh. This many frames, starting with it, are
+    /// incomplete if decoding starts there.
+    Recovering(u32),
     /// A frame that can be displayed before the frame that precedes it.
     Reordered,
     Predicted,
@@ -34,9 +38,14 @@ impl FrameType {
     pub fn of(codec: &str, frame: &[u8], length_bytes: Option<usize>, is_flagged: bool) -> Self {
         let mut nal_units = nal_units(frame, length_bytes);
         let parsed = match codec {
-            "h264" => nal_units.find_map(|unit| Self::of_h264(unit, is_flagged)),
+            "h264" => Self::of_h264(nal_units, is_flagged),
             "hevc" => nal_units.find_map(Self::of_hevc),
             "mpeg1" | "mpeg2" | "mpeg4" => Self::of_mpeg(frame),
+            "av1" => Self::of_av1(frame),
+            "vp8" | "vp9" => Some(match size(codec, frame) {
+                Some(_) => Self::Closed,
+                None => Self::Predicted,
+            }),
             _ => None,
         };
         parsed.unwrap_or(if is_flagged {
@@ -46,30 +55,61 @@ impl FrameType {
         })
     }
 
-    fn of_h264(unit: &[u8], is_flagged: bool) -> Option<Self> {
-        let (header, payload) = unit.split_first()?;
-        match header & 31 {
-            5 => Some(Self::Closed),
-            1 | 2 => {
-                let slice = H264::default().slice(&unescape(payload, 32), false)?;
-                Some(match (slice.is_bidirectional, is_flagged) {
-                    (true, _) => Self::Reordered,
-                    (false, true) => Self::Open,
-                    (false, false) => Self::Predicted,
-                })
-            }
-            _ => None,
+    fn of_h264<'a>(units: impl Iterator<Item = &'a [u8]>, is_flagged: bool) -> Option<Self> {
+        let mut recovery = None;
+        for (header, payload) in units.filter_map(<[u8]>::split_first) {
+            let slice = match header & 31 {
+                5 => return Some(Self::Closed),
+                6 => {
+                    recovery = recovery.or_else(|| recovery_frames(payload));
+                    continue;
+                }
+                1 | 2 => H264::default().slice(&unescape(payload, 32), false),
+                _ => None,
+            };
+            let Some(slice) = slice else { continue };
+            return Some(match recovery {
+                _ if slice.is_bidirectional => Self::Reordered,
+                Some(frames @ 1..) if !slice.is_intra => Self::Recovering(frames),
+                _ if is_flagged && (slice.is_intra || recovery.is_some()) => Self::Open,
+                _ => Self::Predicted,
+            });
         }
+        None
     }
 
     /// The types of NAL units are those of ITU-T H.265, table 7-1.
     fn of_hevc(unit: &[u8]) -> Option<Self> {
-        match unit.first()? >> 1 & 63 {
+        let [header, layer] = *unit.first_chunk()?;
+        match header >> 1 & 63 {
+            // Frames of the base layer to which no other refers are B-frames in practice.
+            0 if layer & 7 == 1 => Some(Self::Reordered),
             0..=5 => Some(Self::Predicted),
             6..=9 => Some(Self::Reordered),
             16 | 21 => Some(Self::Open),
             17..=20 => Some(Self::Closed),
             _ => None,
+        }
+    }
+
+    /// Reads the first frame header of a temporal unit (AV1, 5.3 and 5.9.2).
+    fn of_av1(mut unit: &[u8]) -> Option<Self> {
+        loop {
+            let header = *unit.first().filter(|header| *header & 2 != 0)?;
+            unit = unit.get(1 + usize::from(header >> 2 & 1)..)?;
+            let digits = unit.iter().take(8).position(|byte| *byte < 0x80)? + 1;
+            let (length, rest) = unit.split_at(digits);
+            match (header >> 3 & 15, *rest.first().unwrap_or(&0)) {
+                // `reduced_still_picture_header`.
+                (1, bits) if bits & 8 != 0 => return Some(Self::Closed),
+                // `show_existing_frame`, which can show a keyframe.
+                (3 | 6, 0x80..) => return None,
+                (3 | 6, ..0x20) => return Some(Self::Closed),
+                (3 | 6, _) => return Some(Self::Predicted),
+                _ => {}
+            }
+            let length = length.iter().rev();
+            unit = rest.get(length.fold(0, |sum, byte| sum << 7 | usize::from(byte & 0x7f))..)?;
         }
     }
 
@@ -97,6 +137,32 @@ impl FrameType {
     }
 }
 
+/// `recovery_frame_cnt` of the recovery point in an H.264 SEI unit (ITU-T H.264, D.1.8).
+fn recovery_frames(payload: &[u8]) -> Option<u32> {
+    const RECOVERY_POINT: usize = 6;
+    let mut rest = &unescape(payload, 4096)[..];
+    loop {
+        let mut number = || {
+            let count = rest.iter().position(|byte| *byte != 0xff)?;
+            let value = count * 255 + usize::from(rest[count]);
+            rest = &rest[count + 1..];
+            Some(value)
+        };
+        let (kind, length) = (number()?, number()?);
+        if kind == RECOVERY_POINT {
+            return Bits::new(rest).unsigned();
+        }
+        rest = rest.get(length..)?;
+    }
+}
+
+/// Whether the data of `frame` is missing. An interrupted copy or a failing card leaves zeros, with
+/// which no frame of these codecs starts.
+pub fn is_lost(codec: &str, frame: &[u8]) -> bool {
+    let has_header = CODECS.contains(&codec) || matches!(codec, "dnxhd" | "mjpeg" | "prores");
+    frame.is_empty() || has_header && frame.starts_with(&[0; 16])
+}
+
 /// Whether `frame` has image data after its headers. It has none if the file was cut off there.
 pub fn has_slices(codec: &str, frame: &[u8], length_bytes: Option<usize>) -> bool {
     let is_slice: fn(u8) -> bool = match codec {
@@ -119,6 +185,8 @@ pub fn has_slices(codec: &str, frame: &[u8], length_bytes: Option<usize>) -> boo
 pub enum Role {
     /// The first keyframe. All earlier frames are undecodable.
     FirstKeyframe,
+    /// The first recovery point. It and all earlier frames are undecodable.
+    FirstRecoveryPoint,
     /// An undecodable leading frame of the first keyframe.
     Leading,
     Other,
@@ -140,6 +208,8 @@ enum State {
     Searching,
     /// The first keyframe is open, and has this timestamp.
     Leading(Option<i64>),
+    /// This many more frames are incomplete.
+    Recovering(u32),
     #[default]
     Done,
 }
@@ -176,6 +246,11 @@ impl FirstGop {
                 self.state = match frame_type() {
                     Some(FrameType::Closed) => State::Done,
                     Some(FrameType::Open) => State::Leading(pts),
+                    Some(FrameType::Recovering(frames)) => {
+                        self.state = State::Recovering(frames - 1);
+                        (self.before_keyframe, self.leading) = (position, position..self.seen);
+                        return Role::FirstRecoveryPoint;
+                    }
                     _ => return Role::Other,
                 };
                 self.before_keyframe = position;
@@ -199,6 +274,18 @@ impl FirstGop {
                 self.leading.end = self.seen;
                 Role::Leading
             }
+            State::Recovering(frames) => {
+                self.state = match (frame_type(), frames) {
+                    (Some(FrameType::Closed), _) | (Some(_), 0) => {
+                        self.state = State::Done;
+                        return Role::Other;
+                    }
+                    (Some(_), _) => State::Recovering(frames - 1),
+                    (None, _) => self.state,
+                };
+                self.leading.end = self.seen;
+                Role::Leading
+            }
             State::Searching | State::Done => Role::Other,
         }
     }
@@ -216,6 +303,7 @@ mod tests {
             first_gop.push(None, || match letter {
                 'C' => Some(FrameType::Closed),
                 'O' => Some(FrameType::Open),
+                'R' => Some(FrameType::Recovering(3)),
                 'B' => Some(FrameType::Reordered),
                 'P' => Some(FrameType::Predicted),
                 _ => None,
@@ -231,6 +319,7 @@ mod tests {
         assert_eq!(skipped("BPBCBBP"), (3, 0..0));
         assert_eq!(skipped("PBOBBPBB"), (2, 3..5));
         assert_eq!(skipped("P-O-B-B-P-B-"), (2, 4..8));
+        assert_eq!(skipped("PPRPPPR"), (2, 2..5));
         assert_eq!(skipped("PPPP"), (0, 0..0));
         assert_eq!(skipped(&("P".repeat(2000) + "C")), (0, 0..0));
     }

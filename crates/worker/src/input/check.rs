@@ -90,8 +90,7 @@ pub(crate) enum Refusal {
     Empty,
     Encrypted,
     FrameRateTooHigh(FrameRate),
-    /// Frame data is missing from constant-rate video, where other frames cannot be repeated to
-    /// fill the gap.
+    /// The decoder outputs nothing for a frame, on a path that doesn't repeat frames.
     FramesLost {
         at_ms: u64,
     },
@@ -181,7 +180,7 @@ impl Refusal {
             ),
             Self::FramesLost { at_ms } => format!(
                 "Frame data is missing around {}, possibly because of an interrupted copy or a failing card. Copy the file from its source again and compare the two copies.",
-                time(*at_ms)
+                protocol::time::clock(*at_ms)
             ),
             Self::IncompleteRecording => "This recording was never finalised and has no index, which can happen when a camera loses power. Repair it with the manufacturer's recovery tool and upload the repaired file.".into(),
             Self::NoFrames => "This file's video track has no frames. Check the original and export it again.".into(),
@@ -281,12 +280,6 @@ pub(crate) fn check_time(rate: FrameRate, duration_ns: u64) -> Result<(), Refusa
         return Err(Refusal::TooLong);
     }
     Ok(())
-}
-
-/// Formats `ms` as hours, minutes and seconds.
-fn time(ms: u64) -> String {
-    let secs = ms / 1000;
-    format!("{}:{:02}:{:02}", secs / 3600, secs / 60 % 60, secs % 60)
 }
 
 /// Formats a size in a suitable unit.

@@ -10,10 +10,13 @@ use protocol::media::probe::Probe;
 use protocol::media::programme::Programme;
 
 use super::avi_clock::AviClock;
+use super::numbering::{Method, Numbering};
 use crate::audio::lock;
 use crate::container::coded_frames::Counter;
 use crate::pipeline::{Pipeline, Running, internal};
 use crate::probe::codec::is_packetised;
+use crate::verify::decoder_check::DecoderCheck;
+use crate::verify::frame_order::{Expected, Start};
 
 /// Names the metadata that marks a frame which is decoded but not shown.
 const HIDDEN: &str = "timestamp/x-reelmesh-hidden";
@@ -42,6 +45,30 @@ pub(super) fn install(running: &Running, probe: &Probe) -> Result<(), Failure> {
         time_by_chunks(&entry, coded, &decoded, probe);
     }
     Ok(())
+}
+
+/// Installs the check of the decoded frames in `running`, which [`install`] has prepared.
+pub(super) fn check_frames(running: &Running, probe: &Probe) -> Result<DecoderCheck, Failure> {
+    let (path, is_variable) = (probe.render_path(), probe.video.variable_frame_rate);
+    let (method, end) = if is_variable {
+        (Method::CountedVariable, u64::MAX)
+    } else if path.repeats_lost_frames() {
+        (Method::Timed, probe.source_frames())
+    } else {
+        (Method::Counted, probe.source_frames())
+    };
+    let expected = Expected {
+        frames: 0..end,
+        path,
+        is_variable,
+        start: Start::File,
+        // A demuxer's timestamps can repeat.
+        is_damaged: true,
+        is_to_end: true,
+    };
+    let numbering = Numbering::new(method, probe.video.frame_rate);
+    let has_lead_in = probe.found.lead_in.skips_frames();
+    DecoderCheck::install(running, numbering, expected, has_lead_in)
 }
 
 /// The source pad of the parser that follows `entry`, if there is one.

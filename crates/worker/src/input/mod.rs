@@ -16,6 +16,7 @@ pub(crate) mod coded_samples;
 pub(crate) mod demuxed_video;
 pub(crate) mod guard;
 pub(crate) mod matroska_time;
+pub(crate) mod numbering;
 pub(crate) mod original;
 pub(crate) mod pcm_reader;
 pub(crate) mod programme;
@@ -30,6 +31,7 @@ use std::sync::Mutex;
 use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
+use protocol::media::fallback::RenderPath;
 use protocol::media::probe::{AudioTrack, Probe};
 use protocol::media::programme::Programme;
 
@@ -37,6 +39,7 @@ use super::container::matroska;
 use super::elements::{sample_source, source};
 use super::pipeline::{Pipeline, Running, Selection, internal, patch};
 use super::{audio, probe};
+use crate::codec::VideoCodec;
 use crate::container::audio_clock::AudioClock;
 use crate::container::mp4::demux_patch::{self, Patch};
 use crate::container::mp4::layout::Layout;
@@ -119,15 +122,18 @@ impl<'a> Input<'a> {
         if camera_raw::is_raw(&self.probe.container) {
             return camera_raw::open_video(description, self.path, self.probe, frames);
         }
-        if let Some(frames) = frames
+        let description = &self.with_decoder_of_path(description);
+        let end = self.probe.source_frames();
+        let all = FrameRange { start: 0, end };
+        if let Some(range) = frames.or_else(|| self.avoids_demuxer().then_some(all))
             && let Some(seekable) = Seekable::of(self)?
         {
-            return Running::with_feed(description, seekable.feed(frames)?);
+            return self.open_feed(description, seekable.feed(range)?);
         }
         if let Some(index) = self.index()?
             && let Some(feed) = SampleFeed::of(self, &index, frames)?
         {
-            let running = Running::with_feed(description, feed)?;
+            let running = self.open_feed(description, feed)?;
             uncoded_frames::install(&running, self.probe)?;
             return Ok(running);
         }
@@ -135,7 +141,7 @@ impl<'a> Input<'a> {
             let caps = atom.caps.parse();
             let caps = caps.map_err(|_| internal("the caps of a codec are not valid"))?;
             let feed = SampleFeed::located(self.path, &atom.frames, frames, atom.rate, caps)?;
-            return Running::with_feed(description, feed);
+            return self.open_feed(description, feed);
         }
         if let Some(frames) = frames {
             return self.open_blocks(description, frames);
@@ -143,8 +149,7 @@ impl<'a> Input<'a> {
         // matroskademux 1.22 loses the timestamps of ProRes frames.
         let video = &self.probe.video;
         if self.probe.container == "mkv" && video.codec == "prores" && video.variable_frame_rate {
-            let end = self.probe.source_frames();
-            return self.open_blocks(description, FrameRange { start: 0, end });
+            return self.open_blocks(description, all);
         }
         let selection = Selection::Video {
             codec: self.probe.video.codec.clone(),
@@ -158,6 +163,44 @@ impl<'a> Input<'a> {
         }
         demuxed_video::install(&running, self.probe)?;
         Ok(running)
+    }
+
+    /// Like [`Self::open_video`], but also checks the frames if a demuxer supplies them. The
+    /// pipeline must not seek.
+    pub(super) fn open_checked(
+        self,
+        description: &Pipeline,
+        frames: Option<FrameRange>,
+    ) -> Result<Running, Failure> {
+        let mut running = self.open_video(description, frames)?;
+        if running.element(Pipeline::DEMUX).is_ok() {
+            running.decoder_check = Some(demuxed_video::check_frames(&running, self.probe)?);
+        }
+        Ok(running)
+    }
+
+    fn open_feed(self, description: &Pipeline, mut feed: SampleFeed) -> Result<Running, Failure> {
+        feed.path = self.probe.render_path();
+        Running::with_feed(description, feed)
+    }
+
+    /// Whether a whole MXF file or transport stream is read by our own parser, which continues
+    /// after damage, instead of its demuxer.
+    fn avoids_demuxer(self) -> bool {
+        self.probe.render_path().repeats_lost_frames()
+    }
+
+    /// Replaces the parser and the decoder in `description` on the recovery path.
+    fn with_decoder_of_path(self, description: &Pipeline) -> Pipeline {
+        let is_recovery = self.probe.render_path() == RenderPath::Recovery;
+        let usual = VideoCodec::named(&self.probe.video.codec).filter(|_| is_recovery);
+        let other = usual.and_then(|codec| codec.for_recovery(&self.probe.container));
+        let Some((usual, other)) = usual.zip(other) else {
+            return description.clone();
+        };
+        let elements = format!("{} ! {}", usual.parser, usual.decoder);
+        let text = description.text.replacen(&elements, other.decoder, 1);
+        Pipeline { text }
     }
 
     /// The frames of a Matroska or WebM file.
@@ -183,7 +226,7 @@ impl<'a> Input<'a> {
             .variable_frame_rate
             .then(|| access.starts());
         feed.first_frame(0, starts_ns.map(|ns| Starts { first: 0, ns }));
-        Running::with_feed(description, feed)
+        self.open_feed(description, feed)
     }
 
     /// The start times of at least the source frames that the output frames `frames` show.
@@ -246,6 +289,12 @@ impl<'a> Input<'a> {
         if camera_raw::is_raw(&self.probe.container) {
             let running = camera_raw::open_audio(description, self.path, self.probe, positions)?;
             return Ok((running, vec![AudioClock::starting(0); positions.len()]));
+        }
+        if self.avoids_demuxer()
+            && self.probe.found.seeking.audio
+            && let Some(reader) = AudioReader::of(self, positions)?
+        {
+            return reader.open(description, &(0..i64::MAX / 2));
         }
         if let Some(index) = self.index()? {
             let movie = index
@@ -336,7 +385,8 @@ impl<'a> Input<'a> {
         patches: Vec<Patch>,
     ) -> Result<Running, Failure> {
         let text = format!("{} {}", source(&self.probe.container)?, description.text);
-        let running = Running::with_demuxer(&Pipeline { text }, self.path, selection, patches)?;
+        let mut running = Running::with_demuxer(&Pipeline { text }, self.path, selection, patches)?;
+        running.survives_demuxer = self.probe.render_path() == RenderPath::Recovery;
         let extent = match self.probe.found.programme {
             Programme::Unknown if !self.probe.is_audio() => programme::Extent::Tables,
             Programme::Rewritten => programme::Extent::Whole,

@@ -6,26 +6,33 @@
 
 use std::borrow::Cow;
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::atomic::Ordering;
 
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
+use protocol::media::fallback::{RenderPath, index_mismatch};
 use protocol::media::{FrameRange, FrameRate};
 
+use super::numbering::{IndexedFrames, Method, Numbering};
 use super::original::Original;
 use super::{Index, Input, video_caps};
 use crate::codec::VideoCodec;
-use crate::container::frame_header::{Entry, Parser};
+use crate::container::first_gop::{FrameType, is_lost};
+use crate::container::frame_header::Parser;
 use crate::container::mp4::movie::{Error, Track};
 use crate::container::mp4::random_access::{FrameIndex, RankedSample};
 use crate::container::mp4::samples::{Presentation, Runs};
 use crate::container::seek::ts;
 use crate::pipeline::{FailureSlot, Pipeline, Running, internal};
+use crate::verify::decoder_check::DecoderCheck;
+use crate::verify::frame_order::{Expected, Start};
 use crate::video::frame_map::Starts;
 use crate::video::raw_rows;
 
 /// Largest coded frame. An uncompressed frame of 8192×4320 with 16 bits takes about half of this.
 const FRAME_MAX_BYTES: u32 = 512 << 20;
+/// Maximum distance over which a real keyframe is sought. One pass is cheaper beyond it.
+const LOOK_BACK_MS: u64 = 40_000;
 
 /// The samples needed to decode a range of frames, located but not read yet.
 ///
@@ -37,36 +44,15 @@ pub(crate) struct SampleFeed {
     samples: Vec<RankedSample>,
     rate: FrameRate,
     caps: gst::Caps,
-    shown: ShownFrames,
+    index: IndexedFrames,
+    /// The frames of `index` to decode, and whether they were asked for as the whole video.
+    requested: Range<u64>,
+    is_whole: bool,
+    /// Whether the first sample starts a closed GOP.
+    starts_closed: bool,
+    pub(super) path: RenderPath,
     /// The packet size and the PID, if the samples are in a transport stream.
     packets: Option<(u8, u32)>,
-}
-
-/// Maps the synthetic timestamps given to the decoder to presentation times.
-#[derive(Debug, Clone)]
-struct ShownFrames {
-    runs: Runs,
-    rate: FrameRate,
-    /// The number in the video of the first frame of `runs`.
-    first: u64,
-    /// The frames of `runs` to decode.
-    requested: Range<u64>,
-    /// Start of each frame of `runs`, if the rate is variable.
-    starts_ns: Option<Arc<[u64]>>,
-}
-
-impl ShownFrames {
-    /// The time at which the frame is shown; `None` if it is hidden or before the range.
-    fn time_of(&self, decoded_ns: u64) -> Option<u64> {
-        let frame = self.runs.frame_of(self.rate.ns_to_frame(decoded_ns))?;
-        if frame < self.requested.start {
-            return None;
-        }
-        match &self.starts_ns {
-            Some(starts) => starts.get(usize::try_from(frame).ok()?).copied(),
-            None => Some(self.rate.frame_to_ns(self.first + frame)),
-        }
-    }
 }
 
 /// Start of each frame of `video` that is shown, counted from the first.
@@ -131,13 +117,15 @@ impl SampleFeed {
             samples: Vec::new(),
             rate,
             caps,
-            shown: ShownFrames {
+            index: IndexedFrames {
                 runs: Runs::default(),
-                rate,
                 first: 0,
-                requested: 0..0,
                 starts_ns: None,
             },
+            requested: 0..0,
+            is_whole: false,
+            starts_closed: false,
+            path: RenderPath::default(),
             packets: None,
         })
     }
@@ -145,8 +133,8 @@ impl SampleFeed {
     /// Sets the number in the video of the first frame of the sample tables, and the times of their
     /// frames if the rate is variable.
     pub(super) fn first_frame(&mut self, number: u64, starts: Option<Starts>) {
-        self.shown.first = number;
-        self.shown.starts_ns = starts.map(|starts| starts.ns.into());
+        self.index.first = number;
+        self.index.starts_ns = starts.map(|starts| starts.ns.into());
     }
 
     /// Extracts the samples from the transport stream packets of `pid`.
@@ -160,81 +148,106 @@ impl SampleFeed {
         access: &FrameIndex,
         frames: Option<FrameRange>,
     ) -> Result<Self, Failure> {
-        self.shown.runs = access.runs().clone();
+        self.index.runs = access.runs().clone();
+        self.is_whole = frames.is_none();
         let all = FrameRange {
             start: 0,
-            end: self.shown.runs.frames(),
+            end: self.index.runs.frames(),
         };
         let frames = frames.unwrap_or(all);
-        self.shown.requested = frames.start..frames.end;
-        let samples = |spare| {
-            let span = access.span(frames, spare);
-            let span = span.ok_or_else(|| {
-                internal(&format!("frames {frames:?} are not in the sample tables"))
-            })?;
-            Ok::<_, Failure>(span.samples)
-        };
-        self.samples = samples(0)?;
-        if !self.starts_with_idr()? {
-            self.samples = samples(1)?;
-        }
+        self.requested = frames.start..frames.end;
+        self.find_start(access, frames)?;
         let ranges = self.samples.iter().map(RankedSample::range);
         let announced = self.file.announce(ranges);
         announced.map_err(|error| unreadable(&error))?;
         Ok(self)
     }
 
+    /// Moves the start back through the index's keyframes, until the stream's own headers say that
+    /// `frames` can be decoded from there.
+    fn find_start(&mut self, access: &FrameIndex, frames: FrameRange) -> Result<(), Failure> {
+        let ranks = access.runs().ranks(frames);
+        let first_rank = ranks.and_then(|ranks| Some(ranks.first()?.start as u64));
+        let (codec, length_bytes) = (self.codec(), nal_length_bytes(&self.caps));
+        let mut has_open_gop = false;
+        for spare in 0.. {
+            let span = access.span(frames, spare).ok_or_else(|| {
+                index_mismatch(format!("frames {frames:?} follow no keyframe in the index"))
+            })?;
+            let is_at_start = span.samples.len() == self.samples.len();
+            self.samples = span.samples;
+            let Some(first) = self.samples.first().filter(|_| !is_at_start) else {
+                break;
+            };
+            let distance = first_rank.unwrap_or(0).saturating_sub(first.rank);
+            if spare > 1 && !self.is_whole && distance > self.rate.frames_in_ms(LOOK_BACK_MS) {
+                return Err(index_mismatch("its keyframes can't be decoded alone"));
+            }
+            let data = self.read_bytes(first)?;
+            let is_enough = match FrameType::of(codec, &data, length_bytes, true) {
+                _ if is_lost(codec, &data) => false,
+                FrameType::Closed => {
+                    self.starts_closed = true;
+                    true
+                }
+                // After any keyframe but an IDR frame, an H.264 decoder finds a gap in the frame
+                // numbers and can output garbage until the next keyframe.
+                FrameType::Open => codec != "h264" || std::mem::replace(&mut has_open_gop, true),
+                _ if crate::TRUSTS_INDEX.load(Ordering::Relaxed) => true,
+                FrameType::Recovering(frames) => distance >= u64::from(frames),
+                FrameType::Reordered | FrameType::Predicted => false,
+            };
+            if is_enough {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    fn codec(&self) -> &'static str {
+        VideoCodec::of(&self.caps).map_or("", |codec| codec.name)
+    }
+
     fn parser(&self) -> Parser {
-        let codec = VideoCodec::of(&self.caps).map_or("", |codec| codec.name);
         let structure = self.caps.structure(0);
         let record = structure.and_then(|it| it.get::<gst::Buffer>("codec_data").ok());
         let record = record.and_then(|it| it.into_mapped_buffer_readable().ok());
-        Parser::new(codec, record.as_deref())
+        Parser::new(self.codec(), record.as_deref())
     }
 
-    /// Whether the first sample is an IDR frame, or the codec has no such distinction. At any other
-    /// keyframe, an H.264 decoder finds a gap in the frame numbers and can output garbage until the
-    /// next keyframe.
-    fn starts_with_idr(&self) -> Result<bool, Failure> {
-        let structure = self.caps.structure(0);
-        if structure.is_none_or(|structure| structure.name() != "video/x-h264") {
-            return Ok(true);
-        }
-        let Some(first) = self.samples.first() else {
-            return Ok(true);
+    /// Whether decoded frames are counted, instead of being identified by their timestamps.
+    fn counts_frames(&self) -> bool {
+        let hides_frames = self.samples.len() as u64 != self.requested.end;
+        let needs_times = hides_frames || self.index.starts_ns.is_some();
+        self.is_whole
+            && (self.path == RenderPath::OnePass || self.path == RenderPath::Copy && !needs_times)
+    }
+
+    /// Checks the frames after the decoder, and drops those that are hidden or outside the range.
+    /// The others get their presentation times, relative to the first frame of the video.
+    pub(crate) fn check_frames(&self, running: &Running) -> Result<DecoderCheck, Failure> {
+        let index = self.index.clone();
+        let frames = index.first + self.requested.start..index.first + self.requested.end;
+        let expected = Expected {
+            start: match frames.start {
+                0 => Start::File,
+                _ => Start::Seek,
+            },
+            frames,
+            path: self.path,
+            is_variable: index.starts_ns.is_some(),
+            is_damaged: self.samples.iter().any(|sample| sample.size == 0),
+            is_to_end: false,
         };
-        let data = self.read_bytes(first)?;
-        Ok(match nal_length_bytes(&self.caps) {
-            Some(length_bytes) => has_idr(&data, length_bytes),
-            None => self
-                .parser()
-                .parse(&data)
-                .is_some_and(|it| it.entry == Entry::Closed),
-        })
-    }
-
-    /// Drops hidden frames and those before the range after the decoder, and gives the others their presentation times,
-    /// relative to the first frame of the video.
-    pub(crate) fn keep_shown_frames(&self, running: &Running) -> Result<(), Failure> {
-        let pad = running.element(Pipeline::DECODED)?.static_pad("src");
-        let pad = pad.ok_or_else(|| internal("the decoder has no source pad"))?;
-        let shown = self.shown.clone();
-        pad.add_probe(gst::PadProbeType::BUFFER, move |_, info| {
-            let Some(gst::PadProbeData::Buffer(buffer)) = &mut info.data else {
-                return gst::PadProbeReturn::Ok;
-            };
-            let time = buffer.pts().and_then(|pts| shown.time_of(pts.nseconds()));
-            let Some(time) = time else {
-                // Discard the frame with `Handled`. With `Drop`, GStreamer 1.22 releases the buffer
-                // twice (see `frame_range::install`).
-                return gst::PadProbeReturn::Handled;
-            };
-            let fields = buffer.make_mut();
-            fields.set_pts(gst::ClockTime::from_nseconds(time));
-            fields.set_dts(gst::ClockTime::NONE);
-            gst::PadProbeReturn::Ok
-        });
-        Ok(())
+        let method = if self.counts_frames() {
+            let mut ranks: Vec<u64> = self.samples.iter().map(|sample| sample.rank).collect();
+            ranks.sort_unstable();
+            Method::CountedRanks(index, ranks)
+        } else {
+            Method::Ranks(index)
+        };
+        let numbering = Numbering::new(method, self.rate);
+        DecoderCheck::install(running, numbering, expected, !self.starts_closed)
     }
 
     /// Feeds `running` from a separate thread, which ends with the pipeline.
@@ -292,7 +305,7 @@ impl SampleFeed {
         self.file
             .read_exact_at(&mut data, coded_frame.offset)
             .map_err(|error| unreadable(&error))?;
-        if VideoCodec::of(&self.caps).is_some_and(|codec| codec.name == "prores") {
+        if self.codec() == "prores" && !is_lost("prores", &data) {
             return Ok(crate::container::matroska::with_prores_header(data));
         }
         let Some((packet_bytes, pid)) = self.packets else {
@@ -301,7 +314,7 @@ impl SampleFeed {
         let frame = ts::payload(&data, packet_bytes, pid);
         let mut frame = frame.ok_or_else(|| internal("a frame's packets changed"))?;
         // h265parse would count a last zero as part of the next frame; see `complete_start_codes`.
-        if VideoCodec::of(&self.caps).is_some_and(|codec| codec.name == "hevc") {
+        if self.codec() == "hevc" {
             while frame.pop_if(|byte| *byte == 0).is_some() {}
         }
         Ok(frame)
@@ -316,15 +329,20 @@ impl SampleFeed {
         is_packed.then_some((usize::try_from(info.height()).ok()?, stride))
     }
 
-    /// Reads a sample; `None` if it is outside the range and no other frame refers to it.
+    /// Reads a sample; `None` if its data is lost, or if it is outside the range and no other frame
+    /// refers to it.
     fn read(
         &self,
         coded_frame: &RankedSample,
         parser: &mut Parser,
     ) -> Result<Option<gst::Buffer>, Failure> {
         let mut data = self.read_bytes(coded_frame)?;
-        let frame = self.shown.runs.frame_of(coded_frame.rank);
-        let is_needed = frame.is_some_and(|frame| self.shown.requested.contains(&frame));
+        if is_lost(self.codec(), &data) {
+            return Ok(None);
+        }
+        let frame = self.index.runs.frame_of(coded_frame.rank);
+        let is_needed =
+            self.counts_frames() || frame.is_some_and(|it| self.requested.contains(&it));
         // Keyframes are always parsed, because they have the parameter sets.
         if coded_frame.sync || !is_needed {
             let is_disposable = parser.parse(&data).is_some_and(|it| it.is_disposable);

@@ -5,9 +5,9 @@ use std::ops::Range;
 
 use protocol::failure::Failure;
 use protocol::media::FrameRange;
+use protocol::media::fallback::index_mismatch;
 
 use super::Input;
-use super::check::Refusal;
 use super::original::Original;
 use super::sample_reader::{SampleFeed, unreadable};
 use crate::container::mp4::random_access::FrameIndex;
@@ -37,7 +37,7 @@ impl<'a> Seekable<'a> {
     /// Locates the samples that decode to the source frames `frames`.
     pub(super) fn feed(&self, frames: FrameRange) -> Result<SampleFeed, Failure> {
         let video = &self.input.probe.video;
-        // H.264 is decoded from one keyframe earlier than other codecs; see `SampleFeed::located`.
+        // H.264 is decoded from one keyframe earlier than other codecs; see `SampleFeed::find_start`.
         let open_gops = if video.codec == "h264" { 2 } else { 1 };
         let (first, end) = self.index.around(frames, open_gops);
         let window = self.read(first, end, &[])?;
@@ -131,8 +131,8 @@ impl<'a> Seekable<'a> {
             ..end
                 .map_or(u64::MAX, |end| end.offset)
                 .min(file.size_bytes());
-        let window = self.parse(&mut file, range, first.frame, positions);
         let frames = end.map_or_else(|| probe.source_frames(), |end| end.frame);
+        let window = self.parse(&mut file, range, first.frame..frames, positions);
         let is_complete = |window: &Window| {
             first.frame + window.samples.len() as u64 == frames
                 && window.times().is_some()
@@ -141,9 +141,7 @@ impl<'a> Seekable<'a> {
         };
         let window = window.map_err(|error| unreadable(&error))?;
         window.filter(is_complete).ok_or_else(|| {
-            let at_ms = probe.video.frame_rate.frame_to_ns(first.frame) / 1_000_000;
-            let detail = format!("frames {} to {frames} do not match the index", first.frame);
-            Refusal::FramesLost { at_ms }.with_detail(detail)
+            index_mismatch(format!("frames {} to {frames} are irregular", first.frame))
         })
     }
 
@@ -151,7 +149,7 @@ impl<'a> Seekable<'a> {
         &self,
         file: &mut Original,
         range: Range<u64>,
-        first_frame: u64,
+        frames: Range<u64>,
         positions: &[u16],
     ) -> io::Result<Option<Window>> {
         let (probe, index) = (self.input.probe, &self.index);
@@ -178,7 +176,7 @@ impl<'a> Seekable<'a> {
             video_codec: &probe.video.codec,
             audio: audio.collect(),
         };
-        Ok(mxf::window(file, range, first_frame, &tracks)?.map(|(window, _)| window))
+        Ok(mxf::window(file, range, frames, &tracks)?.map(|(window, _)| window))
     }
 }
 

@@ -1,15 +1,24 @@
 //! Decodes a range of a video's frames, at its constant frame rate.
 
+use std::time::Duration;
+
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
 
 use super::{pad, pipeline};
+use crate::codec::VideoCodec;
+use crate::container::frame_header::INTRA_CODECS;
+use crate::cpu_wait::Timeout;
 use crate::input::Input;
 use crate::pipeline::{Pipeline, Running, internal};
+use crate::verify::decoder_check::{DecoderCheck, Findings, OVERLAP};
 use crate::video::constant_rate::{self, FrameSchedule};
 use crate::video::frame_range::{self, FrameNumbering, Timing};
+
+/// Time limit for the frames past the end of a piece, once its own are encoded.
+const OVERLAP_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The state of a pipeline's gate.
 pub(crate) struct Decoding {
@@ -19,21 +28,41 @@ pub(crate) struct Decoding {
     stored: FrameRange,
     map: Option<Vec<u32>>,
     schedule: Option<FrameSchedule>,
+    check: Option<DecoderCheck>,
+}
+
+/// How the frames of a range are found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Access {
+    /// By decoding from the start.
+    Sequential,
+    Index,
+    /// By the index, for a piece whose seams are compared with its neighbours'.
+    Piece,
 }
 
 impl Decoding {
-    /// Builds `pipeline` for `frames` of `source`. It decodes from the start unless `by_index` is set.
+    /// Builds `pipeline` for `frames` of `source`.
     pub(crate) fn open(
         source: Input<'_>,
         pipeline: &Pipeline,
         frames: FrameRange,
-        by_index: bool,
+        access: Access,
     ) -> Result<(Running, Self), Failure> {
         let video = &source.probe.video;
         let variable = video.variable_frame_rate;
         let stored = stored_frames(source.probe, frames);
-        let (decoded, numbering, map) = source_frames(source, frames, by_index)?;
-        let running = source.open_video(pipeline, decoded)?;
+        let (decoded, numbering, map) =
+            source_frames(source, frames, access != Access::Sequential)?;
+        let piece = decoded.filter(|_| access == Access::Piece && has_references(source.probe));
+        let overlapping = piece.map(|piece| FrameRange {
+            start: piece.start,
+            end: (piece.end + OVERLAP).min(source.probe.source_frames()),
+        });
+        let running = source.open_checked(pipeline, overlapping.or(decoded))?;
+        if let Some((check, piece)) = running.decoder_check.as_ref().zip(piece) {
+            check.record_seams(piece.end);
+        }
         let gate = pad(&running, Pipeline::GATE, "src")?;
         frame_range::install(
             &gate,
@@ -53,8 +82,22 @@ impl Decoding {
             stored,
             map,
             schedule,
+            check: running.decoder_check.clone(),
         };
         Ok((running, decoding))
+    }
+
+    /// The damage and the seam frames. Call this when the pipeline's sinks have ended.
+    pub(crate) fn findings(&self) -> Findings {
+        let Some(check) = &self.check else {
+            return Findings::default();
+        };
+        // The gate can end the encoders' input while the decoder still works on the overlap.
+        let mut timeout = Timeout::after(OVERLAP_TIMEOUT);
+        while check.awaits_seam() && !timeout.has_expired() {
+            std::thread::sleep(Duration::from_millis(2));
+        }
+        check.findings()
     }
 
     /// Call this after the pipeline has ended. For a variable frame rate, it returns the stored frame
@@ -69,6 +112,14 @@ impl Decoding {
         }
         Ok(None)
     }
+}
+
+/// Whether frames of the source can depend on others.
+pub(crate) fn has_references(probe: &Probe) -> bool {
+    let codec = probe.video.codec.as_str();
+    let is_intra = matches!(codec, "cineform" | "huffyuv" | "mjpeg" | "png" | "raw");
+    let has_decoder = VideoCodec::named(codec).is_some_and(|codec| !codec.decoder.is_empty());
+    has_decoder && !is_intra && !INTRA_CODECS.contains(&codec)
 }
 
 /// The frames of a constant-rate source that `frames` show. Held frames show the last one.

@@ -27,10 +27,11 @@ use crate::encode::gop::SegmentGrid;
 use crate::input::sample_reader::{has_idr, nal_length_bytes};
 use crate::subtitles::captions;
 use crate::thumbnails::sprites::SpriteCapture;
+use crate::verify::decoder_check::Findings;
 use crate::verify::fingerprint::Fingerprint;
 use crate::verify::frame_check::FrameCheck;
 use cmaf::{Coding, Colour, Media, Sample};
-use decoding::Decoding;
+use decoding::{Access, Decoding};
 
 /// Renders `task` from `input` into `output`, and reports the number of encoded frames.
 pub(super) fn run(
@@ -79,7 +80,12 @@ pub(super) fn run_pipeline(
 ) -> Result<(Manifest, Vec<Fingerprint>), Failure> {
     let video = &task.probe.video;
     let source = Input::new(input, &task.probe);
-    let (running, decoding) = Decoding::open(source, pipeline, task.frames, task.by_index)?;
+    let access = match (task.by_index, task.is_piece()) {
+        (false, _) => Access::Sequential,
+        (true, false) => Access::Index,
+        (true, true) => Access::Piece,
+    };
+    let (running, decoding) = Decoding::open(source, pipeline, task.frames, access)?;
     let clock = TrackClock::new(task);
     let gop_clock = clock.clone();
     let frame_check = FrameCheck::attach(&decoding.output, all_fingerprints, move |ns| {
@@ -108,6 +114,7 @@ pub(super) fn run_pipeline(
         progress(done.min().unwrap_or(0).min(total), total);
         true
     })?;
+    let Findings { damage, seams } = decoding.findings();
     drop(running);
     let frame_map = decoding.finish()?;
     let mut captions = BTreeMap::new();
@@ -126,6 +133,8 @@ pub(super) fn run_pipeline(
         frame_map,
         tracks,
         captions,
+        damage,
+        seams,
         sheets: cells.map_or_else(|| Ok(Vec::new()), |cells| sheets(&cells, output))?,
         ..Manifest::default()
     };

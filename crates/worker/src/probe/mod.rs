@@ -14,7 +14,6 @@ mod headers;
 mod image_file;
 mod index;
 mod lead_in;
-mod lost_frames;
 mod notices;
 pub(crate) mod raw;
 mod recording;
@@ -31,6 +30,7 @@ mod web;
 use std::path::Path;
 
 use protocol::failure::Failure;
+use protocol::media::fallback::{Fallback, RenderPath};
 use protocol::media::probe::{
     Alpha, AudioTrack, Found, Geometry, Keyframes, Probe, Seeking, SubtitleTrack, VideoTrack,
 };
@@ -42,7 +42,6 @@ use self::codec::{Container, display_name};
 use self::first_frame::first_frame;
 use self::headers::Headers;
 use self::index::Index;
-use self::lost_frames::lost_frame;
 use self::notices::Notices;
 use self::scan::{Depth, Kind, Scan, Stream};
 use self::seeking::Located;
@@ -111,7 +110,7 @@ fn probe_video(
     let caps = stream.parsed.as_ref().unwrap_or(&stream.caps);
     check_sizes(stream, caps)?;
     let timeline = Timeline::read(&mut headers, scan, stream, &mut notices)?;
-    let video = video_track(request, &headers, scan, &timeline, &mut notices)?;
+    let (video, fallback) = video_track(request, &headers, scan, &timeline, &mut notices)?;
     let has_index = timeline.has_index;
     let Headers {
         index,
@@ -133,7 +132,7 @@ fn probe_video(
         .or_else(|| recording::mxf_timecode(&mxf, timing.frame_rate))
         .map(|timecode| skipped.timecode(timecode, timing.frame_rate))
         .or_else(|| recording::stream_timecode(stream, scan, container, timing.frame_rate));
-    Ok(Probe {
+    let mut probe = Probe {
         container: container.name.to_owned(),
         web: web::evaluate(index.as_ref().and_then(|index| index.web.clone()), &video),
         video,
@@ -161,17 +160,22 @@ fn probe_video(
         reel: index.and_then(|index| Some(index.reel?.0)).or(mxf.reel),
         notices: notices.all,
         warnings: notices.warnings,
-    })
+    };
+    if let Some(fallback) = fallback {
+        probe.take_path(fallback);
+    }
+    Ok(probe)
 }
 
-/// Decodes the first frame and describes the video track.
+/// Decodes the first frame and describes the video track. Also returns the recovery path, if only
+/// its decoder can read the frame.
 fn video_track(
     request: &Request,
     headers: &Headers,
     scan: &Scan,
     timeline: &Timeline,
     notices: &mut Notices,
-) -> Result<VideoTrack, Failure> {
+) -> Result<(VideoTrack, Option<Fallback>), Failure> {
     let path = Path::new(&request.input);
     let (container, index, mxf) = (headers.container, &headers.index, &headers.mxf);
     let (stream, codec) = select_video(scan, index.as_ref())?;
@@ -179,12 +183,20 @@ fn video_track(
     let (timing, frames, duration_ns) = (timeline.timing, timeline.frames, timeline.duration_ns);
     let access = timeline.access.as_ref();
     // This is the first step that decodes, so files that were refused above never reach a decoder.
-    let feed = access.map(|access| first_feed(&request.input, access, stream, &timing));
-    let first_frame = first_frame(path, container, codec, feed.transpose()?)?;
-    let first_frame = first_frame.map_err(|why| undecodable(codec.name, mxf, why))?;
+    let decode = |codec| {
+        let feed = access.map(|access| first_feed(&request.input, access, stream, &timing));
+        first_frame(path, container, codec, feed.transpose()?)
+    };
+    let (first_frame, fallback) = match (decode(codec)?, codec.for_recovery(container.name)) {
+        (Ok(frame), _) => (frame, None),
+        (Err(why), other) => {
+            let failure = undecodable(codec.name, mxf, why);
+            let frame = other.map(decode).transpose()?.and_then(Result::ok);
+            let (path, code) = (RenderPath::Recovery, failure.code.clone());
+            (frame.ok_or(failure)?, Some(Fallback { path, code }))
+        }
+    };
     check_dimensions(first_frame.width, first_frame.height)?;
-    let lost = access.and_then(|access| lost_frame(path, access, codec, &stream.caps));
-    check_lost(lost, &timing, notices)?;
 
     let colour = video_format::colour(index.as_ref(), [caps, &stream.caps], &first_frame);
     let colorimetry = video_format::colorimetry_name(colour);
@@ -229,7 +241,7 @@ fn video_track(
         stream,
         first_frame: &first_frame,
     };
-    source.apply(video, notices)
+    Ok((source.apply(video, notices)?, fallback))
 }
 
 fn check_sizes(stream: &Stream, parsed: &gst::Caps) -> Result<(), Failure> {
@@ -240,20 +252,6 @@ fn check_sizes(stream: &Stream, parsed: &gst::Caps) -> Result<(), Failure> {
     ];
     for (width, height) in sizes.into_iter().flatten() {
         check_dimensions(width, height)?;
-    }
-    Ok(())
-}
-
-/// Refuses a video whose frame `lost` is missing, unless its frame rate is variable.
-fn check_lost(lost: Option<u64>, timing: &Timing, notices: &mut Notices) -> Result<(), Failure> {
-    if let Some(frame) = lost {
-        if !timing.variable {
-            let at_ms = timing.frame_rate.frame_to_ns(frame) / 1_000_000;
-            return Err(Refusal::FramesLost { at_ms }.with_detail(format!("frame {frame}")));
-        }
-        // The conversion to a constant rate repeats the previous frame in place of each lost one.
-        let warning = "Some frames are missing. The previous frame is repeated in their place.";
-        notices.warn(warning.to_owned());
     }
     Ok(())
 }

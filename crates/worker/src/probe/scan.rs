@@ -633,6 +633,7 @@ impl Stream {
         };
         match role {
             Role::FirstKeyframe => self.forget_frames(),
+            Role::FirstRecoveryPoint => return self.forget_frames(),
             Role::Leading => return self.skip_leading_frame(pts),
             Role::Other => {}
         }

@@ -12,7 +12,7 @@ use super::timestamps;
 use crate::container::frame_header::INTRA_CODECS;
 use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mxf::Essence;
-use crate::container::seek::{AudioPackets, Point, SeekIndex, Track, mxf, mxf_tables, ts};
+use crate::container::seek::{AudioPackets, Point, SeekIndex, Track, Window, mxf, mxf_tables, ts};
 use crate::container::timing::Timing;
 use crate::input::original::Original;
 use crate::input::window::pcm_track;
@@ -217,8 +217,12 @@ fn of_mxf(
     }))
 }
 
-fn is_gapless(audio: &AudioPackets) -> bool {
-    audio.packets.iter().all(|packet| !packet.follows_gap)
+/// Whether every audio track of `window` is continuous, unless the window has lost frames.
+fn is_audio_regular(window: &Window) -> bool {
+    let is_damaged = window.samples.iter().any(|sample| sample.size == 0);
+    let is_regular =
+        |audio: &AudioPackets| is_damaged || audio.packets.iter().all(|it| !it.follows_gap);
+    (window.audio.iter()).all(|it| it.as_ref().is_some_and(is_regular))
 }
 
 /// The seek points and frames of an MXF file, and whether its audio is regular.
@@ -237,19 +241,15 @@ fn by_tables(
     let [_, second, .., last] = points[..] else {
         return Ok(None);
     };
-    let head = mxf::window(file, 0..second.offset, 0, tracks)?;
-    let tail = mxf::window(file, last.offset..size_bytes, last.frame, tracks)?;
+    let head = mxf::window(file, 0..second.offset, 0..second.frame, tracks)?;
+    let tail = mxf::window(file, last.offset..size_bytes, last.frame..frames, tracks)?;
     let (Some((head, _)), Some((tail, _))) = (head, tail) else {
         return Ok(None);
     };
     let is_verified = head.points(tracks.rate).is_some()
         && head.samples.len() as u64 == second.frame
         && tail.samples.len() as u64 == frames - last.frame;
-    let is_audio_regular = head
-        .audio
-        .iter()
-        .chain(&tail.audio)
-        .all(|it| it.as_ref().is_some_and(is_gapless));
+    let is_audio_regular = is_audio_regular(&head) && is_audio_regular(&tail);
     Ok(is_verified.then_some((points, index, is_audio_regular)))
 }
 
@@ -260,17 +260,14 @@ fn by_walking(
     tracks: &mxf::Tracks<'_>,
 ) -> io::Result<Option<MxfFrames>> {
     let size_bytes = file.size_bytes();
-    let found = mxf::window(file, 0..size_bytes, 0, tracks)?;
+    let found = mxf::window(file, 0..size_bytes, 0..frames, tracks)?;
     let found = found.filter(|(window, _)| window.samples.len() as u64 == frames);
     Ok(found.and_then(|(window, offsets)| {
         let mut points = window.points(tracks.rate)?;
         for point in &mut points {
             point.offset = *offsets.get(usize::try_from(point.frame).ok()?)?;
         }
-        let is_audio_regular = window
-            .audio
-            .iter()
-            .all(|it| it.as_ref().is_some_and(is_gapless));
+        let is_audio_regular = is_audio_regular(&window);
         Some((points, FrameIndex::of_all(window.samples), is_audio_regular))
     }))
 }

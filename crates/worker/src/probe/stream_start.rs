@@ -45,13 +45,13 @@ impl StreamStart {
         frame_type: impl Fn() -> Option<FrameType>,
     ) -> Role {
         let role = self.first_gop.push(pts, &frame_type);
-        if role == Role::FirstKeyframe {
+        if matches!(role, Role::FirstKeyframe | Role::FirstRecoveryPoint) {
             self.frames.clear();
         }
         if role != Role::Other {
             self.decoded_ns = dts;
         }
-        if role != Role::Leading && self.frames.len() < FRAMES {
+        if matches!(role, Role::FirstKeyframe | Role::Other) && self.frames.len() < FRAMES {
             self.frames.extend(frame_type().map(|kind| (pts, kind)));
         }
         role

@@ -24,6 +24,7 @@ use super::probe;
 use crate::audio::file_tracks::{ExportAudio, Part, sample_at};
 use crate::audio::pipeline::SAMPLE_RATE;
 use crate::audio::stereo_file::StereoTrack;
+use crate::fallback;
 use crate::video::frame_map;
 
 /// Folder for temporary files.
@@ -38,7 +39,23 @@ pub(super) fn run(
     output: &Output,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Manifest, Failure> {
-    let task = &pipeline::plan(task, gpu)?;
+    // After a failure on a GPU, the node tries software first.
+    let (probe, can_fall_back) = (task.probe.clone(), gpu.is_none());
+    fallback::run(probe, can_fall_back, output, progress, |probe, progress| {
+        let mut task = task.clone();
+        task.probe.clone_from(probe);
+        let plan = pipeline::plan(&task, gpu)?;
+        render(&plan, input, filename, output, progress)
+    })
+}
+
+fn render(
+    task: &Plan,
+    input: &str,
+    filename: &str,
+    output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<Manifest, Failure> {
     let mut steps = Steps::new(task, progress);
     let scratch = output.subfolder(SCRATCH)?;
     let encoded = video::run(task, input, filename, &scratch, &mut |done| {

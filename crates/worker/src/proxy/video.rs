@@ -78,7 +78,7 @@ pub(super) fn run(
     report: &mut dyn FnMut(u64),
 ) -> Result<EncodedVideo, Failure> {
     let video = &task.probe.video;
-    let running = Input::new(input, &task.probe).open_video(&task.video, None)?;
+    let running = Input::new(input, &task.probe).open_checked(&task.video, None)?;
     let gate = running.element(Pipeline::GATE)?.static_pad("src");
     let gate = gate.ok_or_else(|| internal("the gate has no source pad"))?;
     frame_range::install(

@@ -22,7 +22,7 @@ use self::canvas::Canvas;
 use crate::elements::Error;
 use crate::encode::gop::SegmentGrid;
 use crate::input::Input;
-use crate::ladder::decoding::Decoding;
+use crate::ladder::decoding::{Access, Decoding};
 use crate::ladder::{Rung, TrackClock, pad};
 use crate::output::Output;
 use crate::pipeline::{Pipeline, Running, internal};
@@ -149,7 +149,11 @@ fn open_source(
         Input::new(input, probe),
         &pipeline::decode(task, probe, top)?,
         item.source_frames(offsets),
-        probe.video.random_access,
+        if probe.video.random_access {
+            Access::Index
+        } else {
+            Access::Sequential
+        },
     )?;
     if let Some(lut) = &task.lut {
         proxy::install_lut(lut.clone(), &running)?;

@@ -2,6 +2,7 @@
 
 mod audio_file;
 pub(crate) mod copy;
+mod copy_check;
 mod encode;
 mod held;
 mod non_reference;
@@ -16,10 +17,11 @@ use std::io::{Read, Seek, SeekFrom};
 use protocol::failure::{Failure, FailureClass};
 use protocol::gpu::Gpu;
 use protocol::media::binary::read_array;
+use protocol::media::fallback::RenderPath;
 use protocol::media::manifest::{Manifest, Object};
 use protocol::media::timecode::Timecode;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::ClipTask;
+use protocol::worker::{ClipTask, Encoder};
 
 use self::pipeline::Plan;
 use super::init_gstreamer;
@@ -34,8 +36,10 @@ use crate::container::mp4::moov::Moov;
 use crate::container::mp4::movie::{Kind, Movie};
 use crate::container::mp4::samples::Presentation;
 use crate::container::mp4::write::Brand;
+use crate::fallback;
 use crate::input::check::Refusal;
 use crate::input::original::Original;
+use crate::ladder::decoding::has_references;
 
 use self::seam_check::SeamCheck;
 use self::smart::Joined;
@@ -51,12 +55,39 @@ pub(super) fn run(
     if task.probe.is_audio() {
         return audio_file::run(task, input, output, progress);
     }
-    let task = &*held::adapt(task)?;
+    // Encoding would lose HDR.
+    let can_encode = !task.probe.video.hdr;
+    let mut probe = task.probe.clone();
+    // A copy can still be right if the video only lost frames, or failed passthrough.
+    if !can_encode || probe.render_path() < RenderPath::OnePass || !has_references(&probe) {
+        probe.found.fallback = None;
+    }
+    // After a failure on a GPU, the node tries software first.
+    let can_fall_back = can_encode && gpu.is_none();
+    fallback::run(probe, can_fall_back, output, progress, |probe, progress| {
+        let mut task = task.clone();
+        task.probe.clone_from(probe);
+        if probe.render_path() != RenderPath::Copy {
+            task.mode = Mode::Encode;
+            task.encoder.get_or_insert(Encoder::X264);
+        }
+        render(&*held::adapt(&task)?, gpu, input, output, progress)
+    })
+}
+
+fn render(
+    task: &ClipTask,
+    gpu: Option<&Gpu>,
+    input: &str,
+    output: &Output,
+    progress: &mut dyn FnMut(u64, u64),
+) -> Result<Manifest, Failure> {
+    let is_first_path = task.probe.render_path() == RenderPath::Copy;
     let unreadable = |error: std::io::Error| Refusal::Unreadable.with_detail(error.to_string());
     let mut source = Original::open(input).map_err(unreadable)?;
     let plan = pipeline::plan(task, gpu)?;
     let moov = match task.probe.container.as_str() {
-        "mp4" | "mov" if task.probe.video.held_frames == 0 => {
+        "mp4" | "mov" if is_first_path && task.probe.video.held_frames == 0 => {
             Some(read_moov(&mut source).map_err(|error| Refusal::Damaged.with_detail(error))?)
         }
         _ => None,
@@ -158,6 +189,7 @@ fn cut_video(
         cut.map_err(cannot_cut)
     };
     let cut = full_cut()?;
+    copy_check::run(&cut, &source)?;
     let is_copy = match task.mode {
         Mode::Instant => true,
         Mode::Smart => cut.begins_with_key && smart::starts_with_idr(&cut, &source)?,

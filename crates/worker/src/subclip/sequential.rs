@@ -86,22 +86,17 @@ pub(super) fn run(
     Ok(seam_check)
 }
 
-/// Adapts `ladder` to the range of `task`, for a pipeline that also receives the frames before that
-/// range.
+/// Adapts `ladder` to the range of `task`, for a pipeline that reads the source itself.
 fn ladder_for_range(ladder: &Encode, task: &ClipTask) -> Encode {
     let mut ladder = ladder.clone();
     ladder.task.frames = task.frames;
-    // Held frames follow the end of the file, so seek to it if possible.
-    ladder.task.by_index |= task.probe.video.held_frames > 0 && task.probe.video.random_access;
-    ladder.task.by_index |= task.probe.sequence().is_some();
+    ladder.task.probe.clone_from(&task.probe);
+    ladder.task.by_index = task.probe.video.random_access;
     // Count keyframes from the in point, because the encoder ignores a keyframe request that
     // closely follows another.
     let step = usize::try_from(ladder.task.gop_frames.max(1)).unwrap_or(usize::MAX);
     ladder.task.keys = (task.frames.start..task.frames.end).step_by(step).collect();
     ladder.task.cuts.clone_from(&ladder.task.keys);
-    let video = &mut ladder.task.probe.video;
-    video.frames = task.frames.end;
-    video.duration_ns = video.frame_rate.frame_to_ns(task.frames.end);
     ladder
 }
 

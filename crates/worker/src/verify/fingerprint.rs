@@ -91,6 +91,17 @@ impl Fingerprint {
         Self::of(&frame.ok()?)
     }
 
+    /// Fingerprint of the raw frame in `buffer`, which passes `pad`.
+    pub(crate) fn at_pad(pad: &gst::Pad, buffer: &gst::BufferRef) -> Option<Self> {
+        let info = gst_video::VideoInfo::from_caps(pad.current_caps()?.as_ref()).ok()?;
+        let frame = gst_video::VideoFrameRef::from_buffer_ref_readable(buffer, &info);
+        Self::of(&frame.ok()?)
+    }
+
+    pub(crate) fn cells(self) -> Vec<u8> {
+        self.0.to_vec()
+    }
+
     /// Whether the two fingerprints could be the same frame before and after encoding.
     pub(crate) fn is_similar_to(&self, other: &Self) -> bool {
         let pairs = self.0.iter().zip(&other.0);

@@ -64,11 +64,7 @@ impl FrameCheck {
         if !starts_gop && !self.all {
             return;
         }
-        let caps = pad.current_caps();
-        let info = caps.and_then(|caps| gst_video::VideoInfo::from_caps(&caps).ok());
-        let Some(info) = info else { return };
-        let frame = gst_video::VideoFrameRef::from_buffer_ref_readable(buffer, &info);
-        let Some(fingerprint) = frame.ok().and_then(|frame| Fingerprint::of(&frame)) else {
+        let Some(fingerprint) = Fingerprint::at_pad(pad, buffer) else {
             return;
         };
         let previous = recorded.brightest.as_ref();

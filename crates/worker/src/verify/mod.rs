@@ -1,4 +1,7 @@
 //! Verification of encoded frames against the source.
 
+pub(crate) mod decoder_check;
+mod decoder_errors;
 pub(crate) mod fingerprint;
 pub(crate) mod frame_check;
+pub(crate) mod frame_order;

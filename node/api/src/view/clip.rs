@@ -4,6 +4,7 @@ use catalog::Catalog;
 use catalog::editing::subclip::{self, Clip};
 use catalog::render::generation::{Generation, UnitState};
 use protocol::http as body;
+use protocol::media::fallback::RenderPath;
 use protocol::subclip::Clock;
 
 use super::job::job_permille;
@@ -32,7 +33,13 @@ pub(crate) fn clip(
         video_id: clip.video,
         name: clip.name.clone(),
         mode: clip.mode,
-        made_by: probe.map_or_else(String::new, |probe| clip.mode.describe(&probe.video)),
+        made_by: match file.map_or(RenderPath::Copy, |file| file.file_path()) {
+            RenderPath::Copy => probe.map_or_else(String::new, |it| clip.mode.describe(&it.video)),
+            path => format!(
+                "All frames were {} as H.264, because a faster method would not have given the right frames.",
+                path.describe()
+            ),
+        },
         status: clip_status(status),
         progress_permille: match status {
             subclip::Status::Ready => 1000,

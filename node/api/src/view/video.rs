@@ -261,6 +261,14 @@ fn notices(video: &Video) -> Vec<String> {
         let text = "This file can't be decoded, so the camera's own proxy is shown instead.";
         notices.insert(0, text.to_owned());
     }
+    let fallback = video
+        .probe
+        .as_ref()
+        .and_then(|it| it.found.fallback.as_ref());
+    notices.extend(fallback.map(|fallback| {
+        let (how, why) = (fallback.path.describe(), fallback.reason());
+        format!("The video was {how}, because {why}.")
+    }));
     notices.extend(span::notice(video));
     notices.extend(video.span().warning.clone());
     notices.extend(archived(video));
@@ -278,14 +286,40 @@ fn archived(video: &Video) -> Option<String> {
     video.is_archived().then(|| text.to_owned())
 }
 
-/// Appends a warning for each optional output that the video lacks, and for missing frames.
+/// Appends a warning for each optional output that the video lacks, and for damaged or missing
+/// frames.
 fn with_omissions(catalog: &Catalog, video: &Video, mut texts: Vec<String>) -> Vec<String> {
     let shown = video.published.or(video.building);
     if let Some(generation) = shown.and_then(|id| catalog.generation(id)) {
         texts.extend(generation.omission_warnings().map(str::to_owned));
+        texts.extend(damage(video, generation));
     }
     texts.extend(sequence::warnings(catalog, video));
     texts
+}
+
+/// The warning that locates the damage that the pieces of `generation` have found.
+fn damage(video: &Video, generation: &Generation) -> Option<String> {
+    const LISTED: usize = 5;
+    let rate = video.probe.as_ref()?.video.frame_rate;
+    let time = |frame: u32| protocol::time::clock(rate.frame_to_ns(frame.into()) / 1_000_000);
+    let mut spans: Vec<String> = (generation.damage())
+        .map(|(first, last)| match (time(first), time(last)) {
+            (first, last) if first == last => format!("at {first}"),
+            (first, last) => format!("between {first} and {last}"),
+        })
+        .collect();
+    spans.dedup();
+    let more = if spans.len() > LISTED {
+        " and later"
+    } else {
+        ""
+    };
+    spans.truncate(LISTED);
+    let spans = spans.join(", ");
+    (!spans.is_empty()).then(|| {
+        format!("The original is damaged {spans}{more}. Frames there are repeated or incomplete.")
+    })
 }
 
 fn storage_location(

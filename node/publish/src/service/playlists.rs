@@ -7,7 +7,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use catalog::Command;
 use catalog::access::caller::Caller;
+use catalog::outcome::Reply;
 use catalog::playback::DeliveryCommand;
+use catalog::render::fallback::RejectPieces;
 use catalog::render::generation::{Generation, Stage};
 use coordinator::raft;
 use futures::future::try_join_all;
@@ -145,8 +147,15 @@ impl Writer {
     /// Writes the playlists of a generation whose units are all in the origin, and publishes it.
     async fn publish(&mut self, context: &Context, generation: &Generation) -> Result<(), Error> {
         context.confirm_before_write().await?;
-        let cached = self.growing.take_manifests(generation.id);
-        let written = write(&context.origin, generation, cached, true).await;
+        let mut manifests = self.growing.take_manifests(generation.id);
+        let mut written = read_all(&context.origin, generation, &mut manifests).await;
+        if written.is_ok() {
+            if has_fallen_back(context, generation, &manifests).await? {
+                self.growing.forget(generation.id);
+                return Ok(());
+            }
+            written = write(&context.origin, generation, manifests, true).await;
+        }
         context.confirm_mounted().await?;
         match written {
             Err(Error::Origin(error)) if error.is_not_found() => {
@@ -204,6 +213,43 @@ impl Writer {
     }
 }
 
+/// Reads the manifests of `generation` that `manifests` lacks.
+async fn read_all(
+    origin: &Origin,
+    generation: &Generation,
+    manifests: &mut BTreeMap<Unit, Manifest>,
+) -> Result<(), Error> {
+    let units: Vec<Unit> = generation.units.keys().copied().collect();
+    growing_playlists::read_missing(generation, units, manifests, origin).await?;
+    Ok(())
+}
+
+/// Verifies the seams between the pieces of `generation`. If one is wrong, the video is rendered
+/// again in one pass. Returns whether it is.
+async fn has_fallen_back(
+    context: &Context,
+    generation: &Generation,
+    manifests: &BTreeMap<Unit, Manifest>,
+) -> Result<bool, Error> {
+    let Err(failure) = media::verify::seams(manifests.values()) else {
+        return Ok(false);
+    };
+    let (video, generation) = (generation.video, generation.id);
+    warn!(%video, %generation, detail = %failure.detail, "the pieces of a video don't fit together");
+    if !context.catalog.read(|catalog| catalog.level().falls_back()) {
+        return Ok(false);
+    }
+    let command = Command::Delivery(DeliveryCommand::RejectPieces(RejectPieces {
+        generation,
+        failure,
+    }));
+    match context.catalog.propose(Caller::Node, command).await {
+        Ok(reply) => Ok(reply == Reply::Done),
+        Err(raft::Error::Rejected(_)) => Ok(false),
+        Err(error) => Err(error.into()),
+    }
+}
+
 /// Schedules a new render of all units of a generation whose files in the origin are lost.
 async fn render_again(
     context: &Context,
@@ -238,8 +284,7 @@ async fn write(
     mut manifests: BTreeMap<Unit, Manifest>,
     all: bool,
 ) -> Result<(), Error> {
-    let units: Vec<Unit> = generation.units.keys().copied().collect();
-    growing_playlists::read_missing(generation, units, &mut manifests, origin).await?;
+    read_all(origin, generation, &mut manifests).await?;
     for waveform in waveform::list(&manifests) {
         if all && !waveform.parts.is_empty() {
             write_waveform(origin, generation, waveform).await?;

@@ -352,7 +352,7 @@ impl Receiver {
             epoch: offer.epoch,
             worker,
             holder: catalog.node(),
-            totals,
+            totals: totals.limited_to(catalog.read(Catalog::level)),
         }));
         // If this fails, the folder stays in the outbox until its generation is finished, because
         // the proposal may still commit and another attempt may rely on the folder.

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use catalog::Catalog;
 use catalog::render::optional::is_optional;
 use catalog::upload::offline::{File, Item, ItemId, Render};
 use coordinator::raft;
@@ -94,7 +95,7 @@ impl Context {
             stored.transpose()
         });
         let stored = stored.await;
-        let totals = outbox::totals(&manifest?);
+        let totals = outbox::totals(&manifest?).limited_to(self.catalog.read(Catalog::level));
         stored.map_err(|error| disk_failure(&error))?;
         self.update(file, |file| {
             if let Some(render) = &mut file.render {

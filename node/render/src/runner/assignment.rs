@@ -104,11 +104,12 @@ impl Assignment {
         let command = match outcome {
             Outcome::Finished(mut result, _) => {
                 info!(%job, epoch, "attempt finished");
-                if let JobResult::Probe(probe) = &mut result {
-                    fit_into_command(probe, self.catalogue.read(Catalog::level));
-                } else if self.context.handover.is_some() {
+                let level = self.catalogue.read(Catalog::level);
+                match &mut result {
+                    JobResult::Probe(probe) => fit_into_command(probe, level),
                     // The receiver has finished the job.
-                    return job;
+                    JobResult::Unit(_) if self.context.handover.is_some() => return job,
+                    JobResult::Unit(totals) => *totals = totals.limited_to(level),
                 }
                 Command::FinishJob(FinishJob {
                     job,

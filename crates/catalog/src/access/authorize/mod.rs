@@ -32,6 +32,7 @@ use crate::library::video::Video;
 use crate::notify::NotifyCommand;
 use crate::outcome::Rejection;
 use crate::playback::DeliveryCommand;
+use crate::render::fallback::RejectPieces;
 use crate::render::priority::PriorityCommand;
 use crate::review::ReviewCommand;
 use crate::review::inbox::Reader;
@@ -319,7 +320,10 @@ impl Catalog {
             Command::Proxy(command) => self.on_proxy(command),
             Command::Review(command) => self.on_review(by, command),
             Command::Card(CardCommand::Delete { card }) => self.on_card(*card),
-            Command::Delivery(DeliveryCommand::LoseGeneration { generation }) => {
+            Command::Delivery(
+                DeliveryCommand::LoseGeneration { generation }
+                | DeliveryCommand::RejectPieces(RejectPieces { generation, .. }),
+            ) => {
                 let video = self.generation(*generation).map(|found| found.video);
                 video.map_or_else(Authorization::nothing, |video| {
                     self.on_video(video, Permission::Edit, Action::VideoRender)

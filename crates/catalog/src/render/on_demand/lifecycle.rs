@@ -96,7 +96,7 @@ impl Catalog {
         if failure.class.is_retryable() && attempts < ATTEMPTS_MAX {
             job.wait(context.at);
             self.put_job(context, job);
-        } else {
+        } else if !self.fall_back(context, &job, &failure) {
             self.give_up_render(context, &job, failure);
         }
     }

@@ -160,7 +160,7 @@ const fn totals() -> UnitTotals {
         objects: 37,
         size_bytes: 123_456_789,
         frames: 1500,
-        bad_frames: 0,
+        ..UnitTotals::default()
     }
 }
 
@@ -246,6 +246,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             DeliveryCommand::RequestSegment(_) => "delivery_request_segment",
             DeliveryCommand::RenderAllRenditions(_) => "delivery_render_all_renditions",
             DeliveryCommand::RetryJoin(_) => "delivery_retry_join",
+            DeliveryCommand::RejectPieces(_) => "delivery_reject_pieces",
         },
         Command::Card(command) => match command {
             CardCommand::File(_) => "card_file",

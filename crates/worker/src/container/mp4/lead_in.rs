@@ -11,18 +11,23 @@ const REORDERED_MAX: usize = 64;
 /// `read` returns the data of a sample.
 pub fn start(video: &Track<'_>, read: impl FnOnce(&Sample) -> Option<Vec<u8>>) -> Option<u64> {
     let position = video.samples.iter().position(|sample| sample.sync)?;
-    let mut gop = video.samples.iter().skip(position).take(REORDERED_MAX);
-    let keyframe = gop.next()?;
-    let earliest = gop.map(|sample| sample.time).fold(keyframe.time, i64::min);
-    let is_open = earliest < keyframe.time
-        && read(&keyframe).is_some_and(|data| frame_type(video, &data) == FrameType::Open);
-    let start = if is_open { keyframe.time } else { earliest };
-    u64::try_from(start)
-        .ok()
-        .filter(|_| is_open || position > 0)
+    let gop = || video.samples.iter().skip(position);
+    let keyframe = gop().next()?;
+    let earliest = gop().take(REORDERED_MAX).map(|sample| sample.time).min()?;
+    let start = match read(&keyframe).map(|data| frame_type(video, &data)) {
+        Some(FrameType::Open) if earliest < keyframe.time => keyframe.time,
+        Some(FrameType::Recovering(frames)) => {
+            let complete = gop().skip(frames as usize).take(REORDERED_MAX);
+            complete.map(|sample| sample.time).min()?
+        }
+        _ if position > 0 => earliest,
+        _ => return None,
+    };
+    u64::try_from(start).ok()
 }
 
-fn frame_type(video: &Track<'_>, keyframe: &[u8]) -> FrameType {
+/// The type of a sample of `video` by its headers; a keyframe if they don't say.
+pub fn frame_type(video: &Track<'_>, sample: &[u8]) -> FrameType {
     // `lengthSizeMinusOne` of ISO/IEC 14496-15, 5.3.3.1 and 8.3.3.1.
     let length_bytes = |record, position: usize| {
         let byte = video.box_of_entry(record)?.get(position)?;
@@ -31,11 +36,14 @@ fn frame_type(video: &Track<'_>, keyframe: &[u8]) -> FrameType {
     let (codec, length_bytes) = match &video.codec {
         b"avc1" | b"avc3" => ("h264", length_bytes(*b"avcC", 4)),
         b"hvc1" | b"hev1" | b"dvh1" | b"dvhe" => ("hevc", length_bytes(*b"hvcC", 21)),
+        b"av01" => ("av1", None),
+        b"vp08" => ("vp8", None),
+        b"vp09" => ("vp9", None),
         b"mp4v" => ("mpeg4", None),
         b"m2v1" | [b'h', b'd', b'v', _] | [b'x', b'd', _, _] => ("mpeg2", None),
         _ => ("", None),
     };
-    FrameType::of(codec, keyframe, length_bytes, true)
+    FrameType::of(codec, sample, length_bytes, true)
 }
 
 /// Changes the edit list of the video track so that it starts at `media_time`, if that is given.

@@ -59,45 +59,112 @@ pub(super) fn frame_header(
     Ok(None)
 }
 
-/// Parses the packets in `range`, whose first frame has the number `first_frame`. Also returns the
-/// offset of each frame's key.
+/// Consecutive packets without damage.
+#[derive(Debug, Default)]
+struct Run {
+    /// The offset of each frame's key, its value and its headers.
+    frames: Vec<(u64, Range<u64>, FrameHeader)>,
+    /// The audio elements: their track, the number of `frames` before them, and their value.
+    audio: Vec<(usize, usize, Range<u64>)>,
+    /// The size of the damage that follows.
+    damaged_bytes: u64,
+}
+
+/// Parses the packets in `range`, which should have the frames `frames`. Also returns the offset of
+/// each frame's key. Frames that are lost in damaged parts become empty samples.
 pub fn window(
     file: &mut (impl Read + Seek),
     range: Range<u64>,
-    first_frame: u64,
+    frames: Range<u64>,
     tracks: &Tracks<'_>,
 ) -> io::Result<Option<(Window, Vec<u64>)>> {
-    let mut parser = Parser::new(tracks.video_codec, None);
-    let mut window = Window::default();
-    let (mut orders, mut offsets) = (Vec::new(), Vec::new());
+    let runs = regular!(runs(file, range, tracks)?);
+    let found: u64 = runs.iter().map(|run| run.frames.len() as u64).sum();
+    let mut lost = frames.end.saturating_sub(frames.start + found);
+    let mut damaged_bytes: u64 = runs.iter().map(|run| run.damaged_bytes).sum();
+    let (mut window, mut offsets) = (Window::default(), Vec::new());
     // The elements of each audio track, with the number of frames before each.
     let mut elements = vec![Vec::new(); tracks.audio.len()];
-    let mut at = range.start;
-    while at < range.end {
-        let (key, value) = regular!(packet(file, at, u64::MAX / 2)?);
-        regular!((key.starts_with(&LABEL) && value.end <= range.end).then_some(()));
-        let number = track_number(&key);
-        if number == Some(tracks.video_number) {
-            // An empty element stands for a dropped frame.
-            regular!((!value.is_empty()).then_some(()));
-            let header = regular!(frame_header(file, &value, &mut parser)?);
-            regular!(window.push(&header, value.clone(), 0));
-            orders.push(header.order);
-            offsets.push(at);
-        } else if let Some(track) = tracks.audio.iter().position(|it| Some(it.number) == number) {
-            elements[track].push((orders.len(), value.clone()));
+    let mut next_time = 0;
+    for run in runs {
+        for (track, before, value) in run.audio {
+            elements[track].push((offsets.len() + before, value));
         }
-        at = value.end;
-    }
-    let times = regular!(frame_header::times(&orders));
-    for (sample, time) in window.samples.iter_mut().zip(times) {
-        sample.time = time;
+        let orders: Vec<_> = run.frames.iter().map(|it| it.2.order).collect();
+        let times = regular!(frame_header::times(&orders));
+        let shift = next_time - times.iter().min().unwrap_or(&0);
+        for ((offset, value, header), time) in run.frames.into_iter().zip(times) {
+            regular!(window.push(&header, value, time + shift));
+            offsets.push(offset);
+            next_time = next_time.max(time + shift + 1);
+        }
+        // If several parts are damaged, each has lost frames in proportion to its size.
+        let share = u128::from(lost) * u128::from(run.damaged_bytes);
+        let share = (share + u128::from(damaged_bytes / 2)) / u128::from(damaged_bytes.max(1));
+        for _ in 0..share {
+            regular!(window.push(&FrameHeader::default(), 0..0, next_time));
+            offsets.push(0);
+            (next_time, lost) = (next_time + 1, lost - 1);
+        }
+        damaged_bytes -= run.damaged_bytes;
     }
     let audio = tracks.audio.iter().zip(&elements);
     window.audio = audio
-        .map(|(track, elements)| track.packets(elements, first_frame, tracks.rate))
+        .map(|(track, elements)| track.packets(elements, frames.start, tracks.rate))
         .collect();
     Ok(Some((window, offsets)))
+}
+
+fn runs(
+    file: &mut (impl Read + Seek),
+    range: Range<u64>,
+    tracks: &Tracks<'_>,
+) -> io::Result<Option<Vec<Run>>> {
+    let mut parser = Parser::new(tracks.video_codec, None);
+    let (mut runs, mut run) = (Vec::new(), Run::default());
+    let mut at = range.start;
+    while at < range.end {
+        let found = packet(file, at, u64::MAX / 2)?.filter(|(key, _)| key.starts_with(&LABEL));
+        if let Some((key, value)) = found {
+            regular!((value.end <= range.end).then_some(()));
+            let number = track_number(&key);
+            let (start, before) = (std::mem::replace(&mut at, value.end), run.frames.len());
+            if let Some(track) = tracks.audio.iter().position(|it| Some(it.number) == number) {
+                run.audio.push((track, before, value));
+                continue;
+            } else if number != Some(tracks.video_number) {
+                continue;
+            } else if let Some(header) = frame_header(file, &value, &mut parser)? {
+                run.frames.push((start, value, header));
+                continue;
+            }
+            // An empty element stands for a dropped frame, which is not damage.
+            let head = bytes(
+                file,
+                value.start..value.end.min(value.start + HEAD_BYTES[0]),
+            )?;
+            regular!((head.last() == Some(&0)).then_some(()));
+        }
+        let next = next_frame(file, at..range.end, tracks.video_number)?;
+        run.damaged_bytes = (next - at).max(1);
+        runs.push(std::mem::take(&mut run));
+        at = next;
+    }
+    runs.push(run);
+    Ok(Some(runs))
+}
+
+/// The offset of the first key of the track `number` in `range`, or else the end of `range`.
+fn next_frame(file: &mut (impl Read + Seek), range: Range<u64>, number: u32) -> io::Result<u64> {
+    const BLOCK_BYTES: usize = 1 << 20;
+    for start in range.clone().step_by(BLOCK_BYTES) {
+        let block = bytes(file, start..range.end.min(start + BLOCK_BYTES as u64 + 15))?;
+        let mut keys = block.windows(16).filter_map(<[u8]>::first_chunk);
+        if let Some(position) = keys.position(|key| track_number(key) == Some(number)) {
+            return Ok(start + position as u64);
+        }
+    }
+    Ok(range.end)
 }
 
 impl PcmTrack {

@@ -254,6 +254,9 @@ impl Generator<'_> {
             DeliveryCommand::LoseGeneration { generation } => {
                 *generation = self.rng.pick(self.catalog.generations())?.id;
             }
+            DeliveryCommand::RejectPieces(it) => {
+                it.generation = self.generation_in(Stage::Building)?;
+            }
             DeliveryCommand::RequestSegment(it) => {
                 it.generation = self.generation_in(Stage::Building)?;
                 (it.stream, it.segment, it.abandoned) = (Stream::Video(0), 0, Vec::new());

@@ -1,0 +1,224 @@
+//! Checks the output of a decoder: its order, its error flags, and the frames at a piece's seams.
+//!
+//! It also repeats frames in place of lost ones, if the render path allows that.
+
+use std::ops::Range;
+use std::sync::{Arc, Mutex};
+
+use gst::prelude::*;
+use protocol::failure::Failure;
+use protocol::media::fallback::index_mismatch;
+use protocol::media::manifest::SeamFrame;
+use protocol::media::{FrameRange, FrameRate};
+
+use super::decoder_errors;
+use super::fingerprint::Fingerprint;
+use super::frame_order::{Expected, FrameOrder, Mismatch};
+use crate::audio::lock;
+use crate::input::check::Refusal;
+use crate::input::numbering::Numbering;
+use crate::pipeline::{Pipeline, Running, internal};
+
+/// Number of frames that a piece decodes past its end. The first is usually a keyframe, and the
+/// second shows whether frames after it refer to earlier ones.
+pub(crate) const OVERLAP: u64 = 2;
+/// Number of frames before its end that the next piece can decode too, for the deinterlacer.
+const SHARED: u64 = 4;
+/// Maximum number of damaged ranges. The last one grows to cover any others.
+const DAMAGE_MAX: usize = 1000;
+
+/// Watches the frames that leave [`Pipeline::DECODED`].
+#[derive(Debug, Clone)]
+pub(crate) struct DecoderCheck(Arc<Mutex<State>>);
+
+/// What a [`DecoderCheck`] has found.
+#[derive(Debug, Default)]
+pub(crate) struct Findings {
+    pub(crate) damage: Vec<FrameRange>,
+    pub(crate) seams: Vec<SeamFrame>,
+}
+
+#[derive(Debug)]
+struct State {
+    numbering: Numbering,
+    order: FrameOrder,
+    rate: FrameRate,
+    /// The frame to repeat in place of a lost one.
+    previous: Option<gst::Buffer>,
+    /// The number of decoder errors so far; `None` while they can be about frames before the start.
+    errors: Option<u64>,
+    has_seams: bool,
+    findings: Findings,
+    has_ended: bool,
+}
+
+impl DecoderCheck {
+    /// Installs the check in `running`. With `has_lead_in`, the decoder also gets frames whose
+    /// references are missing, and which aren't shown.
+    pub(crate) fn install(
+        running: &Running,
+        numbering: Numbering,
+        expected: Expected,
+        has_lead_in: bool,
+    ) -> Result<Self, Failure> {
+        let pad = running.element(Pipeline::DECODED)?.static_pad("src");
+        let pad = pad.ok_or_else(|| internal("the decoder has no source pad"))?;
+        let check = Self(Arc::new(Mutex::new(State {
+            rate: numbering.rate(),
+            numbering,
+            order: FrameOrder::new(expected),
+            previous: None,
+            errors: Some(decoder_errors::count()).filter(|_| !has_lead_in),
+            has_seams: false,
+            findings: Findings::default(),
+            has_ended: false,
+        })));
+        let (shared, failure_slot) = (check.clone(), running.failure_slot());
+        let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_DOWNSTREAM;
+        pad.add_probe(types, move |pad, info| {
+            let mut state = lock(&shared.0);
+            match &mut info.data {
+                Some(gst::PadProbeData::Buffer(buffer)) => match state.take(pad, buffer) {
+                    Ok(true) => return gst::PadProbeReturn::Ok,
+                    Ok(false) => {}
+                    Err(mismatch) => info.flow_res = Err(failure_slot.set(state.failure(mismatch))),
+                },
+                Some(gst::PadProbeData::Event(event)) => {
+                    if let Err(mismatch) = state.event(pad, event) {
+                        let _reported_at_the_end = failure_slot.set(state.failure(mismatch));
+                    }
+                    return gst::PadProbeReturn::Ok;
+                }
+                _ => return gst::PadProbeReturn::Ok,
+            }
+            // See `frame_range::install` for `Handled`.
+            gst::PadProbeReturn::Handled
+        });
+        Ok(check)
+    }
+
+    /// Records the frames at the seams of a piece that ends before source frame `end`. Later frames
+    /// are decoded only for that.
+    pub(crate) fn record_seams(&self, end: u64) {
+        let mut state = lock(&self.0);
+        state.has_seams = true;
+        state.order.expected.frames.end = end;
+    }
+
+    /// Whether the decoder can still output frames that the seam needs.
+    pub(crate) fn awaits_seam(&self) -> bool {
+        let state = lock(&self.0);
+        state.has_seams && !state.has_ended
+    }
+
+    pub(crate) fn findings(&self) -> Findings {
+        std::mem::take(&mut lock(&self.0).findings)
+    }
+}
+
+impl State {
+    /// Takes a decoded frame, and returns whether it is shown.
+    fn take(&mut self, pad: &gst::Pad, buffer: &mut gst::Buffer) -> Result<bool, Mismatch> {
+        let pts = buffer.pts().map(gst::ClockTime::nseconds);
+        let Some(frame) = self.numbering.number(pts) else {
+            return Ok(false);
+        };
+        let is_corrupt = buffer.flags().contains(gst::BufferFlags::CORRUPTED);
+        let step = self.order.push(frame, is_corrupt)?;
+        self.fill(pad, step.lost, Some(buffer));
+        self.record_seam(pad, buffer, frame);
+        if step.is_shown {
+            let errors = decoder_errors::count();
+            // The decoder works a few frames ahead, so an error appears slightly early.
+            if self.errors.replace(errors).is_some_and(|it| it < errors) || is_corrupt {
+                self.order.expected.is_damaged = true;
+                self.record_damage(frame..frame + 1);
+            }
+            if self.numbering.replaces_timestamps() {
+                self.stamp(buffer, frame);
+            }
+        }
+        if self.order.fills() {
+            self.previous = Some(buffer.clone());
+        }
+        Ok(step.is_shown)
+    }
+
+    fn event(&mut self, pad: &gst::Pad, event: &gst::Event) -> Result<(), Mismatch> {
+        match event.type_() {
+            gst::EventType::Caps => self.previous = None,
+            gst::EventType::Eos if !std::mem::replace(&mut self.has_ended, true) => {
+                let lost = self.order.end()?;
+                self.fill(pad, lost, None);
+                self.previous = None;
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Shows the previous frame, or else `next`, in place of the frames `lost`.
+    fn fill(&mut self, pad: &gst::Pad, lost: Range<u64>, next: Option<&gst::Buffer>) {
+        if lost.is_empty() || !self.numbering.is_exact() {
+            return;
+        }
+        self.record_damage(lost.clone());
+        let source = self.previous.as_ref().or(next);
+        let Some((source, peer)) = source.zip(pad.peer()).filter(|_| self.order.fills()) else {
+            return;
+        };
+        for frame in lost {
+            let mut copy = source.copy();
+            self.stamp(&mut copy, frame);
+            // Bypasses this probe. A failure downstream recurs with the next frame.
+            if peer.chain(copy).is_err() {
+                break;
+            }
+        }
+    }
+
+    fn stamp(&self, buffer: &mut gst::Buffer, frame: u64) {
+        let fields = buffer.make_mut();
+        fields.set_pts(self.numbering.pts(frame).map(gst::ClockTime::from_nseconds));
+        fields.set_dts(gst::ClockTime::NONE);
+    }
+
+    fn record_damage(&mut self, frames: Range<u64>) {
+        let start = self.numbering.output_frame(frames.start);
+        let end = self.numbering.output_frame(frames.end - 1) + 1;
+        let damage = &mut self.findings.damage;
+        let is_full = damage.len() >= DAMAGE_MAX;
+        match damage.last_mut() {
+            Some(last) if is_full || start <= last.end + self.rate.frames_in_ms(1000) => {
+                last.end = end.max(last.end);
+            }
+            _ => damage.push(FrameRange { start, end }),
+        }
+    }
+
+    fn record_seam(&mut self, pad: &gst::Pad, buffer: &gst::BufferRef, frame: u64) {
+        let Range { start, end } = self.order.expected.frames;
+        let is_near = frame < start + OVERLAP || frame + SHARED >= end;
+        let is_new = (self.findings.seams.last()).is_none_or(|last| last.frame < frame);
+        if self.has_seams && is_near && is_new && (start..end + OVERLAP).contains(&frame) {
+            let cells = Fingerprint::at_pad(pad, buffer).map(Fingerprint::cells);
+            let seam = cells.map(|cells| SeamFrame { frame, cells });
+            self.findings.seams.extend(seam);
+        }
+    }
+
+    fn failure(&self, mismatch: Mismatch) -> Failure {
+        index_mismatch(match mismatch {
+            Mismatch::Lost(frame) => {
+                let frame = self.numbering.first_gap().unwrap_or(frame);
+                let at_ms = self.rate.frame_to_ns(self.numbering.output_frame(frame)) / 1_000_000;
+                return Refusal::FramesLost { at_ms }.with_detail(format!("frame {frame}"));
+            }
+            Mismatch::Order(frame) => format!("the decoder's order differs near frame {frame}"),
+            Mismatch::Incomplete(frame) => {
+                format!("frame {frame} needs frames before the keyframe")
+            }
+            Mismatch::Surplus(count) => format!("the decoder outputs {count} frames too many"),
+        })
+    }
+}

@@ -1,0 +1,199 @@
+//! Pure: compares the frames that a decoder outputs with those that the container lists.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::ops::Range;
+
+use protocol::media::fallback::RenderPath;
+
+/// A frame that is this far behind can't be late because of reordering, so it is lost.
+const REORDERED_MAX: u64 = 64;
+/// Number of frames that a decoder can output after the last one. libav repeats the last frame of
+/// some MPEG-4 streams.
+const SURPLUS_MAX: u64 = 2;
+
+/// What a decoder must output.
+#[derive(Debug, Clone)]
+pub(crate) struct Expected {
+    /// The source frames, in this order.
+    pub(crate) frames: Range<u64>,
+    pub(crate) path: RenderPath,
+    /// Whether the frame rate is variable. Its conversion then fills gaps by itself.
+    pub(crate) is_variable: bool,
+    pub(crate) start: Start,
+    /// Whether the data of some frames is known to be lost.
+    pub(crate) is_damaged: bool,
+    /// Whether no frames follow `frames`.
+    pub(crate) is_to_end: bool,
+}
+
+/// Where decoding starts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Start {
+    /// At the start of the video.
+    File,
+    /// At a frame that the container lists as a keyframe.
+    Seek,
+}
+
+/// How the decoder's output differs from what is expected.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Mismatch {
+    /// This frame, and maybe later ones, are missing.
+    Lost(u64),
+    /// This frame is output in another position.
+    Order(u64),
+    /// This frame depends on frames before the start.
+    Incomplete(u64),
+    /// This many frames follow the last one.
+    Surplus(u64),
+}
+
+/// What to do with a decoded frame.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Step {
+    /// The frames before it that the decoder has left out.
+    pub(crate) lost: Range<u64>,
+    pub(crate) is_shown: bool,
+}
+
+/// Follows the frames of one decoder.
+#[derive(Debug)]
+pub(crate) struct FrameOrder {
+    pub(crate) expected: Expected,
+    next: u64,
+    first_lost: Option<u64>,
+    /// Whether an earlier frame exists that can be shown in place of a lost one.
+    has_previous: bool,
+    surplus: u64,
+}
+
+impl FrameOrder {
+    pub(crate) const fn new(expected: Expected) -> Self {
+        Self {
+            next: expected.frames.start,
+            expected,
+            first_lost: None,
+            has_previous: false,
+            surplus: 0,
+        }
+    }
+
+    /// Whether lost frames must be replaced by copies of another.
+    pub(crate) const fn fills(&self) -> bool {
+        self.expected.path.repeats_lost_frames() && !self.expected.is_variable
+    }
+
+    /// Takes the next decoded frame. `is_corrupt` is the decoder's flag for a frame whose references
+    /// are missing.
+    pub(crate) fn push(&mut self, frame: u64, is_corrupt: bool) -> Result<Step, Mismatch> {
+        let Expected { frames, start, .. } = self.expected.clone();
+        let is_shown = (self.next..frames.end).contains(&frame);
+        if is_shown && is_corrupt && start == Start::Seek {
+            return Err(Mismatch::Incomplete(frame));
+        }
+        // GStreamer gives a frame that is late the timestamp of the one before it.
+        let is_late = (frames.start..self.next).contains(&frame) && self.first_lost.is_some();
+        let is_explained = self.expected.path == RenderPath::Recovery || self.expected.is_damaged;
+        if is_late && !is_explained {
+            return Err(Mismatch::Order(frame));
+        }
+        self.surplus += u64::from(frame >= frames.end);
+        let lost = self.lose(frame.min(frames.end))?;
+        self.next += u64::from(is_shown);
+        self.has_previous = true;
+        match self.intolerable_loss() {
+            Some(first) if frame > first + REORDERED_MAX => Err(Mismatch::Lost(first)),
+            _ => Ok(Step { lost, is_shown }),
+        }
+    }
+
+    /// Takes the end of the stream, and returns the frames that were still expected.
+    pub(crate) fn end(&mut self) -> Result<Range<u64>, Mismatch> {
+        let lost = self.lose(self.expected.frames.end)?;
+        if let Some(first) = self.intolerable_loss() {
+            return Err(Mismatch::Lost(first));
+        }
+        if !self.has_previous && !lost.is_empty() {
+            return Err(Mismatch::Lost(lost.start));
+        }
+        let is_counted = self.expected.is_to_end && self.expected.path != RenderPath::Recovery;
+        if is_counted && self.surplus > SURPLUS_MAX {
+            return Err(Mismatch::Surplus(self.surplus));
+        }
+        Ok(lost)
+    }
+
+    /// Gives up the frames before `frame`.
+    fn lose(&mut self, frame: u64) -> Result<Range<u64>, Mismatch> {
+        let lost = self.next..frame.max(self.next);
+        if lost.is_empty() {
+            return Ok(lost);
+        }
+        // One pass would show an earlier frame here, which this decoder doesn't have.
+        let is_first = lost.start == self.expected.frames.start;
+        let lacks_previous = !self.has_previous || self.expected.is_variable && is_first;
+        if lacks_previous && self.expected.start == Start::Seek && self.tolerates_loss() {
+            return Err(Mismatch::Lost(lost.start));
+        }
+        self.first_lost.get_or_insert(lost.start);
+        self.next = lost.end;
+        Ok(lost)
+    }
+
+    const fn tolerates_loss(&self) -> bool {
+        self.expected.is_variable || self.fills()
+    }
+
+    fn intolerable_loss(&self) -> Option<u64> {
+        self.first_lost.filter(|_| !self.tolerates_loss())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The lost frames if the decoder outputs `frames` where 10 to 15 are expected.
+    fn lost(path: RenderPath, frames: &[u64]) -> Result<Vec<u64>, Mismatch> {
+        let mut order = FrameOrder::new(Expected {
+            frames: 10..15,
+            path,
+            is_variable: false,
+            start: Start::Seek,
+            is_damaged: false,
+            is_to_end: true,
+        });
+        let mut lost = Vec::new();
+        for frame in frames {
+            lost.extend(order.push(*frame, false)?.lost);
+        }
+        lost.extend(order.end()?);
+        Ok(lost)
+    }
+
+    #[test]
+    fn a_gap_is_a_loss_unless_its_frame_comes_later() {
+        use RenderPath::{Copy, Pieces};
+        assert_eq!(lost(Copy, &[8, 10, 11, 11, 12, 13, 14, 15]), Ok(vec![]));
+        assert_eq!(lost(Copy, &[10, 13, 14]), Err(Mismatch::Lost(11)));
+        assert_eq!(lost(Pieces, &[10, 13]), Ok(vec![11, 12, 14]));
+        for path in [Copy, Pieces] {
+            assert_eq!(lost(path, &[10, 12, 13, 13]), Err(Mismatch::Order(13)));
+        }
+        let surplus = lost(Copy, &[10, 11, 12, 13, 14, 15, 16, 17]);
+        assert_eq!(surplus, Err(Mismatch::Surplus(3)));
+    }
+
+    #[test]
+    fn the_first_frame_after_a_seek_is_only_replaced_by_an_earlier_one() {
+        let path = RenderPath::Pieces;
+        assert_eq!(lost(path, &[9, 11, 12, 13, 14]), Ok(vec![10]));
+        assert_eq!(lost(path, &[11, 12, 13, 14]), Err(Mismatch::Lost(10)));
+        assert_eq!(lost(path, &[]), Err(Mismatch::Lost(10)));
+    }
+}
