@@ -23,6 +23,7 @@ use crate::codec;
 use crate::failure::Failure;
 use crate::gpu::{Comparison, Gpu};
 use crate::job::Progress;
+use crate::media::audio_roles::AudioSource;
 use crate::media::probe::Probe;
 use crate::media::{FrameRange, Rendition, Resolution, waveform};
 use crate::preset::{Lut, Preset};
@@ -376,7 +377,7 @@ impl AudioTask {
 }
 
 /// One audio rendition, in stereo.
-#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct AudioOutput {
     /// Name of the rendition, such as `audio`; also the name of its folder.
     pub name: String,
@@ -386,6 +387,9 @@ pub struct AudioOutput {
     pub language: Option<String>,
     /// Positions in [`Probe::audio`] of the tracks to mix.
     pub tracks: Vec<u16>,
+    /// The channels to mix, for those tracks that are not mixed as a whole.
+    #[since(4)]
+    pub channels: Vec<AudioSource>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]

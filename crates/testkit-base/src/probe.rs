@@ -82,11 +82,9 @@ pub fn stereo_track(codec: &str, duration_ns: u64) -> AudioTrack {
         codec: codec.to_owned(),
         channels: 2,
         sample_rate: 48_000,
-        language: None,
         duration_ns,
-        label: None,
         layout: "stereo".to_owned(),
-        sample_bits: 0,
+        ..AudioTrack::default()
     }
 }
 

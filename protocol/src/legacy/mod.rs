@@ -1,5 +1,6 @@
 //! Pure: everything that exists only for older format levels.
 
+pub(crate) mod audio;
 mod probe;
 pub mod readiness;
 pub mod refusal;

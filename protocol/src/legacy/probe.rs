@@ -2,12 +2,16 @@
 
 use crate::format_level::FormatLevel;
 use crate::media::audio_fit::{HELD_NOTICE, seconds};
+use crate::media::audio_roles::TrackRole;
 use crate::media::probe::{Alpha, AudioTrack, Probe};
 use crate::media::{lead_in::LeadIn, programme::Programme};
 
 impl Probe {
     /// Removes what the nodes of a cluster at format level `level` may not be able to use.
     pub fn limit_to(&mut self, level: FormatLevel) {
+        if !level.has_audio_roles() {
+            self.remove_audio_roles();
+        }
         if !level.has_detailed_probes() {
             self.remove_seeking();
             if std::mem::take(&mut self.found.lead_in).skips_frames() {
@@ -27,6 +31,23 @@ impl Probe {
             && !self.video.variable_frame_rate;
         if !level.reads_partial_originals() && !is_found {
             self.video.random_access = false;
+        }
+    }
+
+    /// Removes the roles of the audio tracks, which workers at format level 3 ignore.
+    fn remove_audio_roles(&mut self) {
+        self.found.audio_choice = None;
+        for (position, track) in (0..).zip(&mut self.audio) {
+            if let Some(warning) = track.data_warning(position) {
+                let texts = self.notices.iter_mut().chain(&mut self.warnings);
+                for text in texts.filter(|text| **text == warning) {
+                    *text = format!(
+                        "Audio track {} contains data, such as Dolby E, which plays as loud noise. Silencing it needs format level 4.",
+                        position + 1
+                    );
+                }
+            }
+            track.role = TrackRole::default();
         }
     }
 

@@ -146,6 +146,8 @@ rules! {
     stores_pool_addresses = 4,
     /// A backup for a CLI up to `aa2fe677` needs an envelope.
     wraps_backups = 4,
+    /// Probes have the roles of audio tracks, which decide what is mixed.
+    has_audio_roles = 4,
 }
 
 impl FormatLevel {

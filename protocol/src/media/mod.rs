@@ -1,6 +1,8 @@
 //! Pure: frame rates, frame sizes, frame ranges, and the ladder of renditions.
 
 pub(crate) mod audio_fit;
+mod audio_plan;
+pub mod audio_roles;
 pub mod binary;
 pub mod ebml;
 pub mod isobmff;

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::Record;
+use crate::media::audio_roles::{AudioChoice, TrackRole};
 use crate::media::lead_in::LeadIn;
 use crate::media::programme::Programme;
 use crate::media::{FrameRate, Resolution};
@@ -81,6 +82,10 @@ pub struct Found {
     #[serde(skip)]
     #[since(3)]
     pub sequence: Option<Box<SequenceProbe>>,
+    /// `None` if the file was probed below format level 4, where tracks have no roles.
+    #[serde(skip)]
+    #[since(4)]
+    pub audio_choice: Option<AudioChoice>,
 }
 
 /// What decides whether one file continues the recording in another.
@@ -415,7 +420,7 @@ impl VideoTrack {
 }
 
 /// An audio track of a source file.
-#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = ProbeAudioTrack))]
 pub struct AudioTrack {
     /// Short name of the codec, such as `aac`, `opus`, `pcm`, `ac3` or `mp3`.
@@ -435,6 +440,9 @@ pub struct AudioTrack {
     pub layout: String,
     /// Bits per uncompressed sample; 0 for codecs without a fixed sample size.
     pub sample_bits: u16,
+    #[serde(skip)]
+    #[since(4)]
+    pub role: TrackRole,
 }
 
 /// A text subtitle track of a source file.

@@ -3,7 +3,7 @@
 //! It comes from a process that read untrusted data, and it is replicated to every node.
 
 use super::Resolution;
-use super::probe::{Probe, Seeking};
+use super::probe::{AudioTrack, Probe, Seeking};
 
 const SIDE_MAX: u32 = 16_384;
 const FPS_MAX: u64 = 1000;
@@ -82,18 +82,10 @@ pub fn check(probe: &Probe) -> Result<(), String> {
         ),
         (has_small_index, "seek index"),
         (probe.audio.len() <= TRACKS_MAX, "number of audio tracks"),
+        (probe.audio.iter().all(is_audio_track), "audio track"),
         (
-            probe.audio.iter().all(|track| {
-                is_word(&track.codec)
-                    && (1..=256).contains(&track.channels)
-                    && (1..=1_536_000).contains(&track.sample_rate)
-                    && track.language.as_deref().is_none_or(is_word)
-                    && track.label.as_deref().is_none_or(is_line)
-                    && (track.layout.is_empty() || is_line(&track.layout))
-                    && track.sample_bits <= 64
-                    && track.duration_ns <= 7 * DAY_NS
-            }),
-            "audio track",
+            (probe.found.audio_choice.as_ref()).is_none_or(|it| it.check(probe).is_ok()),
+            "audio choice",
         ),
         (
             probe
@@ -117,6 +109,19 @@ pub fn check(probe: &Probe) -> Result<(), String> {
         Some((_, what)) => Err(format!("the {what} is implausible")),
         None => Ok(()),
     }
+}
+
+fn is_audio_track(track: &AudioTrack) -> bool {
+    is_word(&track.codec)
+        && (1..=256).contains(&track.channels)
+        && (1..=1_536_000).contains(&track.sample_rate)
+        && track.language.as_deref().is_none_or(is_word)
+        && track.label.as_deref().is_none_or(is_line)
+        && (track.layout.is_empty() || is_line(&track.layout))
+        && track.sample_bits <= 64
+        && track.duration_ns <= 7 * DAY_NS
+        && track.role.speaker.as_deref().is_none_or(is_word)
+        && track.role.data_channels.len() <= usize::from(track.channels)
 }
 
 /// Whether `text` is short and printable, and has no spaces.

@@ -415,9 +415,8 @@ fn audio_task(frames: std::ops::Range<u64>) -> AudioTask {
         probe: probe(),
         outputs: vec![AudioOutput {
             name: "audio".to_owned(),
-            label: None,
-            language: None,
             tracks: vec![0],
+            ..AudioOutput::default()
         }],
         kbps: 128,
         segment_ns: 6_000_000_000,

@@ -12,7 +12,8 @@
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
 
-use protocol::media::probe::{AudioTrack, Probe};
+use protocol::media::audio_roles::decide;
+use protocol::media::probe::Probe;
 use protocol::worker::AudioOutput;
 
 use crate::elements::{Error, audio_decoder, audio_entry, source};
@@ -62,83 +63,17 @@ pub(crate) fn origin(probe: &Probe, entry: &str) -> Result<Pipeline, Error> {
     Ok(Pipeline { text })
 }
 
-/// Maximum number of audio renditions; further tracks are only in the mix.
-const OUTPUTS_MAX: usize = 17;
-/// Folder of the first rendition. The other renditions append their number to it.
-const FOLDER: &str = "audio";
-
-/// The published audio renditions: a stereo mix first if the tracks belong together, then every
-/// track by itself.
-///
-/// Tracks in several languages, or next to a commentary, are alternatives, and the first of them is
-/// the default. A track that is labelled as a mix comes first, and replaces ours.
+/// The published audio renditions, as [`decide`] plans them.
 ///
 /// # Errors
 /// No track can be decoded.
 pub fn outputs(probe: &Probe) -> Result<Vec<AudioOutput>, Error> {
-    let offered = |(_, track): &(u16, &AudioTrack)| audio_decoder(&track.codec).is_ok();
-    let tracks: Vec<(u16, &AudioTrack)> = (0..).zip(&probe.audio).filter(offered).collect();
-    let Some((first, _)) = tracks.first() else {
-        // No track can be decoded. Look up the first track's decoder to get an error that names its
-        // codec.
-        let first = probe.audio.first().ok_or(Error::Track(0))?;
-        audio_decoder(&first.codec)?;
-        return Err(Error::Track(0));
-    };
-    let existing_mix = find_by_label(&tracks, &["mix"]);
-    let mut separate: Vec<(u16, &AudioTrack)> = tracks.clone();
-    let mut outputs = Vec::new();
-    if let Some(existing_mix) = existing_mix {
-        // Move the existing mix to the front, and keep the order of the other tracks.
-        separate.sort_by_key(|(position, _)| *position != existing_mix);
-    } else if tracks.len() > 1 && can_be_mixed(&tracks) {
-        outputs.push(AudioOutput {
-            name: FOLDER.to_owned(),
-            label: Some("Mix".to_owned()),
-            language: probe.audio[usize::from(*first)].language.clone(),
-            tracks: tracks.iter().map(|(position, _)| *position).collect(),
-        });
+    let outputs = decide(probe).outputs;
+    match (outputs.is_empty(), probe.audio.first()) {
+        (false, _) => Ok(outputs),
+        (true, Some(first)) => Err(Error::AudioCodec(first.codec.clone())),
+        (true, None) => Err(Error::Track(0)),
     }
-    for (position, track) in separate {
-        if outputs.len() >= OUTPUTS_MAX {
-            break;
-        }
-        let number = outputs.len() + 1;
-        let named = track.label.is_some() || track.language.is_some() || tracks.len() == 1;
-        outputs.push(AudioOutput {
-            name: if number == 1 {
-                FOLDER.to_owned()
-            } else {
-                format!("{FOLDER}{number}")
-            },
-            label: if named {
-                track.label.clone()
-            } else {
-                Some(format!("Track {}", position + 1))
-            },
-            language: track.language.clone(),
-            tracks: vec![position],
-        });
-    }
-    Ok(outputs)
-}
-
-/// The first track whose label contains one of `words`.
-fn find_by_label(tracks: &[(u16, &AudioTrack)], words: &[&str]) -> Option<u16> {
-    let matches = |(_, track): &&(u16, &AudioTrack)| {
-        let label = track.label.as_deref().unwrap_or_default().to_lowercase();
-        words.iter().any(|word| label.contains(word))
-    };
-    tracks.iter().find(matches).map(|(position, _)| *position)
-}
-
-fn can_be_mixed(tracks: &[(u16, &AudioTrack)]) -> bool {
-    let mut languages = tracks
-        .iter()
-        .filter_map(|(_, track)| track.language.as_deref());
-    let one = languages.next();
-    languages.all(|language| Some(language) == one)
-        && find_by_label(tracks, &["comment", "descri"]).is_none()
 }
 
 /// Decodes every track of `outputs` to interleaved 32-bit float samples with its own channels,
@@ -203,6 +138,8 @@ fn pcm_caps() -> String {
 
 #[cfg(test)]
 mod tests {
+    use protocol::media::probe::AudioTrack;
+
     use super::*;
 
     fn track(codec: &str, language: Option<&str>, label: Option<&str>) -> AudioTrack {
@@ -214,7 +151,7 @@ mod tests {
             duration_ns: 60_000_000_000,
             label: label.map(str::to_owned),
             layout: "mono".to_owned(),
-            sample_bits: 0,
+            ..AudioTrack::default()
         }
     }
 
@@ -281,7 +218,7 @@ mod tests {
             ],
         );
         let many = outputs(&probe_with(vec![track("pcm", None, None); 40])).expect("offered");
-        assert_eq!((many.len(), many[0].tracks.len()), (OUTPUTS_MAX, 40));
+        assert_eq!((many.len(), many[0].tracks.len()), (17, 40));
     }
 
     #[test]

@@ -15,11 +15,11 @@ pub fn tracks(file: &PcmFile, names: &[Option<String>]) -> Vec<AudioTrack> {
         codec: "pcm".to_owned(),
         channels,
         sample_rate: file.sample_rate,
-        language: None,
         duration_ns: file.duration_ns(),
         label,
         layout: layout.to_owned(),
         sample_bits: file.sample_bits,
+        ..AudioTrack::default()
     };
     let is_named = names.iter().flatten().next().is_some();
     if !is_named && file.channels <= 2 {

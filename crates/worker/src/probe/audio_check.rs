@@ -141,10 +141,8 @@ fn has_damage(input: Input<'_>, position: u16, track: &AudioTrack, extent: &Rang
 /// The pipeline that decodes the track at `position`.
 fn decoder(probe: &Probe, position: u16) -> Option<Pipeline> {
     let output = AudioOutput {
-        name: String::new(),
-        label: None,
-        language: None,
         tracks: vec![position],
+        ..AudioOutput::default()
     };
     pipeline::decode(probe, &[output]).ok()
 }

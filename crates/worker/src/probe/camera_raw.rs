@@ -126,11 +126,10 @@ fn probe_audio_track(
         codec: "pcm".to_owned(),
         channels,
         sample_rate: info.rate(),
-        language: None,
         duration_ns,
-        label: None,
         layout: layout.to_owned(),
         sample_bits: u16::try_from(info.depth()).unwrap_or(0),
+        ..AudioTrack::default()
     })
 }
 

@@ -102,11 +102,10 @@ mod tests {
             codec: "pcm".to_owned(),
             channels: 2,
             sample_rate: 48_000,
-            language: None,
             duration_ns: seconds * SECOND.unsigned_abs(),
-            label: None,
             layout: "stereo".to_owned(),
             sample_bits: 24,
+            ..AudioTrack::default()
         }];
         probe
     }

@@ -140,11 +140,9 @@ mod tests {
             codec: format.1.to_owned(),
             channels: 2,
             sample_rate: 48_000,
-            language: None,
             duration_ns: seconds * 1_000_000_000,
-            label: None,
             layout: "stereo".to_owned(),
-            sample_bits: 0,
+            ..AudioTrack::default()
         }];
         (planned(&probe, Renderers::default(), level), probe)
     }
