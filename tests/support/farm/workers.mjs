@@ -21,7 +21,7 @@ export const processes = () =>
         const field = (name) => new RegExp(`^${name}:\\s+(\\S+)`, "m").exec(status)[1];
         const words = readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0");
         const found = { pid: Number(pid), parent: Number(field("PPid")), user: Number(field("Uid")), words };
-        return field("State") === "Z" ? [] : [found];
+        return field("State") === "Z" ? [] : [{ ...found, isStopped: field("State") === "T" }];
       } catch {
         // The process has just exited.
         return [];

@@ -8,6 +8,7 @@ let requests: FakeRequest[] = [];
 
 class FakeRequest extends EventTarget {
   url = "";
+  headers = new Map<string, string>();
   readyState = 0;
   status = 0;
   response: ArrayBuffer | null = null;
@@ -16,6 +17,9 @@ class FakeRequest extends EventTarget {
   open(_method: string, url: string) {
     this.url = url;
     this.readyState = 1;
+  }
+  setRequestHeader(name: string, value: string) {
+    this.headers.set(name, value);
   }
   send() {
     requests.push(this);
@@ -97,7 +101,7 @@ test("render time and retries are hidden from hls.js and its bandwidth estimate"
   expect(performance.now() - loader.stats.loading.start).toBe(0);
   await refuse("segment_not_ready");
   await wait(2000);
-  expect(requests).toHaveLength(2);
+  expect(requests.map(({ headers }) => headers.get("Accept"))).toEqual(["*/*;wait=25", "*/*;wait=25"]);
   await wait(20_000);
   await last().respond(200, "segment", 80);
   expect([onSuccess, onError, onTimeout].map(({ mock }) => mock.calls.length)).toEqual([1, 0, 0]);

@@ -13,7 +13,8 @@ import {
   type LoaderContext,
 } from "hls.js";
 
-/** A node holds a request for up to 25 s. */
+/** Asks a node for its longest hold. Unlike other headers, `Accept` needs no CORS preflight. */
+const HEADERS = { Accept: "*/*;wait=25" };
 const FIRST_BYTE_TIMEOUT_MS = 35_000;
 /** The `Retry-After` of a node. It doubles after each failed render. */
 const RETRY_MS = 2000;
@@ -65,6 +66,7 @@ export function createSegmentLoader(
         callbacks.onError(error, ...rest);
       };
       const loadPolicy = { ...config.loadPolicy, maxTimeToFirstByteMs: FIRST_BYTE_TIMEOUT_MS };
+      context.headers = { ...context.headers, ...HEADERS };
       super.load(context, { ...config, loadPolicy }, { ...callbacks, onError });
       // The bandwidth estimate and the check for slow downloads both measure from `start`.
       const { loading } = this.stats;

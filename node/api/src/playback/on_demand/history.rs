@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use catalog::render::on_demand::{PREFETCH_MAX, Stream, Viewer};
 use protocol::id::GenerationId;
+use tokio::time::Instant;
 
 /// Number of combinations of viewer and video to remember. The least recently used is forgotten.
 const HISTORIES_MAX: usize = 1024;
@@ -18,6 +20,8 @@ const AUDIO_PREFETCH_MAX: u8 = 2;
 const HELD_PER_VIEWER_MAX: usize = 32;
 /// Maximum number of waiting requests on a node. Each keeps a connection open.
 const HELD_MAX: usize = 512;
+/// How long a segment is kept for the retry of a request that got 503. hls.js waits for up to 8 s.
+const RETRY_WITHIN: Duration = Duration::from_secs(10);
 
 /// A viewer of a generation.
 pub(super) type Key = (Viewer, GenerationId);
@@ -45,8 +49,8 @@ struct History {
     frame: u64,
     /// Oldest first.
     cursors: Vec<Cursor>,
-    /// Segments whose requests ended without them, oldest first.
-    dropped: Vec<(Stream, u32)>,
+    /// Segments whose requests ended without them, oldest first, and from when they can be cancelled.
+    dropped: Vec<(Stream, u32, Instant)>,
 }
 
 #[derive(Debug, Default)]
@@ -66,7 +70,8 @@ pub(super) struct Viewers(Mutex<Table>);
 pub(super) struct Hold<'a> {
     viewers: &'a Viewers,
     entry: (Key, Stream, Option<u32>),
-    is_answered: bool,
+    /// The time between the end of the request and dropping its segment; `None` if it was served.
+    drop_delay: Option<Duration>,
 }
 
 impl Viewers {
@@ -77,8 +82,11 @@ impl Viewers {
         history.frame = frame;
         let prefetch = history.advance(stream, segment);
         let is_same_kind = |other: Stream| (other == Stream::Audio) == (stream == Stream::Audio);
-        let dropped = history.dropped.extract_if(.., |(of, _)| is_same_kind(*of));
-        let mut dropped: Vec<(Stream, u32)> = dropped.collect();
+        let now = Instant::now();
+        let dropped = history.dropped.extract_if(.., |&mut (of, number, due)| {
+            is_same_kind(of) && (due <= now || (of, number) == (stream, segment))
+        });
+        let mut dropped: Vec<(Stream, u32)> = dropped.map(|(of, number, _)| (of, number)).collect();
         // A player may have retried a dropped request, and be waiting for it again.
         dropped.retain(|&(of, number)| {
             (of, number) != (stream, segment) && !table.held.contains(&(key, of, Some(number)))
@@ -89,12 +97,14 @@ impl Viewers {
         }
     }
 
-    /// Records that no request is waiting for `segment` any more.
-    pub(super) fn drop_segment(&self, key: Key, stream: Stream, segment: u32) {
+    /// Records that no request is waiting for `segment` any more. After `delay`, the viewer's next
+    /// request for another segment cancels it.
+    pub(super) fn drop_segment(&self, key: Key, stream: Stream, segment: u32, delay: Duration) {
         let mut table = self.lock();
         let dropped = &mut table.history(key).dropped;
-        dropped.retain(|entry| *entry != (stream, segment));
-        push_bounded(dropped, (stream, segment), DROPPED_MAX);
+        dropped.retain(|&(of, number, _)| (of, number) != (stream, segment));
+        let due = Instant::now() + delay;
+        push_bounded(dropped, (stream, segment, due), DROPPED_MAX);
     }
 
     /// Records that the viewer is about to play `frame`.
@@ -120,7 +130,7 @@ impl Viewers {
         Some(Hold {
             viewers: self,
             entry,
-            is_answered: false,
+            drop_delay: Some(Duration::ZERO),
         })
     }
 
@@ -132,7 +142,12 @@ impl Viewers {
 impl Hold<'_> {
     /// Ends the wait of a request that got its segment.
     pub(super) fn release(mut self) {
-        self.is_answered = true;
+        self.drop_delay = None;
+    }
+
+    /// Ends the wait of a request that is told to retry. Its render continues meanwhile.
+    pub(super) fn expect_retry(mut self) {
+        self.drop_delay = Some(RETRY_WITHIN);
     }
 }
 
@@ -145,9 +160,9 @@ impl Drop for Hold<'_> {
             }
         }
         if let (key, stream, Some(segment)) = self.entry
-            && !self.is_answered
+            && let Some(delay) = self.drop_delay
         {
-            self.viewers.drop_segment(key, stream, segment);
+            self.viewers.drop_segment(key, stream, segment, delay);
         }
     }
 }
@@ -242,6 +257,19 @@ mod tests {
         drop(viewers.hold(key(1), VIDEO, Some(8)));
         let _waiting = viewers.hold(key(1), VIDEO, Some(8));
         assert!(abandoned(1, VIDEO, 7).is_empty());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_segment_is_abandoned_only_if_the_expected_retry_does_not_come() {
+        let viewers = Viewers::default();
+        let abandoned = |segment| viewers.request(key(1), VIDEO, segment, 0).abandoned;
+        for segment in [4, 5] {
+            let hold = viewers.hold(key(1), VIDEO, Some(segment));
+            hold.unwrap().expect_retry();
+        }
+        assert!(abandoned(90).is_empty() && abandoned(4).is_empty());
+        tokio::time::advance(RETRY_WITHIN).await;
+        assert_eq!(abandoned(91), [5]);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Proposes renders that no HTTP request waits for.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::playback::DeliveryCommand;
@@ -92,7 +93,7 @@ pub(in crate::playback) fn prioritise_frame(
     let stream = Stream::Audio;
     let hints = viewers.request(key, stream, segment, frame);
     // No request waits for this segment yet, so the next seek can cancel it.
-    viewers.drop_segment(key, stream, segment);
+    viewers.drop_segment(key, stream, segment, Duration::ZERO);
     let request = RequestSegment {
         generation: generation.id,
         stream,

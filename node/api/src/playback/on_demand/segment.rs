@@ -28,14 +28,15 @@ use tokio::time::Instant;
 use tracing::{debug, warn};
 
 use super::history::{Hints, Hold};
-use super::{Client, plan, request};
+use super::{Client, hold_time, plan, request};
 use crate::error::Error;
 use crate::playback::hls;
 use crate::server::immutable::{self, Meta};
 use crate::state::Api;
 
-/// How long a request waits for its segment. Shorter than the timeouts of common proxies.
-const HOLD_TIMEOUT: Duration = Duration::from_secs(25);
+/// Time limit for a whole request. Proposals and reads from the origin can outlast a short hold,
+/// because a retry would have to start them again.
+const TIMEOUT: Duration = Duration::from_secs(hold_time::LONGEST_S);
 /// Minimum interval between the proposals of one request. A rejected proposal counts as a change of
 /// the catalogue, so requests that are over a limit would otherwise wake each other without end.
 const PROPOSAL_INTERVAL: Duration = Duration::from_millis(500);
@@ -54,6 +55,8 @@ struct Fetch<'a> {
     segment: Option<u32>,
     viewer: Viewer,
     hints: Hints,
+    /// When the request stops waiting for a render.
+    deadline: Instant,
 }
 
 /// A published unit that contains the requested file.
@@ -87,6 +90,7 @@ pub(super) async fn read(
     rendition: &str,
     segment: Option<u32>,
     client: Client,
+    headers: &HeaderMap,
 ) -> Result<Bytes, Error> {
     let began = Instant::now();
     let plan = plan::of(api, generation)?;
@@ -111,12 +115,10 @@ pub(super) async fn read(
         segment,
         viewer,
         hints,
+        deadline: began + hold_time::of(headers, plan.target_s),
     };
-    let result = tokio::time::timeout(HOLD_TIMEOUT, fetch.run()).await;
-    let result = result.unwrap_or_else(|_| {
-        let detail = "The segment is still being rendered. Try again in a few seconds.";
-        Err(Error::unavailable("segment_not_ready", detail))
-    });
+    let result = tokio::time::timeout(TIMEOUT, fetch.run()).await;
+    let result = result.unwrap_or_else(|_| Err(not_ready()));
     if let Some(number) = segment {
         let source = result.as_ref().map_or("failed", |(_, source)| *source);
         metrics::on_demand_segment(source, began.elapsed());
@@ -207,11 +209,16 @@ impl<'a> Fetch<'a> {
                 continue;
             }
             tokio::select! {
-                Ok(()) = changes.changed() => {}
+                changed = changes.changed() => changed.map_err(|_| not_ready())?,
                 // Node reports tell when an obstacle appears.
                 Ok(()) = reports.changed() => {}
                 () = tokio::time::sleep_until(due), if is_postponed => {}
-                else => return Err(Error::object_not_found()),
+                () = tokio::time::sleep_until(self.deadline) => {
+                    if let Some(hold) = hold {
+                        hold.expect_retry();
+                    }
+                    return Err(not_ready());
+                }
             }
         }
     }
@@ -364,6 +371,11 @@ impl<'a> Fetch<'a> {
 
 fn span(timeline: &Timeline, number: u32) -> Result<&Span, Error> {
     timeline.get(number).ok_or_else(Error::object_not_found)
+}
+
+fn not_ready() -> Error {
+    let detail = "The segment is still being rendered. Try again in a few seconds.";
+    Error::unavailable("segment_not_ready", detail)
 }
 
 fn failed(failure: &Failure) -> Error {
