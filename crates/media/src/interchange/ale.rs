@@ -17,15 +17,41 @@ const COMMENT_CHARS: usize = 250;
 
 const AUDIO_TRACKS_MAX: u64 = 64;
 
-pub(super) fn write(track: &Track<'_>, warnings: &mut Vec<String>) -> String {
-    let size = track.frame_format.size;
-    let format = match (size.width, size.height) {
-        (..=1920, 1080) => "1080",
-        (..=1280, 720) => "720",
-        (720, 576) => "PAL",
-        (720, 480 | 486) => "NTSC",
-        _ => "CUSTOM",
-    };
+/// The `VIDEO_FORMAT` heading. It describes the Media Composer project and not the clips, and a
+/// project can refuse a file with another format.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum VideoFormat {
+    Hd1080,
+    Hd720,
+    Pal,
+    Ntsc,
+    Custom,
+}
+
+impl VideoFormat {
+    /// Offline edits are usually in HD, whatever the size of the originals.
+    pub const DEFAULT: Self = Self::Hd1080;
+    pub const ALL: [Self; 5] = [
+        Self::Hd1080,
+        Self::Hd720,
+        Self::Pal,
+        Self::Ntsc,
+        Self::Custom,
+    ];
+
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Hd1080 => "1080",
+            Self::Hd720 => "720",
+            Self::Pal => "pal",
+            Self::Ntsc => "ntsc",
+            Self::Custom => "custom",
+        }
+    }
+}
+
+pub(super) fn write(track: &Track<'_>, format: VideoFormat, warnings: &mut Vec<String>) -> String {
+    let format = format.as_str().to_uppercase();
     let rows: Vec<_> = track.events.iter().map(|it| row(track, it)).collect();
     let is_used = |column: &usize| rows.iter().any(|row| !row[*column].1.is_empty());
     let columns: Vec<usize> = (0..rows[0].len()).filter(is_used).collect();

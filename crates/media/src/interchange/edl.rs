@@ -15,6 +15,9 @@ use super::{Error, Event, Item, Track, fps, warn_loose_markers};
 /// Maximum number of events. Event numbers have three digits, or four in long EDLs.
 const EVENTS_MAX: usize = 9999;
 
+/// The last event number that CMX 3600 itself allows.
+const LAST_STANDARD_EVENT: usize = 999;
+
 /// Highest frame rate that NLEs accept in an EDL, whose timecodes have two digits for frames.
 const PER_SECOND_MAX: u32 = 60;
 
@@ -78,6 +81,7 @@ pub(super) fn write(
             }
         }
     }
+    warn_long(items.len(), warnings);
     track.warn_converted("EDL", warnings);
     warn_loose_markers(
         sources,
@@ -97,6 +101,15 @@ pub(super) fn write(
         ));
     }
     Ok(text)
+}
+
+/// Adds a warning if an EDL has more events than its standard allows.
+pub(super) fn warn_long(events: usize, warnings: &mut Vec<String>) {
+    if events > LAST_STANDARD_EVENT {
+        warnings.push(format!(
+            "This EDL has {events} events, but CMX 3600 allows only {LAST_STANDARD_EVENT}. If your NLE refuses it or stops early, export fewer at a time or use another format."
+        ));
+    }
 }
 
 /// Rejects frame rates above [`PER_SECOND_MAX`].

@@ -139,7 +139,7 @@ pub struct Subclip {
 /// Output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Format {
-    Ale,
+    Ale(ale::VideoFormat),
     AvidMarkers,
     Csv,
     Edl,
@@ -181,7 +181,7 @@ pub enum Error {
 
 impl Format {
     pub const ALL: [Self; 10] = [
-        Self::Ale,
+        Self::Ale(ale::VideoFormat::DEFAULT),
         Self::AvidMarkers,
         Self::Csv,
         Self::Edl,
@@ -195,7 +195,7 @@ impl Format {
 
     pub const fn as_str(self) -> &'static str {
         match self {
-            Self::Ale => "ale",
+            Self::Ale(_) => "ale",
             Self::AvidMarkers => "avid-markers",
             Self::Csv => "csv",
             Self::Edl => "edl",
@@ -219,7 +219,7 @@ impl Format {
     /// File extension of this format.
     pub const fn ending(self) -> &'static str {
         match self {
-            Self::Ale => "ale",
+            Self::Ale(_) => "ale",
             Self::AvidMarkers => "txt",
             Self::Csv => "csv",
             Self::Edl | Self::ResolveMarkers => "edl",
@@ -232,7 +232,7 @@ impl Format {
     pub const fn content_type(self) -> &'static str {
         match self {
             Self::Csv => "text/csv; charset=utf-8; header=present",
-            Self::Ale | Self::AvidMarkers | Self::Edl | Self::ResolveMarkers => {
+            Self::Ale(_) | Self::AvidMarkers | Self::Edl | Self::ResolveMarkers => {
                 "text/plain; charset=utf-8"
             }
             Self::Fcp7xml | Self::Fcpxml | Self::FcpxmlResolve | Self::PremiereMarkers => {
@@ -257,7 +257,7 @@ fn write_track(format: Format, title: &str, track: &Track<'_>) -> Result<Documen
     let sources = track.sources;
     let mut warnings = Vec::new();
     let text = match format {
-        Format::Ale => ale::write(track, &mut warnings),
+        Format::Ale(video_format) => ale::write(track, video_format, &mut warnings),
         Format::AvidMarkers => avid_markers::write(sources)?,
         Format::Csv => {
             let why = "CSV doesn't support separately recorded audio";
@@ -272,7 +272,7 @@ fn write_track(format: Format, title: &str, track: &Track<'_>) -> Result<Documen
         }
         Format::Otio => otio::write(title, track, &mut warnings),
         Format::PremiereMarkers => fcp7xml::write_markers(title, sources)?,
-        Format::ResolveMarkers => resolve_markers::write(title, sources)?,
+        Format::ResolveMarkers => resolve_markers::write(title, sources, &mut warnings)?,
     };
     if format == Format::Fcpxml && sources.iter().any(|it| it.frame_files().is_some()) {
         let text = "Final Cut Pro can't link to image sequences. Export with edit proxies instead.";

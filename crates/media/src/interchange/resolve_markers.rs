@@ -6,12 +6,18 @@ use protocol::marker::Colour;
 
 use super::{Error, Named, edl, timeline_markers};
 
-pub(super) fn write(title: &str, sources: &[Named<'_>]) -> Result<String, Error> {
+pub(super) fn write(
+    title: &str,
+    sources: &[Named<'_>],
+    warnings: &mut Vec<String>,
+) -> Result<String, Error> {
     let named = timeline_markers::only(sources)?;
     edl::check_rate(&named.filename, named.clock())?;
     let start = timeline_markers::start(named);
     let mut text = edl::head(title, named.clock());
-    for (number, same) in (1..).zip(timeline_markers::by_frame(named)) {
+    let events: Vec<_> = timeline_markers::by_frame(named).collect();
+    edl::warn_long(events.len(), warnings);
+    for (number, same) in (1..).zip(events) {
         let first = &same[0].marker;
         let texts = same.iter().map(|placed| {
             // Replace `|` in the text, because it separates the fields of a marker.

@@ -118,6 +118,34 @@ pub(super) fn source(num: u32, den: u32, drop_frame: bool) -> Source {
 }
 
 #[test]
+fn an_ale_has_the_video_format_of_the_project_whatever_the_size_of_its_clips() {
+    for (width, height) in [(3840, 2160), (4096, 1716), (1280, 720)] {
+        let mut sources = [source(25, 1, false)];
+        sources[0].frame_format.size = samples::resolution(width, height);
+        let headings = ["1080", "720", "PAL", "NTSC", "CUSTOM"];
+        for (format, heading) in ale::VideoFormat::ALL.into_iter().zip(headings) {
+            let text = text(Format::Ale(format), &sources);
+            assert!(text.contains(&format!("VIDEO_FORMAT\t{heading}\r\n")));
+        }
+    }
+}
+
+#[test]
+fn an_edl_with_more_than_999_events_has_a_warning() {
+    for (events, expected) in [(999, 0), (1000, 1)] {
+        let mut sources = [source(25, 1, false)];
+        sources[0].clips = (0..events).map(|at| subclip("a", at, at + 1)).collect();
+        let markers = (0..events).map(|at| marker("b", at, at + 1, Colour::Red));
+        sources[0].markers = markers.collect();
+        for format in [Format::Edl, Format::ResolveMarkers] {
+            let warnings = write(format, "t", &sources).unwrap().warnings;
+            assert_eq!(warnings.len(), expected, "{warnings:?}");
+            assert!(warnings.iter().all(|it| it.contains("has 1000 events")));
+        }
+    }
+}
+
+#[test]
 fn every_format_matches_its_golden_files() {
     let bless = std::env::var_os("REELMESH_BLESS").is_some();
     for format in Format::ALL {
@@ -417,7 +445,7 @@ fn every_marker_is_in_every_document_once() {
             Format::Fcp7xml => (2, 1, "<name>"),
             Format::PremiereMarkers => (1, 1, "<name>"),
             Format::Otio => (1, 1, "\"comment\": \""),
-            Format::Ale
+            Format::Ale(_)
             | Format::AvidMarkers
             | Format::Csv
             | Format::Edl
@@ -719,7 +747,7 @@ proptest! {
                 | Format::FcpxmlResolve
                 | Format::Fcp7xml
                 | Format::PremiereMarkers => drop(xml(&text)),
-                Format::Ale => prop_assert_eq!(text.lines().count(), 10 + 3),
+                Format::Ale(_) => prop_assert_eq!(text.lines().count(), 10 + 3),
                 Format::AvidMarkers => prop_assert_eq!(text.lines().count(), 3),
                 Format::Otio => {
                     serde_json::from_str::<serde_json::Value>(&text).unwrap();

@@ -9,6 +9,7 @@ use crate::client::Client;
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, output};
 use media::interchange::Format;
+use media::interchange::ale::VideoFormat;
 
 /// Response header with warnings about data that the format could not represent.
 pub(crate) const WARNINGS_HEADER: &str = "reelmesh-remarks";
@@ -34,6 +35,9 @@ pub(super) struct Options {
     /// and `{card}` is replaced with the card's name [default: file names without a folder].
     #[arg(long, value_name = "FOLDER")]
     media_folder: Option<String>,
+    /// Format of the Media Composer project that imports the ALE [default: 1080].
+    #[arg(long, value_name = "FORMAT", value_parser = VideoFormat::ALL.map(VideoFormat::as_str))]
+    ale_video_format: Option<String>,
     /// Start a CSV with a byte-order mark, so that Excel reads accented letters correctly.
     #[arg(long)]
     bom: bool,
@@ -79,6 +83,7 @@ impl From<CommentArgs> for Args {
                 format: args.format,
                 media: "originals".to_owned(),
                 media_folder: None,
+                ale_video_format: None,
                 bom: args.bom,
                 output: args.output,
                 force: args.force,
@@ -118,6 +123,7 @@ pub(super) async fn save(
         query.push(("media", args.media.clone()));
     }
     query.extend((args.media_folder.clone()).map(|folder| ("media_folder", folder)));
+    query.extend((args.ale_video_format.clone()).map(|name| ("ale_video_format", name)));
     if args.bom {
         query.push(("bom", "true".to_owned()));
     }

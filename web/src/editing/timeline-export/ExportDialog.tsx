@@ -35,7 +35,7 @@ export default function ExportDialog({ video, editor, lut, onClose }: ExportDial
           <FormatRows
             stem={stemOf(video.filename)}
             disabled={isEmpty}
-            request={(format) => exportVideo(video.id, format)}
+            request={(format, params) => exportVideo(video.id, format, params)}
             onDone={onClose}
             onError={setError}
           />

@@ -1,11 +1,12 @@
 // The rows of the export dialogs: the formats, grouped by NLE.
 
 import "./export.css";
-import type { ReactNode } from "react";
+import { useState, type ReactNode } from "react";
 import type { ExportFormat } from "../../api/types";
 import { download } from "../../lib/download";
 import { notify } from "../../ui/notify";
-import type { Exported } from "./api";
+import { AleFormatSelect, DEFAULT_ALE_FORMAT } from "./AleFormatSelect";
+import type { Exported, ExportParams } from "./api";
 import { EXPORT } from "./dialogStrings";
 import { FORMATS } from "./strings";
 
@@ -22,15 +23,17 @@ interface FormatRowsProps {
   /** The file name without its extension, if the response has none. */
   stem: string;
   disabled: boolean;
-  request: (format: ExportFormat) => Promise<Exported>;
+  request: (format: ExportFormat, params: ExportParams) => Promise<Exported>;
   onDone: () => void;
   onError: (message: string) => void;
 }
 
 export function FormatRows({ stem, disabled, request, onDone, onError }: FormatRowsProps) {
+  const [aleFormat, setAleFormat] = useState(DEFAULT_ALE_FORMAT);
   const exportAs = async (format: ExportFormat) => {
     try {
-      const { name, blob, remarks } = await request(format);
+      const params: ExportParams = format === "ale" ? { ale_video_format: aleFormat } : {};
+      const { name, blob, remarks } = await request(format, params);
       download(blob, name ?? `${stem}.${format}`);
       if (remarks) notify(remarks);
       onDone();
@@ -57,6 +60,9 @@ export function FormatRows({ stem, disabled, request, onDone, onError }: FormatR
         </ExportRow>
       ))}
       <ExportRow name={EXPORT.others}>{OTHERS.map(button)}</ExportRow>
+      <ExportRow name={EXPORT.aleFormat}>
+        <AleFormatSelect value={aleFormat} onChange={setAleFormat} />
+      </ExportRow>
     </>
   );
 }

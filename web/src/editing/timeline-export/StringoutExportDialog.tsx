@@ -39,7 +39,7 @@ export default function StringoutExportDialog({ stringout, onClose, children }: 
         <FormatRows
           stem={stringout.name}
           disabled={isEmpty}
-          request={(format) => exportStringout(stringout.id, format, media)}
+          request={(format, params) => exportStringout(stringout.id, format, { ...params, media })}
           onDone={onClose}
           onError={setError}
         />

@@ -12,14 +12,17 @@ export interface Exported {
   remarks: string;
 }
 
+/** Further query parameters of an export. */
+export type ExportParams = Record<string, string>;
+
 /** Exports the subclips and markers of a video for edit software. */
-export function exportVideo(id: string, format: ExportFormat): Promise<Exported> {
-  return exported(`/videos/${encode(id)}/export`, format);
+export function exportVideo(id: string, format: ExportFormat, params: ExportParams = {}): Promise<Exported> {
+  return exported(`/videos/${encode(id)}/export`, format, params);
 }
 
-/** Exports a string-out as a timeline that links to `media`: `originals` or `proxies`. */
-export function exportStringout(id: string, format: ExportFormat, media: string): Promise<Exported> {
-  return exported(`/stringouts/${encode(id)}/export`, format, { media });
+/** Exports a string-out as a timeline. */
+export function exportStringout(id: string, format: ExportFormat, params: ExportParams): Promise<Exported> {
+  return exported(`/stringouts/${encode(id)}/export`, format, params);
 }
 
 /** Limit of the API for one file. */
@@ -30,7 +33,7 @@ export function exportVideos(ids: readonly string[], format: ExportFormat): Prom
   return exported("/export", format, { videos: ids.join(",") });
 }
 
-async function exported(path: string, format: ExportFormat, query: Record<string, string> = {}) {
+async function exported(path: string, format: ExportFormat, query: ExportParams) {
   // Excel recognises UTF-8 by the mark only.
   const bom = format === "csv" ? { bom: "true" } : {};
   const file = await attached(await send("GET", path, { format, ...bom, ...query }, {}));

@@ -7,6 +7,7 @@ export const EXPORT = texts("EXPORT", {
   stringoutHint: "Export the string-out as a timeline, or its comments as markers.",
   stringoutEmpty: "Add a video or subclip first.",
   linkTo: "Link to",
+  aleFormat: "Project format for ALE",
   originals: "Originals",
   proxies: "Edit proxies",
   others: "Other software",

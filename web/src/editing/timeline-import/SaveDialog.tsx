@@ -5,6 +5,8 @@ import type { ListWish } from "./api";
 import { EXPORT_FORMATS, type ExportFormat } from "../../api/types";
 import { notify } from "../../ui/notify";
 import { IMPORT as I } from "./strings";
+import { AleFormatSelect, DEFAULT_ALE_FORMAT } from "../timeline-export/AleFormatSelect";
+import { EXPORT } from "../timeline-export/dialogStrings";
 import { FORMATS } from "../timeline-export/strings";
 import { Dialog } from "../../ui/Dialog";
 import { Select } from "../../ui/Select";
@@ -27,6 +29,7 @@ export function SaveDialog({ list, chosen, settings, onSettings, onClose }: Save
   const fields = useId();
   const own = LISTS.find((format) => format === list.read?.format);
   const [format, setFormat] = useState<ExportFormat>(own ?? "edl");
+  const [aleFormat, setAleFormat] = useState(DEFAULT_ALE_FORMAT);
   const [busy, setBusy] = useState(false);
   const [problem, setProblem] = useState<string | null>(null);
   const { handles, media, folder } = settings;
@@ -35,6 +38,7 @@ export function SaveDialog({ list, chosen, settings, onSettings, onClose }: Save
     setBusy(true);
     setProblem(null);
     const wish: ListWish = { format, media, media_folder: folder.trim() };
+    if (format === "ale") wish.ale_video_format = aleFormat;
     try {
       const remarks = await saveList(list, handles, wish);
       notify(`${I.saved(chosen)} ${remarks}`.trim());
@@ -62,6 +66,12 @@ export function SaveDialog({ list, chosen, settings, onSettings, onClose }: Save
             ))}
           </Select>
         </label>
+        {format === "ale" && (
+          <label htmlFor={`${fields}ale`}>
+            {EXPORT.aleFormat}
+            <AleFormatSelect id={`${fields}ale`} value={aleFormat} onChange={setAleFormat} />
+          </label>
+        )}
         <label htmlFor={`${fields}media`}>
           {I.media}
           <Select

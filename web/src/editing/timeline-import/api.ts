@@ -29,6 +29,7 @@ export interface ListWish {
   media: "originals" | "proxies";
   /** Empty: the paths at the site of the node. */
   media_folder: string;
+  ale_video_format?: string;
 }
 
 /** A new cut list with these cuts. */

@@ -421,6 +421,7 @@ export default {
     stringoutHint: "Exportieren Sie den String-out als Timeline oder seine Kommentare als Marker.",
     stringoutEmpty: "Fügen Sie zuerst ein Video oder einen Subclip hinzu.",
     linkTo: "Verknüpfen mit",
+    aleFormat: "Projektformat für ALE",
     originals: "Originalen",
     proxies: "Schnitt-Proxys",
     hint: "Exportieren Sie Subclips als Timeline oder Kommentare als Marker.",

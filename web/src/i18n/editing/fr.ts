@@ -421,6 +421,7 @@ export default {
     stringoutHint: "Exportez le bout-à-bout en timeline, ou ses commentaires en marqueurs.",
     stringoutEmpty: "Ajoutez d’abord une vidéo ou un sous-clip.",
     linkTo: "Lier aux",
+    aleFormat: "Format du projet pour ALE",
     originals: "Originaux",
     proxies: "Proxys de montage",
     hint: "Exportez les sous-clips en timeline, ou les commentaires en marqueurs.",

@@ -5,7 +5,7 @@ use testkit_base::samples;
 
 use super::*;
 use crate::interchange::read::{self, Duplicates};
-use crate::interchange::{AudioFile, Location, Recording, Subclip, tests};
+use crate::interchange::{AudioFile, Location, Recording, Subclip, ale, tests};
 
 /// The source and frames of each item, and its duration at 25 fps.
 const ITEMS: [(Option<usize>, u64, u64, u64); 7] = [
@@ -150,7 +150,7 @@ fn synced_audio_is_conformed_with_its_item() {
 
 #[test]
 fn an_edited_event_overrides_its_native_timecodes() {
-    for format in [Format::Ale, Format::Edl] {
+    for format in [Format::Ale(ale::VideoFormat::DEFAULT), Format::Edl] {
         let text = export(format).text;
         let list = read::parse(text.replacen("23:59:58:05", "23:59:58:06", 1)).unwrap();
         assert_eq!(

@@ -8,6 +8,7 @@ use axum::extract::State;
 use axum::http::{HeaderName, HeaderValue, header};
 use axum::response::{IntoResponse, Response};
 use catalog::access::users::Permission;
+use media::interchange::ale::VideoFormat;
 use media::interchange::{Document, Format};
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
 use protocol::http::problem::Problem;
@@ -53,6 +54,10 @@ pub(crate) struct ExportQuery {
     /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
     #[serde(default)]
     bom: bool,
+    /// The format of the Media Composer project, for an `ale` export: `1080` (the default), `720`,
+    /// `pal`, `ntsc` or `custom`.
+    #[serde(default)]
+    ale_video_format: Option<String>,
 }
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -74,6 +79,10 @@ pub(crate) struct MultiExportQuery {
     /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
     #[serde(default)]
     bom: bool,
+    /// The format of the Media Composer project, for an `ale` export: `1080` (the default), `720`,
+    /// `pal`, `ntsc` or `custom`.
+    #[serde(default)]
+    ale_video_format: Option<String>,
 }
 
 /// Export the subclips and markers of a video to an NLE
@@ -132,12 +141,13 @@ pub(crate) async fn of_many(
         media: query.media,
         media_folder: query.media_folder,
         bom: query.bom,
+        ale_video_format: query.ale_video_format,
     };
     export(&api, &query, &ids).await
 }
 
 async fn export(api: &Api, query: &ExportQuery, ids: &[VideoId]) -> Result<Response, Error> {
-    let format = format(&query.format)?;
+    let format = format(&query.format, query.ale_video_format.as_deref())?;
     let folder = folder(query.media_folder.as_deref())?;
     let mut exported: Vec<Exported> = api.catalog.read(|catalog| {
         let exported = |id: &VideoId| model::exported(catalog, query.media, folder, *id);
@@ -149,12 +159,34 @@ async fn export(api: &Api, query: &ExportQuery, ids: &[VideoId]) -> Result<Respo
     document(format, &title, query.media, exported, bom)
 }
 
-/// Parses the `format` parameter.
-pub(crate) fn format(name: &str) -> Result<Format, Error> {
-    let mut formats = Format::ALL.into_iter();
-    formats.find(|known| known.as_str() == name).ok_or_else(|| {
-        let known = Format::ALL.map(Format::as_str).join(", ");
-        Error::bad_query(format!("`format` must be one of {known}."))
+/// Parses the `format` and `ale_video_format` parameters.
+pub(crate) fn format(name: &str, ale_video_format: Option<&str>) -> Result<Format, Error> {
+    match (
+        one_of("format", name, &Format::ALL, Format::as_str)?,
+        ale_video_format,
+    ) {
+        (Format::Ale(_), Some(name)) => one_of(
+            "ale_video_format",
+            name,
+            &VideoFormat::ALL,
+            VideoFormat::as_str,
+        )
+        .map(Format::Ale),
+        (format, _) => Ok(format),
+    }
+}
+
+/// Finds the one of `values` that is called `name`.
+fn one_of<T: Copy>(
+    param: &str,
+    name: &str,
+    values: &[T],
+    name_of: fn(T) -> &'static str,
+) -> Result<T, Error> {
+    let found = values.iter().copied().find(|value| name_of(*value) == name);
+    found.ok_or_else(|| {
+        let known: Vec<&str> = values.iter().copied().map(name_of).collect();
+        Error::bad_query(format!("`{param}` must be one of {}.", known.join(", ")))
     })
 }
 

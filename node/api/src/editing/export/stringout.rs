@@ -37,7 +37,8 @@ pub(crate) async fn export_stringout(
     Id(id): Id<StringoutId>,
     Query(query): Query<ExportQuery>,
 ) -> Result<Response, Error> {
-    let (format, media) = (super::format(&query.format)?, query.media);
+    let format = super::format(&query.format, query.ale_video_format.as_deref())?;
+    let media = query.media;
     let folder = super::folder(query.media_folder.as_deref())?;
     // One read, so that no source can leave the project in between.
     let (timeline, mut exported) = api.catalog.read(|catalog| {

@@ -40,6 +40,10 @@ pub(crate) struct ExportQuery {
     /// Start a `csv` export with a byte-order mark, so that Excel recognises it as UTF-8.
     #[serde(default)]
     bom: bool,
+    /// The format of the Media Composer project, for an `ale` export: `1080` (the default), `720`,
+    /// `pal`, `ntsc` or `custom`.
+    #[serde(default)]
+    ale_video_format: Option<String>,
 }
 
 /// Export confirmed events as a new timeline
@@ -60,7 +64,7 @@ pub(crate) async fn write(
     Query(query): Query<ExportQuery>,
     Json(cuts): Json<ImportCuts>,
 ) -> Result<Response, Error> {
-    let format = export::format(&query.format)?;
+    let format = export::format(&query.format, query.ale_video_format.as_deref())?;
     let folder = export::folder(query.media_folder.as_deref())?;
     let videos = sequence::by_video(&cuts.cuts)?;
     let mut exported = Vec::with_capacity(videos.len());

@@ -36,7 +36,15 @@ async fn exports_include_media_paths_and_warnings() {
     let (warnings, table) = export("format=csv&bom=true").await;
     assert!(warnings.is_empty() && table.starts_with("\u{feff}video,"));
     assert!(export("format=csv").await.1.starts_with("video,"));
-    for wrong in ["format=edl&media=all", "format=edl&media_folder=%0a"] {
+    for (query, heading) in [("", "1080"), ("&ale_video_format=pal", "PAL")] {
+        let (_, table) = export(&format!("format=ale{query}")).await;
+        assert!(table.contains(&format!("VIDEO_FORMAT\t{heading}\r\n")));
+    }
+    for wrong in [
+        "format=ale&ale_video_format=4k",
+        "format=edl&media=all",
+        "format=edl&media_folder=%0a",
+    ] {
         let answer = node.get(&format!("{at}/export?{wrong}")).await;
         answer.check_problem(400, "bad_query");
     }

@@ -18,6 +18,7 @@ use crate::output::{self, Folder, Interrupt};
 use crate::progress::print_notice;
 use crate::{Error, Kind, Shared, table};
 use media::interchange::Format;
+use media::interchange::ale::VideoFormat;
 
 /// Maximum number of events per request, so that no request takes long.
 const AT_ONCE: usize = 200;
@@ -64,6 +65,9 @@ pub(crate) struct Args {
     /// and `{card}` is replaced with the card's name.
     #[arg(long, value_name = "FOLDER")]
     media_folder: Option<String>,
+    /// Format of the Media Composer project that imports the ALE [default: 1080].
+    #[arg(long, value_name = "FORMAT", value_parser = VideoFormat::ALL.map(VideoFormat::as_str))]
+    ale_video_format: Option<String>,
 }
 
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
@@ -235,6 +239,7 @@ async fn write(
 ) -> Result<(), Error> {
     let mut query = vec![("format", format.to_owned()), ("media", args.media.clone())];
     query.extend((args.media_folder.clone()).map(|folder| ("media_folder", folder)));
+    query.extend((args.ale_video_format.clone()).map(|name| ("ale_video_format", name)));
     let (document, warnings) = client
         .post_for_document("/imports/list", &query, request, export::WARNINGS_HEADER)
         .await?;

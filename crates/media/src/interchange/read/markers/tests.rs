@@ -299,7 +299,7 @@ fn what_is_exported_is_known_when_it_comes_back() {
     let formats = Format::ALL.into_iter();
     // These formats hold a sequence of subclips, whose timeline does not match the video.
     let formats =
-        formats.filter(|format| !matches!(format, Format::Ale | Format::Edl | Format::Otio));
+        formats.filter(|format| !matches!(format, Format::Ale(_) | Format::Edl | Format::Otio));
     for (format, drop_frame) in formats.flat_map(|format| [(format, false), (format, true)]) {
         let mut source = source(drop_frame);
         for timecode in [TimecodeOrigin::Track, TimecodeOrigin::None] {

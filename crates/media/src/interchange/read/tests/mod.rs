@@ -122,7 +122,7 @@ fn what_is_exported_is_found_again() {
             "{format:?}"
         );
         // ALE has no markers.
-        if format == Format::Ale {
+        if matches!(format, Format::Ale(_)) {
             continue;
         }
         let markers = cuts.iter().enumerate().flat_map(|(index, cut)| {
