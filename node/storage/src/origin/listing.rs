@@ -2,8 +2,10 @@
 //!
 //! S3 allows `//`, `.`, `..` and control characters in keys, and `object_store` fails a whole page
 //! that contains one. Such a page is requested directly, and `object_store` continues after it.
+//! It can't sign such a request for Azure, so that listing fails with the name of the blob.
 
 use futures::stream::{BoxStream, StreamExt as _};
+use node_base::config::Provider;
 use object_store::ObjectStore as _;
 use object_store::path::Path;
 use percent_encoding::percent_decode_str;
@@ -26,6 +28,7 @@ struct Page {
     #[serde(default)]
     contents: Vec<Object>,
     is_truncated: bool,
+    next_continuation_token: Option<String>,
     #[serde(default)]
     encoding_type: String,
 }
@@ -49,6 +52,7 @@ impl Origin {
         let entries = async_stream::stream! {
             let mut objects = origin.inner.store.list(Some(&path));
             let mut after = String::new();
+            let is_azure = origin.inner.provider == Some(Provider::Azure);
             while let Some(meta) = objects.next().await {
                 match meta {
                     Ok(meta) => {
@@ -67,12 +71,11 @@ impl Origin {
                                 return;
                             }
                         };
-                        let is_last = !page.is_truncated || page.contents.is_empty();
                         for object in page.contents {
                             after.clone_from(&object.key);
                             yield origin.entry(object);
                         }
-                        if is_last {
+                        if !page.is_truncated {
                             return;
                         }
                         if let Some(offset) = exact_path(&after) {
@@ -80,6 +83,13 @@ impl Origin {
                             break;
                         }
                     },
+                    Err(object_store::Error::InvalidPath { source }) if is_azure => {
+                        let reason = source.to_string().replace(char::is_control, "?");
+                        yield Err(origin.listing_error(format!(
+                            "a blob has an unsupported name ({reason}); rename or remove it, or use a prefix that doesn't include it"
+                        )));
+                        return;
+                    }
                     Err(error) => yield Err(Error::of("list", &prefix)(error)),
                 }
             }
@@ -91,8 +101,26 @@ impl Origin {
         self.inner.signer.is_some() && self.inner.multiparts.is_some()
     }
 
-    /// Requests the page of objects in `folder` that starts after the key `after`.
+    /// Requests the first page after the key `after` that has objects or ends the listing. Other
+    /// pages can be empty, for example if they cover only delete markers.
     async fn page(&self, folder: &Path, after: &str) -> Result<Page, Error> {
+        let mut token = String::new();
+        loop {
+            let page = self.request_page(folder, after, &token).await?;
+            if !page.is_truncated || !page.contents.is_empty() {
+                return Ok(page);
+            }
+            let next = page.next_continuation_token.unwrap_or_default();
+            if next.is_empty() || next == token {
+                let said = "the listing is incomplete, but has no new continuation token";
+                return Err(self.listing_error(said.to_owned()));
+            }
+            token = next;
+        }
+    }
+
+    /// Requests one page of objects in `folder`. Empty arguments are left out.
+    async fn request_page(&self, folder: &Path, after: &str, token: &str) -> Result<Page, Error> {
         let prefix = match folder.as_ref() {
             "" => String::new(),
             folder => format!("{folder}/"),
@@ -102,6 +130,7 @@ impl Origin {
             ("encoding-type", "url"),
             ("prefix", prefix.as_str()),
             ("start-after", after),
+            ("continuation-token", token),
         ];
         let query = query.into_iter().filter(|(_, value)| !value.is_empty());
         let query = query.map(|(name, value)| (name.to_owned(), value.to_owned()));
@@ -165,6 +194,13 @@ mod tests {
     /// Sorted as in a bucket, and served two per page. The second page ends with an unsupported key.
     const KEYS: [&str; 8] = ["a", "b", "c", "d//1", "d//2", "e", "f", "g"];
 
+    fn contents(key: &str) -> String {
+        format!(
+            "<Contents><Key>{key}</Key><Size>7</Size>\
+             <LastModified>1970-01-01T00:00:01.500Z</LastModified></Contents>"
+        )
+    }
+
     async fn list_objects(uri: axum::http::Uri) -> String {
         let url = reqwest::Url::parse(&format!("http://store{uri}")).unwrap();
         let query: BTreeMap<_, _> = url.query_pairs().into_owned().collect();
@@ -176,12 +212,7 @@ mod tests {
             .filter(|key| key.starts_with(&query["prefix"]) && Some(key) > after)
             .collect();
         let mut body = vec![format!("<IsTruncated>{}</IsTruncated>", keys.len() > 2)];
-        body.extend(keys.iter().take(2).map(|key| {
-            format!(
-                "<Contents><Key>{key}</Key><Size>7</Size>\
-                 <LastModified>2020-01-01T00:00:00Z</LastModified></Contents>"
-            )
-        }));
+        body.extend(keys.iter().take(2).map(String::as_str).map(contents));
         if keys.len() > 2 {
             body.push(format!(
                 "<NextContinuationToken>{}</NextContinuationToken>",
@@ -191,18 +222,77 @@ mod tests {
         format!("<ListBucketResult>{}</ListBucketResult>", body.concat())
     }
 
-    #[tokio::test]
-    async fn a_listing_continues_after_the_pages_that_object_store_rejects() {
+    /// Starts a server with `routes`, and returns the configuration of its store at `url`.
+    async fn serve(url: &str, routes: axum::Router) -> config::Origin {
         let listener = tokio::net::TcpListener::bind(("127.0.0.1", 0))
             .await
             .unwrap();
-        let origin = FakeStore::origin(&config::Origin {
-            url: "s3://footage/Küste 4".to_owned(),
-            endpoint: format!("http://{}", listener.local_addr().unwrap()),
-            ..config::Origin::default()
-        });
-        let routes = axum::Router::new().fallback(list_objects);
+        let endpoint = format!("http://{}", listener.local_addr().unwrap());
         tokio::spawn(async move { axum::serve(listener, routes).await });
+        config::Origin {
+            url: url.to_owned(),
+            endpoint,
+            ..config::Origin::default()
+        }
+    }
+
+    /// Serves `a`, two empty pages, and then `old//b` and `z`. With the prefix `stuck`, a direct
+    /// request gets no continuation token.
+    async fn list_with_empty_pages(uri: axum::http::Uri) -> String {
+        let has = |text: &str| uri.query().unwrap().contains(text);
+        let (keys, next) = if has("token=last") {
+            (vec!["old//b", "z"], None)
+        } else if has("token=empty") {
+            (vec![], Some("last"))
+        } else if has("start-after") {
+            (vec![], Some(if has("stuck") { "" } else { "empty" }))
+        } else {
+            (vec!["a"], Some("empty"))
+        };
+        let mut body = vec![format!("<IsTruncated>{}</IsTruncated>", next.is_some())];
+        body.extend(keys.into_iter().map(contents));
+        body.extend(next.map(|it| format!("<NextContinuationToken>{it}</NextContinuationToken>")));
+        format!("<ListBucketResult>{}</ListBucketResult>", body.concat())
+    }
+
+    #[tokio::test]
+    async fn an_empty_page_does_not_end_a_listing() {
+        let routes = axum::Router::new().fallback(list_with_empty_pages);
+        let origin = FakeStore::origin(&serve("s3://footage", routes).await);
+        let listed = origin.list("").await.unwrap().into_keys();
+        assert_eq!(listed.collect::<Vec<_>>(), ["a", "z"]);
+        let error = origin.list("stuck").await.unwrap_err().to_string();
+        assert!(error.contains("the listing is incomplete"), "{error}");
+    }
+
+    #[tokio::test]
+    async fn an_azure_listing_names_the_blob_that_stops_it() {
+        const PAGE: &str = "<EnumerationResults><Blobs><Blob><Name>old//b.mp4</Name><Properties>\
+            <Last-Modified>Wed, 01 Jan 2020 00:00:00 GMT</Last-Modified>\
+            <Content-Length>7</Content-Length><Content-Type>video/mp4</Content-Type>\
+            </Properties></Blob></Blobs></EnumerationResults>";
+        let routes = axum::Router::new().fallback(|| async { PAGE });
+        let section = serve("az://footage", routes).await;
+        let environment = |name: &str| {
+            let is_set = matches!(
+                name,
+                "AZURE_STORAGE_ACCOUNT_NAME" | "AZURE_STORAGE_ACCOUNT_KEY"
+            );
+            is_set.then(|| "test".to_owned())
+        };
+        let data = std::path::Path::new("/nowhere");
+        let origin = Origin::from_section(&section, data, &environment).unwrap();
+        let error = origin.list("").await.unwrap_err().to_string();
+        assert!(
+            error.contains("old//b.mp4") && error.contains("rename or remove it"),
+            "{error}"
+        );
+    }
+
+    #[tokio::test]
+    async fn a_listing_continues_after_the_pages_that_object_store_rejects() {
+        let routes = axum::Router::new().fallback(list_objects);
+        let origin = FakeStore::origin(&serve("s3://footage/Küste 4", routes).await);
         let entries: Vec<Entry> = origin.entries("").unwrap().try_collect().await.unwrap();
         let keys = entries.into_iter().map(|entry| match entry {
             Entry::Object(found) => found.key,
@@ -217,16 +307,10 @@ mod tests {
     #[test]
     fn a_page_with_unsupported_keys_keeps_its_other_objects() {
         let keys = ["Day+4/K%C3%BCste%2B.mp4", "Icon%0D", "a/../b", "old//b.mp4"];
-        let contents = keys.map(|key| {
-            format!(
-                "<Contents><Key>{key}</Key><Size>7</Size>\
-                 <LastModified>1970-01-01T00:00:01.500Z</LastModified></Contents>"
-            )
-        });
         let body = format!(
             "<ListBucketResult><EncodingType>url</EncodingType>\
              <IsTruncated>false</IsTruncated>{}</ListBucketResult>",
-            contents.concat()
+            keys.map(contents).concat()
         );
         let origin = Origin::over(Arc::new(object_store::memory::InMemory::new()), true);
         let objects = parse(&body).unwrap().contents.into_iter();
