@@ -26,7 +26,7 @@ pub const LUTS_MAX: usize = 1000;
 /// axis takes 0.2 MB, and one with 65 points 1.6 MB.
 pub const LUTS_TOTAL_MAX_BYTES: u64 = 128 << 20;
 /// Maximum number of audio tracks stored from a probe.
-const AUDIO_TRACKS_MAX: usize = 32;
+pub(crate) const AUDIO_TRACKS_MAX: usize = 32;
 /// Maximum number of warnings stored from a probe, and the size of each in bytes.
 const NOTICES_MAX: usize = 16;
 const NOTICE_MAX_BYTES: usize = 300;

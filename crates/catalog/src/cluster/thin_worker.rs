@@ -147,14 +147,16 @@ impl OwnWork {
     fn take_job(&mut self, catalog: &Catalog, job: &Arc<Job>) {
         self.jobs.insert(job.id, Arc::clone(job));
         self.take_video(catalog, job.video);
-        for file in catalog.inputs_of(job) {
+        for file in catalog
+            .inputs_of(job)
+            .chain(catalog.recording_files_of(job))
+        {
             self.take_video(catalog, file.id);
         }
         self.take_frames(catalog, job);
         if let Some(pair) = catalog.recording_of_job(job) {
             self.synced_audio
                 .insert((pair.video, pair.recording), *pair);
-            self.take_video(catalog, pair.recording);
         }
         let Kind::Unit { generation, unit } = job.kind else {
             return;

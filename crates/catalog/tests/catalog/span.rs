@@ -2,6 +2,7 @@
 
 use catalog::Command;
 use catalog::command::{AssignJob, CreateClip, FailJob};
+use catalog::editing::audio_sync::{AudioSyncCommand, Choice, DecideAudioMatch};
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::{Status, Video};
 use catalog::playback::DeliveryCommand;
@@ -13,7 +14,7 @@ use protocol::failure::{Failure, FailureClass};
 use protocol::format_level::FormatLevel;
 use protocol::id::{NodeId, VideoId};
 use protocol::media::FrameRange;
-use protocol::media::probe::Ends;
+use protocol::media::probe::{Ends, VideoTrack};
 use protocol::subclip::Mode;
 use protocol::upload::card::CardLocation;
 use protocol::upload::span::ClipMetadata;
@@ -37,7 +38,11 @@ struct Card {
 
 impl Card {
     fn new() -> Self {
-        let world = World::at_level(FormatLevel::THIRD);
+        Self::at_level(FormatLevel::THIRD)
+    }
+
+    fn at_level(level: FormatLevel) -> Self {
+        let world = World::at_level(level);
         let mut card = Self { world, files: None };
         card.apply(commands::announce(node(1)));
         card
@@ -154,6 +159,30 @@ impl Card {
         while let Some(job) = self.due_probes().first() {
             self.probe(job);
         }
+    }
+
+    /// Runs the due probes as those of WAV files with one unnamed track and this time reference.
+    fn probe_tracks(&mut self, first_sample: u64) {
+        while let Some(job) = self.due_probes().first() {
+            let inputs = self.world.catalog.inputs_of(job).count();
+            let mut found = probe(1920, 1080, FRAMES, true);
+            found.container = "wav".to_owned();
+            found.video = VideoTrack::plain(found.video.frame_rate, found.video.duration_ns);
+            let track = &mut found.audio[0];
+            (track.codec, track.label) = ("pcm".to_owned(), None);
+            found.audio = vec![found.audio[0].clone(); inputs];
+            found.found.recording.first_sample = Some(first_sample);
+            found.found.parts = u32::try_from(inputs - 1).expect("few");
+            self.assign(job);
+            let epoch = job.epoch + 1;
+            self.apply(commands::finish_probe(job.id, epoch, NodeId(1), found));
+        }
+    }
+
+    fn labels(&self, number: u64) -> Vec<&str> {
+        let tracks = &self.video(number).probe.as_deref().expect("probed").audio;
+        let labels = tracks.iter().filter_map(|track| track.label.as_deref());
+        labels.collect()
     }
 
     fn fail(&mut self, number: u64, code: &str) {
@@ -378,6 +407,64 @@ fn a_replaced_part_is_joined_and_the_old_file_goes_to_the_trash() {
     card.probe_all();
     assert_eq!(card.parts(1), ids(&[3]));
     assert!(card.world.catalog.trashed(video_id(2)).is_some());
+}
+
+#[test]
+fn the_files_of_a_take_become_the_tracks_of_one_recording() {
+    let mut card = Card::at_level(FormatLevel::NEWEST);
+    card.upload(1, "T01_10.WAV");
+    card.upload(2, "T01_1.WAV");
+    card.begin(3, "T01_2.WAV");
+    card.probe_tracks(48_000);
+    assert_eq!(card.world.catalog.generations().count(), 0);
+    complete(&mut card.world, 3);
+    card.probe_tracks(48_000);
+    assert_eq!(card.parts(2), ids(&[3, 1]));
+    assert_eq!(card.video(2).status, Status::Rendering);
+    card.upload(4, "T01_3.WAV");
+    card.probe_tracks(48_000);
+    assert_eq!(card.labels(2), ["1", "2", "3", "10"]);
+    assert_eq!(card.video(2).own_audio().len(), 1);
+    let start = (card.world.catalog).start_of_part(card.video(2), video_id(1));
+    assert_eq!(start, Some((0, true)));
+}
+
+#[test]
+fn only_the_files_of_one_take_are_joined_and_only_from_format_level_4() {
+    for (level, path, first_sample) in [
+        (FormatLevel::THIRD, "T01_2.WAV", 48_000),
+        (FormatLevel::NEWEST, "T01_2.WAV", 96_000),
+        (FormatLevel::NEWEST, "T02_2.WAV", 48_000),
+        (FormatLevel::NEWEST, "T01_German.WAV", 48_000),
+    ] {
+        let mut card = Card::at_level(level);
+        card.upload(1, "T01_1.WAV");
+        card.probe_tracks(48_000);
+        card.upload(2, path);
+        card.probe_tracks(first_sample);
+        let states = [1, 2].map(|number| card.video(number).status);
+        assert_eq!(states, [Status::Rendering; 2], "{path}");
+    }
+}
+
+#[test]
+fn a_synced_file_represents_its_take() {
+    let mut card = Card::at_level(FormatLevel::NEWEST);
+    card.upload(1, "A001.MOV");
+    card.probe_all();
+    card.upload(2, "T01_Tr2.WAV");
+    card.probe_tracks(48_000);
+    let choice = AudioSyncCommand::Settle(DecideAudioMatch {
+        video: video_id(1),
+        recording: video_id(2),
+        start_ns: Some(0),
+        choice: Choice::Use,
+    });
+    card.apply(Command::SyncedAudio(choice));
+    card.upload(3, "T01_Tr1.WAV");
+    card.probe_tracks(48_000);
+    assert_eq!(card.labels(2), ["Tr2", "Tr1"]);
+    assert!(card.world.catalog.active_recording(video_id(1)).is_some());
 }
 
 proptest! {

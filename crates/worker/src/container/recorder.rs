@@ -3,6 +3,8 @@
 //! It is stored in the `bext` chunk (EBU Tech 3285), in the iXML document that most recorders add,
 //! or in lines such as `sSCENE=12A` in the `bext` description.
 
+use std::fmt::Write as _;
+
 use protocol::media::FrameRate;
 use protocol::media::probe::{Recording, SourceTimecode};
 use protocol::media::timecode::{Counting, Timecode};
@@ -32,7 +34,7 @@ impl RecorderMetadata {
     pub fn of(bext: &[u8], ixml: &[u8], sample_rate: u32, channels: u16) -> Self {
         let ixml = text(ixml);
         let (top, speed, tracks) = (
-            without_sections(&ixml),
+            without_sections(&ixml, &SECTIONS),
             element(&ixml, "SPEED").unwrap_or_default(),
             element(&ixml, "TRACK_LIST").unwrap_or_default(),
         );
@@ -124,20 +126,21 @@ fn element<'a>(xml: &'a str, name: &str) -> Option<&'a str> {
         .map(|(content, _)| content)
 }
 
-/// Removes the iXML sections that reuse the names of top-level fields, such as `NOTE`.
-fn without_sections(xml: &str) -> String {
-    const SECTIONS: [&str; 8] = [
-        "SPEED",
-        "TRACK_LIST",
-        "SYNC_POINT_LIST",
-        "HISTORY",
-        "FILE_SET",
-        "BEXT",
-        "LOCATION",
-        "USER",
-    ];
+/// The iXML sections that reuse the names of top-level fields, such as `NOTE`.
+const SECTIONS: [&str; 8] = [
+    "SPEED",
+    "TRACK_LIST",
+    "SYNC_POINT_LIST",
+    "HISTORY",
+    "FILE_SET",
+    "BEXT",
+    "LOCATION",
+    "USER",
+];
+
+fn without_sections(xml: &str, sections: &[&str]) -> String {
     let mut xml = xml.to_owned();
-    for section in SECTIONS {
+    for section in sections {
         let (start, end) = (format!("<{section}>"), format!("</{section}>"));
         if let Some(from) = xml.find(&start)
             && let Some(length) = xml[from..].find(&end)
@@ -239,6 +242,23 @@ pub fn ixml_at(ixml: &[u8], first_sample: u64) -> Vec<u8> {
         }
     }
     text.into_bytes()
+}
+
+/// Copies the iXML document of one file of a take, for a file that has all channels of the take.
+pub fn ixml_with_channels(ixml: &[u8], names: &[String]) -> Vec<u8> {
+    let own = without_sections(&text(ixml), &["TRACK_LIST", "FILE_SET"]);
+    let start = own.rsplit_once("</BWFXML>");
+    let start = start.map_or("<BWFXML>", |(start, _)| start);
+    let count = names.len();
+    let mut xml = format!("{start}<TRACK_LIST><TRACK_COUNT>{count}</TRACK_COUNT>");
+    for (index, name) in (1..).zip(names) {
+        let name = name.replace('&', "&amp;").replace('<', "&lt;");
+        let _ = write!(
+            xml,
+            "<TRACK><CHANNEL_INDEX>{index}</CHANNEL_INDEX><INTERLEAVE_INDEX>{index}</INTERLEAVE_INDEX><NAME>{name}</NAME></TRACK>"
+        );
+    }
+    (xml + "</TRACK_LIST></BWFXML>").into_bytes()
 }
 
 fn is_of_day(samples: u64, sample_rate: u32) -> bool {

@@ -230,12 +230,22 @@ impl Original {
             _ if !is_arriving() => Vec::new(),
             Content::File(file) => file.arriving(&range).into_iter().collect(),
             Content::Spanned(recording) => {
-                let pieces = recording.recipe.locate(range);
-                let arriving = pieces.filter_map(|(source, range)| match source {
-                    Source::File(file) => recording.files.get(usize::from(file))?.arriving(&range),
-                    Source::Memory | Source::Zeros => None,
-                });
-                arriving.collect()
+                let Recording { files, recipe, .. } = recording;
+                let mut arriving = Vec::new();
+                for (source, range) in recipe.locate(range) {
+                    match source {
+                        Source::File(file) => {
+                            let file = files.get(usize::from(file));
+                            arriving.extend(file.and_then(|file| file.arriving(&range)));
+                        }
+                        Source::Interleaved => {
+                            let all = files.iter().zip(recipe.interleaved_ranges(range));
+                            arriving.extend(all.filter_map(|(file, own)| file.arriving(&own)));
+                        }
+                        Source::Memory | Source::Zeros => {}
+                    }
+                }
+                arriving
             }
         }
     }
@@ -290,6 +300,12 @@ impl FileExt for Original {
                 bytes.copy_from_slice(&recipe.memory()[index(range.start)?..index(range.end)?]);
             }
             Source::Zeros => bytes.fill(0),
+            Source::Interleaved => {
+                let samples = recipe.interleave(range, |file, own, offset| {
+                    Self::of_file(Arc::clone(&files[file])).read_exact_at(own, offset)
+                })?;
+                bytes.copy_from_slice(&samples);
+            }
         }
         Ok(bytes.len())
     }

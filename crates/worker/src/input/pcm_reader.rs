@@ -3,8 +3,6 @@
 //! These files interleave the channels of all microphones. They are deinterleaved here, so that the
 //! rest of the worker sees one audio track per microphone.
 
-use std::fs::File;
-use std::io::{Read, Seek};
 use std::ops::Range;
 
 use protocol::failure::Failure;
@@ -20,16 +18,11 @@ use crate::pipeline::{FailureSlot, internal};
 const QUEUE_BYTES: u64 = 8 << 20;
 
 /// Opens the WAV or AIFF file at `path`.
-pub(crate) fn open(path: &str) -> Result<(File, PcmFile), Failure> {
-    let mut file = File::open(path).map_err(|error| unreadable(&error))?;
-    let size_bytes = file.metadata().map_err(|error| unreadable(&error))?.len();
-    let pcm = read_header(&mut file, size_bytes)?;
-    Ok((file, pcm))
-}
-
-fn read_header(file: &mut (impl Read + Seek), size_bytes: u64) -> Result<PcmFile, Failure> {
-    match PcmFile::read(file, size_bytes) {
-        Ok(pcm) => Ok(pcm),
+pub(crate) fn open(path: &str) -> Result<(Original, PcmFile), Failure> {
+    let mut file = Original::open(path).map_err(|error| unreadable(&error))?;
+    let size_bytes = file.size_bytes();
+    match PcmFile::read(&mut file, size_bytes) {
+        Ok(pcm) => Ok((file, pcm)),
         Err(Error::Io(error)) => Err(unreadable(&error)),
         Err(error @ Error::Malformed(_)) => Err(Refusal::Damaged.with_detail(error.to_string())),
     }
@@ -60,9 +53,7 @@ impl PcmFeed {
         tracks: &[AudioTrack],
         positions: &[u16],
     ) -> Result<Self, Failure> {
-        let mut file = Original::open(path).map_err(|error| unreadable(&error))?;
-        let size_bytes = file.size_bytes();
-        let pcm = read_header(&mut file, size_bytes)?;
+        let (file, pcm) = open(path)?;
         let format = pcm.format();
         let format = format.ok_or_else(|| internal("the audio is not PCM"))?;
         let outputs = positions.iter().map(|position| {

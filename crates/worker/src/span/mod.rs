@@ -1,7 +1,7 @@
 //! Presents the files of a spanned recording as one virtual file, without copying them.
 //!
 //! While a task with [`Request::parts`] runs, every [`Original`] that is opened at the path of its
-//! input reads the whole recording.
+//! input reads the whole recording. The same applies to the parts of a synced recording.
 
 mod probe;
 pub(crate) mod source;
@@ -17,7 +17,7 @@ use protocol::worker::{Request, Task};
 pub(crate) use self::probe::complete_probe;
 use crate::audio::lock;
 use crate::container::join::recipe::Recipe;
-use crate::container::join::{DIFFERENT_FORMATS, Error, mp4, op_atom, op1a, ts};
+use crate::container::join::{DIFFERENT_FORMATS, Error, mp4, op_atom, op1a, ts, wave};
 use crate::container::mxf;
 use crate::input::check::{Magic, Refusal};
 use crate::input::original::{DiskFile, Original};
@@ -54,16 +54,19 @@ pub(crate) fn paths(request: &Request) -> Vec<&Path> {
     all.map(Path::new).collect()
 }
 
-/// Joins the files of `request`; `None` if it has only one.
-pub(crate) fn mount(request: &Request) -> Result<Option<Mount>, Failure> {
-    if request.parts.is_empty() {
-        return Ok(None);
-    }
+/// Joins the files of the input of `request` and those of its synced recording, if there are several.
+pub(crate) fn mount(request: &Request) -> Result<Vec<Mount>, Failure> {
     let is_probe = matches!(request.task, Task::Probe);
-    let recording = Recording::join(&paths(request), is_probe).map_err(failure)?;
-    let path = PathBuf::from(&request.input);
-    lock(&MOUNTED).insert(path.clone(), recording);
-    Ok(Some(Mount(path)))
+    let synced = request.task.recording().map(|it| (&it.input, &it.parts));
+    let all = std::iter::once((&request.input, &request.parts)).chain(synced);
+    let mut mounts = Vec::new();
+    for (input, parts) in all.filter(|(_, parts)| !parts.is_empty()) {
+        let paths: Vec<&Path> = std::iter::once(input).chain(parts).map(Path::new).collect();
+        let recording = Recording::join(&paths, is_probe).map_err(failure)?;
+        lock(&MOUNTED).insert(input.into(), recording);
+        mounts.push(Mount(input.into()));
+    }
+    Ok(mounts)
 }
 
 /// The recording whose first file is at `path`.
@@ -97,6 +100,7 @@ impl Recording {
             Some(Magic::Mxf) if is_atom => (op_atom::join(&mut readers)?, false),
             Some(Magic::Mxf) if is_probe => (op1a::join(&mut readers)?, false),
             Some(Magic::Mxf) => (concatenation, true),
+            Some(Magic::Pcm) => (wave::join(&mut readers)?, false),
             Some(Magic::TransportStream) => {
                 if is_probe {
                     ts::check(&mut readers)?;

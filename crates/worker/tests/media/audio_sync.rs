@@ -1,13 +1,15 @@
 //! Tests edit proxies and subclips of videos with a synced external audio recording.
 
+use std::fs;
 use std::path::{Path, PathBuf};
 
+use protocol::failure::Failure;
 use protocol::media::FrameRange;
 use protocol::media::manifest::Manifest;
 use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 use protocol::subclip::Mode;
-use protocol::worker::{ClipTask, Recording, Task};
+use protocol::worker::{ClipTask, Output, Recording, Request, Task};
 use testkit_base::samples;
 
 use super::audio_files::made;
@@ -40,12 +42,25 @@ impl Take {
             facts: probe(&video).expect("readable"),
             recording: Recording {
                 input: audio.to_str().expect("a plain path").to_owned(),
+                parts: Vec::new(),
                 probe: probe(&audio).expect("readable"),
                 start_ns: -500_000_000,
             },
             folder,
             video,
         }
+    }
+
+    /// Runs `task` on the files of the recording, with its results in the folder `recording`.
+    fn run_recording(&self, task: Task) -> Result<Output, Failure> {
+        let input = Path::new(&self.recording.input);
+        let output = self.folder.path().join("recording");
+        fs::create_dir_all(&output).expect("writable");
+        let request = Request {
+            parts: self.recording.parts.clone(),
+            ..samples::request(input, "a.wav", &output, task)
+        };
+        worker::render(&request, &mut |_| ())
     }
 
     fn render(&self, name: &str, task: &Task) -> (PathBuf, Manifest) {
@@ -112,4 +127,59 @@ fn the_recording_follows_the_camera_audio_track() {
     let take = Take::new("mkv");
     let (file, _) = take.render("sequential", &clip(&take, Mode::Smart));
     check(&file, EARLIER + RATE, RATE);
+}
+
+#[test]
+fn a_take_with_one_file_per_track_is_one_recording() {
+    let mut take = Take::new("mp4");
+    let folder = take.folder.path().to_owned();
+    let wave = |name: &str, samples: &str, codec: &str| {
+        let options = format!("-f lavfi -i aevalsrc={samples}:s=48000 -c:a {codec}");
+        made(&folder, name, &options).display().to_string()
+    };
+    let pcm = |path: &str, filter: &str| {
+        let options = format!("-i {path} -af {filter} -f s16le");
+        fs::read(made(&folder, "samples.raw", &options)).expect("readable")
+    };
+    let files = [
+        take.recording.input.clone(),
+        wave("b.wav", "sin(n/9)/2:d=3", "pcm_s16le"),
+        wave("c.wav", "sin(n/5)/2|sin(n/7)/2:d=3", "pcm_s16le"),
+    ];
+    for (samples, codec) in [("0:d=2", "pcm_s16le"), ("0:d=3", "pcm_f32le")] {
+        take.recording.parts = vec![wave("other.wav", samples, codec)];
+        let failure = take.run_recording(Task::Probe).expect_err("they differ");
+        assert_eq!(failure.code, "parts_mismatch");
+    }
+    take.recording.parts = files[1..].to_vec();
+    let Ok(Output::Probe(joined)) = take.run_recording(Task::Probe) else {
+        panic!("the files were not joined");
+    };
+    let channels: Vec<u16> = joined.audio.iter().map(|track| track.channels).collect();
+    assert_eq!((channels, joined.video.frames), (vec![1, 1, 2], 75));
+    take.recording.probe = *joined;
+
+    // A subclip of the synced video has every track after the camera's.
+    let frames = FrameRange { start: 25, end: 50 };
+    let task = Task::Clip(ClipTask {
+        recording: Some(Box::new(take.recording.clone())),
+        ..samples::clip_task(take.facts.clone(), frames, Mode::Instant)
+    });
+    let (clip, _) = take.render("clip", &task);
+    for (track, file) in (1..).zip(&files) {
+        let is_equal = audio_of(&clip, track) == pcm(file, "atrim=1.5:2.5");
+        assert!(is_equal, "track {track}");
+    }
+
+    // A subclip of the take itself is one polyphonic file.
+    let task = samples::clip_task(take.recording.probe.clone(), frames, Mode::Smart);
+    let task = Task::Clip(task);
+    take.run_recording(task.clone()).expect("cut");
+    let output = folder.join("recording");
+    let manifest = media::verify::unit(&output, &task).expect("verified");
+    let clip = output.join(manifest.clip.expect("a file").name);
+    assert_eq!(probe(&clip).expect("readable").audio.len(), 3);
+    let is_equal =
+        pcm(&clip.display().to_string(), "pan=mono|c0=c1") == pcm(&files[1], "atrim=1:2");
+    assert!(is_equal);
 }

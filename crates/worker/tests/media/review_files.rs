@@ -199,6 +199,7 @@ fn synced_audio_replaces_the_camera_audio() {
     let (file, proxy) = source.render(&clean, |task| {
         task.recording = Some(Box::new(Recording {
             input: wave.display().to_string(),
+            parts: Vec::new(),
             probe: probe(&wave).unwrap(),
             start_ns: -100_000_000,
         }));

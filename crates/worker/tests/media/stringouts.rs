@@ -207,6 +207,7 @@ fn audio_has_exactly_the_samples_of_the_item() {
         let mut synced = |start_ns| {
             task.recording = Some(Box::new(Recording {
                 input: recording.to_str().unwrap().to_owned(),
+                parts: Vec::new(),
                 probe: probe(&recording).unwrap(),
                 start_ns,
             }));

@@ -462,7 +462,9 @@ impl Launcher {
             policy = policy.reading(part);
         }
         if let Some(recording) = request.task.recording() {
-            policy = policy.reading(&recording.input);
+            for file in std::iter::once(&recording.input).chain(&recording.parts) {
+                policy = policy.reading(file);
+            }
         }
         if !request.output.is_empty() {
             policy = policy.writing(&request.output);

@@ -229,7 +229,7 @@ impl AttemptContext {
         stop: &CancellationToken,
     ) -> Result<(JobResult, Duration), StopReason> {
         let parts = self.parts(attempt, stop).await?;
-        let mut whole = Vec::new();
+        let mut whole: Vec<BlobHash> = Vec::new();
         for (file, (original, _)) in attempt.originals.iter().enumerate() {
             if parts
                 .as_ref()
@@ -238,7 +238,8 @@ impl AttemptContext {
                 whole.push(*original);
             }
         }
-        for original in whole.into_iter().chain(attempt.recording) {
+        whole.extend(&attempt.recording);
+        for original in whole {
             self.fetch(original, attempt.job, stop).await?;
         }
         let here = match parts {
@@ -432,8 +433,13 @@ impl AttemptContext {
         stop: &CancellationToken,
     ) -> Result<Output, StopReason> {
         let mut task = attempt.task.clone();
-        if let (Some(recording), Some(hash)) = (task.recording_mut(), attempt.recording) {
-            recording.input = self.path_of(hash).await?;
+        if let Some(recording) = task.recording_mut()
+            && let Some((first, others)) = attempt.recording.split_first()
+        {
+            recording.input = self.path_of(*first).await?;
+            for part in others {
+                recording.parts.push(self.path_of(*part).await?);
+            }
         }
         let frames = self.frames(attempt, stop).await?;
         let mut paths = Vec::from_iter(pcm.map(absolute).transpose()?);

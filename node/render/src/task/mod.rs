@@ -87,8 +87,9 @@ pub struct AttemptTask {
     /// image sequence, whose newest frame list is fetched when the worker starts.
     pub originals: Vec<(BlobHash, u64)>,
     pub sequence: Option<SequenceInput>,
-    /// The synced audio recording. Its path is added to the task once it is on this node.
-    pub recording: Option<BlobHash>,
+    /// The files of the synced audio recording. Their paths are added to the task once they are on
+    /// this node.
+    pub recording: Vec<BlobHash>,
     /// The pieces whose PCM is the input, if it encodes the audio of a string-out.
     pub audio_inputs: Vec<AudioInput>,
     pub task: Task,
@@ -155,7 +156,7 @@ impl AttemptTask {
             filename: video.filename.clone(),
             originals,
             sequence: sequence.transpose()?,
-            recording: recording.map(|(hash, _)| hash),
+            recording: recording.map(|(files, _)| files).unwrap_or_default(),
             audio_inputs: match content {
                 Some(Content::Audio(audio)) => audio.inputs.clone(),
                 _ => Vec::new(),
@@ -374,19 +375,19 @@ fn proxy(
     Ok(Task::Proxy(Box::new(task)))
 }
 
-/// The audio recording that is synced to a video, if any node can read it.
-fn recording(catalog: &Catalog, video: &Video) -> Option<(BlobHash, Recording)> {
+/// The audio recording that is synced to a video, and its files, if nodes can read them all.
+fn recording(catalog: &Catalog, video: &Video) -> Option<(Vec<BlobHash>, Recording)> {
     let pair = catalog.active_recording(video.id)?;
     let audio = catalog.video(pair.recording)?;
-    if catalog.holders(audio).is_empty() {
-        return None;
-    }
+    let readable = |file: &Video| file.blob.filter(|_| !catalog.holders(file).is_empty());
+    let files: Option<Vec<BlobHash>> = catalog.sources(audio).map(readable).collect();
     let recording = Recording {
         input: String::new(),
+        parts: Vec::new(),
         probe: audio.probe.as_deref()?.clone(),
         start_ns: pair.start_ns,
     };
-    Some((audio.blob?, recording))
+    Some((files?, recording))
 }
 
 /// Builds the task that renders one piece of the video. `first` is the urgency of the first piece.

@@ -5,6 +5,7 @@
 //! isn't such evidence, because record-run timecode continues from take to take.
 
 mod names;
+pub mod take;
 #[cfg(test)]
 mod tests;
 

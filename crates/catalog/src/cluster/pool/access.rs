@@ -71,10 +71,18 @@ impl Catalog {
         uses_recording.then(|| self.active_recording(job.video))?
     }
 
-    /// The videos whose originals `job` reads: its inputs, and a synced recording.
-    fn sources_of<'a>(&'a self, job: &Job) -> impl Iterator<Item = &'a Video> + use<'a> {
+    /// The files of the synced recording that `job` reads. A take can have one for each track.
+    pub(crate) fn recording_files_of<'a>(
+        &'a self,
+        job: &Job,
+    ) -> impl Iterator<Item = &'a Video> + use<'a> {
         let recording = self.recording_of_job(job);
         let recording = recording.and_then(|pair| self.video(pair.recording));
-        self.inputs_of(job).chain(recording.map(Arc::as_ref))
+        (recording.into_iter()).flat_map(move |recording| self.sources(recording))
+    }
+
+    /// The videos whose originals `job` reads: its inputs, and a synced recording.
+    fn sources_of<'a>(&'a self, job: &Job) -> impl Iterator<Item = &'a Video> + use<'a> {
+        self.inputs_of(job).chain(self.recording_files_of(job))
     }
 }

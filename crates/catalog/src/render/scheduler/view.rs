@@ -756,11 +756,11 @@ fn serves_pools(node: &Node) -> bool {
 
 /// False if `job` needs a synced recording that only nodes without a replica can read.
 fn pools_can_fetch_recording(catalog: &Catalog, job: &Job) -> bool {
-    let recording = catalog.recording_of_job(job);
-    let recording = recording.and_then(|pair| catalog.video(pair.recording));
-    let holders = recording.map_or_else(Vec::new, |video| catalog.holders(video));
-    let mut nodes = holders.iter().filter_map(|id| catalog.node(*id));
-    holders.is_empty() || nodes.any(|node| serves_pools(node))
+    catalog.recording_files_of(job).all(|file| {
+        let holders = catalog.holders(file);
+        let mut nodes = holders.iter().filter_map(|id| catalog.node(*id));
+        holders.is_empty() || nodes.any(|node| serves_pools(node))
+    })
 }
 
 /// Whether `job` is a piece with AV1 renditions.

@@ -9,7 +9,7 @@ use protocol::id::VideoId;
 use protocol::job::Priority;
 use protocol::media::probe::Probe;
 use protocol::time::Timestamp;
-use protocol::upload::span::{self, Edges};
+use protocol::upload::span::{self, Edges, take};
 
 use super::retry::Refusal;
 use super::runs::Run;
@@ -25,7 +25,8 @@ use crate::render::job::{Job, Kind, Phase, State};
 impl Catalog {
     /// Whether [`Self::finish_span_probe`] handles this probe of `video`.
     pub(crate) fn is_span_probe(&self, video: &Video, probe: &Probe) -> bool {
-        let is_new = video.probe.is_none() && probe.found.ends.is_some();
+        let may_join = probe.found.ends.is_some() || self.is_track_file(video);
+        let is_new = video.probe.is_none() && may_join;
         video.is_joining() || video.span().is_held || (is_new && self.can_span(video))
     }
 
@@ -42,7 +43,9 @@ impl Catalog {
         if video.is_joining() {
             self.finish_join(context, video, probe);
         } else if !has_waited {
+            let is_track = self.is_track_file(&video);
             let span = video.span_mut();
+            span.take = take::fingerprint(&probe).filter(|_| is_track);
             (span.edges, span.failure, span.is_held) = (Edges::of(&probe), None, true);
             video.probe = Some(Box::new(probe));
             self.put_video(context, video);
@@ -94,7 +97,7 @@ impl Catalog {
         let mut slots = video.slots.iter();
         self.joins_recordings()
             && video.shown_from.is_none()
-            && slots.any(|slot| span::is_candidate(&slot.path))
+            && (slots.any(|slot| span::is_candidate(&slot.path)) || self.is_track_file(video))
     }
 
     fn runs_around(&self, id: VideoId) -> Vec<Run> {
@@ -278,8 +281,11 @@ impl Catalog {
     }
 
     /// Makes `probe` the probe of `video`, and the files that it has read the video's parts.
-    fn finish_join(&mut self, context: &mut Context, mut video: Video, probe: Probe) {
-        let id = video.id;
+    fn finish_join(&mut self, context: &mut Context, mut video: Video, mut probe: Probe) {
+        let (id, is_take) = (video.id, video.span().take.is_some());
+        if is_take {
+            self.label_tracks(&video, &mut probe);
+        }
         let moves_work = video.probe.as_deref().is_some_and(|old| {
             probe.video.frames < old.video.frames || probe.video.frame_rate != old.video.frame_rate
         }) && self.has_work_on_frames(id);
@@ -339,6 +345,9 @@ impl Catalog {
             let new = context.proxy_id();
             drop(self.queue_proxy(context, new, id, &old.preset, old.rule));
         }
+        if is_take {
+            self.update_synced_videos(context, id);
+        }
         context.wake(Effect::BinsChanged);
     }
 
@@ -360,6 +369,7 @@ impl Catalog {
             edges: file.edges(),
             timing: file.timing(),
             failure: file.span().failure.clone(),
+            take: file.span().take,
             ..Spanned::default()
         };
         span.owners.insert(owner);

@@ -6,17 +6,21 @@
 //!
 //! A file that is likely to be joined is *held*: it has a probe but isn't rendered. Its only job is
 //! a delayed probe, which ends the wait if the other files don't arrive.
+//!
+//! The files of a take that has one file per track are joined in the same way (`takes`).
 
 mod join;
 mod retry;
 mod runs;
 mod sources;
+mod takes;
 
 use std::collections::BTreeSet;
 
 use protocol::Record;
 use protocol::failure::Failure;
 use protocol::id::{CardId, VideoId};
+use protocol::media::probe::AudioTrack;
 use protocol::time::Span;
 use protocol::upload::span::{self, ClipMetadata, Edges};
 
@@ -60,6 +64,9 @@ pub struct Spanned {
     /// Whether this is a metadata file that the leader has yet to read.
     is_unread: bool,
     metadata: Option<ClipMetadata>,
+    /// The fingerprint that the file shares with the other tracks of its take.
+    #[since(4)]
+    take: Option<u64>,
 }
 
 /// How an NLE that doesn't join a recording sees one of its files.
@@ -67,6 +74,9 @@ pub struct Spanned {
 pub struct FileTiming {
     pub frames: u64,
     pub start_timecode: Option<String>,
+    /// The file's audio tracks, if it is a file of a take.
+    #[since(4)]
+    audio: Vec<AudioTrack>,
 }
 
 static UNSPANNED: Spanned = Spanned {
@@ -82,6 +92,7 @@ static UNSPANNED: Spanned = Spanned {
     refusal: None,
     is_unread: false,
     metadata: None,
+    take: None,
 };
 
 /// The leader has read a clip metadata file.
@@ -117,6 +128,7 @@ impl Video {
             Some(FileTiming {
                 frames: probe.video.frames,
                 start_timecode: probe.timecode.as_ref().map(|found| found.text.clone()),
+                audio: (self.span().take).map_or_else(Vec::new, |_| probe.audio.clone()),
             })
         })
     }
@@ -173,7 +185,9 @@ impl Catalog {
         }
         // Grouping parses every path on the card, which is too slow to repeat for each photo.
         let slots = file.slots.iter();
-        let slots = slots.filter(|slot| span::is_relevant(&slot.path) || self.is_full(slot.card));
+        let is_track = self.is_track_file(&file);
+        let slots = slots
+            .filter(|slot| is_track || span::is_relevant(&slot.path) || self.is_full(slot.card));
         for slot in slots.collect::<Vec<_>>() {
             for run in self.runs(slot.card) {
                 self.advance(context, &run, None);

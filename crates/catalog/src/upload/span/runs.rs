@@ -23,6 +23,12 @@ pub(super) struct Run {
 impl Catalog {
     /// The runs that start on a card. A file on several cards belongs to the first of them.
     pub(super) fn runs(&self, card: CardId) -> Vec<Run> {
+        let mut runs = self.camera_runs(card);
+        runs.extend(self.take_runs(card));
+        runs
+    }
+
+    fn camera_runs(&self, card: CardId) -> Vec<Run> {
         let is_probed = |(path, file): (&str, &Video)| {
             (file.spanned.is_some() || file.edges().is_some()) && span::is_candidate(path)
         };
@@ -81,7 +87,7 @@ impl Catalog {
     }
 
     /// Why `file` and its `audio_files` can't be added to `run`, which starts with `first`.
-    fn obstacle(
+    pub(super) fn obstacle(
         &self,
         card: CardId,
         first: &Video,

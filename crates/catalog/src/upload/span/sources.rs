@@ -22,6 +22,9 @@ impl Catalog {
     /// The frame of `video` at which its file `part` starts, and whether that is exact. It isn't if
     /// frames at a boundary can only be decoded from the joined files.
     pub fn start_of_part(&self, video: &Video, part: VideoId) -> Option<(u64, bool)> {
+        if video.is_joined_take() {
+            return video.span().parts.contains(&part).then_some((0, true));
+        }
         let (mut start, mut total) = (None, 0);
         for file in self.sources(video) {
             if file.id == part {

@@ -7,6 +7,7 @@ pub mod op_atom;
 mod op_atom_header;
 pub mod recipe;
 pub mod ts;
+pub mod wave;
 
 use std::io::{self, Read, Seek, SeekFrom};
 

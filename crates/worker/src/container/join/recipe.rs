@@ -1,5 +1,6 @@
 //! Pure: the layout of a virtual file, which consists of bytes in memory and ranges of real files.
 
+use std::io;
 use std::ops::Range;
 
 /// Where the bytes of a piece come from.
@@ -10,6 +11,16 @@ pub enum Source {
     /// [`Recipe::memory`].
     Memory,
     Zeros,
+    /// The audio samples of all files, which [`Recipe::interleave`] reads.
+    Interleaved,
+}
+
+/// Where a file has its audio samples.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Lane {
+    pub(super) start: u64,
+    /// Size of one sample of all its channels; never 0.
+    pub(super) frame_bytes: u64,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -25,6 +36,8 @@ struct Piece {
 pub struct Recipe {
     pieces: Vec<Piece>,
     memory: Vec<u8>,
+    /// One for each file, if they are interleaved.
+    lanes: Vec<Lane>,
 }
 
 impl Recipe {
@@ -58,6 +71,58 @@ impl Recipe {
 
     pub(super) fn push_zeros(&mut self, count: u64) {
         self.push(Source::Zeros, 0..count);
+    }
+
+    pub(super) fn push_interleaved(&mut self, lanes: Vec<Lane>, size_bytes: u64) {
+        self.lanes = lanes;
+        self.push(Source::Interleaved, 0..size_bytes);
+    }
+
+    /// The range of each file that has the samples in a range of [`Source::Interleaved`].
+    pub fn interleaved_ranges(&self, range: Range<u64>) -> impl Iterator<Item = Range<u64>> {
+        let width = self.interleaved_frame_bytes();
+        let (first, end) = (range.start / width, range.end.div_ceil(width));
+        self.lanes.iter().map(move |lane| {
+            lane.start + first * lane.frame_bytes..lane.start + end * lane.frame_bytes
+        })
+    }
+
+    /// Returns a range of [`Source::Interleaved`]. `read` fills a buffer from a file and an offset.
+    ///
+    /// # Errors
+    /// `read` has failed.
+    pub fn interleave(
+        &self,
+        range: Range<u64>,
+        read: impl Fn(usize, &mut [u8], u64) -> io::Result<()>,
+    ) -> io::Result<Vec<u8>> {
+        let index = |number: u64| usize::try_from(number).map_err(io::Error::other);
+        let width = self.interleaved_frame_bytes();
+        let (start, end) = (
+            range.start / width * width,
+            range.end.next_multiple_of(width),
+        );
+        let mut all = vec![0; index(end - start)?];
+        let mut column = 0;
+        let lanes = self.lanes.iter().zip(self.interleaved_ranges(start..end));
+        for (file, (lane, source)) in lanes.enumerate() {
+            let mut own = vec![0; index(source.end - source.start)?];
+            read(file, &mut own, source.start)?;
+            let own_width = index(lane.frame_bytes)?;
+            let frames = all.chunks_exact_mut(index(width)?);
+            for (frame, sample) in frames.zip(own.chunks_exact(own_width)) {
+                frame[column..column + own_width].copy_from_slice(sample);
+            }
+            column += own_width;
+        }
+        all.truncate(index(range.end - start)?);
+        all.drain(..index(range.start - start)?);
+        Ok(all)
+    }
+
+    fn interleaved_frame_bytes(&self) -> u64 {
+        let widths = self.lanes.iter().map(|lane| lane.frame_bytes);
+        widths.sum::<u64>().max(1)
     }
 
     fn push(&mut self, source: Source, range: Range<u64>) {
@@ -101,7 +166,7 @@ mod tests {
                 let bytes = match source {
                     Source::File(file) => files[usize::from(file)],
                     Source::Memory => recipe.memory(),
-                    Source::Zeros => &[0; 2],
+                    Source::Zeros | Source::Interleaved => &[0; 2],
                 };
                 read.extend(range.map(|at| bytes[usize::try_from(at).unwrap()]));
             }

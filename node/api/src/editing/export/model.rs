@@ -44,7 +44,7 @@ pub(crate) struct Exported {
     /// File name of the original.
     original: String,
     pub(crate) is_proxy: bool,
-    /// Number of files that the video is rendered from.
+    /// Number of files that the video is rendered from, unless the export names them all.
     files: usize,
 }
 
@@ -163,9 +163,9 @@ pub(crate) fn exported(
         frames: probe.video.frames,
         sequence,
         frame_format: FrameFormat::of(&probe.video, size.unwrap_or(probe.video.coded)),
-        audio: probe.audio.iter().map(|track| track.channels).collect(),
+        audio: channels(video),
         sample_rate: probe.audio.first().map_or(0, |track| track.sample_rate),
-        recording: recording(catalog, folder, id),
+        recording: recording(catalog, folder, video),
         clips,
         markers: markers(catalog, id),
         approvals: approvals(catalog, id),
@@ -175,31 +175,47 @@ pub(crate) fn exported(
         source,
         original: video.plain_filename(),
         is_proxy: proxy.is_some(),
-        files: 1 + video.span().parts.len(),
+        files: if video.is_joined_take() {
+            1
+        } else {
+            1 + video.span().parts.len()
+        },
     })
 }
 
-/// The external audio recording that is synced to a video, if any.
-fn recording(catalog: &Catalog, folder: &str, video: VideoId) -> Option<Recording> {
-    let pair = catalog.active_recording(video)?;
-    let audio = catalog.video(pair.recording)?;
+/// The number of channels of each audio track in a file.
+fn channels(file: &Video) -> Vec<u16> {
+    file.own_audio()
+        .iter()
+        .map(|track| track.channels)
+        .collect()
+}
+
+/// The external audio recording that is synced to a video, if any. A joined take is its own
+/// recording, so that the NLE gets all its files.
+fn recording(catalog: &Catalog, folder: &str, video: &Video) -> Option<Recording> {
+    let (id, videos, start_ns) = if video.is_joined_take() {
+        (video.id, vec![video], 0)
+    } else {
+        let pair = catalog.active_recording(video.id)?;
+        (pair.recording, catalog.take_files(pair), pair.start_ns)
+    };
+    let audio = catalog.video(id)?;
     let probe = audio.probe.as_deref()?;
     let sample_rate = probe.audio.first()?.sample_rate;
     let samples = u128::from(probe.audio.first()?.duration_ns) * u128::from(sample_rate);
-    let files = catalog.take_files(pair).into_iter().filter_map(|file| {
-        let tracks = file.probe.as_deref()?.audio.iter();
-        Some(AudioFile {
-            location: location(catalog, folder, file, &file.filename),
-            filename: file.filename.clone(),
-            audio: tracks.map(|track| track.channels).collect(),
-        })
+    let files = videos.into_iter().flat_map(|video| catalog.sources(video));
+    let files = files.map(|file| AudioFile {
+        location: location(catalog, folder, file, &file.filename),
+        filename: file.filename.clone(),
+        audio: channels(file),
     });
     Some(Recording {
         files: files.collect(),
         sample_rate,
         samples: u64::try_from((samples + 500_000_000) / 1_000_000_000).unwrap_or(u64::MAX),
         first_sample: probe.found.recording.first_sample.unwrap_or(0),
-        start_ns: pair.start_ns,
+        start_ns,
     })
 }
 
