@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Compares renders with what ffmpeg decodes: the table of formats, random combinations (SEEDS=0..2000)
-# and your own files (FOLDER=path).
+# Compares renders with what ffmpeg decodes: the table of formats, or else random combinations
+# (SEEDS=0..2000) and your own files (FOLDER=path).
 #
 # @setup test nextest
 # @build none
@@ -9,7 +9,9 @@ set -euo pipefail
 
 media_test() { tests/support/rust-test.sh --package worker --test media --run-ignored all "$1"; }
 
-media_test all_videos_are_rendered_as_ffmpeg_reads_them
+if [ -z "${SEEDS:-}${FOLDER:-}" ]; then
+  media_test all_videos_are_rendered_as_ffmpeg_reads_them
+fi
 if [ -n "${SEEDS:-}" ]; then
   REELMESH_SEEDS=$SEEDS media_test random_videos_are_rendered_as_ffmpeg_reads_them
 fi

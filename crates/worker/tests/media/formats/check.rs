@@ -9,7 +9,7 @@ use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, Resolution};
 use protocol::preset::Preset;
 use protocol::subclip::{Clock, Mode};
-use protocol::worker::{AudioTask, LadderTask, StillsTask, Task, Urgency};
+use protocol::worker::{AudioTask, StillsTask, Task, Urgency};
 use tempfile::TempDir;
 use testkit_base::samples;
 
@@ -21,6 +21,7 @@ use super::facts::{self, option};
 use super::irregular::truth::Truth;
 use super::reference::{self, Decoded, Streams};
 use crate::acceptance::proxy;
+use crate::pieces::{self, Plan, Renditions};
 use crate::probe::probe;
 use crate::subclips::cut;
 
@@ -56,15 +57,28 @@ pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
         found: &found,
         expect,
     };
+    let renditions = video.renditions(if video.compares_copies() {
+        Plan::Passthrough
+    } else {
+        Plan::Pieces
+    });
+    // Users can request subclips and proxies before a piece fails, so only the string-out gets the
+    // probe after all fallbacks.
+    let final_probe = renditions.as_ref().map_or(&found, |it| &it.probe).clone();
+    let published = Rendered {
+        found: &final_probe,
+        ..video
+    };
     let mut parts = Vec::new();
     for (name, part) in [
-        ("ladder", video.ladder()),
-        ("piece", video.piece()),
+        ("one pass", video.one_pass()),
+        ("pieces", renditions.map(|it| Some(video.whole(it)))),
         ("sound", video.audio()),
         ("stills", video.stills()),
         ("proxy", video.edit_proxy()),
-        ("clip", video.clip()),
-        ("string-out", video.stringout()),
+        ("encoded subclip", video.subclip(Mode::Encode)),
+        ("smart subclip", video.subclip(Mode::Smart)),
+        ("string-out", published.stringout()),
     ] {
         match part {
             Ok(part) => parts.extend(part.map(|part| (name, part))),
@@ -154,89 +168,50 @@ impl<'a> Rendered<'a> {
             && option(self.expect, "sound_of") != Some("none")
     }
 
-    /// Renders the whole video to one rendition at the source's size.
-    fn ladder(self) -> Result<Option<Part<'a>>, String> {
-        let all = FrameRange {
-            start: 0,
-            end: self.found.video.frames,
-        };
-        let (folder, file, manifest) = self.encoded(all, false)?;
-        Ok(Some(Part {
-            files: vec![Streams::of_result(file, true, 0)],
-            compare: Box::new(move |source, results| {
-                let shown = &results[0].frames;
-                counts(shown.len(), self.found.video.frames)?;
-                let source_frame = shows(self.map(&manifest));
-                let frames = &source.frames;
-                same_frames(self.found, frames, shown, DIFFERENCE_MAX, source_frame)
-            }),
-            _folder: folder,
-        }))
+    /// Whether the source's own frames must look like the rendered ones. ffmpeg ignores the crop,
+    /// the alpha channel or the colour tags of some copies.
+    fn compares_copies(self) -> bool {
+        option(self.expect, "copies") == Some("compared")
     }
 
-    /// Renders the second half of the video as a separate piece. Returns `None` if the video is too
-    /// short or doesn't support random access.
-    fn piece(self) -> Result<Option<Part<'a>>, String> {
-        let video = &self.found.video;
-        let segment = 2 * video.frame_rate.frames_in_ms(500);
-        let start = video.frames / 2 / segment * segment;
-        if !video.random_access || start == 0 {
+    /// Renders the whole video, with all checks and fallbacks.
+    fn renditions(self, plan: Plan) -> Result<Renditions, String> {
+        let Resolution { width, height } = self.found.video.display;
+        let part = (height.max(width) / 640)
+            .min(height.min(width) / SHORT_SIDE_MIN)
+            .max(1);
+        let size = samples::resolution((width / part).max(2), (height / part).max(2));
+        pieces::render(self.path, self.found, size.even(), plan)
+    }
+
+    /// Renders the video in one pass, unless it can't be rendered in pieces anyway.
+    fn one_pass(self) -> Result<Option<Part<'a>>, String> {
+        if !self.found.video.random_access {
             return Ok(None);
         }
-        let range = FrameRange {
-            start,
-            end: video.frames,
-        };
-        let (folder, file, manifest) = self.encoded(range, true)?;
-        Ok(Some(Part {
-            files: vec![Streams::of_result(file, true, 0)],
-            compare: Box::new(move |source, results| {
-                let shown = &results[0].frames;
-                counts(shown.len(), range.len())?;
-                let start = usize::try_from(start).expect("small");
-                let map = self.map(&manifest);
-                let source_frame =
-                    |frame: usize| map.map_or(start + frame, |map| map[frame] as usize);
-                let frames = &source.frames;
-                same_frames(self.found, frames, shown, DIFFERENCE_MAX, source_frame)
-            }),
-            _folder: folder,
-        }))
+        Ok(Some(self.whole(self.renditions(Plan::Whole)?)))
     }
 
-    /// Renders `frames` to one rendition.
-    fn encoded(
-        self,
-        frames: FrameRange,
-        by_index: bool,
-    ) -> Result<(TempDir, PathBuf, Manifest), String> {
-        let video = &self.found.video;
-        let display = video.display;
-        let part = (display.height.max(display.width) / 640)
-            .min(display.height.min(display.width) / SHORT_SIDE_MIN)
-            .max(1);
-        let gop_frames = u32::try_from(video.frame_rate.frames_in_ms(500)).expect("small");
-        let task = Task::Ladder(LadderTask {
-            by_index,
-            ..samples::ladder_task(
-                self.found.clone(),
-                frames,
-                vec![samples::rendition(
-                    "full",
-                    Resolution {
-                        width: (display.width / part).max(2),
-                        height: (display.height / part).max(2),
-                    }
-                    .even(),
-                    6000,
-                )],
-                gop_frames,
-            )
-        });
-        let (folder, manifest) = self.render(&task)?;
-        let track = manifest.tracks.first().ok_or("no track")?;
-        let file = joined(folder.path(), track);
-        Ok((folder, file, manifest))
+    /// Compares each rendition with the whole source.
+    fn whole(self, made: Renditions) -> Part<'a> {
+        let maps: Option<Vec<&[u32]>> = made.manifests.iter().map(|it| self.map(it)).collect();
+        let map = maps.map(|maps| maps.concat());
+        let streams = |file: PathBuf| {
+            keep(&file);
+            Streams::of_result(file, true, 0)
+        };
+        Part {
+            files: made.files.into_iter().map(streams).collect(),
+            compare: Box::new(move |source, results| {
+                results.iter().try_for_each(|result| {
+                    let (frames, shown) = (&source.frames, &result.frames);
+                    counts(shown.len(), self.found.video.frames)?;
+                    let source_frame = shows(map.as_deref());
+                    same_frames(self.found, frames, shown, DIFFERENCE_MAX, source_frame)
+                })
+            }),
+            _folder: made.folder,
+        }
     }
 
     /// Renders the audio, to compare each rendition that contains a single source track.
@@ -269,6 +244,9 @@ impl<'a> Rendered<'a> {
                 positions.push(usize::from(position));
             }
         }
+        // The last file of a generated video is its default rendition.
+        let default = || Streams::of_result(joined(folder.path(), &manifest.tracks[0]), false, 1);
+        files.extend(self.truth.map(|_| default()));
         Ok(Some(Part {
             files,
             compare: Box::new(move |source, results| {
@@ -277,6 +255,10 @@ impl<'a> Rendered<'a> {
                     let track = &self.found.audio[position];
                     let is_limited = track.codec.contains("pcm") && track.sample_bits >= 32;
                     self.same_track(position, source, heard, is_limited)?;
+                }
+                if let Some((truth, heard)) = self.truth.zip(heard.last()) {
+                    let compared = truth.compare_default_audio(self.found, heard);
+                    compared.map_err(|what| format!("default rendition: {what}"))?;
                 }
                 let sides: String = heard.iter().map(|heard| side(heard)).collect();
                 if let Some(expected) = option(self.expect, "sides")
@@ -358,17 +340,20 @@ impl<'a> Rendered<'a> {
         }))
     }
 
-    /// Encodes a subclip from the middle of the video.
-    fn clip(self) -> Result<Option<Part<'a>>, String> {
-        let frames = self.found.video.frames;
-        let range = FrameRange {
-            start: frames / 3,
-            end: (frames / 3 + 10).min(frames),
-        };
-        if worker::subclip::pipeline::offered(Mode::Encode, self.found).is_err() {
+    /// Renders a subclip from the middle of the video.
+    fn subclip(self, mode: Mode) -> Result<Option<Part<'a>>, String> {
+        let is_compared = mode == Mode::Encode || self.compares_copies();
+        if !is_compared || worker::subclip::pipeline::offered(mode, self.found).is_err() {
             return Ok(None);
         }
-        let (folder, file) = cut(self.path, self.found, range, Mode::Encode)
+        let frames = self.found.video.frames;
+        // A smart subclip needs a whole GOP to copy.
+        let length = if mode == Mode::Smart { 20 } else { 10 };
+        let range = FrameRange {
+            start: frames / 3,
+            end: (frames / 3 + length).min(frames),
+        };
+        let (folder, file) = cut(self.path, self.found, range, mode)
             .map_err(|failure| format!("{} {}", failure.code, failure.detail))?;
         Ok(Some(self.excerpt(range, file, folder)))
     }

@@ -60,13 +60,14 @@ fn fact(found: &Probe, name: &str) -> String {
 }
 
 /// Names in an expectation that are test options rather than probe results.
-const OPTIONS: [&str; 6] = [
+const OPTIONS: [&str; 7] = [
     "refused",
     "tones",
     "sides",
     "pictures_of",
     "sound_of",
     "proxy",
+    "copies",
 ];
 
 /// The value of the option `name` among `expect`.

@@ -21,14 +21,14 @@ const CELL_ROWS_MAX: usize = 64;
 /// The fewest cells per side.
 const CELLS_MIN: usize = 4;
 /// Sample rate for comparing audio.
-pub(super) const SAMPLE_RATE: usize = 48_000;
+pub(crate) const SAMPLE_RATE: usize = 48_000;
 
 /// Mean red, green and blue in each cell of the grid.
-pub(super) type Frame = Vec<u8>;
+pub(crate) type Frame = Vec<u8>;
 
 /// The streams of a file to decode.
 #[derive(Debug, Clone)]
-pub(super) struct Streams {
+pub(crate) struct Streams {
     path: PathBuf,
     /// The video's ffmpeg stream specifier, and a colour matrix option for files where ffmpeg would
     /// assume the wrong matrix.
@@ -46,11 +46,11 @@ pub(super) struct Streams {
 
 /// ffmpeg's decoded output for a file.
 #[derive(Debug, Default)]
-pub(super) struct Decoded {
+pub(crate) struct Decoded {
     /// All frames, upright.
-    pub(super) frames: Vec<Frame>,
+    pub(crate) frames: Vec<Frame>,
     /// Interleaved stereo samples of each audio stream, from the start of the video on.
-    pub(super) audio: BTreeMap<usize, Vec<f32>>,
+    pub(crate) audio: BTreeMap<usize, Vec<f32>>,
 }
 
 impl Streams {
@@ -82,7 +82,7 @@ impl Streams {
     /// Selects the streams of a rendered file: its video if `frames` is set, and its first
     /// `audio_tracks` audio streams. Rendered video has tagged colours, so it needs no matrix
     /// option.
-    pub(super) fn of_result(path: PathBuf, frames: bool, audio_tracks: usize) -> Self {
+    pub(crate) fn of_result(path: PathBuf, frames: bool, audio_tracks: usize) -> Self {
         Self {
             path,
             video: frames.then(|| ("v:0".to_owned(), String::new())),
@@ -101,7 +101,7 @@ impl Streams {
 }
 
 /// Decodes all of `files`, whose source is displayed at `size`.
-pub(super) fn decode(files: &[Streams], size: Resolution) -> Result<Vec<Decoded>, String> {
+pub(crate) fn decode(files: &[Streams], size: Resolution) -> Result<Vec<Decoded>, String> {
     let folder = tempfile::tempdir().map_err(|error| error.to_string())?;
     let video_path = |file: usize| folder.path().join(format!("{file}.rgb"));
     let audio_path =
@@ -109,7 +109,7 @@ pub(super) fn decode(files: &[Streams], size: Resolution) -> Result<Vec<Decoded>
     let mut command = Command::new("ffmpeg");
     command.args(["-v", "error", "-nostdin", "-vsync", "passthrough"]);
     for file in files {
-        command.arg("-i").arg(&file.path);
+        command.args(["-threads", "1", "-i"]).arg(&file.path);
     }
     let cells = |side: u32, most: usize| (side as usize / CELL_MIN).clamp(CELLS_MIN, most);
     let (width, height) = (cells(size.width, GRID.0), cells(size.height, GRID.1));

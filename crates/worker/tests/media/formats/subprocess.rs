@@ -1,7 +1,9 @@
 //! Checks test videos in separate processes, several at a time.
 
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
@@ -65,7 +67,7 @@ fn one_film() {
     let path = PathBuf::from(std::env::var_os("REELMESH_FILM").expect("set"));
     let expect = std::env::var("REELMESH_EXPECT").unwrap_or_default();
     gst::init().expect("GStreamer is installed");
-    let complaints = check(&path, &expect).join("\n");
+    let complaints = caught(|| check(&path, &expect)).join("\n");
     match std::env::var_os("REELMESH_COMPLAINTS") {
         Some(log) => std::fs::write(log, complaints).expect("writable"),
         None => println!("{complaints}"),
@@ -75,25 +77,37 @@ fn one_film() {
 /// Checks a video and returns its errors.
 pub(super) type Check = Box<dyn Fn() -> Vec<String> + Sync + Send>;
 
-/// Checks `videos` on all cores, and prints a line for each.
-pub(super) fn check_all(videos: &[(String, Check)]) -> usize {
+/// The errors that `check` returns, or the message of its panic.
+fn caught(check: impl FnOnce() -> Vec<String>) -> Vec<String> {
+    catch_unwind(AssertUnwindSafe(check)).unwrap_or_else(|panic| {
+        let text = panic.downcast_ref::<String>().map(String::as_str);
+        let text = text.or_else(|| panic.downcast_ref::<&str>().copied());
+        vec![format!("panic: {}", text.unwrap_or_default())]
+    })
+}
+
+/// Checks `videos` on all cores, and prints a line for each. Then fails with a list of all errors.
+pub(super) fn check_all(videos: &[(String, Check)]) {
     let next = AtomicUsize::new(0);
-    let failed = AtomicUsize::new(0);
+    let failed = Mutex::new(Vec::new());
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     std::thread::scope(|scope| {
         for _ in 0..cores {
             scope.spawn(|| {
                 while let Some((name, check)) = videos.get(next.fetch_add(1, Ordering::Relaxed)) {
-                    let complaints = check();
+                    let complaints = caught(check);
                     if complaints.is_empty() {
                         println!("| {name} | correct |");
                     } else {
-                        failed.fetch_add(1, Ordering::Relaxed);
-                        println!("| {name} | {} |", complaints.join("; "));
+                        let line = format!("| {name} | {} |", complaints.join("; "));
+                        println!("{line}");
+                        failed.lock().expect("not poisoned").push(line);
                     }
                 }
             });
         }
     });
-    failed.into_inner()
+    let failed = failed.into_inner().expect("not poisoned");
+    let (count, list) = (failed.len(), failed.join("\n"));
+    assert!(failed.is_empty(), "{count} videos differ:\n{list}");
 }

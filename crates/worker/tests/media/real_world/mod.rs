@@ -3,6 +3,7 @@
 mod audio;
 mod ffv1;
 mod image;
+mod index;
 mod join;
 mod stills;
 mod timing;

@@ -60,7 +60,11 @@ pub(super) fn video(recipe: &Recipe, folder: &Path) -> Result<(PathBuf, Vec<usiz
     }
     let path = folder.join(name);
     let bytes = fs::read(&path).expect("written by ffmpeg");
-    fs::write(&path, patch::geometry(recipe, bytes)).expect("writable");
+    let mut bytes = patch::geometry(recipe, bytes);
+    if let Some(defect) = recipe.defect {
+        bytes = defect.apply(bytes);
+    }
+    fs::write(&path, bytes).expect("writable");
     Ok((path, decodable))
 }
 
@@ -69,10 +73,18 @@ fn audio(recipe: &Recipe, folder: &Path) -> (String, String) {
     let Some(codec) = recipe.audio else {
         return Default::default();
     };
-    let samples = content::audio(0..recipe.audio_ms * SAMPLE_RATE / 1000);
-    let bytes: Vec<u8> = samples.into_iter().flat_map(f32::to_le_bytes).collect();
-    fs::write(folder.join("audio.raw"), bytes).expect("writable");
-    let input = format!("-f f32le -ar {SAMPLE_RATE} -ac 2 -i audio.raw");
+    let raw_input = |name: &str, samples: Vec<f32>| {
+        let bytes: Vec<u8> = samples.into_iter().flat_map(f32::to_le_bytes).collect();
+        fs::write(folder.join(name), bytes).expect("writable");
+        format!("-f f32le -ar {SAMPLE_RATE} -ac 2 -i {name}")
+    };
+    let samples = recipe.audio_ms * SAMPLE_RATE / 1000;
+    let input = raw_input("audio.raw", content::audio(0..samples));
+    if let Some(roles) = recipe.roles {
+        let other = raw_input("other.raw", roles.other_audio(samples));
+        let output = format!("-map 0:v {}", roles.arguments(codec));
+        return (format!("{input} {other}"), output);
+    }
     let mut output = format!("-c:a {codec}");
     if recipe.extension == "avi" && codec == "libmp3lame" && !recipe.dropped.is_empty() {
         // ffmpeg writes empty chunks for the encoder's delay. Next to dropped frames they are
@@ -108,9 +120,10 @@ fn frames_input(recipe: &Recipe, frames: Range<usize>, folder: &Path) -> (String
     // Like a broadcast, repeat the parameter sets at every keyframe.
     if recipe.is(&["x264"]) {
         let is_open = u8::from(recipe.is(&["open-gop"]));
+        let refreshes = u8::from(recipe.has_intra_refresh);
         let _ = write!(
             output,
-            " -x264-params repeat-headers=1:scenecut=0:open-gop={is_open}"
+            " -x264-params repeat-headers=1:scenecut=0:open-gop={is_open}:intra-refresh={refreshes}"
         );
     } else if recipe.is(&["x265"]) {
         output += " -x265-params repeat-headers=1:scenecut=0:log-level=none";
@@ -121,7 +134,7 @@ fn frames_input(recipe: &Recipe, frames: Range<usize>, folder: &Path) -> (String
         output += " -bf 0";
     }
     // At the default quality, the encoding error of a tiny frame alone is near the tolerance.
-    if recipe.is(&["x264", "x265"]) && recipe.size.0.min(recipe.size.1) <= 64 {
+    if recipe.is(&["x264", "x265"]) && recipe.size.0.min(recipe.size.1) <= 96 {
         output += " -crf 14";
     }
     let _ = write!(output, " -g {GOP}");

@@ -5,10 +5,13 @@
 mod content;
 mod make;
 mod patch;
+mod roles;
 pub(super) mod truth;
 
+use self::roles::Roles;
 use super::random::{CONTAINERS, RATES, SplitMix64};
 use super::subprocess::check_file_in_subprocess;
+use crate::false_index::Defect;
 
 /// Frames between keyframes, for codecs that have other frames.
 const GOP: usize = 9;
@@ -67,6 +70,10 @@ struct Recipe {
     /// Packets that are missing at the start and at the end, in decoding order.
     cut: (usize, usize),
     audio_ms: usize,
+    /// `None` for a single audio track.
+    roles: Option<Roles>,
+    defect: Option<Defect>,
+    has_intra_refresh: bool,
 }
 
 impl Recipe {
@@ -86,7 +93,7 @@ impl Recipe {
             audio: (!dice.once_in(6)).then_some(audio),
             rate: (num as usize, den as usize),
             frames: 3 * GOP + dice.below(GOP),
-            size: dice.pick(&[(320, 180), (256, 192), (256, 320)]),
+            size: dice.pick(&[(160, 96), (128, 96), (96, 160)]),
             crop: [0; 4],
             matrix: MATRICES[0],
             has_alpha,
@@ -94,9 +101,16 @@ impl Recipe {
             dropped: Vec::new(),
             cut: (0, 0),
             audio_ms: 0,
+            roles: None,
+            defect: None,
+            has_intra_refresh: false,
         };
         recipe.vary_image(dice);
         recipe.vary_timing(dice);
+        recipe.vary_index(dice);
+        if recipe.audio.is_some() && !recipe.is_in(&["avi"]) && dice.once_in(3) {
+            recipe.roles = Some(dice.pick(Roles::of_container(extension)));
+        }
         let video_ms = recipe.frames * 1000 * recipe.rate.1 / recipe.rate.0;
         recipe.audio_ms = match dice.below(5) {
             0 => video_ms + 1200 + dice.below(800),
@@ -119,12 +133,17 @@ impl Recipe {
     }
 
     fn vary_image(&mut self, dice: &mut SplitMix64) {
+        if self.is(&["dnxhd"]) {
+            // The encoder needs at least 256x120 pixels.
+            self.size = dice.pick(&[(256, 144), (256, 320)]);
+        }
         if self.is_in(&["mov", "mp4"]) && dice.once_in(2) {
             self.matrix = dice.pick(&MATRICES);
         }
         let can_change = self.is_in(&["ts", "mkv"]) && self.is(&["x264", "x265", "mpeg2", "vpx"]);
         if can_change && !self.has_alpha && dice.once_in(3) {
             let size = dice.pick(&[(180, 320), (160, 90), (640, 360), (320, 128)]);
+            self.size = dice.pick(&[(320, 180), (256, 192), (256, 320)]);
             self.change = Some((GOP + dice.below(GOP), size));
             return;
         }
@@ -164,6 +183,36 @@ impl Recipe {
         } else if !self.is_in(&["mxf"]) && dice.once_in(3) {
             let first = 3 + dice.below(GOP);
             self.dropped = (first..=first + dice.below(5)).collect();
+        }
+    }
+
+    /// Falsifies the index, or replaces keyframes with intra refresh. Either replaces cuts and dropped
+    /// frames, whose correct result depends on the index.
+    fn vary_index(&mut self, dice: &mut SplitMix64) {
+        if self.has_alpha || self.change.is_some() {
+            return;
+        }
+        let mut defects = Vec::new();
+        if self.is_in(&["mov", "mp4", "mkv"]) {
+            defects.push(Defect::Duration(dice.pick(&[0, 50, 300])));
+            if self.is(&["x264", "x265", "mpeg2", "mpeg4", "vpx", "ffv1"]) {
+                let mask = (1..64).filter(|_| dice.once_in(4));
+                let mask = mask.fold(1, |mask, bit| mask | 1_u64 << bit);
+                let keyframes = [Defect::Keyframes(mask), Defect::Keyframes(0)];
+                defects.extend(keyframes.into_iter().chain([Defect::AllKeyframes]));
+            }
+            if self.is(&["x264", "x265", "mpeg2", "mpeg4"]) {
+                defects.extend([Defect::NoOffsets, Defect::ZeroOffsets]);
+            }
+        }
+        if self.is_in(&["mkv", "avi"]) {
+            defects.push(Defect::NoSeekTable);
+        }
+        self.defect = (!defects.is_empty() && dice.once_in(2)).then(|| dice.pick(&defects));
+        self.has_intra_refresh = self.is(&["x264"]) && !self.is(&["open-gop"]) && dice.once_in(4);
+        if self.defect.is_some() || self.has_intra_refresh {
+            self.cut = (0, 0);
+            self.dropped.clear();
         }
     }
 

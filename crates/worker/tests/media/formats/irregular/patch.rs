@@ -1,6 +1,7 @@
 //! Adds the crop and the orientation to a container, because ffmpeg 5.1 can't write them.
 
 use super::Recipe;
+use crate::false_index::{box_start, set_word, word};
 
 /// A Matroska track title that takes as many bytes as the four crop elements.
 pub(super) const RESERVED_TITLE: &str = "space-to-crop";
@@ -23,16 +24,6 @@ fn find(bytes: &[u8], from: usize, text: &[u8]) -> usize {
     from + found.expect("ffmpeg writes it")
 }
 
-/// The offset of the first box of this type in the index, which is at the end of the file.
-fn box_start(bytes: &[u8], kind: &str) -> usize {
-    let index = bytes.windows(4).rposition(|it| it == b"moov");
-    find(bytes, index.expect("an index"), kind.as_bytes()) - 4
-}
-
-fn box_size(bytes: &[u8], start: usize) -> u32 {
-    u32::from_be_bytes(*bytes[start..].first_chunk().expect("a box header"))
-}
-
 fn set_matrix(bytes: &mut [u8], entries: [i32; 4]) {
     let matrix = box_start(bytes, "tkhd") + 48;
     for (offset, entry) in [0, 4, 12, 16].into_iter().zip(entries) {
@@ -51,8 +42,8 @@ fn add_clean_aperture(bytes: &mut Vec<u8>, recipe: &Recipe) {
     let entry = box_start(bytes, "stsd") + 16;
     let parents = ["moov", "trak", "mdia", "minf", "stbl", "stsd"].map(|it| box_start(bytes, it));
     for start in parents.into_iter().chain([entry]) {
-        let size = box_size(bytes, start) + 0x28;
-        bytes[start..][..4].copy_from_slice(&size.to_be_bytes());
+        let size = word(bytes, start) + 0x28;
+        set_word(bytes, start, size);
     }
     // The fixed fields of a visual sample entry take 86 bytes.
     bytes.splice(entry + 86..entry + 86, clap);

@@ -3,9 +3,12 @@
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
+use protocol::media::probe::Probe;
 use serde_json::json;
 
+use super::super::compare::{same_audio, side};
 use super::super::reference::{Decoded, SAMPLE_RATE, Streams};
+use super::roles::Roles;
 use super::{Recipe, content};
 
 /// A series of PPM images. With the usual extension, ffmpeg would read only the first.
@@ -22,6 +25,8 @@ pub(crate) struct Truth {
     frames_min: usize,
     /// The generated samples that play from the first frame on.
     samples: Range<usize>,
+    /// The audio track that has them; `None` if they are in the left one of two mono tracks.
+    track: Option<usize>,
 }
 
 /// Writes the correct result into `folder`, and returns the expected probe result.
@@ -61,21 +66,28 @@ pub(super) fn write(recipe: &Recipe, decodable: &[usize], folder: &Path) -> Stri
         shown,
         end_min - first,
         first * den * SAMPLE_RATE / num..audio_ms * SAMPLE_RATE / 1000,
+        recipe.roles.map_or(Some(0), Roles::track),
     ]);
     std::fs::write(folder.join(FILE), truth.to_string()).expect("writable");
-    format!("size={width}x{height}")
+    let mut expect = format!("size={width}x{height}");
+    if !recipe.has_alpha && recipe.crop == [0; 4] && recipe.change.is_none() {
+        expect += " copies=compared";
+    }
+    expect
 }
 
 impl Truth {
     /// The correct result for the video at `path`, if it is a generated one.
     pub(crate) fn of(path: &Path) -> Option<Self> {
         let text = std::fs::read(path.with_file_name(FILE)).ok()?;
-        let (shown, frames_min, samples) = serde_json::from_slice(&text).expect("our own file");
+        let (shown, frames_min, samples, track) =
+            serde_json::from_slice(&text).expect("our own file");
         Some(Self {
             frames_file: path.with_file_name(FRAMES_FILE),
             shown,
             frames_min,
             samples,
+            track,
         })
     }
 
@@ -87,7 +99,22 @@ impl Truth {
     pub(crate) fn arrange(&self, source: &mut Decoded) {
         let frames = self.shown.iter().map(|it| source.frames[*it].clone());
         source.frames = frames.collect();
-        source.audio.insert(0, content::audio(self.samples.clone()));
+        let audio = |track| (track, content::audio(self.samples.clone()));
+        source.audio.extend(self.track.map(audio));
+    }
+
+    /// Checks that the default audio rendition plays the generated audio and nothing else.
+    pub(crate) fn compare_default_audio(&self, found: &Probe, heard: &[f32]) -> Result<(), String> {
+        let mut expected = content::audio(self.samples.clone());
+        if self.track.is_none() {
+            for right in expected.iter_mut().skip(1).step_by(2) {
+                *right = 0.0;
+            }
+            if matches!(side(heard), 'b' | 'r') {
+                return Err("the left track is audible on the right".to_owned());
+            }
+        }
+        same_audio(found, &expected, heard)
     }
 
     /// Lists what is wrong with a video of this many frames and audio tracks.

@@ -18,21 +18,21 @@ use crate::subclips::cut;
 /// Eight bars that show the frame number in binary.
 const NUMBERED: &str = "geq=lum=40+160*mod(floor(N/pow(2\\,floor(X/32)))\\,2):cb=128:cr=128";
 /// Number of frames that [`Source::new`] generates, at 25 fps.
-pub(super) const FRAMES: u8 = 60;
+pub(crate) const FRAMES: u8 = 60;
 /// The frame at which the beep starts.
-const BEEP_FRAME: u8 = 40;
+pub(crate) const BEEP_FRAME: u8 = 40;
 /// Maximum error of the audio: half a frame.
-const SYNC_MS: usize = 20;
+pub(crate) const SYNC_MS: usize = 20;
 
 /// A generated file.
-pub(super) struct Source {
-    pub(super) path: PathBuf,
+pub(crate) struct Source {
+    pub(crate) path: PathBuf,
     _folder: TempDir,
 }
 
 impl Source {
     /// Generates a video with audio. `rest` continues the video filters.
-    pub(super) fn new(name: &str, rest: &str) -> Self {
+    pub(crate) fn new(name: &str, rest: &str) -> Self {
         let beep = "aevalsrc=between(t\\,1.6\\,1.7)*sin(6000*t)/2:s=48000:d=2.4";
         Self::at_rate(name, "25", FRAMES, &format!("-f lavfi -i {beep}"), rest)
     }
@@ -49,7 +49,7 @@ impl Source {
     }
 
     /// Replaces the bytes of the file.
-    pub(super) fn changed(self, change: impl FnOnce(Vec<u8>) -> Vec<u8>) -> Self {
+    pub(crate) fn changed(self, change: impl FnOnce(Vec<u8>) -> Vec<u8>) -> Self {
         let bytes = fs::read(&self.path).expect("it was generated");
         fs::write(&self.path, change(bytes)).expect("it can be written");
         self
