@@ -6,6 +6,7 @@ use std::sync::Arc;
 use protocol::Record;
 use protocol::id::{GenerationId, VideoId};
 use protocol::job::Unit;
+use protocol::media::audio_roles::AudioChoice;
 use protocol::time::{Span, Timestamp};
 
 use super::Catalog;
@@ -46,6 +47,10 @@ pub enum DeliveryCommand {
     /// Tries again to join the files of a spanned recording.
     #[since(3)]
     RetryJoin(VideoId) = 5,
+    /// Overrides which audio tracks a video plays, and renders it again. The default value restores
+    /// the automatic choice.
+    #[since(4)]
+    SetAudioChoice(VideoId, AudioChoice) = 6,
 }
 
 /// Adds a signing key and drops the oldest.
@@ -143,6 +148,9 @@ impl Catalog {
             DeliveryCommand::RetryJoin(video) => self.retry_join(context, video),
             DeliveryCommand::RenderAllRenditions(video) => {
                 self.render_all_renditions(context, video)
+            }
+            DeliveryCommand::SetAudioChoice(video, choice) => {
+                self.set_audio_choice(context, video, choice)
             }
         }
     }

@@ -66,6 +66,14 @@ pub enum Reason {
     SubclipExists(ClipId) = 16,
     #[error("comment {0} already exists")]
     ReplyExists(CommentId) = 17,
+    #[error(
+        "this is not possible because the video has failed its analysis, or is still being analysed or joined. Try again once it plays"
+    )]
+    NotPlanned = 18,
+    #[error(
+        "this is not possible because the video can't play the chosen audio tracks or channels"
+    )]
+    InvalidAudioChoice = 19,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.

@@ -37,7 +37,7 @@ use crate::library::{
 };
 use crate::notify::{unsubscribe, webhook};
 use crate::playback::{grants, hls, mp4, steering};
-use crate::render::{job, rerender};
+use crate::render::{audio_choice, job, rerender};
 use crate::review::{comment, drawing, guest, inbox, review_link, version};
 use crate::server::{idempotency_header, middleware};
 use crate::upload::{card, card_match, link as upload_link, quic, tus};
@@ -145,6 +145,7 @@ fn videos() -> Vec<Route> {
         route!(card::remove, On(Card, Permission::Edit), Keyed),
         route!(zip_download::of_card, On(Card, Permission::DownloadOriginal), Safe),
         route!(rerender::again, On(Video, Permission::Edit), Keyed),
+        route!(audio_choice::set_audio_choice, On(Video, Permission::Edit), Keyed),
         route!(colour_transform::set_colour_transform, On(Video, Permission::Edit), Keyed),
         route!(grants::give, On(Video, Permission::Watch), Keyed),
         route!(grants::prioritise_frame, On(Video, Permission::Watch), Keyed),

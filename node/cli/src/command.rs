@@ -63,6 +63,9 @@ pub(crate) enum Command {
     /// Sync separately recorded audio to videos.
     #[command(after_help = examples!("audio-sync ls --unconfirmed"))]
     AudioSync(editing::audio_sync::Args),
+    /// Choose which audio tracks a video plays, or solo a channel.
+    #[command(subcommand, after_help = examples!("audio-tracks set A001C003.mov --default 2"))]
+    AudioTracks(playback::audio_tracks::Action),
 
     /// Read, write and resolve comments, or import markers from an NLE.
     #[command(aliases = ["comment", "markers"], after_help = examples!("comments ls interview.mov"))]
@@ -225,6 +228,7 @@ impl Command {
             Self::Rules(args) => block_on(editing::proxy_rules::run(shared, args)),
             Self::Luts(args) => ReplacedCommand::Look(args.into()).run(shared),
             Self::AudioSync(args) => ReplacedCommand::Sound(args.into()).run(shared),
+            Self::AudioTracks(action) => block_on(playback::audio_tracks::run(shared, action)),
             Self::Comments(args) => block_on(review::comments::run(shared, args)),
             Self::Versions(args) => block_on(review::versions::run(shared, args)),
             Self::Approvals(args) => block_on(review::approvals::run(shared, args)),

@@ -26,7 +26,7 @@ pub const GROUPS: [(&str, &str); 6] = [
     ),
     (
         "Editing",
-        "subclips stringouts proxies rules luts audio-sync",
+        "subclips stringouts proxies rules luts audio-sync audio-tracks",
     ),
     (
         "Review",

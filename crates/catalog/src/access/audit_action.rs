@@ -167,6 +167,7 @@ actions! {
     ApprovalRequest "verdict.ask" 1 Managers "requested approval of {}",
     ApprovalSet "verdict.set" 1 Managers "changed the approval status of {}",
     ApprovalWithdraw "verdict.withdraw" 3 Managers "withdrew the approval of {}, because frames changed",
+    VideoAudio "video.audio" 4 Managers "changed which audio tracks of {} are played",
     VideoDelete "video.delete" 1 Managers "moved {} to the trash",
     VideoDescribe "video.describe" 3 Managers "changed the description of {}",
     VideoExpire "video.expire" 3 Managers "permanently deleted {} from the trash, because its retention period had ended",

@@ -77,6 +77,9 @@ impl Catalog {
             video.failure = None;
             self.queue_generation(context, generation, priority);
         }
+        if let Some(playing) = video.published.or(video.building) {
+            self.refresh_earlier_probe(context, playing, &probe);
+        }
         video.probe = Some(Box::new(probe));
         self.put_video(context, video);
     }

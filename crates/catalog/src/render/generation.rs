@@ -67,6 +67,9 @@ pub struct Generation {
     /// Set for a piece or the audio of a string-out.
     #[since(3)]
     pub stringout: Option<Box<Recipe>>,
+    /// The probe that it was planned with, if the video's audio choice has changed since.
+    #[since(4)]
+    pub earlier_probe: Option<Box<Probe>>,
 }
 
 /// Progress of a unit. Append only.
@@ -299,6 +302,7 @@ impl Catalog {
         let (video_id, is_first) = (video.id, video.published.is_none());
         if !is_first {
             self.switch(context, &mut video, &generation);
+            self.wake_videos_of_recording(context, video_id);
         }
         if let Some(update) = generation.update.as_deref_mut() {
             update.inherited.clear();

@@ -55,15 +55,19 @@ impl Catalog {
         };
         let published = video.published.and_then(|id| self.generation(id));
         let is_lazy = published.ok_or_else(not_ready)?.is_lazy;
-        if !is_lazy || (video.building.is_some() && video.failure.is_none()) {
+        // The render for another audio choice is lazy too, so it has to be replaced.
+        let building = video.building.and_then(|id| self.generation(id));
+        let has_other_audio = published.is_some_and(|it| it.earlier_probe.is_some());
+        let is_queued = building.is_some_and(|it| !(it.is_lazy && has_other_audio));
+        if !is_lazy || (is_queued && video.failure.is_none()) {
             return Ok(Reply::Already);
         }
         let probe = video.probe.as_deref().ok_or_else(not_ready)?;
         let generation = self
             .plan_as(context.generation_id(), id, context.at, probe, false)
             .map_err(|_| not_ready())?;
-        if let Some(failed) = video.building.replace(generation.id) {
-            self.retire_generation(context, failed);
+        if let Some(outdated) = video.building.replace(generation.id) {
+            self.retire_generation(context, outdated);
         }
         video.failure = None;
         self.queue_generation(context, generation, Priority::default());

@@ -1,6 +1,7 @@
 //! Pure: render jobs.
 
 pub(crate) mod attempt;
+mod audio_choice;
 pub(crate) mod camera_raw;
 mod duplicate;
 pub mod finished_jobs;

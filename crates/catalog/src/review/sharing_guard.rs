@@ -9,6 +9,7 @@ use std::collections::BTreeSet;
 use protocol::http::library::sequence::AppliedSettings;
 use protocol::id::{BlobHash, ClipId, ProjectId, ProxyId, ShareId, VideoId};
 use protocol::media::FrameRange;
+use protocol::media::audio_roles::AudioChoice;
 use protocol::review_link::Download;
 use protocol::sequence::{NumberRange, Settings};
 use protocol::subclip::Mode;
@@ -63,7 +64,9 @@ struct Media {
     files: Vec<VideoId>,
     sequence: Option<(Settings, Option<AppliedSettings>, Option<NumberRange>)>,
     colour_transform: Option<ColourTransform>,
-    audio: Option<(VideoId, i64)>,
+    audio_choice: AudioChoice,
+    /// The synced recording, its offset and its audio choice.
+    recording: Option<(VideoId, i64, AudioChoice)>,
 }
 
 impl Catalog {
@@ -268,7 +271,11 @@ impl Catalog {
             files: files.chain(parts).chain(packs).collect(),
             sequence: (video.sequence()).map(|it| (it.settings.clone(), it.applied(), it.expected)),
             colour_transform: self.colour_transform(video).map(|(transform, _)| transform),
-            audio: (self.active_recording(video.id)).map(|it| (it.recording, it.start_ns)),
+            audio_choice: video.audio_choice(),
+            recording: self.active_recording(video.id).and_then(|it| {
+                let choice = self.video(it.recording)?.audio_choice();
+                Some((it.recording, it.start_ns, choice))
+            }),
         }
     }
 }

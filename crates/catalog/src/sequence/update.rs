@@ -52,10 +52,9 @@ pub fn numbers_of(probe: &Probe) -> Option<NumberRange> {
 impl Catalog {
     /// The probe that a generation is rendered with.
     pub fn probe_of<'a>(&'a self, generation: &'a Generation) -> Option<&'a Probe> {
-        match generation.update.as_deref() {
-            Some(update) => Some(&update.probe),
-            None => self.video(generation.video)?.probe.as_deref(),
-        }
+        let of_update = generation.update.as_deref().map(|update| &update.probe);
+        let own = of_update.or(generation.earlier_probe.as_deref());
+        own.or_else(|| self.video(generation.video)?.probe.as_deref())
     }
 
     /// The playable frames whose files have changed since they were rendered.

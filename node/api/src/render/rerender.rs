@@ -111,7 +111,7 @@ async fn all_renditions(api: &Api, caller: Caller, id: VideoId) -> Result<Render
 
 /// Fails if no reachable node has an intact copy of the original or can read it from external
 /// storage.
-fn check_original(api: &Api, id: VideoId) -> Result<(), Error> {
+pub(super) fn check_original(api: &Api, id: VideoId) -> Result<(), Error> {
     let online = api.live.reachable();
     api.catalog.read(|catalog| {
         let video = catalog

@@ -29,6 +29,7 @@ use crate::editing::colour_transform;
 use crate::playback::hls_audio_sync::{master_url, peaks_url};
 use crate::playback::offline::{self, Location};
 use crate::playback::on_demand;
+use crate::render::audio_choice;
 use crate::state::LiveStats;
 
 /// Cost of rendering a generation's audio and its stills, in thousandths of the cost of its video.
@@ -122,14 +123,12 @@ pub(crate) fn video(
         reel: probe.and_then(|probe| probe.reel.clone()),
         scene: probe.and_then(|probe| probe.found.recording.scene.clone()),
         take: probe.and_then(|probe| probe.found.recording.take.clone()),
-        circled: probe.and_then(|probe| {
-            let recording = &probe.found.recording;
-            recording.take.as_ref().map(|_| recording.circled)
-        }),
+        circled: probe.and_then(circled),
         note: probe.and_then(|probe| probe.found.recording.note.clone()),
         recorded_at: probe.and_then(|probe| probe.found.recording.at.clone()),
         container: probe.map(|probe| probe.container.clone()),
         audio_tracks: probe.map(audio_tracks).unwrap_or_default(),
+        audio_selection: audio_choice::selection(catalog, video),
         renditions: shown
             .map(|generation| renditions(generation))
             .unwrap_or_default(),
@@ -184,6 +183,11 @@ pub(crate) fn video(
         cards: cards(catalog, video),
         in_place: storage_location(catalog, video),
     }
+}
+
+fn circled(probe: &Probe) -> Option<bool> {
+    let recording = &probe.found.recording;
+    recording.take.as_ref().map(|_| recording.circled)
 }
 
 fn cards(catalog: &Catalog, video: &Video) -> Vec<body::library::video::CardLocation> {

@@ -11,6 +11,7 @@ use protocol::media::probe::VideoTrack;
 use super::{ls, originals, sequence};
 use crate::client::Client;
 use crate::editing::{proxy, subclip};
+use crate::playback::audio_tracks;
 use crate::render::jobs;
 use crate::{Error, Shared, position, table};
 
@@ -224,6 +225,13 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
                 (track.label.as_ref()).map_or_else(String::new, |label| format!(", {label}"))
             )),
         );
+    }
+    let selection = video
+        .audio_selection
+        .iter()
+        .filter(|_| table::is_terminal());
+    for line in selection.flat_map(audio_tracks::describe) {
+        add("plays", Some(table::printable(&line)));
     }
     for rendition in &video.renditions {
         add("rendition", Some(rendition_line(rendition)));

@@ -1,3 +1,4 @@
 //! HLS playback and its access control.
 
+pub(crate) mod audio_tracks;
 pub(crate) mod signing_keys;

@@ -15,6 +15,7 @@ use crate::http::editing::proxy::ProxyStatus;
 use crate::http::editing::subclip::Clip;
 use crate::http::library::original::OriginalSafety;
 use crate::http::library::sequence::Sequence;
+use crate::http::playback::audio_choice::AudioSelection;
 use crate::http::review::review_link::{Approval, Awaited};
 use crate::id::{BinId, CardId, ClipId, GenerationId, MarkerId, ProjectId, UploadId, VideoId};
 use crate::media::{FrameRate, Resolution, VideoCodec};
@@ -104,6 +105,9 @@ pub struct Video {
     pub container: Option<String>,
     /// Audio tracks of the source.
     pub audio_tracks: Vec<AudioTrack>,
+    /// Which of them play by default; `null` without audio, and until the original is analysed.
+    #[serde(default)]
+    pub audio_selection: Option<AudioSelection>,
     /// The qualities that players can choose from.
     pub renditions: Vec<Rendition>,
     /// Why the highest rendition is not a copy of the source, as a clause such as

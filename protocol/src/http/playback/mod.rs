@@ -1,5 +1,6 @@
 //! Pure: HTTP bodies for playback: grants, signing keys, requested positions.
 
+pub mod audio_choice;
 pub mod scrub;
 
 use std::fmt;

@@ -328,6 +328,7 @@ impl Catalog {
             Command::Delivery(
                 DeliveryCommand::RenderAllRenditions(video) | DeliveryCommand::RetryJoin(video),
             ) => self.on_video(*video, Permission::Edit, Action::VideoRender),
+            Command::Delivery(DeliveryCommand::SetAudioChoice(id, _)) => self.on_audio_choice(*id),
             Command::Delivery(DeliveryCommand::AddKey(_)) => {
                 Authorization::admin(Action::KeysRotate, String::new())
             }
@@ -446,6 +447,20 @@ impl Catalog {
                 needs => needs,
             },
             ..authorization
+        }
+    }
+
+    /// The choice for a recording also changes the audio of the videos that it is synced to, so the
+    /// caller needs permission in their projects too.
+    fn on_audio_choice(&self, id: VideoId) -> Authorization {
+        let Some(video) = self.video(id) else {
+            return Authorization::nothing();
+        };
+        let synced = self.videos_synced_to(id).filter_map(|id| self.video(id));
+        let projects = synced.chain([video]).map(|it| it.project).collect();
+        Authorization {
+            needs: Requirement::In(Permission::Edit, projects),
+            ..Authorization::on(video, Permission::Edit, Action::VideoAudio)
         }
     }
 

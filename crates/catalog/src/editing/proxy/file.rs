@@ -3,6 +3,7 @@
 use protocol::id::{GenerationId, RuleId, VideoId};
 use protocol::job::{Priority, Unit};
 use protocol::media::FrameRange;
+use protocol::preset::Preset;
 
 use super::Proxy;
 use crate::Catalog;
@@ -58,18 +59,29 @@ impl Catalog {
     }
 
     /// Re-renders the video's edit proxies that include synced audio, after the recording or its
-    /// offset has changed. The old files stay available until the new ones are ready.
+    /// offset has changed.
     pub(crate) fn rerender_synced_proxies(&mut self, context: &mut Context, video: VideoId) {
+        self.rerender_proxies(context, video, |preset| preset.synced_audio);
+    }
+
+    /// Re-renders the video's proxies whose preset is affected by a change. The old files stay
+    /// available until the new ones are ready.
+    pub(crate) fn rerender_proxies(
+        &mut self,
+        context: &mut Context,
+        video: VideoId,
+        is_affected: fn(&Preset) -> bool,
+    ) {
         let probe = self.video(video).and_then(|video| video.probe.as_deref());
         let Some(frames) = probe.map(|probe| probe.video.frames) else {
             return;
         };
-        let with_audio = self.proxies_of_video(video);
-        let with_audio: Vec<Proxy> = with_audio
-            .filter(|proxy| proxy.preset.synced_audio)
+        let affected: Vec<Proxy> = self
+            .proxies_of_video(video)
+            .filter(|proxy| is_affected(&proxy.preset))
             .map(|proxy| (**proxy).clone())
             .collect();
-        for mut proxy in with_audio {
+        for mut proxy in affected {
             if let Some(unfinished) = proxy.rendering.take() {
                 self.retire_generation(context, unfinished);
             }

@@ -324,7 +324,14 @@ impl Catalog {
         let view = video.sequence().and(video.published);
         let lut = self.colour_transform(video).map(|(lut, _)| lut);
         let audio = (self.active_recording(id)).map(|it| (it.recording, it.start_ns));
-        Some(hash(&(originals, view, lut, audio)))
+        let fingerprint = hash(&(originals, view, lut, audio));
+        let heard = audio.map_or(id, |(recording, _)| recording);
+        let tracks = self.video(heard)?.audio_choice().default;
+        // Pieces with the automatic choice keep their released keys.
+        if tracks.is_empty() {
+            return Some(fingerprint);
+        }
+        Some(hash(&(fingerprint, tracks)))
     }
 
     fn job_of_step(&self, step: &Step) -> Option<&Job> {

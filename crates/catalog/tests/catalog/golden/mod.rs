@@ -246,6 +246,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             DeliveryCommand::RequestSegment(_) => "delivery_request_segment",
             DeliveryCommand::RenderAllRenditions(_) => "delivery_render_all_renditions",
             DeliveryCommand::RetryJoin(_) => "delivery_retry_join",
+            DeliveryCommand::SetAudioChoice(..) => "delivery_set_audio_choice",
         },
         Command::Card(command) => match command {
             CardCommand::File(_) => "card_file",
@@ -380,7 +381,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 187;
+const COMMANDS: usize = 188;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)

@@ -10,9 +10,11 @@ use protocol::cluster::throughput::Processor;
 use protocol::failure::FailureClass;
 use protocol::id::NodeId;
 use protocol::worker::Urgency;
-use testkit::world::{at_ms, failure, video_id};
+use testkit::world::{at_ms, failure, probe, video_id};
 
-pub(super) fn commands() -> [Command; 3] {
+use crate::on_demand::audio_choice::channel;
+
+pub(super) fn commands() -> [Command; 4] {
     let request = RequestSegment {
         generation: super::generation_id(),
         stream: Stream::Audio,
@@ -25,6 +27,7 @@ pub(super) fn commands() -> [Command; 3] {
         DeliveryCommand::RequestSegment(request),
         DeliveryCommand::RenderAllRenditions(video_id(3)),
         DeliveryCommand::RetryJoin(video_id(3)),
+        DeliveryCommand::SetAudioChoice(video_id(3), channel(1)),
     ]
     .map(Command::Delivery)
 }
@@ -47,6 +50,11 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                     is_lazy: true,
                     ..generation.clone()
                 };
+                let outdated = Generation {
+                    earlier_probe: Some(Box::new(probe(640, 360, 25, true))),
+                    ..generation.clone()
+                };
+                records.push(("generation_earlier_audio", Record::Generation(outdated)));
                 let render = Generation {
                     source: Some(Box::new(source.clone())),
                     ..generation

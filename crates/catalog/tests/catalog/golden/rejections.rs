@@ -33,6 +33,8 @@ pub(super) fn check(golden: &mut Golden) {
         Reason::SubclipNotInTrash(clip_id(1)),
         Reason::SubclipExists(clip_id(1)),
         Reason::ReplyExists(comment_id(1)),
+        Reason::NotPlanned,
+        Reason::InvalidAudioChoice,
     ];
     let next = u8::try_from(samples.len()).expect("few");
     let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);

@@ -1,5 +1,6 @@
 //! Tests on-demand renders and lazy videos.
 
+pub(crate) mod audio_choice;
 mod grid;
 mod lazy;
 mod lifecycle;
@@ -47,7 +48,11 @@ impl Farm {
     }
 
     fn with(nodes: u64, lazy: Lazy, probe: Probe) -> Self {
-        let mut world = World::at_level(FormatLevel::THIRD);
+        Self::at_level(FormatLevel::THIRD, nodes, lazy, probe)
+    }
+
+    fn at_level(level: FormatLevel, nodes: u64, lazy: Lazy, probe: Probe) -> Self {
+        let mut world = World::at_level(level);
         let mut settings = world.catalog.settings().clone();
         settings.ladder.lazy = lazy;
         let announcements = (1..=nodes).map(|id| commands::announce(node(id)));

@@ -23,6 +23,7 @@ use testkit::commands;
 use testkit::world::{blob, clip_id, proxy_id, rendered};
 
 use super::*;
+use crate::on_demand::audio_choice::{channel, choose};
 use crate::sequence::{header_probe, pattern};
 
 const MANAGER: u64 = 4;
@@ -235,6 +236,16 @@ fn an_editor_who_cannot_share_cannot_change_an_active_link() {
         world.must(Some(actor(MANAGER)), changed(disable));
         world.must(Some(editor()), command);
     }
+}
+
+#[test]
+fn the_audio_choice_of_a_shared_file_needs_permission_to_share() {
+    let mut world = studio(FormatLevel::FOURTH);
+    world.add_wav(editor(), 20, "take.wav");
+    world.must(Some(actor(MANAGER)), share(1, vec![video(20)]));
+    let command = choose(video_id(20), channel(0));
+    assert!(is_denied(&world.apply(Some(editor()), command.clone())));
+    world.must(Some(actor(MANAGER)), command);
 }
 
 #[test]

@@ -110,7 +110,9 @@ fn successor(catalog: &Catalog, old: &Generation) -> Option<GenerationId> {
     let new = catalog.generation(catalog.video(old.video)?.published?)?;
     let has_same_segments = new.renditions == old.renditions
         && (new.gop_frames, new.segment_frames) == (old.gop_frames, old.segment_frames)
-        && new.cuts == old.cuts;
+        && new.cuts == old.cuts
+        // After another audio choice, the same rendition name can stand for other tracks.
+        && old.earlier_probe.is_none();
     (old.is_lazy && new.id != old.id && has_same_segments).then_some(new.id)
 }
 

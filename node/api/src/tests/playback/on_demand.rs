@@ -11,6 +11,7 @@ use futures::FutureExt as _;
 use protocol::failure::{Failure, FailureClass};
 use protocol::http::library::video::Video;
 use protocol::http::playback::Grant;
+use protocol::http::playback::audio_choice::AudioChoiceStatus;
 use protocol::job::Unit;
 use protocol::media::Lazy;
 use protocol::media::probe::VideoTrack;
@@ -406,6 +407,32 @@ async fn a_viewer_continues_when_all_renditions_of_a_lazy_video_are_rendered() {
     assert_eq!(held.header("location"), format!("../../{new}/{name}"));
     let url = format!("/hls/{}/{new}/{name}", it.id);
     check_segment(&it.node.get(&url).await, 4);
+}
+
+#[tokio::test]
+async fn a_soloed_channel_is_listed_only_by_the_new_generation() {
+    let mut settings = Settings::default();
+    settings.ladder.lazy = Lazy::Always;
+    let it = Probed::with(settings).await;
+    it.finish_video().await;
+    let path = format!("/api/v1/videos/{}/audio", it.id);
+    let solo = async |channel: u16| {
+        let choice = serde_json::json!({"default": [], "solo": [{"track": 0, "channel": channel}]});
+        it.node.json(Method::PUT, &path, &choice.to_string()).await
+    };
+    solo(2).await.check_problem(422, "bad_audio_choice");
+    let video: Video = solo(1).await.json();
+    let audio = video.audio_selection.unwrap();
+    assert_eq!(audio.default_tracks, [0]);
+    assert_eq!(audio.status, AudioChoiceStatus::Rendering);
+    assert_eq!(video.generation, Some(it.generation));
+
+    let new = it.node.catalog.read(|c| c.video(it.id)?.building).unwrap();
+    for (generation, renditions) in [(it.generation, 1), (new, 2)] {
+        let url = format!("/hls/{}/{generation}/master.m3u8", it.id);
+        let master = it.node.get(&url).await;
+        assert_eq!(text(&master).matches("TYPE=AUDIO").count(), renditions);
+    }
 }
 
 #[tokio::test]

@@ -10,6 +10,7 @@ use catalog::upload::link::is_link_account;
 use protocol::http::library::sequence::AppliedSettings;
 use protocol::id::ProxyId;
 use protocol::media::FrameRange;
+use protocol::media::audio_roles::AudioChoice;
 use protocol::review_link::Download;
 use protocol::sequence::Settings;
 use protocol::subclip::Mode;
@@ -29,6 +30,7 @@ enum Fact {
     /// A video, and another file that has its frames or its audio.
     Input(VideoId, VideoId),
     AudioOffset(i64),
+    AudioChoice(AudioChoice),
     ColourTransform(ColourTransform),
     SequenceSettings(Settings, Option<AppliedSettings>),
     Proxy(VideoId, ProxyId),
@@ -208,6 +210,9 @@ fn media_facts(catalog: &Catalog, video: &Video) -> Vec<Fact> {
     let mut facts = vec![Fact::Video(video.id)];
     facts.extend(files.map(|file| Fact::Input(video.id, file)));
     facts.extend(audio.map(|it| Fact::AudioOffset(it.start_ns)));
+    facts.push(Fact::AudioChoice(video.audio_choice()));
+    let recording = audio.and_then(|it| catalog.video(it.recording));
+    facts.extend(recording.map(|it| Fact::AudioChoice(it.audio_choice())));
     facts.extend((catalog.colour_transform(video)).map(|(it, _)| Fact::ColourTransform(it)));
     facts.extend(
         (video.sequence()).map(|it| Fact::SequenceSettings(it.settings.clone(), it.applied())),

@@ -22,11 +22,13 @@ use catalog::upload::resume::IngestCommand;
 use protocol::format_level::FormatLevels;
 use protocol::id::{BlobHash, GenerationId, NodeId, UploadId};
 use protocol::job::Unit;
+use protocol::media::probe::Probe;
 use protocol::sequence::Settings;
 use testkit::world::{file_key, offline_file};
 
 use super::*;
 use crate::model::pipeline::{frame_list, new_shot};
+use crate::on_demand::audio_choice::channel;
 
 /// Who proposes a command.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -260,6 +262,12 @@ impl Generator<'_> {
             }
             DeliveryCommand::RenderAllRenditions(video) | DeliveryCommand::RetryJoin(video) => {
                 *video = self.video()?;
+            }
+            DeliveryCommand::SetAudioChoice(video, choice) => {
+                let has_audio = |probe: &Probe| !probe.audio.is_empty();
+                *video = (self.file(|it| it.probe.as_deref().is_some_and(has_audio)))?.id;
+                // The tracks have two channels, so one in three choices is invalid.
+                *choice = channel(self.rng.pick(0..3)?);
             }
         }
         Some(())

@@ -1,0 +1,60 @@
+//! Shows and overrides which audio tracks a video plays.
+
+use axum::extract::State;
+use catalog::access::caller::Caller;
+use catalog::library::video::Video;
+use catalog::playback::DeliveryCommand;
+use catalog::{Catalog, Command};
+use protocol::http::library::video as body;
+use protocol::http::playback::audio_choice::AudioSelection;
+use protocol::http::problem::Problem;
+use protocol::id::VideoId;
+use protocol::media::audio_roles::{self, AudioChoice};
+
+use super::rerender::check_original;
+use crate::error::Error;
+use crate::library::video;
+use crate::server::extract::{Id, Json};
+use crate::state::Api;
+
+/// Choose the audio tracks of a video
+///
+/// `default` replaces the tracks and channels that play by default, and each entry of `solo` adds
+/// an audio rendition. Tracks and channels count from 0. Empty lists restore the automatic choice.
+///
+/// The video is rendered again, and keeps playing with its earlier audio in the meantime.
+#[utoipa::path(put, path = "/api/v1/videos/{id}/audio", tag = "videos",
+    params(("id" = VideoId, Path)), request_body = AudioChoice,
+    responses((status = 200, body = body::Video), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn set_audio_choice(
+    State(api): State<Api>,
+    caller: Caller,
+    Id(id): Id<VideoId>,
+    Json(choice): Json<AudioChoice>,
+) -> Result<axum::Json<body::Video>, Error> {
+    api.catalog.read(|catalog| {
+        let video = catalog.video(id);
+        let video = video.ok_or_else(|| Error::video_not_found(id))?;
+        let probe = video.probe.as_deref();
+        let probe = probe.ok_or_else(|| Error::video_not_probed(id))?;
+        choice.check(probe).map_err(|error| {
+            let detail = format!("The audio can't be changed, because {error}.");
+            Error::bad_request("bad_audio_choice", detail)
+        })
+    })?;
+    check_original(&api, id)?;
+    let command = Command::Delivery(DeliveryCommand::SetAudioChoice(id, choice));
+    api.catalog.propose(caller, command).await?;
+    video::shown(&api, id).map(axum::Json)
+}
+
+/// The tracks that a video plays by default; `None` if it has no audio to play.
+pub(crate) fn selection(catalog: &Catalog, video: &Video) -> Option<AudioSelection> {
+    let plan = audio_roles::decide(video.probe.as_deref()?);
+    Some(AudioSelection {
+        default_tracks: plan.outputs.into_iter().next()?.tracks,
+        reason: plan.reason,
+        choice: video.audio_choice(),
+        status: catalog.audio_choice_status(video),
+    })
+}

@@ -1,0 +1,123 @@
+//! `reelmesh audio-tracks`: shows and overrides which audio tracks a video plays.
+
+use std::num::NonZeroU16;
+
+use protocol::http::library::video::Video;
+use protocol::http::playback::audio_choice::{AudioChoiceStatus, AudioSelection};
+use protocol::media::audio_roles::{AudioChoice, AudioSource};
+use reqwest::Method;
+
+use crate::access::users::print;
+use crate::client::Client;
+use crate::{Error, Shared, examples, table};
+
+#[derive(Debug, clap::Subcommand)]
+pub(crate) enum Action {
+    /// Show which audio tracks a video plays by default, and why.
+    #[command(after_help = examples!("audio-tracks show A001C003.mov"))]
+    Show {
+        /// Name or ID of the video.
+        video: String,
+    },
+    /// Choose the default audio tracks or solo channels, and re-render the video.
+    ///
+    /// Tracks and channels count from 1: `2` is the second track, and `2:1` is its first channel.
+    /// If you omit an option, its setting is kept.
+    #[command(after_help = examples!("audio-tracks set A001C003.mov --default 1,2", "audio-tracks set A001C003.mov --solo 1:1,1:2"))]
+    Set {
+        /// Name or ID of the video.
+        video: String,
+        /// Tracks or channels to play by default, separated by commas. Several are mixed.
+        #[arg(long, value_name = "TRACKS", value_delimiter = ',', value_parser = parse_source, required_unless_present = "solo")]
+        default: Vec<AudioSource>,
+        /// Channels to offer as audio tracks of their own, separated by commas.
+        #[arg(long, value_name = "CHANNELS", value_delimiter = ',', value_parser = parse_source)]
+        solo: Vec<AudioSource>,
+    },
+    /// Revert to the automatic choice, and re-render the video.
+    #[command(after_help = examples!("audio-tracks reset A001C003.mov"))]
+    Reset {
+        /// Name or ID of the video.
+        video: String,
+    },
+}
+
+pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let (Action::Show { video } | Action::Set { video, .. } | Action::Reset { video }) = &action;
+    let mut video: Video = client.video(video).await?;
+    let choice = match action {
+        Action::Show { .. } => None,
+        Action::Reset { .. } => Some(AudioChoice::default()),
+        Action::Set { default, solo, .. } => {
+            let old = video.audio_selection.take().map(|it| it.choice);
+            let old = old.unwrap_or_default();
+            Some(AudioChoice {
+                default: if default.is_empty() {
+                    old.default
+                } else {
+                    default
+                },
+                solo: if solo.is_empty() { old.solo } else { solo },
+            })
+        }
+    };
+    if let Some(choice) = choice {
+        let path = format!("/videos/{}/audio", video.id);
+        video = client.send_json(Method::PUT, &path, &choice).await?;
+    }
+    print(shared, &video.audio_selection, || {
+        let none = || vec![format!("{} has no audio to play.", video.filename)];
+        table::printable_lines(&video.audio_selection.as_ref().map_or_else(none, describe))
+    });
+    Ok(())
+}
+
+/// Says which tracks play and why, in a few lines.
+pub(crate) fn describe(audio: &AudioSelection) -> Vec<String> {
+    let mut lines = vec![audio.reason.clone()];
+    if !audio.choice.solo.is_empty() {
+        lines.push(format!("Solo: {}.", names(&audio.choice.solo)));
+    }
+    let note = match audio.status {
+        AudioChoiceStatus::Applied => return lines,
+        AudioChoiceStatus::Rendering => "The earlier audio plays until the video is re-rendered.",
+        AudioChoiceStatus::Stopped => {
+            "The earlier audio plays, because the render stopped. Set the tracks again to retry."
+        }
+    };
+    lines.push(note.to_owned());
+    lines
+}
+
+fn names(sources: &[AudioSource]) -> String {
+    let names: Vec<String> = sources.iter().map(ToString::to_string).collect();
+    names.join(", ")
+}
+
+fn parse_source(text: &str) -> Result<AudioSource, &'static str> {
+    let index = |number: &str| {
+        let index = number.parse::<NonZeroU16>().map(|it| it.get() - 1);
+        index.map_err(|_| "expected TRACK or TRACK:CHANNEL, counted from 1, such as 2 or 2:1")
+    };
+    let (track, channel) = (text.split_once(':')).map_or((text, None), |(a, b)| (a, Some(b)));
+    Ok(AudioSource {
+        track: index(track)?,
+        channel: channel.map(index).transpose()?,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn users_count_tracks_and_channels_from_1() {
+        let sources = ["1", "3:2"].map(|text| parse_source(text).unwrap());
+        assert_eq!((sources[1].track, sources[1].channel), (2, Some(1)));
+        assert_eq!(names(&sources), "track 1, track 3 channel 2");
+        for text in ["0", "1:0", "1:", "left"] {
+            assert!(parse_source(text).is_err(), "{text}");
+        }
+    }
+}
