@@ -1,3 +1,4 @@
+import { expectAccessible } from "../support/accessibility.mjs";
 import { CLIPBOARD, expect, poll, test } from "../support/fixtures.mjs";
 import { shownFrame } from "../support/page.mjs";
 import {
@@ -180,6 +181,29 @@ test("solos and mutes audio tracks", { tag: "@long" }, async ({ page, videos }) 
   await button(tracks, "Solo Lav 2").click();
   await expect(summary).toContainText("Mix");
   await pollVideo(page, "muted").toBe(false);
+
+  await button(tracks, "Left only").click();
+  await pollVideo(page, "muted").toBe(true);
+  await press(page, "Home", "p");
+  await isMixerAudible.toBe(true);
+  await summary.click();
+  await pollVideo(page, "muted").toBe(false);
+});
+
+test("changes the audio track that plays by default", async ({ page, api, videos, errors }) => {
+  // The player can still request the replaced generation.
+  errors.allow(/404.*\/hls\//);
+  const selection = async () => (await api.get(`/videos/${videos.multitrack.id}`)).audio_selection;
+  await openVideo(page, videos.multitrack);
+  await page.getByRole("tab", { name: "Info" }).click();
+  const section = page.getByRole("region", { name: "Audio playback" });
+  await button(section, "Change audio tracks").click();
+  await page.getByRole("checkbox", { name: "Track 2 (Lav 1)" }).check();
+  await expectAccessible(page);
+  await button(page.getByRole("dialog"), "Save").click();
+  await expect(section.getByText("Track 2 (Lav 1)", { exact: true })).toBeVisible();
+  await poll(selection).toMatchObject({ default_tracks: [1], status: "applied" });
+  await expect(button(page, /^Audio tracks/)).toContainText("Lav 1");
 });
 
 test.describe("with the clipboard", () => {

@@ -25,6 +25,8 @@ export type JobState = Body<"JobState">;
 export type FrameRate = Body<"FrameRate">;
 export type Thumbnail = Body<"Thumbnail">;
 export type AudioTrack = Body<"AudioTrack">;
+export type AudioChoice = Body<"AudioChoice">;
+export type AudioSource = Body<"AudioSource">;
 export type Rendition = Body<"Rendition">;
 export type RenderAgain = Partial<Request<"RenderAgain">>;
 /** What is rendered again. */

@@ -81,11 +81,6 @@ export const TRACKS = texts("TRACKS", {
   /** On the button that shows them. */
   several: (number: number) => count(number, "track"),
   none: "All muted",
-  solo: (name: string) => `Solo ${name}`,
-  mute: (name: string) => `Mute ${name}`,
-  /** On the buttons, as in an NLE. */
-  soloSign: "S",
-  muteSign: "M",
 } as const);
 
 export const TIMELINE = texts("TIMELINE", {

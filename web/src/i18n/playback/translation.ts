@@ -1,5 +1,7 @@
 // The texts of `src/playback` that every language must translate.
 
+import type { AUDIO_CHOICE } from "../../playback/audio-choice/strings";
+import type { TRACK_LIST } from "../../playback/audio/strings";
 import type { KEY_NAMES, KEY_TEXTS } from "../../playback/shortcuts/strings";
 import type { COMMAND_NAMES, MARKS, PLAYER, PROBLEMS, TIMELINE, TRACKS } from "../../playback/strings";
 import type { STILL } from "../../playback/still/strings";
@@ -7,6 +9,7 @@ import type { FACTS, LINKS, RENDER_AGAIN, TABS, VIDEO, NEIGHBOURS } from "../../
 import type { Text } from "../text";
 
 export interface Translation {
+  AUDIO_CHOICE: Text<typeof AUDIO_CHOICE>;
   COMMAND_NAMES: Text<typeof COMMAND_NAMES>;
   FACTS: Text<typeof FACTS>;
   KEY_NAMES: Text<typeof KEY_NAMES>;
@@ -20,6 +23,7 @@ export interface Translation {
   STILL: Text<typeof STILL>;
   TABS: Text<typeof TABS>;
   TIMELINE: Text<typeof TIMELINE>;
+  TRACK_LIST: Text<typeof TRACK_LIST>;
   TRACKS: Text<typeof TRACKS>;
   VIDEO: Text<typeof VIDEO>;
 }

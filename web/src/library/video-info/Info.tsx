@@ -6,6 +6,7 @@ import { useJobs } from "../../render/queries";
 import { JobRow } from "../../render/JobRow";
 import { useBins } from "../bins/useBins";
 import { Link } from "../../lib/router";
+import { Section as AudioPlayback } from "../../playback/audio-choice/Section";
 import { VIDEO } from "../../playback/video-page/strings";
 import { Section as SyncedSound } from "../../editing/audio-sync/Section";
 import { Icon } from "../../ui/Icon";
@@ -39,6 +40,7 @@ export default function Info({ video }: { video: Video }) {
       <Labels video={video} />
       {video.sequence && <SequenceInfo video={video} sequence={video.sequence} />}
       <Facts video={video} />
+      <AudioPlayback video={video} />
       <Fields video={video} />
       {video.video_codec !== "image" && <SyncedSound video={video} />}
       <WhoSees video={video} />

@@ -1,11 +1,12 @@
-// The sound tracks below the timeline, each with solo, mute and its waveform.
+// The audio tracks below the timeline, each with solo, mute and its waveform, and the left and right solo.
 
 import "./tracks.css";
-import type { PointerEvent } from "react";
+import { useEffect, type PointerEvent } from "react";
 import type { FrameRate } from "../../api/types";
 import { useCommands } from "../../app/command-palette/commands";
 import { TRACKS } from "../strings";
 import { frameUnder, type View } from "../timeline/zoom";
+import { TRACK_LIST } from "./strings";
 import type { Tracks } from "./useTracks";
 import { Waveform } from "../timeline/Waveform";
 
@@ -26,13 +27,15 @@ interface TrackListProps {
 }
 
 export default function TrackList({ id, tracks, view, width, frame, rate, ...props }: TrackListProps) {
-  const { all, switches, heard, hasMix, toggle } = tracks;
+  const { all, switches, heard, hasMix, toggle, channel, setChannel } = tracks;
+  // Only this list shows that a channel is soloed.
+  useEffect(() => () => setChannel(undefined), [setChannel]);
   const shown = hasMix ? all.slice(1) : all;
   const isHeard = (index: number) => heard.includes(index) || (hasMix && heard[0] === 0);
   useCommands(
     shown.flatMap(({ index, name }) => [
-      { name: TRACKS.solo(name), run: () => toggle("solo", index) },
-      { name: TRACKS.mute(name), run: () => toggle("muted", index) },
+      { name: TRACK_LIST.solo(name), run: () => toggle("solo", index) },
+      { name: TRACK_LIST.mute(name), run: () => toggle("muted", index) },
     ]),
   );
   const seek = (event: PointerEvent<HTMLElement>) => {
@@ -49,21 +52,21 @@ export default function TrackList({ id, tracks, view, width, frame, rate, ...pro
             type="button"
             className="track-switch"
             aria-pressed={switches.solo.has(index)}
-            aria-label={TRACKS.solo(name)}
-            title={TRACKS.solo(name)}
+            aria-label={TRACK_LIST.solo(name)}
+            title={TRACK_LIST.solo(name)}
             onClick={() => toggle("solo", index)}
           >
-            {TRACKS.soloSign}
+            {TRACK_LIST.soloSign}
           </button>
           <button
             type="button"
             className="track-switch"
             aria-pressed={switches.muted.has(index)}
-            aria-label={TRACKS.mute(name)}
-            title={TRACKS.mute(name)}
+            aria-label={TRACK_LIST.mute(name)}
+            title={TRACK_LIST.mute(name)}
             onClick={() => toggle("muted", index)}
           >
-            {TRACKS.muteSign}
+            {TRACK_LIST.muteSign}
           </button>
           <span className="track-sound" style={{ height: WAVEFORM_PX }} onPointerDown={seek}>
             {props.peaksUrl && width > 0 && (
@@ -83,6 +86,19 @@ export default function TrackList({ id, tracks, view, width, frame, rate, ...pro
           </span>
         </li>
       ))}
+      <li className="track-channels">
+        {[TRACK_LIST.left, TRACK_LIST.right].map((name, index) => (
+          <button
+            key={name}
+            type="button"
+            className="track-switch"
+            aria-pressed={channel === index}
+            onClick={() => setChannel(channel === index ? undefined : index)}
+          >
+            {name}
+          </button>
+        ))}
+      </li>
     </ul>
   );
 }

@@ -182,6 +182,14 @@ export class Mixer {
     this.onChange();
   }
 
+  /** Plays one channel on both speakers, or stereo again if `channel` is `undefined`. */
+  setChannel(channel: number | undefined) {
+    const { context, volume } = this;
+    volume.disconnect();
+    const source = channel === undefined ? volume : volume.connect(context.createChannelSplitter(CHANNELS));
+    source.connect(context.destination, channel ?? 0);
+  }
+
   /** From 0 to 1. */
   setVolume(volume: number) {
     this.volume.gain.setTargetAtTime(volume, this.context.currentTime, FADE);

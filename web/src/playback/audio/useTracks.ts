@@ -1,5 +1,5 @@
-// Solo and mute of the sound tracks. The video itself plays the mix or a single track; only for several tracks it is
-// silent, and the mixer plays them.
+// Solo and mute of the audio tracks. The video itself plays the mix or a single track. For several tracks or
+// one channel it is silent, and the mixer plays them.
 
 import { useCallback, useEffect, useMemo, useRef, useState, type RefObject } from "react";
 import { fetchMedia } from "../streaming/api";
@@ -17,7 +17,9 @@ export function useTracks(
 ) {
   const [switches, setSwitches] = useState(ALL_ON);
   const heard = useMemo(() => heardTracks(audioTracks, switches), [audioTracks, switches]);
-  const isMixed = audioTracks.length > 1 && heard.length !== 1;
+  /** The soloed channel: 0 is left, and 1 is right. */
+  const [channel, setChannel] = useState<number>();
+  const isMixed = channel !== undefined || (audioTracks.length > 0 && heard.length !== 1);
   const [mixer, setMixer] = useState<Mixer | null>(null);
   /** What the user chose, while the video is silent. */
   const [isMuted, setMuted] = useState(false);
@@ -57,7 +59,8 @@ export function useTracks(
   }, [isMixed, video, privateId]);
   useEffect(() => {
     mixer?.setTracks(heard.flatMap((index) => audioTracks[index]?.url ?? []));
-  }, [mixer, heard, audioTracks]);
+    mixer?.setChannel(channel);
+  }, [mixer, heard, audioTracks, channel]);
   useEffect(() => {
     mixer?.setVolume(isMuted ? 0 : sound.volume / 100);
   }, [mixer, isMuted, sound.volume]);
@@ -66,6 +69,8 @@ export function useTracks(
     all: audioTracks,
     switches,
     heard,
+    channel,
+    setChannel,
     hasMix: hasMix(audioTracks),
     toggle: useCallback(
       (what: keyof TrackSwitches, index: number) => setSwitches((old) => switched(old, what, index)),

@@ -298,7 +298,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
     stream,
     look,
     tracks,
-    tracksOpen: tracksOpen && stream.audioTracks.length > 1,
+    tracksOpen: tracksOpen && stream.audioTracks.length > 0,
     state: { ...state, playable, muted: tracks.muted },
     marks,
     setMarks,
