@@ -214,10 +214,15 @@ fn x264(index: usize, rendition: &Rendition, keys: KeyframeInterval, threads: u1
 /// 0.002 below that of x264.
 const AV1_SETTINGS: [(u32, u32); 3] = [(10, 30), (12, 25), (12, 27)];
 
+/// The preset and the CRF of SVT-AV1 for `rendition`.
+pub(super) fn av1_settings(rendition: &Rendition) -> (u32, u32) {
+    AV1_SETTINGS[size_class(rendition)]
+}
+
 /// Settings for SVT-AV1. As with x264, keyframes are inserted only where the worker requests them.
 fn svt_av1(index: usize, rendition: &Rendition, keys: KeyframeInterval) -> String {
     let keyint_max = keys.max.saturating_mul(4).max(8);
-    let (preset, quality) = AV1_SETTINGS[size_class(rendition)];
+    let (preset, quality) = av1_settings(rendition);
     format!(
         "svtav1enc name={} preset={preset} crf={quality} max-bitrate={} intra-period-length={keyint_max} parameters-string=\"lp=1\" ! av1parse ! video/x-av1,stream-format=obu-stream,alignment=tu",
         Pipeline::encoder(index),

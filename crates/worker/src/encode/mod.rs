@@ -3,3 +3,4 @@
 pub mod av1;
 pub mod encoder;
 pub mod gop;
+pub(crate) mod short_gop;

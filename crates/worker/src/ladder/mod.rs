@@ -24,6 +24,7 @@ use super::pipeline::{FailureSlot, Pipeline, Running, internal, sample_time};
 use crate::encode::av1;
 use crate::encode::encoder::RateControl;
 use crate::encode::gop::SegmentGrid;
+use crate::encode::short_gop;
 use crate::input::sample_reader::{has_idr, nal_length_bytes};
 use crate::subtitles::captions;
 use crate::thumbnails::sprites::SpriteCapture;
@@ -81,6 +82,8 @@ pub(super) fn run_pipeline(
     let source = Input::new(input, &task.probe);
     let (running, decoding) = Decoding::open(source, pipeline, task.frames, task.by_index)?;
     let clock = TrackClock::new(task);
+    let (renditions, gop_frames) = (&task.renditions, task.gop_frames);
+    short_gop::compensate(&running, renditions, &clock.grid, task.frames, gop_frames)?;
     let gop_clock = clock.clone();
     let frame_check = FrameCheck::attach(&decoding.output, all_fingerprints, move |ns| {
         gop_clock.gop(ns)

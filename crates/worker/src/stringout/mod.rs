@@ -14,13 +14,14 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use gst::prelude::*;
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::manifest::{Manifest, Still};
-use protocol::media::{Rendition, Resolution, SHORTEST_SEGMENT_MS};
+use protocol::media::{FrameRange, Rendition, Resolution, SHORTEST_SEGMENT_MS};
 use protocol::stringout::Conform;
 use protocol::worker::StringoutPieceTask;
 
 use self::canvas::Canvas;
 use crate::elements::Error;
 use crate::encode::gop::SegmentGrid;
+use crate::encode::short_gop;
 use crate::input::Input;
 use crate::ladder::decoding::Decoding;
 use crate::ladder::{Rung, TrackClock, pad};
@@ -66,9 +67,14 @@ fn video(
     let (rate, frames) = (task.piece.format.rate, task.frames().len());
     let (gop, segment) = (task.gop_frames.into(), task.segment_frames.into());
     let grid = SegmentGrid::new(frames, gop, segment, rate.frames_in_ms(SHORTEST_SEGMENT_MS));
-    let clock = TrackClock::with_grid(rate, grid);
 
     let encoders = Running::build(&pipeline::encode(task))?;
+    let all = FrameRange {
+        start: 0,
+        end: frames,
+    };
+    short_gop::compensate(&encoders, &task.renditions, &grid, all, task.gop_frames)?;
+    let clock = TrackClock::with_grid(rate, grid);
     let canvas = Arc::new(Canvas::new(encoders.app_source()?, top.resolution, rate)?);
     let (entry, gop_clock) = (pad(&encoders, Pipeline::SOURCE, "src")?, clock.clone());
     let frame_check = FrameCheck::attach(&entry, false, move |ns| gop_clock.gop(ns));
