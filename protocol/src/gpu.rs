@@ -18,6 +18,9 @@ pub struct Gpu {
     /// Model or driver name, for messages.
     pub name: String,
     pub api: Api,
+    /// The value of `CUDA_VISIBLE_DEVICES` that selects only this GPU, if CUDA sees several. Its
+    /// workers must start with that value, and its elements have the names that it has there.
+    pub cuda_device: Option<String>,
     /// Its H.264 encoder.
     pub encoder: Option<GpuEncoder>,
     pub decoders: Vec<Decoder>,

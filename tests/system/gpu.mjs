@@ -9,6 +9,8 @@
 // @seconds 100
 
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
@@ -16,6 +18,7 @@ import { makeFilm } from "../support/files.mjs";
 import { TestCluster, TestNode } from "../support/node.mjs";
 import { run, step, temporaryFolder } from "../support/process.mjs";
 import { createDriver, gpuInState, render } from "../support/standin-gpu.mjs";
+import { until } from "../support/wait.mjs";
 
 const [given, program] = readArguments("gpu.mjs PROGRAM [--decode no] [--report yes]", { decode: "yes", report: "no" });
 const decodes = given.decode === "yes";
@@ -112,6 +115,17 @@ if (given.report === "yes") {
 await onNewNode(await driver("nvidia", { sessions: 1 }), async (node) => {
   const { log } = await renderChecked(node, "session-limit", 2);
   assert.match(log, /has reached its session limit: 1 of 1 free, 2 needed/);
+});
+
+// Another program takes the only session, until its standard input is closed.
+const shared = await driver("nvidia", { sessions: 1, devices: 2 });
+await onNewNode(shared, async (node) => {
+  const other = spawn("flock", [join(shared.folder, "sessions/0"), "sh", "-c", "echo; cat"]);
+  await once(other.stdout, "data");
+  const { log } = await renderChecked(node, "sessions-taken", 2).finally(() => other.stdin.end());
+  assert.match(log, /Reason: No NVENC session is free/);
+  const isLowered = async () => /lowered to 0/.test((await gpuInState(node, "available")).problems.join());
+  await until("the session limit is lowered", isLowered, 120);
 });
 
 await gpuInState(late, "available");

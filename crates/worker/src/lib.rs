@@ -181,6 +181,9 @@ fn run_task(request: &Request, progress: &mut dyn FnMut(Progress)) -> Result<Out
     let output = output::Output::new(&request.output);
     let mut progress = |done, total| progress(Progress { done, total });
     let gpu = request.gpu.as_ref();
+    if let Some(gpu) = gpu {
+        gpu::setup::load_encoder(&request.task, gpu)?;
+    }
     let sequence = sequence::mounted(&request.input);
     if let Some(sequence) = &sequence {
         sequence.begin(&request.task);

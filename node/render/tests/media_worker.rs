@@ -402,6 +402,7 @@ async fn gpu_workers_are_confined() {
             id: "gpu0".to_owned(),
             name: "Test GPU".to_owned(),
             api,
+            cuda_device: None,
             encoder: None,
             decoders: Vec::new(),
             filters: Filters::default(),

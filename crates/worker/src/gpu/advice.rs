@@ -50,7 +50,7 @@ pub(super) fn no_elements(
 pub(super) fn no_encoder(device: &Device) -> String {
     let advice = match device.api {
         Api::Nvidia => {
-            "Install libnvidia-encode1; a container needs the `video` driver capability. Some models have no encoder."
+            "Install libnvidia-encode1; a container needs the `video` driver capability. Some models have no encoder, and it is also missing while other programs hold all NVENC sessions."
         }
         _ => va_driver(device),
     };
@@ -65,12 +65,17 @@ pub(super) fn no_decoder(device: &Device) -> String {
     format!("The driver offers no decoder, so videos are decoded in software. {advice}")
 }
 
-pub(super) fn no_scaler(device: &Device) -> String {
-    let advice = match device.api {
-        Api::Nvidia => {
-            "GStreamer needs libnvrtc.so for that. Install nvidia-cuda-dev, or NVIDIA's cuda-nvrtc-dev package."
+/// `nvrtc` is the version of NVIDIA's runtime compiler, if GStreamer has found one.
+pub(super) fn no_scaler(device: &Device, nvrtc: Option<&str>) -> String {
+    let packages = "Debian's nvidia-cuda-dev, or NVIDIA's cuda-nvrtc-dev-12-8";
+    let advice = match (device.api, nvrtc) {
+        (Api::Nvidia, Some(version)) => format!(
+            "GStreamer can't compile its scaler with NVRTC {version}; NVRTC 13 needs GStreamer 1.26.7 or later. Make libnvrtc.so refer to NVRTC 11 or 12, from {packages}."
+        ),
+        (Api::Nvidia, None) => {
+            format!("GStreamer needs libnvrtc.so of NVRTC 11 or 12 for that. Install {packages}.")
         }
-        _ => va_driver(device),
+        _ => va_driver(device).to_owned(),
     };
     format!("The GPU can't scale, so frames are scaled on the CPU. {advice}")
 }
@@ -127,6 +132,7 @@ mod tests {
             api,
             driver: driver.to_owned(),
             cuda_index: None,
+            cuda_device: None,
             elements: Vec::new(),
         };
         let amd = device(Api::Va, "renderD129", "amdgpu");

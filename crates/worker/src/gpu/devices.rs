@@ -41,6 +41,8 @@ pub(super) struct Device {
     pub(super) driver: String,
     /// Its number in CUDA, which counts only the GPUs that this process can use.
     pub(super) cuda_index: Option<u32>,
+    /// The value of `CUDA_VISIBLE_DEVICES` that selects only this GPU, if CUDA sees several.
+    pub(super) cuda_device: Option<String>,
     /// Names of its elements.
     pub(super) elements: Vec<String>,
 }
@@ -66,6 +68,7 @@ impl Device {
             api,
             driver,
             cuda_index: None,
+            cuda_device: None,
             elements: Vec::new(),
         }
     }
@@ -135,6 +138,7 @@ pub(super) fn find() -> Vec<Device> {
             add_element(&mut devices, api, name);
         }
     }
+    set_cuda_devices(&mut devices);
     let mut hidden = hidden.into_iter();
     devices.retain(|_| !hidden.next().unwrap_or(false));
     // NVIDIA's driver also creates a render node for the same chip.
@@ -173,6 +177,27 @@ fn select_nvidia(devices: &mut [Device], hidden: &mut [bool]) {
     for Identity { position, .. } in gpus {
         hidden[position] = !in_cuda.contains(&position) || !given.contains(&position);
     }
+}
+
+/// Names each NVIDIA GPU for `CUDA_VISIBLE_DEVICES`, if CUDA sees several.
+fn set_cuda_devices(devices: &mut [Device]) {
+    if devices.iter().all(|it| it.cuda_index.unwrap_or(0) == 0) {
+        return;
+    }
+    let list = variable("CUDA_VISIBLE_DEVICES");
+    for device in devices {
+        if let Some(index) = device.cuda_index {
+            let uuid = nvidia_field(&device.id, "GPU UUID:");
+            device.cuda_device = Some(visible::only(index, uuid, list.as_deref()));
+        }
+    }
+}
+
+/// The version of the NVRTC library that GStreamer has loaded, such as `13.0.88`.
+pub(super) fn nvrtc_version() -> Option<String> {
+    let maps = fs::read_to_string("/proc/self/maps").ok()?;
+    let (_, rest) = maps.split_once("/libnvrtc.so.")?;
+    rest.split_whitespace().next().map(str::to_owned)
 }
 
 /// Hides the AMD GPUs that `ROCR_VISIBLE_DEVICES` doesn't select. It counts the GPUs in the

@@ -11,3 +11,5 @@ pub(crate) mod setup;
 mod tests;
 pub(crate) mod trial;
 mod visible;
+
+pub use self::setup::NO_SESSION;

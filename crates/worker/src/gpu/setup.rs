@@ -1,16 +1,40 @@
-//! Adjusts GPU elements in ways that a pipeline description cannot express.
+//! Loads GPU elements, and adjusts them in ways that a pipeline description cannot express.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use gst::glib;
 use gst::prelude::*;
-use protocol::worker::Encoder;
+use protocol::failure::{Failure, FailureClass};
+use protocol::gpu::{Api, Gpu};
+use protocol::worker::{Encoder, Task};
 
+use super::plan;
 use crate::pipeline::Pipeline;
 
 /// NVENC's default among the presets P1 to P7.
 const NVENC_PRESET: &str = "p4";
+
+/// The detail of the failure of a task for which NVENC has no session left.
+pub const NO_SESSION: &str = "No NVENC session is free";
+
+/// Loads NVIDIA's encoder, if `task` uses it. The plug-in opens a session while it loads, and omits
+/// the encoder if that fails, so an encoder that is missing after its trial means that NVENC is full.
+pub(crate) fn load_encoder(task: &Task, gpu: &Gpu) -> Result<(), Failure> {
+    if let Some(encoder) = &gpu.encoder
+        && gpu.api == Api::Nvidia
+        && plan::stages(task, gpu).sessions > 0
+        && gst::ElementFactory::make(&encoder.element).build().is_err()
+    {
+        return Err(Failure::new(
+            FailureClass::Resource,
+            "no_encoder",
+            "The GPU's encoder is not available. Check whether another program is encoding on the node.",
+            NO_SESSION,
+        ));
+    }
+    Ok(())
+}
 
 /// Adjusts the GPU elements of `pipeline`, if it has any.
 pub(crate) fn apply(pipeline: &gst::Pipeline) {

@@ -15,7 +15,7 @@ use protocol::worker::{Encoder, Output};
 
 use super::devices::{self, Device};
 use super::elements::{NV12, P010, Scaler, decode, deinterlace, gpu_caps};
-use super::{advice, plan};
+use super::{advice, plan, visible};
 use crate::cpu_wait::Timeout;
 use crate::encode::encoder::{self, RateControl};
 use crate::ladder::pipeline::KeyframeInterval;
@@ -127,6 +127,7 @@ impl Trial<'_> {
             id: device.id.clone(),
             name: device.name.clone(),
             api: device.api,
+            cuda_device: device.cuda_device.clone(),
             encoder: None,
             decoders: Vec::new(),
             filters: Filters::default(),
@@ -150,6 +151,9 @@ impl Trial<'_> {
         if device.api != Api::V4l2 {
             gpu.filters = self.filters(device, &mut gpu.problems);
             self.decoders(device, &mut gpu);
+        }
+        if gpu.cuda_device.is_some() {
+            rename_for_jobs(&mut gpu);
         }
         gpu
     }
@@ -269,7 +273,8 @@ impl Trial<'_> {
             None => named("postproc").cloned(),
         };
         let Some(element) = element else {
-            problems.push(advice::no_scaler(device));
+            let nvrtc = devices::nvrtc_version();
+            problems.push(advice::no_scaler(device, nvrtc.as_deref()));
             return Filters::default();
         };
         let (nv12, p010) = (
@@ -432,6 +437,22 @@ impl Trial<'_> {
             ));
         }
         Ok(())
+    }
+}
+
+/// Gives the elements of an NVIDIA GPU the names that they have in a job, which sees no other GPU.
+fn rename_for_jobs(gpu: &mut Gpu) {
+    let encoders = gpu.encoder.iter_mut().map(|encoder| &mut encoder.element);
+    let decoders = gpu.decoders.iter_mut().map(|decoder| &mut decoder.element);
+    let Filters {
+        scale,
+        scale_10_bit,
+        rotate,
+        deinterlace,
+    } = &mut gpu.filters;
+    let filters = [scale, scale_10_bit, rotate, deinterlace].into_iter();
+    for element in encoders.chain(decoders).chain(filters.flatten()) {
+        *element = visible::name_when_alone(element);
     }
 }
 

@@ -48,6 +48,26 @@ pub(super) fn by_container(gpus: &[Identity], list: Option<&str>) -> Vec<usize> 
     }
 }
 
+/// The value of `CUDA_VISIBLE_DEVICES` that selects only the GPU that is number `index` under its
+/// current value, `list`. An entry of that list is kept as it is, because it can name a MIG instance.
+pub(super) fn only(index: u32, uuid: Option<String>, list: Option<&str>) -> String {
+    let entry = list.and_then(|list| list.split(',').nth(index as usize));
+    let entry = entry.map(|entry| entry.trim().to_owned());
+    // The driver shows question marks until it has initialised the GPU.
+    let uuid = uuid.filter(|uuid| !uuid.contains('?'));
+    entry.or(uuid).unwrap_or_else(|| index.to_string())
+}
+
+/// The name that an NVIDIA `element` has if its GPU is the only visible one: without the number in
+/// `nvh264device1enc` or `cudaconvertscale cuda-device-id=1`.
+pub(super) fn name_when_alone(element: &str) -> String {
+    let name = element.split(' ').next().unwrap_or(element);
+    match name.split_once("device") {
+        Some((start, rest)) => start.to_owned() + rest.trim_start_matches(char::is_numeric),
+        None => name.to_owned(),
+    }
+}
+
 fn all(gpus: &[Identity]) -> Vec<usize> {
     gpus.iter().map(|gpu| gpu.position).collect()
 }
@@ -88,6 +108,15 @@ mod tests {
         ] {
             assert_eq!(by_runtime(&gpus(), list), expected, "{list:?}");
         }
+    }
+
+    #[test]
+    fn a_job_gets_one_of_the_gpus_that_the_node_was_given() {
+        let uuid = |text: &str| Some(text.to_owned());
+        assert_eq!(only(1, uuid("GPU-aa22"), None), "GPU-aa22");
+        assert_eq!(only(1, uuid("GPU-????"), None), "1");
+        assert_eq!(only(0, None, Some("2,0")), "2");
+        assert_eq!(only(1, uuid("GPU-aa22"), Some("MIG-1, MIG-2")), "MIG-2");
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use protocol::failure::Failure;
 use protocol::gpu::{Filters, Gpu, Stages};
+use worker::gpu::NO_SESSION;
 
 use super::status;
 
@@ -34,7 +35,7 @@ pub(super) fn only_encoder(gpu: &Gpu) -> Gpu {
     }
 }
 
-fn without_encoder(gpu: &Gpu) -> Gpu {
+pub(super) fn without_encoder(gpu: &Gpu) -> Gpu {
     Gpu {
         encoder: None,
         ..gpu.clone()
@@ -84,7 +85,7 @@ pub fn reason(failure: &Failure) -> String {
 /// Whether an element could not be opened, which is how an encoder reports its session limit.
 /// Errors in negotiation or in the middle of a stream have other causes.
 pub(super) fn failed_to_open(reason: &str) -> bool {
-    ["Failed to open", "failed to change its state"]
+    [NO_SESSION, "Failed to open", "failed to change its state"]
         .iter()
         .any(|text| reason.contains(text))
 }

@@ -106,6 +106,12 @@ pub enum Refusal {
 }
 
 impl Entry {
+    /// Whether another trial could find more. NVIDIA's encoder is missing from a trial during which
+    /// other programs hold all sessions.
+    fn may_improve(&self) -> bool {
+        !self.gpu.is_usable() || (self.gpu.api == Api::Nvidia && self.gpu.encoder.is_none())
+    }
+
     fn state(&self, now_ms: u64) -> GpuState {
         if !self.gpu.is_usable() {
             GpuState::Unusable
@@ -229,8 +235,12 @@ impl Pool {
             entry.failures = 0;
             self.retries = 0;
         }
+        // Other programs can hold all of NVIDIA's sessions, but that doesn't stop the other stages.
+        let only_encoding_failed = grant.failures.iter().all(|it| it.stages.sessions > 0);
+        let may_be_taken = entry.gpu.api == Api::Nvidia && only_encoding_failed;
         for failure in &grant.failures {
             let is_shared = failure.other_sessions > 0;
+            let is_full = (is_shared || may_be_taken) && fallback::failed_to_open(&failure.reason);
             let Some(cause) = fallback::cause(failure.stages, stages) else {
                 continue;
             };
@@ -241,8 +251,7 @@ impl Pool {
                 }
                 // This video is already known to fail, so it says nothing new about a GPU in use.
                 Cause::Encoder if is_shared && entry.failed_video == Some(grant.video) => {}
-                // The session limit was reached; other programs can hold sessions too.
-                Cause::Encoder if is_shared && fallback::failed_to_open(&failure.reason) => {
+                Cause::Encoder if is_full => {
                     entry.lowered = Some((failure.other_sessions, now_ms + REMEMBER_MS));
                 }
                 Cause::Encoder => {
@@ -319,7 +328,7 @@ impl Pool {
         };
         let is_due = self.entries.iter().any(|entry| match &entry.disabled {
             Some((_, since_ms)) => now_ms >= since_ms + backoff_ms(DISABLED_BACKOFF_MS),
-            None => !entry.gpu.is_usable() && is_idle && now_ms >= self.tested_ms + unusable_ms,
+            None => entry.may_improve() && is_idle && now_ms >= self.tested_ms + unusable_ms,
         });
         if is_due {
             self.request_trial();

@@ -8,6 +8,7 @@ use protocol::id::VideoId;
 use protocol::time::Timestamp;
 use protocol::worker::Encoder;
 use testkit::samples;
+use worker::gpu::NO_SESSION;
 
 use super::fallback::{self, names};
 use super::pool::{Grant, Pool, Refusal, Sizing};
@@ -27,6 +28,7 @@ fn gpu(id: &str, api: Api, sessions: u16) -> Gpu {
         id: id.to_owned(),
         name: "Test GPU".to_owned(),
         api,
+        cuda_device: None,
         encoder: Some(GpuEncoder {
             kind: Encoder::Nv,
             element: "nvh264enc".to_owned(),
@@ -215,6 +217,35 @@ fn an_encoder_failure_beside_other_sessions_lowers_the_limit_for_a_while() {
 }
 
 #[test]
+fn sessions_of_other_programs_do_not_disable_the_gpu() {
+    for reason in [NO_SESSION, NOT_OPENED] {
+        let mut pool = pool(vec![nvidia(8)]);
+        let mut job = |index, ms| attempt_with_error(&mut pool, index, ms, broken_encoder, reason);
+        for now_ms in [0, 10 * MINUTE, 20 * MINUTE] {
+            assert_eq!(job(1, now_ms), ["decode encode", "encode", "decode"]);
+            assert_eq!(job(2, now_ms), ["decode"]);
+        }
+        assert_eq!(slots(&pool, 30 * MINUTE), [2]);
+    }
+}
+
+#[test]
+fn a_driver_that_opens_nothing_is_disabled() {
+    let mut pool = pool(vec![nvidia(8)]);
+    for index in [1, 2] {
+        attempt(&mut pool, index, 0, |stages| stages == Stages::default());
+    }
+    assert_eq!(pool.statuses(0)[0].state, GpuState::Disabled);
+}
+
+#[test]
+fn an_encoder_that_had_no_session_for_its_trial_is_tested_again() {
+    let mut pool = pool(vec![fallback::without_encoder(&nvidia(8))]);
+    assert!(!pool.begin_trial(59 * MINUTE));
+    assert!(pool.begin_trial(60 * MINUTE));
+}
+
+#[test]
 fn a_stream_error_is_not_taken_for_the_session_limit() {
     let mut pool = pool(vec![nvidia(12)]);
     let _running = take(&mut pool, 1, 0);
@@ -230,7 +261,7 @@ fn a_stream_error_is_not_taken_for_the_session_limit() {
 #[test]
 fn a_video_that_failed_on_an_idle_gpu_does_not_lower_the_limit() {
     let mut pool = pool(vec![nvidia(12)]);
-    attempt(&mut pool, 2, 0, broken_encoder);
+    attempt_with_error(&mut pool, 2, 0, broken_encoder, NOT_NEGOTIATED);
     let _running = take(&mut pool, 1, 0);
     attempt(&mut pool, 2, 0, broken_encoder);
     assert_eq!(slots(&pool, 0), [3]);
@@ -278,13 +309,13 @@ fn a_failing_encoder_is_disabled_and_tested_again_with_backoff() {
     let mut now_ms = 0;
     for minutes in [1, 2, 4, 8, 10, 10] {
         for _ in 0..2 {
-            let tried = attempt(&mut pool, 1, now_ms, broken_encoder);
+            let tried = attempt_with_error(&mut pool, 1, now_ms, broken_encoder, NOT_NEGOTIATED);
             assert_eq!(tried, ["decode encode", "encode", "decode"]);
         }
         let status = pool.statuses(now_ms).remove(0);
         assert_eq!((status.state, status.slots), (GpuState::Disabled, 0));
         assert_eq!(status.encoder, None);
-        assert!(status.problems[0].contains(NOT_OPENED));
+        assert!(status.problems[0].contains(NOT_NEGOTIATED));
         now_ms += minutes * MINUTE;
         assert!(!pool.begin_trial(now_ms - 1));
         assert!(pool.begin_trial(now_ms));

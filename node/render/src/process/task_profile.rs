@@ -123,6 +123,14 @@ pub(super) fn niceness(task: &Task) -> i32 {
     }
 }
 
+/// The only NVIDIA GPU that the worker may see, if the node has several.
+pub(super) fn cuda_device(request: &Request) -> Option<&str> {
+    match &request.task {
+        Task::GpuReport(gpu) => gpu.cuda_device.as_deref(),
+        _ => request.gpu.as_ref()?.cuda_device.as_deref(),
+    }
+}
+
 /// The kinds of GPU that the worker needs access to.
 pub(super) fn gpu_apis(request: &Request) -> Vec<Api> {
     match &request.task {

@@ -99,6 +99,7 @@ fn failed(id: &str, error: &Error) -> Option<Gpu> {
         id: id.to_owned(),
         name: name.to_owned(),
         api,
+        cuda_device: None,
         encoder: None,
         decoders: Vec::new(),
         filters: Filters::default(),

@@ -49,14 +49,21 @@ int cuDriverGetVersion(int *version) {
     return OK;
 }
 
+// The GPU that CUDA_VISIBLE_DEVICES puts at `index`, or -1. The list can only have numbers of one digit.
+static int visible_device(int index) {
+    const char *list = getenv("CUDA_VISIBLE_DEVICES");
+    int device = !list ? index : 2 * index < (int)strlen(list) ? list[2 * index] - '0' : -1;
+    return device < setting("devices", 1) ? device : -1;
+}
+
 int cuDeviceGetCount(int *count) {
-    *count = setting("devices", 1);
+    for (*count = 0; visible_device(*count) >= 0;) ++*count;
     return OK;
 }
 
 int cuDeviceGet(int *device, int index) {
     *device = index;
-    return index < setting("devices", 1) ? OK : INVALID_VALUE;
+    return visible_device(index) >= 0 ? OK : INVALID_VALUE;
 }
 
 int cuDeviceGetName(char *name, int capacity, int device) {
@@ -75,7 +82,8 @@ int cuDeviceGetAttribute(int *value, int attribute, int) {
     return OK;
 }
 
-int cuCtxCreate_v2(void **context, unsigned, int) {
+int cuCtxCreate_v2(void **context, unsigned, int device) {
+    if (visible_device(device) == setting("full_device", -1)) return UNKNOWN_ERROR;
     usleep(1000 * setting("context_ms", 0));
     *context = malloc(1);
     return OK;

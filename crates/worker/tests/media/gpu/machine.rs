@@ -107,6 +107,7 @@ impl Machine {
             task: task.clone(),
             gpu: gpu.cloned(),
         };
+        let cuda_device = gpu.and_then(|gpu| gpu.cuda_device.as_ref());
         // Test names leave out the name of the crate.
         let (_, module) = module_path!().split_once("::").expect("not the crate root");
         let mut child = Command::new(format!("{SUPPORT}/with-gpu.sh"))
@@ -121,6 +122,8 @@ impl Machine {
             ])
             .env("GST_REGISTRY", self.path("registry"))
             .env("REELMESH_TEST_WORKER", "1")
+            .env_remove("CUDA_VISIBLE_DEVICES")
+            .envs(cuda_device.map(|device| ("CUDA_VISIBLE_DEVICES", device)))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped())

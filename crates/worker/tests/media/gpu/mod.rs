@@ -262,14 +262,17 @@ fn limited_gpus_do_what_they_can_and_say_why() {
         "nvidia",
         "devices=2\nsessions=2\nnvrtc=0\nmax_decode_size=500",
     );
+    let nvrtc = machine.path("driver/libnvrtc.so.13.0.88");
+    std::fs::copy(machine.path("driver/libcuda.so.1"), &nvrtc).expect("copied");
+    std::fs::remove_file(machine.path("driver/libnvrtc.so")).expect("a link");
+    std::os::unix::fs::symlink(nvrtc, machine.path("driver/libnvrtc.so")).expect("linked");
     let gpus = machine.gpus();
     assert!(
         gpus.iter().map(|gpu| &gpu.id).eq(["nvidia0", "nvidia1"]),
         "{gpus:?}"
     );
     let gpu = &gpus[1];
-    assert_eq!(gpu.decoders[0].element, "nvh264device1dec");
-    assert!(gpu.problems.concat().contains("libnvrtc.so"), "{gpu:?}");
+    assert!(gpu.problems.concat().contains("NVRTC 13.0.88"), "{gpu:?}");
     let frames = u64::from(FRAMES);
     let (input, task) = short(&machine, "oversized.mov", "format=I420", X264);
     let rendered = check(&machine, &input, &task, Some(gpu));
@@ -278,6 +281,27 @@ fn limited_gpus_do_what_they_can_and_say_why() {
     let input = source(machine.path("small.mov"), FRAMES, caps, X265);
     let rendered = check(&machine, &input, &whole(&input), Some(gpu));
     assert_eq!(usage(&rendered), [frames, 2 * frames, 2 * frames]);
+}
+
+#[test]
+fn a_job_needs_only_its_own_gpu_and_reports_taken_sessions() {
+    let machine = Machine::new("nvidia", "devices=2\nsessions=2");
+    let gpu = machine.gpus().remove(1);
+    assert_eq!(gpu.cuda_device.as_deref(), Some("1"));
+    let (input, task) = short(&machine, "source.mov", "format=I420", X264);
+    let (task, frames) = (Task::Ladder(task), u64::from(FRAMES));
+    machine.configure("devices=2\nsessions=2\nfull_device=0");
+    let rendered = machine.render(&input, &task, Some(&gpu));
+    assert_eq!(usage(&rendered), [frames, 0, 2 * frames]);
+    let mut held = Vec::new();
+    for (session, expected) in [(0, "Failed to open"), (1, worker::gpu::NO_SESSION)] {
+        let file = std::fs::File::open(machine.path(&format!("driver/sessions/{session}")));
+        let file = file.expect("a session");
+        file.lock().expect("free");
+        held.push(file);
+        let failure = machine.run(&input, &task, Some(&gpu)).0.expect_err("full");
+        assert!(failure.detail.contains(expected), "{failure:?}");
+    }
 }
 
 #[test]
