@@ -128,6 +128,21 @@ fn track(stream: Option<&Stream>, indexed: Option<&Audio>) -> AudioTrack {
             0 => sample_bits(caps),
             bits => bits,
         },
+        role: indexed.map(|audio| audio.role.clone()).unwrap_or_default(),
+    }
+}
+
+/// Takes the channels of a surround AAC track from the caps of its decoder. If they are described
+/// in a programme config element, demuxers and parsers report two channels, or guess the layout.
+pub(super) fn correct_channels(track: &mut AudioTrack, decoded: &gst::Caps) {
+    let info = gst_audio::AudioInfo::from_caps(decoded).ok();
+    let Some(info) = info.filter(|info| track.codec == "aac" && info.channels() > 2) else {
+        return;
+    };
+    let channels = u16::try_from(info.channels()).unwrap_or(track.channels);
+    if channels != track.channels || info.is_unpositioned() {
+        track.layout = layout(decoded, decoded, channels);
+        track.channels = channels;
     }
 }
 
@@ -210,7 +225,7 @@ fn aac_header(config: &[u8]) -> Option<(u32, u16)> {
     let mut channels = match bits.read(4)? {
         count @ 1..=6 => count,
         7 => 8,
-        // The channels are described in a program config element.
+        // The channels are described in a programme config element.
         _ => return None,
     };
     if object_type == SBR || object_type == PARAMETRIC_STEREO {

@@ -27,7 +27,7 @@ const SILENT_PACKETS_MAX: u64 = 2;
 const EXCERPTS: i64 = 4;
 
 /// The result of decoding a part of a track.
-#[derive(Debug, Default, Clone, Copy)]
+#[derive(Debug, Default, Clone)]
 struct Trial {
     /// Time of the first packet, relative to the first video frame.
     start_ns: Option<i64>,
@@ -35,6 +35,8 @@ struct Trial {
     /// Total duration of the packets, where it is known.
     coded_ns: u64,
     decoded_ns: u64,
+    /// The format of the first decoded samples.
+    caps: Option<gst::Caps>,
 }
 
 /// Skips the audio tracks of `probe` that can't be decoded, and fits the video to the others.
@@ -55,7 +57,7 @@ pub(super) fn run(path: &str, mut probe: Probe) -> Result<Probe, Failure> {
         let trial = (!is_known || track.duration_ns == 0)
             .then(|| decode_start(Input::new(path, &probe), position, &track))
             .flatten();
-        if let Some(trial) = trial.filter(|trial| !trial.has_passed(&track)) {
+        if let Some(trial) = trial.as_ref().filter(|trial| !trial.has_passed(&track)) {
             let (reason, why) = match trial.packets {
                 0 => ("empty", "it contains no audio"),
                 _ => ("undecodable", "its data can't be decoded"),
@@ -65,6 +67,9 @@ pub(super) fn run(path: &str, mut probe: Probe) -> Result<Probe, Failure> {
             track.skip(reason);
             probe.audio[usize::from(position)] = track;
             continue;
+        }
+        if let Some(caps) = trial.as_ref().and_then(|trial| trial.caps.as_ref()) {
+            super::audio::correct_channels(&mut probe.audio[usize::from(position)], caps);
         }
         let start = trial.and_then(|trial| trial.start_ns).unwrap_or(0);
         let end = start.saturating_add_unsigned(track.duration_ns);
@@ -148,11 +153,11 @@ fn decoder(probe: &Probe, position: u16) -> Option<Pipeline> {
 }
 
 impl Trial {
-    fn has_passed(self, track: &AudioTrack) -> bool {
+    fn has_passed(&self, track: &AudioTrack) -> bool {
         self.has_enough(track) || (1..=SILENT_PACKETS_MAX).contains(&self.packets)
     }
 
-    fn has_enough(self, track: &AudioTrack) -> bool {
+    fn has_enough(&self, track: &AudioTrack) -> bool {
         self.decoded_ns > ENOUGH_NS.min(track.duration_ns / 4)
     }
 
@@ -187,6 +192,7 @@ impl Trial {
             let sample = sink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
             let duration = sample.buffer().and_then(gst::BufferRef::duration);
             let mut trial = lock(&at_sink);
+            trial.caps = trial.caps.take().or_else(|| sample.caps_owned());
             trial.decoded_ns += duration.map_or(0, gst::ClockTime::nseconds);
             if trial.has_enough(&facts) {
                 wake(sink);
@@ -199,7 +205,7 @@ impl Trial {
         drop(running);
         match result {
             Err(failure) if failure.class != FailureClass::Input => Err(failure),
-            _ => Ok(*lock(&trial)),
+            _ => Ok(lock(&trial).clone()),
         }
     }
 }

@@ -166,7 +166,9 @@ fn adts(bytes: [u8; HEADER_BYTES]) -> Option<Header> {
         8_000,
     ];
     let [sync, layer, format, high, middle, low, blocks] = bytes.map(usize::from);
-    (sync == 0xff && layer & 0xf6 == 0xf0 && blocks % 4 == 0).then_some(Header {
+    // Without a channel configuration, decoding needs an element that only the first frame may have.
+    let can_start = blocks % 4 == 0 && (format & 1, high >> 6) != (0, 0);
+    (sync == 0xff && layer & 0xf6 == 0xf0 && can_start).then_some(Header {
         size: (high & 3) << 11 | middle << 3 | low >> 5,
         samples: 1024,
         rate: *RATES.get(format >> 2 & 15)?,
