@@ -24,13 +24,15 @@ pub const LAYOUT_NAMES: [(&str, &str); 6] = [
 pub const NO_SPEAKER: &str = "-";
 
 /// The codecs that workers decode, besides those that start with `pcm`.
-pub const DECODABLE_CODECS: [&str; 30] = [
+pub const DECODABLE_CODECS: [&str; 36] = [
     "aac",
     "aac_latm",
     "ac3",
+    "adpcm_g726",
     "adpcm_ima_qt",
     "adpcm_ima_wav",
     "adpcm_ms",
+    "adpcm_swf",
     "alac",
     "alaw",
     "AMR",
@@ -46,15 +48,19 @@ pub const DECODABLE_CODECS: [&str; 30] = [
     "mp2",
     "mp3",
     "mulaw",
+    "nellymoser_asao",
     "opus",
     "private-ts-lpcm",
     "private1-ac3",
     "private1-lpcm",
+    "s302m",
     "true-hd",
     "truehd",
     "vorbis",
     "wma1",
     "wma2",
+    "wma_lossless",
+    "wma_pro",
 ];
 
 /// What a file says about an audio track.
@@ -73,7 +79,7 @@ pub struct TrackRole {
 }
 
 /// What an audio track is for. Append only.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub enum Purpose {
     #[default]
     Main,
@@ -172,7 +178,7 @@ impl AudioTrack {
     pub fn is_pcm(&self) -> bool {
         self.codec.starts_with("pcm")
             || self.codec.ends_with("lpcm")
-            || [Self::ISO_PCM, Self::BLURAY_PCM].contains(&self.codec.as_str())
+            || [Self::ISO_PCM, Self::BLURAY_PCM, "s302m"].contains(&self.codec.as_str())
     }
 
     /// Whether all channels contain data instead of audio.

@@ -11,7 +11,12 @@
 
 use std::f32::consts::FRAC_1_SQRT_2;
 
-use crate::container::mp4::channels::Speaker;
+use protocol::media::probe::AudioTrack;
+use protocol::worker::AudioOutput;
+
+use super::CHANNELS;
+use super::pcm::can_be_float;
+use crate::container::mp4::channels::{self, Speaker};
 
 /// Gains of a channel in the left and in the right output.
 const fn gains(speaker: Speaker) -> (f32, f32) {
@@ -33,18 +38,39 @@ pub(super) struct Downmix {
 }
 
 impl Downmix {
-    /// Mono goes to both outputs. Two channels are always treated as left and right, regardless of
-    /// their speaker positions.
-    pub(super) fn new(speakers: &[Speaker]) -> Self {
-        let gains = match speakers {
-            [] | [_] => vec![(1.0, 1.0)],
-            [_, _] => vec![(1.0, 0.0), (0.0, 1.0)],
-            speakers => speakers.iter().copied().map(gains).collect(),
+    /// The share of the track at `position` in `output`. `speakers` has one entry for each of its
+    /// channels.
+    pub(super) fn of(
+        tracks: &[AudioTrack],
+        output: &AudioOutput,
+        position: u16,
+        speakers: &[Speaker],
+    ) -> Self {
+        let chosen = output.channels.iter().filter(|it| it.track == position);
+        let chosen: Vec<u16> = chosen.filter_map(|it| it.channel).collect();
+        // In a mix, the centre is at -3 dB on each side, which preserves its loudness.
+        let centre = match output.tracks.len() {
+            1 => (1.0, 1.0),
+            _ => gains(Speaker::Centre),
         };
+        let mut gains = match speakers {
+            [] | [_] => vec![mono_speaker(tracks, output, position).map_or(centre, gains)],
+            _ if chosen.len() == 1 => vec![centre; speakers.len()],
+            // Two channels are always left and right, regardless of their speaker positions.
+            [_, _] => vec![(1.0, 0.0), (0.0, 1.0)],
+            _ => speakers.iter().copied().map(gains).collect(),
+        };
+        let track = tracks.get(usize::from(position));
+        for (channel, gain) in (0..).zip(&mut gains) {
+            let is_data = track.is_some_and(|it| it.role.data_channels.contains(&channel));
+            if is_data || !chosen.is_empty() && !chosen.contains(&channel) {
+                *gain = (0.0, 0.0);
+            }
+        }
         Self { gains }
     }
 
-    pub(super) fn channels(&self) -> usize {
+    fn channels(&self) -> usize {
         self.gains.len()
     }
 
@@ -63,15 +89,40 @@ impl Downmix {
     }
 }
 
+/// Whether the mix of `output` can exceed full scale.
+pub(super) fn can_clip(tracks: &[AudioTrack], output: &AudioOutput) -> bool {
+    let mut mixed = (output.tracks.iter()).filter_map(|it| tracks.get(usize::from(*it)));
+    output.tracks.len() > 1 || mixed.any(|track| track.channels > CHANNELS || can_be_float(track))
+}
+
+/// The labelled speaker of the mono track at `position`. Labels count only in a mix that has both a
+/// left and a right track, so that a lone track never plays on one side.
+fn mono_speaker(tracks: &[AudioTrack], output: &AudioOutput, position: u16) -> Option<Speaker> {
+    let speaker = |position: u16| {
+        let label = tracks.get(usize::from(position))?.role.speaker.as_deref()?;
+        channels::speakers(label, 1)?.pop()
+    };
+    let has = |side| output.tracks.iter().any(|it| speaker(*it) == Some(side));
+    speaker(position).filter(|_| has(Speaker::Left) && has(Speaker::Right))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn alone(speakers: &[Speaker]) -> Downmix {
+        let output = AudioOutput {
+            tracks: vec![0],
+            ..AudioOutput::default()
+        };
+        Downmix::of(&[], &output, 0, speakers)
+    }
+
     #[test]
     fn mono_and_stereo_keep_their_level() {
-        let mono = Downmix::new(&[Speaker::Centre]);
+        let mono = alone(&[Speaker::Centre]);
         assert_eq!(mono.apply(&[0.5, -1.0]), [0.5, 0.5, -1.0, -1.0]);
-        let stereo = Downmix::new(&[Speaker::Left, Speaker::Right]);
+        let stereo = alone(&[Speaker::Left, Speaker::Right]);
         assert_eq!(stereo.apply(&[0.5, -1.0, 0.25]), [0.5, -1.0]);
     }
 
@@ -85,7 +136,7 @@ mod tests {
             Speaker::LeftSurround,
             Speaker::RightSurround,
         ];
-        let mix = Downmix::new(&speakers);
+        let mix = alone(&speakers);
         let heard = |channel: usize| {
             let mut samples = [0.0; 6];
             samples[channel] = 1.0;

@@ -42,8 +42,8 @@ impl Mixer {
         }
     }
 
-    /// Adds the next samples of a track, interleaved left and right, with `gain`.
-    pub(super) fn add(&mut self, input: usize, gain: f32, samples: &[f32]) {
+    /// Adds the next samples of a track, interleaved left and right.
+    pub(super) fn add(&mut self, input: usize, samples: &[f32]) {
         let Some(at) = self.inputs.get_mut(input) else {
             return;
         };
@@ -64,8 +64,8 @@ impl Mixer {
             self.sums.resize(end, [0.0; 2]);
         }
         for (sum, sample) in self.sums.range_mut(from..end).zip(new) {
-            sum[0] += sample[0] * gain;
-            sum[1] += sample[1] * gain;
+            sum[0] += sample[0];
+            sum[1] += sample[1];
         }
         self.skip_late_tracks();
     }
@@ -210,9 +210,9 @@ mod tests {
     #[test]
     fn tracks_are_mixed_in_whatever_order_they_arrive() {
         let mut mixer = Mixer::new(2);
-        mixer.add(0, 1.0, &[0.1, 0.2, 0.3, 0.4]);
+        mixer.add(0, &[0.1, 0.2, 0.3, 0.4]);
         assert_eq!(mixer.take(10), [0.0; 0]);
-        mixer.add(1, 0.5, &[1.0, 1.0]);
+        mixer.add(1, &[0.5, 0.5]);
         assert_eq!(mixer.take(10), [0.6, 0.7]);
         mixer.add_silence(1, 3);
         assert_eq!(mixer.take(10), [0.3, 0.4]);
@@ -227,7 +227,7 @@ mod tests {
         let mut mixer = Mixer::new(2);
         let second = vec![0.5; 96_000];
         for _ in 0..130 {
-            mixer.add(0, 1.0, &second);
+            mixer.add(0, &second);
         }
         let mut taken = 0;
         loop {
@@ -240,7 +240,7 @@ mod tests {
         assert_eq!(taken, 10 * 48_000);
         // The first ten seconds are dropped as too late; the eleventh is mixed.
         for _ in 0..11 {
-            mixer.add(1, 1.0, &second);
+            mixer.add(1, &second);
         }
         assert_eq!(mixer.take(1), [1.0, 1.0]);
     }

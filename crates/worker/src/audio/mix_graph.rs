@@ -1,17 +1,16 @@
 //! Routes the decoded audio tracks to the encoders of the renditions that contain them.
 
-use std::f32::consts::FRAC_1_SQRT_2;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
 use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::media::manifest::Peaks;
-use protocol::worker::AudioTask;
+use protocol::media::probe::AudioTrack;
+use protocol::worker::{AudioOutput, AudioTask};
 
-use super::downmix::Downmix;
+use super::downmix::{Downmix, can_clip};
 use super::mix::{Limiter, Mixer};
-use super::pcm::can_be_float;
 use super::{CHANNELS, FRAME, PRIMING_FRAMES, SAMPLE_RATE, Timeline, lock};
 use crate::audio::waveform::PeakBuilder;
 use crate::container::audio_clock::AudioClock;
@@ -28,6 +27,8 @@ pub(super) struct MixGraph {
     start: u64,
     /// Number of buffers that the decoders have output, including those before `start`.
     pub(super) decoded: u64,
+    /// All tracks in the probe result.
+    probed: Vec<AudioTrack>,
     tracks: Vec<Track>,
     outputs: Vec<Mix>,
 }
@@ -42,14 +43,14 @@ struct Track {
     /// for which some versions of qtdemux invent positions.
     only_container: bool,
     timeline: Timeline,
-    /// The downmix, and the caps that it was made for.
-    downmix: Option<(gst::Caps, Downmix)>,
+    /// The caps of the latest samples, and the speakers of their channels.
+    format: Option<(gst::Caps, Vec<Speaker>)>,
 }
 
 /// The mix for one rendition.
 struct Mix {
-    /// Indices of its tracks in the probe result, in the order of the mixer's inputs.
-    tracks: Vec<u16>,
+    /// Its tracks are in the order of the mixer's inputs.
+    spec: AudioOutput,
     mixer: Mixer,
     /// `None` if the mix cannot clip, because it is a single track of at most two channels that
     /// is not floating-point PCM.
@@ -80,21 +81,17 @@ impl MixGraph {
                     .and_then(|facts| channels::speakers(&facts.layout, facts.channels.into())),
                 only_container: is_pcm && is_movie,
                 timeline: Timeline::new(samples.end - samples.start),
-                downmix: None,
+                format: None,
             }
         };
         let outputs = task.outputs.iter().zip(encoders).map(|(output, encoder)| {
             let source = encoder
                 .element(Pipeline::SOURCE)?
                 .downcast::<gst_app::AppSrc>();
-            let track = |position: &u16| task.probe.audio.get(usize::from(*position));
-            let mut tracks = output.tracks.iter().filter_map(track);
-            let can_clip = output.tracks.len() > 1
-                || tracks.any(|track| track.channels > CHANNELS || can_be_float(track));
             Ok(Mix {
-                tracks: output.tracks.clone(),
+                spec: output.clone(),
                 mixer: Mixer::new(output.tracks.len()),
-                limiter: can_clip.then(Limiter::default),
+                limiter: can_clip(&task.probe.audio, output).then(Limiter::default),
                 position: samples.start,
                 waveform: task.waveform_samples().map(|range| {
                     (
@@ -108,6 +105,7 @@ impl MixGraph {
         Ok(Self {
             start: samples.start,
             decoded: 0,
+            probed: task.probe.audio.clone(),
             tracks: task.tracks().into_iter().map(track).collect(),
             outputs: outputs.collect::<Result<_, Failure>>()?,
         })
@@ -140,32 +138,27 @@ impl MixGraph {
             .iter_mut()
             .find(|track| track.position == position);
         let track = track.ok_or_else(|| internal("received samples for an unknown track"))?;
-        let downmix = track.downmix(caps)?;
-        let stereo = downmix.apply(samples);
-        let is_mono = downmix.channels() == 1;
+        let speakers = track.decoded_speakers(caps)?;
+        let channels = speakers.len().max(1);
         let at = at.map(|at| at.saturating_sub_unsigned(self.start));
-        let placed = track.timeline.place(at, (stereo.len() / 2) as u64);
+        let placed = track.timeline.place(at, (samples.len() / channels) as u64);
         let from = usize::try_from(placed.skip)
             .unwrap_or(usize::MAX)
-            .saturating_mul(2);
-        let length = usize::try_from(placed.take).unwrap_or(0).saturating_mul(2);
-        let part = stereo
+            .saturating_mul(channels);
+        let length = usize::try_from(placed.take)
+            .unwrap_or(0)
+            .saturating_mul(channels);
+        let part = samples
             .get(from..from.saturating_add(length))
             .unwrap_or_default();
         for output in &mut self.outputs {
-            let input = output.tracks.iter().position(|track| *track == position);
+            let input = output.spec.tracks.iter().position(|it| *it == position);
             let Some(input) = input else {
                 continue;
             };
-            // When mixed with other tracks, mono is panned to the centre at -3 dB, which preserves
-            // its loudness.
-            let gain = if is_mono && output.tracks.len() > 1 {
-                FRAC_1_SQRT_2
-            } else {
-                1.0
-            };
+            let downmix = Downmix::of(&self.probed, &output.spec, position, &speakers);
             output.mixer.add_silence(input, placed.silence);
-            output.mixer.add(input, gain, part);
+            output.mixer.add(input, &downmix.apply(part));
             output.forward_mixed()?;
         }
         Ok(())
@@ -180,7 +173,7 @@ impl MixGraph {
     ) -> Result<Vec<Peaks>, Failure> {
         let mut waveforms = Vec::new();
         for (output, spec) in self.outputs.iter_mut().zip(&task.outputs) {
-            for (input, position) in output.tracks.iter().enumerate() {
+            for (input, position) in spec.tracks.iter().enumerate() {
                 let track = self.tracks.iter().find(|track| track.position == *position);
                 let rest = track.map_or(0, |track| track.timeline.remaining());
                 output.mixer.add_silence(input, rest);
@@ -210,8 +203,8 @@ impl MixGraph {
 }
 
 impl Track {
-    fn downmix(&mut self, caps: &gst::CapsRef) -> Result<&Downmix, Failure> {
-        let known = self.downmix.as_ref();
+    fn decoded_speakers(&mut self, caps: &gst::CapsRef) -> Result<Vec<Speaker>, Failure> {
+        let known = self.format.as_ref();
         if known.is_none_or(|(known, _)| **known != *caps) {
             let info = gst_audio::AudioInfo::from_caps(caps);
             let info = info.map_err(|error| internal(&error.to_string()))?;
@@ -222,9 +215,9 @@ impl Track {
                 }
                 None => speakers(&info),
             };
-            self.downmix = Some((caps.to_owned(), Downmix::new(&speakers)));
+            self.format = Some((caps.to_owned(), speakers));
         }
-        let made = self.downmix.as_ref().map(|(_, downmix)| downmix);
+        let made = self.format.as_ref().map(|(_, speakers)| speakers.clone());
         made.ok_or_else(|| internal("a track has no channels"))
     }
 }

@@ -1,4 +1,4 @@
-//! Pure: selects the audio renditions to publish and builds their AAC encoding pipelines.
+//! Pure: builds the pipelines that decode audio tracks and encode the AAC renditions.
 //!
 //! Decoder and encoder are separate pipelines. In between, the worker places every PCM sample by
 //! its timestamp, so that gaps, late starts and the encoder's priming are handled in one place.
@@ -87,6 +87,26 @@ pub(crate) fn decode(probe: &Probe, outputs: &[AudioOutput]) -> Result<Pipeline,
         .flat_map(|output| &output.tracks)
         .copied()
         .collect();
+    let conversion = format!(
+        "audioconvert ! audioresample quality=6 ! capsfilter caps=\"audio/x-raw,format=F32LE,layout=interleaved,rate={SAMPLE_RATE}\""
+    );
+    decode_with(probe, tracks, &conversion)
+}
+
+/// Decodes `tracks` to interleaved 32-bit integers, without changing their sample rate or any bit.
+///
+/// # Errors
+/// An unsupported container or codec, or a missing track.
+pub(crate) fn decode_unchanged(probe: &Probe, tracks: &[u16]) -> Result<Pipeline, Error> {
+    let conversion = "audioconvert dithering=none ! audio/x-raw,format=S32LE,layout=interleaved";
+    decode_with(probe, tracks.iter().copied(), conversion)
+}
+
+fn decode_with(
+    probe: &Probe,
+    tracks: impl IntoIterator<Item = u16>,
+    conversion: &str,
+) -> Result<Pipeline, Error> {
     source(&probe.container)?;
     let mut text = String::new();
     for (index, track) in tracks.into_iter().enumerate() {
@@ -94,7 +114,7 @@ pub(crate) fn decode(probe: &Probe, outputs: &[AudioOutput]) -> Result<Pipeline,
         let audio = audio.ok_or(Error::Track(track))?;
         let _ = write!(
             text,
-            " {} ! {} ! audioconvert ! audioresample quality=6 ! capsfilter caps=\"audio/x-raw,format=F32LE,layout=interleaved,rate={SAMPLE_RATE}\" ! appsink name={} sync=false async=false max-buffers=32",
+            " {} ! {} ! {conversion} ! appsink name={} sync=false async=false max-buffers=32",
             audio_entry(index),
             audio_decoder(&audio.codec)?,
             Pipeline::sink(index),

@@ -1,14 +1,15 @@
 //! Mixes the audio of a review file to stereo, and encodes it as one AAC track.
 
-use std::f32::consts::FRAC_1_SQRT_2;
 use std::fs::File;
 use std::os::unix::fs::FileExt;
 use std::sync::{Arc, Mutex};
 
 use gst::prelude::*;
 use protocol::failure::Failure;
+use protocol::media::probe::{AudioTrack, Probe};
+use protocol::worker::AudioOutput;
 
-use super::downmix::Downmix;
+use super::downmix::{Downmix, can_clip};
 use super::file_tracks::ExportAudio;
 use super::mix::Limiter;
 use super::mix_graph::push;
@@ -61,8 +62,10 @@ impl StereoTrack {
     pub(crate) const PRIMING: u64 = PRIMING_FRAMES * FRAME;
 
     /// Encodes `silence` samples of silence, followed by `length` samples of the mix of `audio`.
-    /// Its tracks must have floating-point samples at 48 kHz.
+    /// It must have the tracks of the default rendition of `probe`, as floating-point samples at
+    /// 48 kHz.
     pub(crate) fn encode(
+        probe: &Probe,
         audio: &ExportAudio,
         silence: u64,
         length: u64,
@@ -91,13 +94,11 @@ impl StereoTrack {
 
         let zeros = |samples: u64| vec![0.0; 2 * usize::try_from(samples).unwrap_or(0)];
         push(&source, &zeros(silence))?;
-        let tracks = audio.described();
-        let can_clip = |track| super::pcm::can_be_float(track) || track.channels > CHANNELS;
-        let can_clip = tracks.len() > 1 || tracks.iter().any(|(_, track)| can_clip(*track));
-        let mut limiter = can_clip.then(Limiter::default);
+        let output = pipeline::outputs(probe)?.swap_remove(0);
+        let mut limiter = can_clip(&probe.audio, &output).then(Limiter::default);
         for start in (0..length).step_by(BLOCK) {
             let count = usize::try_from(length - start).map_or(BLOCK, |left| left.min(BLOCK));
-            let mut mixed = mix(audio, start, count)?;
+            let mut mixed = mix(&probe.audio, &output, audio, start, count)?;
             if let Some(limiter) = &mut limiter {
                 mixed = limiter.apply(&mixed);
             }
@@ -166,10 +167,16 @@ impl StereoTrack {
 }
 
 /// Mixes `count` samples of all tracks from `start`, with the same gains as the audio renditions.
-fn mix(audio: &ExportAudio, start: u64, count: usize) -> Result<Vec<f32>, Failure> {
+fn mix(
+    probed: &[AudioTrack],
+    output: &AudioOutput,
+    audio: &ExportAudio,
+    start: u64,
+    count: usize,
+) -> Result<Vec<f32>, Failure> {
     let mut mixed = vec![0.0; 2 * count];
     let tracks = audio.described();
-    for ((_, track), pcm) in tracks.iter().zip(audio.samples()) {
+    for ((plan, track), pcm) in tracks.iter().zip(audio.samples()) {
         let channels = usize::from(track.channels);
         let mut bytes = vec![0; 4 * channels * count];
         let read = (pcm.file).read_exact_at(&mut bytes, start * 4 * channels as u64);
@@ -178,14 +185,10 @@ fn mix(audio: &ExportAudio, start: u64, count: usize) -> Result<Vec<f32>, Failur
         let samples = samples.map(|sample| if sample.is_finite() { sample } else { 0.0 });
         let speakers = channels::speakers(&track.layout, channels);
         let speakers = speakers.unwrap_or_else(|| vec![Speaker::Unknown; channels]);
-        let gain = if channels == 1 && tracks.len() > 1 {
-            FRAC_1_SQRT_2
-        } else {
-            1.0
-        };
-        let stereo = Downmix::new(&speakers).apply(&samples.collect::<Vec<_>>());
+        let downmix = Downmix::of(probed, output, plan.position, &speakers);
+        let stereo = downmix.apply(&samples.collect::<Vec<_>>());
         for (sum, sample) in mixed.iter_mut().zip(stereo) {
-            *sum += gain * sample;
+            *sum += sample;
         }
     }
     Ok(mixed)

@@ -5,6 +5,7 @@ use std::time::Duration;
 use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::media::Resolution;
+use protocol::media::audio_roles::AudioChoice;
 use protocol::media::probe::{
     Alpha, AudioTrack, Found, Geometry, Keyframes, Probe, Recording, SourceTimecode, VideoTrack,
     Web, display_size,
@@ -83,6 +84,7 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             source: "tag".to_owned(),
         }),
         found: Found {
+            audio_choice: Some(AudioChoice::default()),
             parts: 0,
             reel_source: reel.as_ref().map(|_| format.to_owned()),
             keyframes: Keyframes::of(keyframes(frames), frames),

@@ -6,12 +6,14 @@ use std::io::{Read, Seek, SeekFrom};
 
 use protocol::failure::Failure;
 use protocol::media::FrameRate;
+use protocol::media::audio_roles::TrackRole;
 use protocol::media::binary::read_array;
 use protocol::media::probe::{Colour, Recording, SourceTimecode, Web};
 use protocol::media::timecode::{Counting, Timecode};
 
 use super::lead_in::Skipped;
 use super::notices::Notices;
+use crate::container::audio_roles;
 use crate::container::gps;
 use crate::container::image_metadata::ImageMetadata;
 use crate::container::mp4::demux_patch::{self, Patch};
@@ -87,6 +89,7 @@ pub(super) struct Audio {
     pub(super) layout: Option<String>,
     pub(super) sample_bits: u16,
     pub(super) iso_pcm: Option<IsoPcm>,
+    pub(super) role: TrackRole,
 }
 
 impl Index {
@@ -406,6 +409,7 @@ fn audio(track: &Track<'_>, movie: &Movie<'_>) -> Audio {
         layout: entry.layout,
         sample_bits: entry.sample_bits,
         iso_pcm: IsoPcm::of(track),
+        role: audio_roles::mp4::role(track),
     }
 }
 

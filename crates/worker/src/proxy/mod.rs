@@ -76,7 +76,10 @@ pub(super) fn run(
     let stereo = (task.preset.codec.is_review() && audio.samples().next().is_some()).then(|| {
         let silence = sample_at(slate, part.rate, SAMPLE_RATE);
         let (_, length) = part.samples(SAMPLE_RATE);
-        StereoTrack::encode(&audio, silence, length, &scratch, &mut || steps.report(0))
+        let recording = task.recording.as_ref().filter(|_| task.audio.is_empty());
+        let probe = recording.map_or(&task.probe, |recording| &recording.probe);
+        let tick = &mut || steps.report(0);
+        StereoTrack::encode(probe, &audio, silence, length, &scratch, tick)
     });
     let stereo = stereo.transpose()?;
     let object = file::write(

@@ -70,7 +70,8 @@ impl Catalog {
         probe: &Probe,
     ) -> Result<Render, Failure> {
         let mut probe = Box::new(probe.clone());
-        limits::fit_into_command(&mut probe, FormatLevel::THIRD);
+        let level = Some(self.level()).filter(|level| level.has_audio_roles());
+        limits::fit_into_command(&mut probe, level.unwrap_or(FormatLevel::THIRD));
         let render = Render {
             generation,
             video,

@@ -64,7 +64,7 @@ impl SyncStep {
     }
 
     fn size_bytes(&self) -> usize {
-        let encoded = codec::encode_at(FormatLevel::THIRD, self);
+        let encoded = codec::encode_at(FormatLevel::NEWEST, self);
         encoded.map_or(usize::MAX, |bytes| bytes.len())
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! The box contains a Core Audio `AudioChannelLayout`, which assigns a speaker to each channel.
 
+use protocol::media::audio_roles::{LAYOUT_NAMES, NO_SPEAKER, layout_channels};
 use protocol::media::isobmff::Reader;
 
 /// Speaker position of a channel.
@@ -39,8 +40,6 @@ const LABELS: [(u32, &str, Speaker); 16] = [
     (38, "Lt", Speaker::Left),
     (39, "Rt", Speaker::Right),
 ];
-/// Label of a channel without a speaker position.
-const NO_POSITION: &str = "-";
 
 /// Layouts and their channel order, keyed by the upper 16 bits of the layout tag.
 const LAYOUTS: [(u32, &str); 20] = [
@@ -72,26 +71,28 @@ const DISCRETE: u32 = 147;
 const BY_DESCRIPTIONS: u32 = 0;
 const BY_BITMAP: u32 = 1 << 16;
 
-/// Common layout names and their channels.
-const NAMES: [(&str, &str); 6] = [
-    ("stereo", "L R"),
-    ("stereo", "Lt Rt"),
-    ("5.1", "L R C LFE Ls Rs"),
-    ("5.1", "L R C LFE Lsd Rsd"),
-    ("7.1", "L R C LFE Ls Rs Rls Rrs"),
-    ("7.1", "L R C LFE Lsd Rsd Rls Rrs"),
-];
-
 /// Maximum number of channel descriptions to read.
 const CHANNELS_MAX: usize = 64;
 
 /// Parses the content of a `chan` box into the format of `AudioTrack::layout`; `None` if it has no
 /// speaker positions.
 pub fn layout(chan: &[u8]) -> Option<String> {
+    named(&labels(chan)?)
+}
+
+/// The speaker label in the `chan` box of a mono track, such as `L`.
+pub fn speaker(chan: &[u8]) -> Option<String> {
+    match labels(chan)?[..] {
+        [label] if label != NO_SPEAKER => Some(label.to_owned()),
+        _ => None,
+    }
+}
+
+fn labels(chan: &[u8]) -> Option<Vec<&'static str>> {
     let mut reader = Reader::new(chan);
     reader.version_flags()?;
     let (tag, bitmap, count) = (reader.u32()?, reader.u32()?, reader.u32()?);
-    let labels: Vec<&str> = match tag {
+    Some(match tag {
         BY_DESCRIPTIONS => {
             let count = usize::try_from(count).ok()?.min(CHANNELS_MAX);
             let mut labels = Vec::new();
@@ -102,31 +103,35 @@ pub fn layout(chan: &[u8]) -> Option<String> {
             }
             labels
         }
-        BY_BITMAP => return of_bits(bitmap),
-        tag if tag >> 16 == MONO => return Some("mono".to_owned()),
+        BY_BITMAP => labels_of_bits(bitmap),
+        tag if tag >> 16 == MONO => vec![NO_SPEAKER],
         tag => {
             let known = LAYOUTS.iter().find(|(known, _)| *known == tag >> 16)?;
             known.1.split(' ').collect()
         }
-    };
-    named(&labels)
+    })
 }
 
 /// Converts a speaker bitmask to a layout. The `chan` box and `dwChannelMask` in WAV use the same
 /// bits.
 pub fn of_bits(bitmap: u32) -> Option<String> {
-    let bits = (0..11).filter(|bit| bitmap >> bit & 1 == 1);
-    named(&bits.map(|bit| label(bit + 1)).collect::<Vec<_>>())
+    named(&labels_of_bits(bitmap))
 }
 
-fn named(labels: &[&str]) -> Option<String> {
+fn labels_of_bits(bitmap: u32) -> Vec<&'static str> {
+    let bits = (0..11).filter(|bit| bitmap >> bit & 1 == 1);
+    bits.map(|bit| label(bit + 1)).collect()
+}
+
+/// The layout of channels with these `labels`; `None` if they have no speaker positions.
+pub fn named(labels: &[&str]) -> Option<String> {
     match labels {
         [] => None,
         [_] => Some("mono".to_owned()),
-        labels if labels.iter().all(|label| *label == NO_POSITION) => None,
+        labels if labels.iter().all(|label| *label == NO_SPEAKER) => None,
         labels => {
             let list = labels.join(" ");
-            let name = NAMES.iter().find(|(_, channels)| *channels == list);
+            let name = LAYOUT_NAMES.iter().find(|(_, channels)| *channels == list);
             Some(name.map_or(list, |(name, _)| (*name).to_owned()))
         }
     }
@@ -134,14 +139,13 @@ fn named(labels: &[&str]) -> Option<String> {
 
 fn label(number: u32) -> &'static str {
     let known = LABELS.iter().find(|(known, _, _)| *known == number);
-    known.map_or(NO_POSITION, |(_, name, _)| name)
+    known.map_or(NO_SPEAKER, |(_, name, _)| name)
 }
 
 /// The speakers of a layout in the format of `AudioTrack::layout`; `None` if it does not have one
 /// per channel.
 pub fn speakers(layout: &str, channels: usize) -> Option<Vec<Speaker>> {
-    let named = NAMES.iter().find(|(name, _)| *name == layout);
-    let list = named.map_or(layout, |(_, channels)| channels);
+    let list = layout_channels(layout);
     let speaker = |name: &str| {
         let known = LABELS.iter().find(|(_, known, _)| *known == name);
         known.map_or(Speaker::Unknown, |(_, _, speaker)| *speaker)
@@ -153,8 +157,7 @@ pub fn speakers(layout: &str, channels: usize) -> Option<Vec<Speaker>> {
 
 /// Core Audio's tag for a layout.
 pub fn tag(layout: &str, channels: u16) -> u32 {
-    let named = NAMES.iter().find(|(name, _)| *name == layout);
-    let list = named.map_or(layout, |(_, channels)| channels);
+    let list = layout_channels(layout);
     let known = LAYOUTS.iter().find(|(_, known)| *known == list);
     let known = known.filter(|(_, list)| list.split(' ').count() == usize::from(channels));
     let number = match (known, channels) {

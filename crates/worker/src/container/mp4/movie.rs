@@ -172,6 +172,8 @@ pub struct AudioEntry {
     pub sample_bits: u16,
     /// Channel layout, as in `AudioTrack::layout`.
     pub layout: Option<String>,
+    /// The speaker label of a mono track.
+    pub speaker: Option<String>,
     /// Whether the samples are little-endian floats, which qtdemux 1.22 mistakes for big-endian.
     pub is_little_float: bool,
 }
@@ -347,6 +349,7 @@ impl<'a> Track<'a> {
             is_little_float: is_float && order().is_some_and(|order| order.ends_with(&[1])),
             sample_bits,
             layout: layout.and_then(channels::layout),
+            speaker: layout.and_then(channels::speaker),
         })
     }
 

@@ -221,7 +221,7 @@ pub(super) const EXPORTS: &[Row] = &[
         small!(
             "out $V $TONE -f lavfi -i sine=880:r=48000 -t 2 -map 0 -map 1 -map 2 $AVC -c:a aac -disposition:a:0 0 -disposition:a:1 default"
         ),
-        "audio=aac/1,aac/1 tones=440,880",
+        "audio=aac/1,aac/1 tones=880,440",
     ),
     (
         true,

@@ -5,6 +5,7 @@ mod damage;
 mod held_frames;
 mod legacy;
 mod levels;
+mod roles;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

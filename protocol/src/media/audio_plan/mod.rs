@@ -3,6 +3,9 @@
 //! Every output that mixes audio follows this decision, and all pieces of a video must agree on it.
 //! Once released, it can change only for probes that have a new field.
 
+#[cfg(test)]
+mod tests;
+
 use super::audio_roles::{AudioChoice, AudioSource, NO_SPEAKER, Purpose};
 use super::probe::{AudioTrack, Probe};
 use crate::legacy;
@@ -241,10 +244,12 @@ impl FileFacts {
     fn of(probe: &Probe) -> Self {
         let mut languages = probe.audio.iter().filter_map(|it| it.language.as_deref());
         let language = languages.next();
-        let mut flags = probe.audio.iter().map(|track| track.role.is_default);
+        let mut roles = probe.audio.iter().map(|track| &track.role);
+        let is_plain = roles.next().is_some_and(|first| first.is_default)
+            && roles.all(|it| !it.is_default && (!it.is_disabled || it.alternate_group != 0));
         Self {
             has_several_languages: languages.any(|other| Some(other) != language),
-            has_chosen_flags: flags.next() != Some(true) || flags.any(|is_default| is_default),
+            has_chosen_flags: !is_plain,
         }
     }
 }
