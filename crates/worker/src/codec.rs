@@ -92,6 +92,8 @@ const CODECS: &[VideoCodec] = &[
     codec(crate::sequence::CODEC, "", "", false),
     codec("theora", "theoraparse", "theoradec", false),
     codec("flv1", "", "avdec_flv", false),
+    codec("flashsv", "", "avdec_flashsv", false),
+    codec("zmbv", "", "avdec_zmbv", false),
     codec("vp6f", "", "avdec_vp6f", false),
     // Force square pixels, because avidemux reports a negative pixel aspect ratio for frames that
     // are stored top-down.
@@ -213,6 +215,8 @@ fn name_of(caps: &gst::StructureRef) -> Option<&'static str> {
         "video/x-fraps" => "fraps",
         "video/x-msvideocodec" => "msvideo1",
         "video/x-flash-video" => "flv1",
+        "video/x-flash-screen" => "flashsv",
+        "video/x-zmbv" => "zmbv",
         "video/x-vp6-flash" => "vp6f",
         "video/x-raw" => "raw",
         "video/x-rle" => match text("layout") {

@@ -211,6 +211,13 @@ pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
         "adpcm_ima_qt" => "avdec_adpcm_ima_qt",
         "wma1" => "avdec_wmav1",
         "wma2" => "avdec_wmav2",
+        // `Probe::limit_to` must list the codecs that older workers lack.
+        "adpcm_g726" => "avdec_g726",
+        "adpcm_swf" => "avdec_adpcm_swf",
+        "nellymoser_asao" => "avdec_nellymoser",
+        "s302m" => "avdec_s302m",
+        "wma_lossless" => "avdec_wmalossless",
+        "wma_pro" => "avdec_wmapro",
         // Demuxers output linear PCM of every width as raw audio.
         codec if codec.starts_with("pcm") => "identity",
         other => return Err(Error::AudioCodec(other.to_owned())),

@@ -9,6 +9,7 @@ use proptest::prelude::*;
 use protocol::media::timecode::{Counting, Timecode};
 use protocol::media::{FrameRange, FrameRate};
 
+use super::first_packets::FirstPackets;
 use super::frame_header::Parser;
 use super::mp4::cut::Cut;
 use super::mp4::layout::Layout;
@@ -446,6 +447,12 @@ proptest! {
         parse_file(&bytes);
         parse_index(&bytes);
         parse_seekable(&bytes);
+        let flv = b"FLV\x01\x05\0\0\0\x09\0\0\0\0\x08\0\0";
+        for start in [&b"\0\0\x01\xba"[..], b"\0\0\x01\xbd\0", flv] {
+            let file = [start, &bytes[..]].concat();
+            FirstPackets::of_program_stream(&file[..]).expect("memory can be read");
+            FirstPackets::of_flv(&file[..]).expect("memory can be read");
+        }
     }
 
     #[test]

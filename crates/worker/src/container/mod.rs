@@ -35,13 +35,16 @@ pub mod timing;
 
 pub(crate) mod bits;
 pub mod coded_frames;
+pub mod dv;
 pub mod first_gop;
+pub mod first_packets;
 pub mod frame_header;
 pub mod join;
 pub mod mp4;
 pub mod mpeg4;
 pub mod programme;
 pub mod seek;
+pub mod track_list;
 
 #[cfg(test)]
 mod fuzz;

@@ -14,10 +14,12 @@ pub(crate) mod camera_raw;
 pub(crate) mod check;
 pub(crate) mod coded_samples;
 pub(crate) mod demuxed_video;
+mod dv;
 pub(crate) mod guard;
 pub(crate) mod matroska_time;
 pub(crate) mod original;
 pub(crate) mod pcm_reader;
+mod preamble;
 pub(crate) mod programme;
 pub(crate) mod sample_reader;
 mod uncoded_frames;
@@ -88,10 +90,10 @@ impl<'a> Input<'a> {
         }))
     }
 
-    /// The frames of an MXF file with a single track.
+    /// The frames of an MXF file with a single track, or of raw DV above 25 Mbit/s.
     fn atom(self) -> Result<Option<Atom>, Failure> {
         if self.probe.container != "mxf" {
-            return Ok(None);
+            return Ok(dv::tracks(self)?.map(|tracks| tracks.video));
         }
         let atom = Original::open(self.path).and_then(|mut file| {
             let size_bytes = file.size_bytes();
@@ -247,6 +249,10 @@ impl<'a> Input<'a> {
             let running = camera_raw::open_audio(description, self.path, self.probe, positions)?;
             return Ok((running, vec![AudioClock::starting(0); positions.len()]));
         }
+        if let Some(tracks) = dv::tracks(self)? {
+            let running = dv::open_audio(description, self.path, &tracks, positions)?;
+            return Ok((running, vec![AudioClock::starting(0); positions.len()]));
+        }
         if let Some(index) = self.index()? {
             let movie = index
                 .movie()
@@ -344,6 +350,18 @@ impl<'a> Input<'a> {
         };
         running.with_stable_programme(self.path, extent)
     }
+}
+
+/// Waits until all of the file at `path` is on disk. A source that pushes its data doesn't wait for
+/// missing chunks, unlike one from which a demuxer pulls.
+fn wait_until_complete(path: &Path) -> Result<(), Failure> {
+    let read = Original::open(path).and_then(|mut file| {
+        if !file.has(0..file.size_bytes()) {
+            io::copy(&mut file, &mut io::sink())?;
+        }
+        Ok(())
+    });
+    read.map_err(|error| unreadable(&error))
 }
 
 /// Rewrites the caps of the floating-point samples that arrive at `entry` to little-endian.

@@ -1,4 +1,4 @@
-//! Applies a transport stream's [`Rewrite`] and [`Clock`] to the bytes that tsdemux reads.
+//! Changes the bytes that a demuxer reads, so that it finds one programme with all its tracks.
 
 use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::Path;
@@ -9,10 +9,12 @@ use protocol::failure::Failure;
 
 use super::original::Original;
 use super::sample_reader::unreadable;
+use super::{preamble, wait_until_complete};
 use crate::audio::lock;
-use crate::container::programme::Rewrite;
+use crate::container::first_packets::FirstPackets;
 use crate::container::programme::clock::Clock;
 use crate::container::programme::packets::SYNC_BYTES;
+use crate::container::programme::{Plan, Rewrite};
 use crate::pipeline::{Pipeline, Running, internal};
 
 /// How much of a file is read to find its programme tables.
@@ -26,20 +28,22 @@ pub(crate) enum Extent {
 }
 
 impl Running {
-    /// Calls [`stabilise`] for the source, if the pipeline reads a transport stream.
+    /// Calls [`stabilise`] for the source and the demuxer.
     pub(crate) fn with_stable_programme(self, path: &str, extent: Extent) -> Result<Self, Failure> {
-        let demuxer = self.element(Pipeline::DEMUX)?.factory();
-        if demuxer.is_some_and(|factory| factory.name() == "tsdemux") {
-            stabilise(&self.element(Pipeline::SOURCE)?, Path::new(path), extent)?;
-        }
+        let (source, demuxer) = (
+            self.element(Pipeline::SOURCE)?,
+            self.element(Pipeline::DEMUX)?,
+        );
+        stabilise(&source, &demuxer, Path::new(path), extent)?;
         Ok(self)
     }
 }
 
-/// Makes `source` output the transport stream at `path` with one programme that never changes.
-/// Returns whether that takes a rewrite.
+/// Makes `demuxer` expose every track of the file at `path` from the start, and never change them.
+/// Returns whether `source` has to output anything else than the file for that.
 pub(crate) fn stabilise(
     source: &gst::Element,
+    demuxer: &gst::Element,
     path: &Path,
     extent: Extent,
 ) -> Result<bool, Failure> {
@@ -47,14 +51,46 @@ pub(crate) fn stabilise(
         Extent::Start => 8 << 20,
         Extent::Tables | Extent::Whole => u64::MAX,
     };
-    let mut file = Original::open(path).map_err(|error| unreadable(&error))?;
-    let mut clock = Clock::default();
-    let rewrite = Rewrite::plan((&mut file).take(limit_bytes), &mut clock);
-    let rewrite = rewrite.map_err(|error| unreadable(&error))?;
-    let clock = Some(clock).filter(|clock| matches!(extent, Extent::Whole) && clock.has_gaps());
-    if rewrite.is_none() && clock.is_none() {
-        return Ok(false);
+    let pad = source.static_pad("src");
+    let pad = pad.ok_or_else(|| internal("the source has no pad"))?;
+    let open = || Original::open(path).map_err(|error| unreadable(&error));
+    let name = demuxer.factory().map(|factory| factory.name());
+    let packets = match (name.as_deref(), extent) {
+        (Some("tsdemux"), _) => {
+            let mut clock = Clock::default();
+            let plan = Plan::read(open()?.take(limit_bytes), &mut clock);
+            let plan = plan.map_err(|error| unreadable(&error))?;
+            let clock = Some(clock).filter(|it| matches!(extent, Extent::Whole) && it.has_gaps());
+            let is_rewritten = plan.rewrite.is_some() || clock.is_some();
+            if is_rewritten {
+                rewrite_packets(&pad, open()?, plan.rewrite, clock);
+            }
+            let Some(tables) = plan.preamble else {
+                return Ok(is_rewritten);
+            };
+            wait_until_complete(path)?;
+            preamble::insert(&pad, demuxer, tables);
+            return Ok(true);
+        }
+        // Probes from before format level 3 don't list late tracks.
+        (Some("mpegpsdemux"), Extent::Start | Extent::Whole) => {
+            FirstPackets::of_program_stream(open()?.take(limit_bytes))
+        }
+        (Some("flvdemux"), Extent::Start | Extent::Whole) => {
+            FirstPackets::of_flv(open()?.take(limit_bytes))
+        }
+        _ => return Ok(false),
+    };
+    let packets = packets.map_err(|error| unreadable(&error))?;
+    if packets.has_late_track {
+        wait_until_complete(path)?;
+        preamble::insert(&pad, demuxer, packets.preamble);
     }
+    Ok(packets.has_late_track)
+}
+
+/// Applies `rewrite` and `clock` to the bytes of `file` that leave `pad`.
+fn rewrite_packets(pad: &gst::Pad, file: Original, rewrite: Option<Rewrite>, clock: Option<Clock>) {
     let apply = move |offset, bytes: &mut [u8]| {
         if let Some(clock) = &clock {
             clock.slow_down(offset, bytes);
@@ -63,8 +99,6 @@ pub(crate) fn stabilise(
             rewrite.apply(offset, bytes);
         }
     };
-    let pad = source.static_pad("src");
-    let pad = pad.ok_or_else(|| internal("the source has no pad"))?;
     let file = Mutex::new(file);
     let mask = gst::PadProbeType::BUFFER | gst::PadProbeType::PULL | gst::PadProbeType::PUSH;
     pad.add_probe(mask, move |pad, info| {
@@ -76,7 +110,6 @@ pub(crate) fn stabilise(
         }
         gst::PadProbeReturn::Ok
     });
-    Ok(true)
 }
 
 /// Rewrites `buffer`. The bytes around it are read too, because it can start and end within packets.

@@ -10,6 +10,7 @@ use protocol::media::FrameRate;
 use protocol::media::probe::{
     AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack,
 };
+use protocol::media::programme::Programme;
 use protocol::media::timecode::Counting;
 
 use super::notices::Notices;
@@ -136,7 +137,11 @@ pub(super) fn of_streams(
     if facts.duration_ns == 0 {
         return Err(Refusal::NoAudioSamples.with_detail(scan.error.clone().unwrap_or_default()));
     }
-    audio_check::run(&path.to_string_lossy(), facts.probe(notices)?)
+    let mut probe = facts.probe(notices)?;
+    if scan.is_rewritten {
+        probe.found.programme = Programme::Rewritten;
+    }
+    audio_check::run(&path.to_string_lossy(), probe)
 }
 
 fn default_rate() -> FrameRate {

@@ -1,5 +1,8 @@
 //! Supported containers, and the names of codecs.
 
+/// The caps of AES3 audio in a transport stream (SMPTE ST 302).
+const S302M: &str = "audio/x-smpte-302m";
+
 /// A supported container.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Container {
@@ -51,6 +54,35 @@ pub(crate) fn is_packetised(name: &str) -> bool {
     matches!(name, "mp4" | "mov" | "mkv" | "webm" | "flv")
 }
 
+/// The container's identifier of the codec that `caps` describe, or else GStreamer's name for it.
+pub(super) fn codec_id(caps: &gst::StructureRef) -> String {
+    let number = |field: &str| {
+        let signed = caps.get::<i32>(field).map(i32::cast_unsigned);
+        signed.or_else(|_| caps.get::<u32>(field)).ok()
+    };
+    let text = |field: &str| caps.get::<String>(field).ok();
+    let name = caps.name().as_str();
+    // AVI and ASF identify video by a four-character code, and audio by a WAVE format tag. Matroska
+    // can contain either, or has an identifier of its own.
+    let fourcc = number("fourcc").map(|code| code.to_le_bytes().map(char::from));
+    let tag = number("codec_id").or_else(|| number("format"));
+    let id = (fourcc.map(String::from_iter))
+        .or_else(|| text("fourcc"))
+        .or_else(|| tag.map(|tag| format!("wave_format_{tag:#06x}")))
+        .or_else(|| text("codec-id"))
+        .filter(|id| name.ends_with("-unknown") && !id.is_empty());
+    let id = id.unwrap_or_else(|| name.trim_start_matches("video/x-gst-fourcc-").to_owned());
+    // The identifier comes from the file, and a probe's codec names are short and printable.
+    let printable = |letter: char| {
+        if letter.is_ascii_graphic() {
+            letter
+        } else {
+            '_'
+        }
+    };
+    id.chars().take(48).map(printable).collect()
+}
+
 /// Common name of an unsupported codec.
 pub(super) fn display_name(fourcc_or_caps: &str) -> String {
     let known = match fourcc_or_caps {
@@ -58,7 +90,12 @@ pub(super) fn display_name(fourcc_or_caps: &str) -> String {
         "Hap1" | "Hap5" | "HapY" | "HapM" | "HapA" | "Hap7" | "HapH" => "Hap",
         "R3D " => "REDCODE",
         "braw" => "Blackmagic RAW",
-        "vvc1" | "vvi1" => "VVC",
+        "vvc1" | "vvi1" | "V_MPEGI/ISO/VVC" => "VVC",
+        "CUVC" | "CHQX" => "Grass Valley HQ",
+        "FFVH" => "FFVHuff",
+        "video/x-dirac" => "VC-2",
+        known if known.starts_with("SHQ") => "SpeedHQ",
+        known if known.starts_with("M8") || known == "MAGY" => "MagicYUV",
         "video/x-wmv" => "Windows Media Video",
         known if known.starts_with("UL") || known.starts_with("UQ") => "Ut Video",
         _ => return format!("`{fourcc_or_caps}`"),
@@ -88,10 +125,19 @@ pub(super) fn audio_name(caps: &gst::CapsRef) -> String {
         "audio/x-adpcm" => match text("layout") {
             "microsoft" => "adpcm_ms",
             "quicktime" => "adpcm_ima_qt",
-            _ => "adpcm_ima_wav",
+            "dvi" | "" => "adpcm_ima_wav",
+            layout => return format!("adpcm_{layout}"),
         },
-        "audio/x-wma" if number("wmaversion") == 1 => "wma1",
-        "audio/x-wma" => "wma2",
+        "audio/x-wma" => match number("wmaversion") {
+            1 => "wma1",
+            3 => "wma_pro",
+            4 => "wma_lossless",
+            _ => "wma2",
+        },
+        // Probes from before format level 4 list these as skipped, under GStreamer's names.
+        "audio/x-nellymoser" => "nellymoser_asao",
+        S302M => "s302m",
+        _ if name.ends_with("-unknown") => return codec_id(structure),
         _ => name.strip_prefix("audio/").unwrap_or(name),
     };
     let short = short.strip_prefix("x-").unwrap_or(short);
@@ -104,6 +150,15 @@ pub(super) fn audio_name(caps: &gst::CapsRef) -> String {
             .unwrap_or(short)
             .to_lowercase(),
     }
+}
+
+/// Completes the caps of AES3 audio from the header of its `packet`; `None` for other codecs. It has
+/// no parser, and its decoder would end the scan with an error if the track contains Dolby E.
+pub(super) fn s302m_caps(caps: &gst::CapsRef, packet: &gst::BufferRef) -> Option<gst::Caps> {
+    caps.structure(0).filter(|caps| caps.name() == S302M)?;
+    let pairs = 1 + i32::from(packet.map_readable().ok()?.get(2)? >> 6);
+    let caps = gst::Caps::builder(S302M).field("rate", 48_000_i32);
+    Some(caps.field("channels", 2 * pairs).build())
 }
 
 /// The parser that finds the sample rate and channel count if the container does not specify them.

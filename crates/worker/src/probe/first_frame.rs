@@ -35,6 +35,8 @@ pub(super) struct FirstFrame {
     pub(super) chroma: &'static str,
     /// Field order, in the format of `VideoTrack::field_order`.
     pub(super) field_order: &'static str,
+    /// Whether it is a single field. Its size is that of a whole frame.
+    pub(super) is_field: bool,
     /// The colour description in the stream, as reported by the decoder.
     pub(super) colour: Colour,
     pub(super) format: gst_video::VideoFormat,
@@ -197,7 +199,11 @@ pub(super) fn describe(sample: &gst::Sample) -> Option<FirstFrame> {
     let first_field_is_top = flags.contains(gst_video::VideoBufferFlags::TFF);
     let is_interlaced = flags.contains(gst_video::VideoBufferFlags::INTERLACED);
     let field_order = match (info.interlace_mode(), info.field_order()) {
-        (gst_video::VideoInterlaceMode::Progressive, _) => "progressive",
+        // The `conform` element turns each field into a progressive frame.
+        (
+            gst_video::VideoInterlaceMode::Progressive | gst_video::VideoInterlaceMode::Alternate,
+            _,
+        ) => "progressive",
         // In a stream that mixes progressive and interlaced frames, the first frame decides.
         (gst_video::VideoInterlaceMode::Mixed, _) if !is_interlaced => "progressive",
         (_, gst_video::VideoFieldOrder::TopFieldFirst) => "tff",
@@ -229,6 +235,7 @@ pub(super) fn describe(sample: &gst::Sample) -> Option<FirstFrame> {
         bit_depth: u8::try_from(*format.depth().first()?).ok()?,
         chroma,
         field_order,
+        is_field: info.interlace_mode() == gst_video::VideoInterlaceMode::Alternate,
         // Read the colour from the caps, because `info` replaces an incomplete colorimetry with
         // defaults.
         colour: sample.caps().and_then(colour_of_caps).unwrap_or_default(),

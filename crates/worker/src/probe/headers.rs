@@ -12,6 +12,7 @@ use super::notices::Notices;
 use super::scan::{self, Depth, Kind, Scan, Stream};
 use super::seeking::Located;
 use super::{recording, typefind};
+use crate::container::dv::Dv;
 use crate::container::matroska;
 use crate::container::mp4::random_access::FrameIndex;
 use crate::container::mxf;
@@ -28,8 +29,10 @@ pub(super) struct Headers {
     /// The index of an MP4 or MOV file.
     pub(super) index: Option<Index>,
     pub(super) mxf: mxf::HeaderMetadata,
-    /// The video track of an OP-Atom MXF file.
+    /// The video track of an OP-Atom MXF file, or of raw DV above 25 Mbit/s.
     pub(super) atom: Option<Atom>,
+    /// The number of audio tracks in such a DV file.
+    dv_audio_tracks: usize,
     /// The header of a WAV or AIFF file.
     pub(super) pcm: Option<PcmFile>,
     /// The frames of a Matroska or WebM file.
@@ -52,6 +55,7 @@ impl Headers {
             index: None,
             mxf: mxf::HeaderMetadata::default(),
             atom: None,
+            dv_audio_tracks: 0,
             pcm: None,
             blocks: None,
             located: None,
@@ -79,12 +83,18 @@ impl Headers {
             headers.atom = Atom::read(&mut file, size_bytes).map_err(unreadable)?;
             headers.mxf = recording::mxf_facts(&mut file);
         }
+        if headers.container.name == "dv"
+            && let Some(dv) = Dv::read(&mut file, size_bytes).map_err(unreadable)?
+        {
+            (headers.atom, headers.dv_audio_tracks) = (Some(dv.video), dv.audio.len());
+        }
         Ok(headers)
     }
 
     pub(super) fn scan(&mut self, path: &Path) -> Result<Scan, Failure> {
         if let Some(atom) = &self.atom {
-            return Ok(Scan::of_video(atom.caps));
+            let (scan, duration_ns) = (Scan::of_video(atom.caps), atom.timing().1.duration_ns);
+            return Ok(scan.with_audio(self.dv_audio_tracks, Dv::AUDIO_CAPS, duration_ns));
         }
         if self.container.name == "ts" || self.mxf.essence.is_some() {
             return self.scan_and_locate(path);

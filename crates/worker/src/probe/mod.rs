@@ -24,7 +24,7 @@ mod stream_start;
 mod timeline;
 mod timestamps;
 mod typefind;
-mod unexposed_audio;
+mod unexposed_tracks;
 mod video_format;
 mod web;
 
@@ -38,7 +38,7 @@ use protocol::media::programme::Programme;
 use protocol::media::{FrameRange, Resolution};
 use protocol::worker::Request;
 
-use self::codec::{Container, display_name};
+use self::codec::{Container, codec_id, display_name};
 use self::first_frame::first_frame;
 use self::headers::Headers;
 use self::index::Index;
@@ -87,9 +87,7 @@ pub fn run(request: &Request) -> Result<Probe, Failure> {
         return audio_file::of_pcm(&pcm, notices);
     }
     let scan = headers.scan(path)?;
-    if headers.container.name == "ts" {
-        unexposed_audio::warn(path, &scan, &mut notices)?;
-    }
+    unexposed_tracks::check(path, &headers, &scan, &mut notices)?;
     if audio_file::is_audio_only(&scan, &headers) {
         return audio_file::of_streams(path, headers, &scan, notices);
     }
@@ -414,16 +412,12 @@ fn select_video<'a>(
     if let Some(codec) = stream.codec.filter(VideoCodec::is_decodable) {
         return Ok((stream, codec));
     }
-    let kind = stream.caps.structure(0).map(|s| s.name().to_string());
-    let kind = kind.unwrap_or_default();
-    if kind == "application/x-cenc" {
+    let caps = stream.caps.structure(0);
+    if caps.is_some_and(|caps| caps.name() == "application/x-cenc") {
         return Err(Refusal::Encrypted.into());
     }
-    let name = match (index, kind.strip_prefix("video/x-gst-fourcc-")) {
-        (Some(index), _) => display_name(&index.codec),
-        (None, Some(fourcc)) => display_name(fourcc),
-        (None, None) => display_name(&kind),
-    };
+    let id = index.map(|index| index.codec.clone());
+    let name = display_name(&id.or_else(|| caps.map(codec_id)).unwrap_or_default());
     Err(Refusal::UnsupportedCodec { name }.with_detail(stream.caps.to_string()))
 }
 

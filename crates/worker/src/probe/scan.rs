@@ -9,7 +9,7 @@ use std::time::Duration;
 use gst::prelude::*;
 use protocol::failure::Failure;
 
-use super::codec::{Container, audio_parser};
+use super::codec::{Container, audio_parser, s302m_caps};
 use super::stream_start::StreamStart;
 use crate::codec::VideoCodec;
 use crate::container::coded_frames::{self, Counter};
@@ -53,7 +53,7 @@ pub(super) struct Scan {
     pub(super) error: Option<String>,
     /// Whether the scan has reached the end of the file.
     pub(super) is_at_end: bool,
-    /// Whether the programme tables or the clock of a transport stream were rewritten.
+    /// Whether the demuxer has read the file with changes; see [`programme::stabilise`].
     pub(super) is_rewritten: bool,
     complete: bool,
 }
@@ -125,6 +125,16 @@ impl Scan {
         }
     }
 
+    /// Adds `count` audio streams with these caps, which are also read without a demuxer.
+    pub(super) fn with_audio(mut self, count: usize, caps: &str, duration_ns: u64) -> Self {
+        let caps: gst::Caps = caps.parse().expect("caps of our own");
+        self.streams.extend((0..count).map(|_| Stream {
+            span: Some((0, duration_ns)),
+            ..Stream::new(Kind::Audio, caps.clone(), None, Counter::Buffers)
+        }));
+        self
+    }
+
     pub(super) fn of_kind(&self, kind: Kind) -> impl Iterator<Item = &Stream> {
         self.streams
             .iter()
@@ -180,11 +190,12 @@ pub(super) fn scan(
     let shared = Shared::default();
     let source = make(crate::span::source::element_for(path))?;
     set_location(&source, path)?;
-    if container.name == "ts" && depth == Depth::Everything {
-        lock(&shared).is_rewritten = programme::stabilise(&source, path, programme::Extent::Whole)?;
+    let demuxer = make(container.demuxer)?;
+    if matches!(container.name, "flv" | "ps" | "ts") && depth == Depth::Everything {
+        let extent = programme::Extent::Whole;
+        lock(&shared).is_rewritten = programme::stabilise(&source, &demuxer, path, extent)?;
     }
     patch(&source, patches)?;
-    let demuxer = make(container.demuxer)?;
     pipeline
         .0
         .add_many([&source, &demuxer])
@@ -586,6 +597,11 @@ impl Stream {
     }
 
     fn buffer(&mut self, buffer: &gst::Buffer, pad: &gst::Pad) {
+        if self.span.is_none()
+            && let Some(caps) = s302m_caps(&self.caps, buffer)
+        {
+            self.parsed = Some(caps);
+        }
         let start = buffer
             .pts()
             .or_else(|| buffer.dts())

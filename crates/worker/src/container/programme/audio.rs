@@ -1,4 +1,4 @@
-//! Pure: finds the audio tracks of a programme, including those that tsdemux doesn't expose.
+//! Pure: finds the tracks of a programme, including those that tsdemux doesn't expose.
 
 use std::io::{self, Read};
 use std::ops::RangeInclusive;
@@ -16,23 +16,38 @@ const AUDIO_TYPES: [u8; 18] = [
 const AUDIO_IDS: RangeInclusive<u8> = 0xc0..=0xdf;
 
 /// A track that has packets, and is or may be audio.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ListedAudio {
     pub pid: u16,
-    /// False for a private stream that doesn't declare its content.
-    pub is_certain: bool,
+    /// `None` for a private stream that doesn't declare its content.
+    pub codec: Option<String>,
 }
 
-impl ListedAudio {
-    /// The tracks that the demuxer is given: those of the first programme table in `file`, or
-    /// those of its rewritten programme if `is_rewritten` is set.
-    pub fn read(file: impl Read, is_rewritten: bool) -> io::Result<Vec<Self>> {
+/// The tracks that the demuxer is given.
+#[derive(Debug, Default)]
+pub struct Listing {
+    pub audio: Vec<ListedAudio>,
+    /// The codec of a video track whose stream type is not supported.
+    pub unknown_video: Option<String>,
+    /// Whether the file has no programme map table.
+    pub is_guessed: bool,
+}
+
+impl Listing {
+    /// Lists the first programme table in `file`, or the one that replaces it if `is_rewritten` is
+    /// set.
+    pub fn read(file: impl Read, is_rewritten: bool) -> io::Result<Self> {
         let survey = Survey::read(file, &mut Clock::default())?;
-        if is_rewritten && let Some(rewrite) = survey.rewrite() {
-            return Ok(rewrite.audio);
-        }
-        let first = survey.periods.first();
-        Ok(first.map_or_else(Vec::new, |period| survey.audio(&period.table)))
+        let first = survey.periods.first().map(|period| period.table.clone());
+        let Some(table) = first.or_else(|| survey.contents.table().filter(|_| is_rewritten)) else {
+            return Ok(Self::default());
+        };
+        let rewrite = survey.rewrite().filter(|_| is_rewritten);
+        Ok(Self {
+            audio: rewrite.map_or_else(|| survey.audio(&table), |rewrite| rewrite.audio),
+            unknown_video: table.streams.iter().find_map(|it| survey.unknown_video(it)),
+            is_guessed: survey.periods.is_empty(),
+        })
     }
 }
 
@@ -49,11 +64,39 @@ impl Survey {
                 (0x06, _) => is_private_audio(&stream.descriptors)?,
                 _ => return None,
             };
-            let pid = stream.pid;
-            Some(ListedAudio { pid, is_certain })
+            let (pid, codec) = (stream.pid, is_certain.then(|| codec_name(stream)));
+            Some(ListedAudio { pid, codec })
         };
         table.streams.iter().filter_map(listed).collect()
     }
+
+    fn unknown_video(&self, stream: &Stream) -> Option<String> {
+        let is_video = matches!(self.stream_ids.get(&stream.pid)?, 0xe0..=0xef)
+            || matches!(stream.kind, 0x21 | 0x32)
+            || registration(&stream.descriptors) == Some(b"AV01");
+        (is_video && !stream.is_video()).then(|| codec_name(stream))
+    }
+}
+
+/// Names the codecs that tsdemux may not expose.
+fn codec_name(stream: &Stream) -> String {
+    let has_tag = |tag: u8| stream.descriptors.iter().any(|it| it[0] == tag);
+    let name = match (stream.kind, registration(&stream.descriptors)) {
+        (_, Some(b"AV01")) => "AV1 in a transport stream",
+        (_, Some(b"AC-4")) => "AC-4",
+        (0x82 | 0x85 | 0x86 | 0x8a | 0xa2, _) | (_, Some([b'D', b'T', b'S', _])) => "DTS",
+        (0x06, _) if has_tag(0x7b) => "DTS",
+        (0x1c, _) => "MPEG-4 audio",
+        (0x21, _) => "JPEG 2000 in a transport stream",
+        (0x2d | 0x2e, _) => "MPEG-H",
+        (0x32, _) => "JPEG XS",
+        (0x33, _) => "VVC",
+        (0x42 | 0xd2 | 0xd4, _) => "AVS",
+        (0x83, _) => "TrueHD",
+        (0xc1 | 0xc2 | 0xcf, _) => "encrypted HLS audio",
+        (kind, _) => return format!("stream type {kind:#04x}"),
+    };
+    name.to_owned()
 }
 
 /// Whether the descriptors of a private stream declare audio; `None` if they declare other content.

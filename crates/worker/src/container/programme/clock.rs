@@ -151,7 +151,7 @@ fn ticks(stamp: &[u8]) -> u64 {
 }
 
 /// The base of a packet's PCR (ISO/IEC 13818-1, 2.4.3.4).
-fn pcr(packet: &[u8]) -> Option<u64> {
+pub(super) fn pcr(packet: &[u8]) -> Option<u64> {
     let [_, _, _, control, 7..=u8::MAX, flags, ref rest @ ..] = *packet else {
         return None;
     };

@@ -7,6 +7,7 @@
 
 pub mod audio;
 pub mod clock;
+mod missing;
 pub mod packets;
 mod table;
 
@@ -15,6 +16,7 @@ use std::io::{self, Read};
 
 use self::audio::ListedAudio;
 use self::clock::Clock;
+use self::missing::Contents;
 use self::packets::{NULL_PID, PACKET_BYTES, is_start, payload, pid, positions, set_pid};
 use self::table::{Stream, Table};
 
@@ -25,6 +27,15 @@ const PERIODS_MAX: usize = 10_000;
 const TABLE_PID: u16 = 0x20;
 const PCR_PID: u16 = 0x21;
 const FIRST_STREAM_PID: u16 = 0x100;
+
+/// What tsdemux needs to read a file.
+#[derive(Debug)]
+pub struct Plan {
+    /// `None` if the file needs no rewrite, or if its tracks don't fit into a table of one packet.
+    pub rewrite: Option<Rewrite>,
+    /// Packets with the tables that the file lacks.
+    pub preamble: Option<Vec<u8>>,
+}
 
 /// The changes to make to the packets of a file.
 #[derive(Debug)]
@@ -56,6 +67,7 @@ struct Period {
 /// Collects the tables of a file.
 #[derive(Debug, Default)]
 struct Survey {
+    contents: Contents,
     /// The stream id of each PID that has PES packets.
     stream_ids: BTreeMap<u16, u8>,
     periods: Vec<Period>,
@@ -65,13 +77,21 @@ struct Survey {
     sections: BTreeMap<u16, (u64, Vec<u8>)>,
 }
 
-impl Rewrite {
-    /// Reads `file` to its end. Returns `None` if it needs no rewrite, or if its tracks don't fit
-    /// into a table of one packet. `clock` gets every packet.
-    pub fn plan(file: impl Read, clock: &mut Clock) -> io::Result<Option<Self>> {
-        Ok(Survey::read(file, clock)?.rewrite())
+impl Plan {
+    /// Reads `file` to its end. `clock` gets every packet.
+    pub fn read(file: impl Read, clock: &mut Clock) -> io::Result<Self> {
+        let survey = Survey::read(file, clock)?;
+        let rewrite = survey.rewrite();
+        let first = survey.periods.first().map(|period| &period.table);
+        let mut preamble = survey.contents.preamble(first);
+        if let Some((rewrite, preamble)) = rewrite.as_ref().zip(preamble.as_mut()) {
+            rewrite.apply(0, preamble);
+        }
+        Ok(Self { rewrite, preamble })
     }
+}
 
+impl Rewrite {
     /// Rewrites the complete packets in `bytes`, which are at `offset` in the file.
     pub fn apply(&self, offset: u64, bytes: &mut [u8]) {
         for at in positions(bytes) {
@@ -113,6 +133,7 @@ impl Survey {
     }
 
     fn packet(&mut self, packet: &[u8], offset: u64) {
+        self.contents.push(packet, offset);
         let Some(payload) = payload(packet) else {
             return;
         };
@@ -230,7 +251,7 @@ impl Survey {
             };
             routes.push((periods[0].offset, pids.into_iter().map(route).collect()));
         }
-        merged.pid = TABLE_PID;
+        (merged.pid, merged.programme) = (TABLE_PID, 1);
         for (pid, stream) in (FIRST_STREAM_PID..NULL_PID).zip(&mut merged.streams) {
             stream.pid = pid;
         }

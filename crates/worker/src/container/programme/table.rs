@@ -45,6 +45,17 @@ impl Stream {
 }
 
 impl Table {
+    pub(super) const fn new(pid: u16, programme: u16, pcr_pid: u16, streams: Vec<Stream>) -> Self {
+        Self {
+            pid,
+            programme,
+            version: 0,
+            pcr_pid,
+            descriptors: Vec::new(),
+            streams,
+        }
+    }
+
     /// The size of the section that starts with `head`.
     pub(super) fn section_bytes(head: &[u8]) -> Option<usize> {
         Some(3 + length(*head.get(1)?, *head.get(2)?))
@@ -91,14 +102,31 @@ impl Table {
             body.push(stream.kind);
             body.extend(entry(stream.pid, &stream.descriptors)?);
         }
-        section_packet(self.pid, 2, &body)
+        section_packet(self.pid, 2, self.programme, &body)
     }
 
     /// A programme association table (PAT) that lists only [`Self::packet`].
     pub(super) fn association_packet(&self) -> Option<[u8; PACKET_BYTES]> {
-        let body = [1, 0xe000 | self.pid].map(u16::to_be_bytes);
-        section_packet(0, 0, body.as_flattened())
+        let body = [self.programme, 0xe000 | self.pid].map(u16::to_be_bytes);
+        section_packet(0, 0, 1, body.as_flattened())
     }
+}
+
+/// The first programme in the PAT that starts with `section`, and the PID of its table.
+pub(super) fn first_programme(section: &[u8]) -> Option<(u16, u16)> {
+    // The checksum of a section that continues in another packet is not checked.
+    let entries = match section.get(..Table::section_bytes(section)?) {
+        Some(whole) if crc(whole) != 0 => return None,
+        Some(whole) => whole.split_last_chunk::<4>()?.0,
+        None => section,
+    };
+    let mut entries = entries.get(8..)?.as_chunks::<4>().0.iter();
+    // Programme 0 is the network information.
+    let entry = entries.find(|entry| entry[..2] != [0, 0])?;
+    Some((
+        u16::from_be_bytes([entry[0], entry[1]]),
+        pid(entry[2], entry[3]),
+    ))
 }
 
 fn length(high: u8, low: u8) -> usize {
@@ -119,10 +147,11 @@ fn descriptors(mut bytes: &[u8]) -> Vec<Vec<u8>> {
     found
 }
 
-/// A packet with version 0 of a table for programme 1.
-fn section_packet(pid: u16, table_id: u8, body: &[u8]) -> Option<[u8; PACKET_BYTES]> {
+/// A packet with version 0 of the table for the programme or transport stream `number`.
+fn section_packet(pid: u16, table_id: u8, number: u16, body: &[u8]) -> Option<[u8; PACKET_BYTES]> {
     let size = u8::try_from(body.len() + 9).ok()?;
-    let mut section = [&[table_id, 0xb0, size, 0, 1, 0xc1, 0, 0], body].concat();
+    let [high, low] = number.to_be_bytes();
+    let mut section = [&[table_id, 0xb0, size, high, low, 0xc1, 0, 0], body].concat();
     section.extend(crc(&section).to_be_bytes());
     let mut packet = [0xff; PACKET_BYTES];
     packet[..5].copy_from_slice(&[0x47, 0x40, 0, 0x10, 0]);

@@ -60,6 +60,17 @@ pub(super) fn decide(
     ignored.into_iter().flatten().collect()
 }
 
+/// Corrects the pixel aspect ratio of field-coded `video` if it is that of a field, whose pixels are
+/// twice as tall. No frame format has pixels as narrow as 2:3.
+pub(super) fn correct_field_aspect(video: &mut VideoTrack) {
+    let (num, den) = video.pixel_aspect;
+    if 3 * u64::from(num) <= 2 * u64::from(den) {
+        video.pixel_aspect = plausible((num.saturating_mul(2), den)).unwrap_or((1, 1));
+        video.geometry.has_stream_aspect = false;
+        video.display = video.display_size();
+    }
+}
+
 /// The crop for decoded frames of size `coded`; `None` if it would leave no image.
 fn crop(coded: Resolution, metadata: &ImageMetadata) -> Option<Crop> {
     // If the sizes differ, the decoder has applied the same crop from the stream's own headers.

@@ -50,6 +50,10 @@ impl Source<'_> {
             metadata.features.insert(Feature::ColourSpace);
         }
         let first = self.first_frame;
+        if first.is_field {
+            geometry::correct_field_aspect(&mut video);
+            notices.warn("The video is coded as separate fields. Each field is shown as a frame, so fine detail can flicker.");
+        }
         let codec = VideoCodec::named(&video.codec);
         if first.has_alpha_stream {
             if codec.is_some_and(VideoCodec::can_decode_alpha_stream) {

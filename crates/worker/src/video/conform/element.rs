@@ -5,7 +5,7 @@ use std::sync::{LazyLock, Mutex};
 use gst::glib;
 use gst::prelude::*;
 use gst::subclass::prelude::*;
-use gst_video::VideoInfo;
+use gst_video::{VideoInfo, VideoInterlaceMode};
 use protocol::media::Resolution;
 
 use super::alpha;
@@ -183,12 +183,18 @@ impl Element {
         } else {
             target.size
         };
-        let is_on_gpu = (caps.features(0))
+        let is_field = input.interlace_mode() == VideoInterlaceMode::Alternate;
+        let mut output = if is_field {
+            field_as_frame(caps, input.height().div_ceil(2))?
+        } else {
+            caps.to_owned()
+        };
+        let input = VideoInfo::from_caps(&output).ok()?;
+        let is_on_gpu = (output.features(0))
             .is_some_and(|it| !it.contains(gst::CAPS_FEATURE_MEMORY_SYSTEM_MEMORY));
-        let mut output = caps.to_owned();
         let padder = match (inner != target.size, is_on_gpu) {
             (true, true) => return None,
-            (false, _) if is_on_gpu || !is_resized => None,
+            (false, _) if is_on_gpu || !(is_resized || is_field) => None,
             _ => {
                 let number = |value: u32| i32::try_from(value).ok();
                 let fields = output.make_mut();
@@ -211,6 +217,19 @@ impl Element {
         });
         Some((output, work))
     }
+}
+
+/// Describes the fields with `caps`, which have `height` rows each, as progressive frames.
+fn field_as_frame(caps: &gst::CapsRef, height: u32) -> Option<gst::Caps> {
+    let mut features = caps.features(0)?.to_owned();
+    features.remove("format:Interlaced");
+    let mut frame = caps.to_owned();
+    frame.make_mut().set_features(0, Some(features));
+    let fields = frame.make_mut().structure_mut(0)?;
+    fields.set("height", i32::try_from(height).ok()?);
+    fields.set("interlace-mode", "progressive");
+    fields.remove_field("field-order");
+    Some(frame)
 }
 
 impl Work {

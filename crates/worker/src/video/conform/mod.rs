@@ -1,8 +1,8 @@
 //! Makes decoded frames match the probe: opaque, and all of one size and shape.
 //!
 //! The element follows the decoder in every pipeline that renders video. It composites straight
-//! alpha over black, and pads frames whose shape has changed in mid-stream. Other frames pass
-//! through without a copy.
+//! alpha over black, scales single fields to frames, and pads frames whose shape has changed in
+//! mid-stream. Other frames pass through without a copy.
 
 pub(crate) mod alpha;
 mod element;

@@ -173,7 +173,14 @@ fn a_track_with_an_unsupported_codec_is_skipped() {
                 "{} -c:a:{skipped} {codec} -ar:a:{skipped} 44100",
                 with_tracks(tracks)
             );
-            check_skipped(&Source::new(name, &arguments), tracks, skipped, "its codec");
+            let source = Source::changed(name, &arguments, |_, bytes| {
+                if codec == "nellymoser" {
+                    // Make its four-character code an unknown one.
+                    let at = position(bytes, b"nmos");
+                    bytes[at] = b'x';
+                }
+            });
+            check_skipped(&source, tracks, skipped, "its codec");
         }
     }
 }
@@ -227,7 +234,7 @@ fn an_empty_track_is_skipped() {
 #[test]
 fn a_track_that_tsdemux_does_not_expose_causes_a_warning() {
     let unsupported =
-        "An audio track was skipped because its codec is not supported in transport streams.";
+        "An audio track was skipped because its codec (DTS) is not supported in transport streams.";
     let unknown = "A track in an unknown format was skipped. It may contain audio.";
     // The first programme has no video, so the stream is rewritten with other PIDs.
     let rewritten = "-map 1 -program st=3 -program st=0:st=1:st=2 -mpegts_start_pid 0x300";

@@ -1,11 +1,12 @@
-//! The probe records whether a transport stream's tables must be rewritten.
+//! Transport streams whose programme tables change or are missing.
 
 use std::fs;
 
 use protocol::format_level::FormatLevel;
 use protocol::media::programme::Programme;
 
-use super::outputs::Source;
+use super::outputs::{Source, warns};
+use super::{MPEG2, X264};
 use crate::render::probe;
 
 const MPEG4: &str = " -c:v mpeg4 -q:v 2 -g 30 -sc_threshold 1000000000";
@@ -37,4 +38,25 @@ fn a_change_of_pids_is_recorded_or_gets_a_notice() {
             .iter()
             .any(|it| it == Programme::BELOW_LEVEL_3)
     );
+}
+
+#[test]
+fn a_stream_without_tables_plays() {
+    const PAT: [u8; 2] = [0x40, 0];
+    const PMT: [u8; 2] = [0x50, 0];
+    for (video, audio, missing) in [
+        (X264, "mp2", [PAT, PMT]),
+        (MPEG2, "ac3", [PMT, PMT]),
+        (X264, "aac", [PAT, PAT]),
+    ] {
+        let source = Source::new("in.ts", &format!(" {video} -c:a {audio}")).changed(|bytes| {
+            let kept = bytes
+                .chunks(188)
+                .filter(|it| !missing.contains(&[it[1], it[2]]));
+            kept.flatten().copied().collect()
+        });
+        let found = source.check(&(0..60).collect::<Vec<_>>());
+        assert_eq!(found.audio[0].codec, audio);
+        assert_eq!(warns(&found, "(PMT)"), missing.contains(&PMT), "{audio}");
+    }
 }

@@ -1,0 +1,106 @@
+//! Pure: writes the programme tables that a transport stream lacks, from the content of its packets.
+
+use std::collections::BTreeMap;
+
+use super::TABLE_PID;
+use super::clock::pcr;
+use super::packets::{NULL_PID, PACKET_BYTES, is_start, payload, pid};
+use super::table::{Stream, Table, first_programme};
+
+/// The stream type of data that is not recognised.
+const PRIVATE: u8 = 0x06;
+/// Number of streams that fit into a table of one packet.
+const STREAMS_MAX: usize = 32;
+
+/// What the packets of a file say without its programme map tables.
+#[derive(Debug, Default)]
+pub(super) struct Contents {
+    /// The offsets of the first two packets.
+    offsets: Vec<u64>,
+    /// The first programme in the association table, and the PID of its map table.
+    programme: Option<(u16, u16)>,
+    pcr_pid: Option<u16>,
+    /// The stream type of each PID that has PES packets.
+    kinds: BTreeMap<u16, u8>,
+}
+
+impl Contents {
+    /// Takes the next packet of the file, which is at `offset`.
+    pub(super) fn push(&mut self, packet: &[u8], offset: u64) {
+        let own = pid(packet[1], packet[2]);
+        if self.offsets.len() < 2 {
+            self.offsets.push(offset);
+        }
+        self.pcr_pid = self.pcr_pid.or_else(|| pcr(packet).map(|_| own));
+        match payload(packet).filter(|_| is_start(packet)) {
+            Some([pointer, rest @ ..]) if own == 0 && self.programme.is_none() => {
+                self.programme = rest.get(usize::from(*pointer)..).and_then(first_programme);
+            }
+            Some([0, 0, 1, id, _, _, _, _, size, rest @ ..]) if own != 0 => {
+                let kind = self.kinds.entry(own).or_insert(PRIVATE);
+                if *kind == PRIVATE {
+                    *kind = stream_type(*id, rest.get(usize::from(*size)..).unwrap_or_default());
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// A table that lists all streams; `None` if there are none.
+    pub(super) fn table(&self) -> Option<Table> {
+        let free = (TABLE_PID..NULL_PID).find(|pid| !self.kinds.contains_key(pid));
+        let (programme, own_pid) = self.programme.or_else(|| Some((1, free?)))?;
+        let stream = |(&pid, &kind): (&u16, &u8)| Stream {
+            pid,
+            kind,
+            descriptors: Vec::new(),
+        };
+        let streams = self.kinds.iter().take(STREAMS_MAX).map(stream).collect();
+        let pcr_pid = self.pcr_pid.unwrap_or(NULL_PID);
+        (!self.kinds.is_empty()).then(|| Table::new(own_pid, programme, pcr_pid, streams))
+    }
+
+    /// Packets with the missing tables, if any are missing. `first` is the file's first map table.
+    pub(super) fn preamble(&self, first: Option<&Table>) -> Option<Vec<u8>> {
+        let mut null = [0xff; PACKET_BYTES];
+        null[..4].copy_from_slice(&[0x47, 0x1f, 0xff, 0x10]);
+        let (association, map) = match first {
+            Some(_) if self.programme.is_some() => return None,
+            Some(table) => (table.association_packet()?, null),
+            None => {
+                let table = self.table()?;
+                (table.association_packet()?, table.packet()?)
+            }
+        };
+        let extra_bytes = match self.offsets.get(1)? - self.offsets.first()? {
+            192 => 4,
+            204 => 16,
+            _ => 0,
+        };
+        // tsdemux needs five packets to detect their size, and can skip the first.
+        let packets = [null, association, map, null, null];
+        let padded = packets.map(|packet| [&packet[..], &[0; 16][..extra_bytes]].concat());
+        Some(padded.concat())
+    }
+}
+
+/// The stream type (ISO/IEC 13818-1, table 2-34) of a PES packet with the stream id `id`.
+fn stream_type(id: u8, data: &[u8]) -> u8 {
+    let unit = data.strip_prefix(&[0, 0, 0, 1]);
+    let unit = unit.or_else(|| data.strip_prefix(&[0, 0, 1]));
+    match (id, unit.unwrap_or_default(), data) {
+        // The sequence headers of MPEG-2 and MPEG-4, and the delimiters and parameter sets of HEVC
+        // and H.264.
+        (0xe0..=0xef, [0xb3, ..], _) => 0x02,
+        (0xe0..=0xef, [0xb0, ..], _) => 0x10,
+        (0xe0..=0xef, [0x40 | 0x46, 1, ..], _) => 0x24,
+        (0xe0..=0xef, [0x09 | 0x27 | 0x47 | 0x67, ..], _) => 0x1b,
+        // The sync words of ADTS, MPEG audio and LATM, and of AC-3 and E-AC-3 with their versions.
+        (0xc0..=0xdf, _, [0xff, 0xf0 | 0xf1 | 0xf8 | 0xf9, ..]) => 0x0f,
+        (0xc0..=0xdf, _, [0xff, 0xe0..=0xff, ..]) => 0x03,
+        (0xc0..=0xdf, _, [0x56, 0xe0..=0xff, ..]) => 0x11,
+        (_, _, [0x0b, 0x77, _, _, _, 0..=0x57, ..]) => 0x81,
+        (_, _, [0x0b, 0x77, ..]) => 0x87,
+        _ => PRIVATE,
+    }
+}

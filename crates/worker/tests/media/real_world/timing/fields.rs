@@ -1,0 +1,16 @@
+//! HEVC that codes each field as a frame of half the height.
+
+use super::X265;
+use super::outputs::{Source, warns};
+
+#[test]
+fn fields_play_at_the_size_of_a_frame() {
+    let options = format!(",scale=256:72,setsar=1 {X265}:interlace=tff");
+    for name in ["in.ts", "in.mp4", "in.mkv"] {
+        let source = Source::at_rate(name, "50", 16, "", &options);
+        let found = source.check(&(0..16).collect::<Vec<_>>());
+        assert_eq!(found.video.display.to_string(), "256x144", "{name}");
+        assert_eq!(found.video.duration_ns, 320_000_000, "{name}");
+        assert!(warns(&found, "separate fields"), "{name}");
+    }
+}
