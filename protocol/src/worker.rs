@@ -409,6 +409,8 @@ pub struct StillsTask {
 pub struct Recording {
     /// Absolute path of the recording, to which the worker has read-only access.
     pub input: String,
+    /// Absolute paths of the other files of a take that has one file per track.
+    pub parts: Vec<String>,
     pub probe: Probe,
     /// Where the recording starts on the video's timeline. Negative if it started before the video.
     pub start_ns: i64,

@@ -12,6 +12,7 @@
 
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::Resolution;
+pub use protocol::media::audio_roles::is_decodable as is_audio_decodable;
 use protocol::media::probe::{Alpha, AudioTrack, VideoTrack};
 
 use crate::codec::VideoCodec;
@@ -179,7 +180,7 @@ pub(crate) fn reducing_decoder(
     Ok(with_marker(&half_prores::element(video, format, threads)))
 }
 
-/// Parser and decoder of an audio codec, joined by `!`.
+/// Parser and decoder of an audio codec, joined by `!`. Add new codecs to `DECODABLE_CODECS` too.
 pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
     Ok(match codec {
         "aac" => "aacparse ! avdec_aac",
@@ -224,11 +225,6 @@ pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
     })
 }
 
-/// Whether there is a decoder for this audio codec.
-pub fn is_audio_decodable(codec: &str) -> bool {
-    audio_decoder(codec).is_ok()
-}
-
 /// Filter that crops progressive frames of `video`. Ends with `!`, or is empty.
 pub(crate) fn crop(video: &VideoTrack) -> String {
     let crop = video.geometry.crop;
@@ -271,6 +267,13 @@ pub(crate) fn turned(size: Resolution, rotation: u16) -> Resolution {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_decodable_audio_codec_has_a_decoder() {
+        for codec in protocol::media::audio_roles::DECODABLE_CODECS {
+            assert!(audio_decoder(codec).is_ok(), "{codec}");
+        }
+    }
 
     #[test]
     fn unknown_formats_are_refused() {

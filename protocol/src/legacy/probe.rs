@@ -12,6 +12,9 @@ impl Probe {
         if !level.has_audio_roles() {
             self.remove_audio_roles();
         }
+        if !level.reads_late_tracks() {
+            self.remove_level_4_tracks();
+        }
         if !level.has_detailed_probes() {
             self.remove_seeking();
             if std::mem::take(&mut self.found.lead_in).skips_frames() {
@@ -48,6 +51,39 @@ impl Probe {
                 }
             }
             track.role = TrackRole::default();
+        }
+    }
+
+    /// Skips the audio tracks that workers at format level 3 can't find or decode.
+    fn remove_level_4_tracks(&mut self) {
+        const CODECS: [&str; 6] = [
+            "adpcm_g726",
+            "adpcm_swf",
+            "nellymoser_asao",
+            "s302m",
+            "wma_lossless",
+            "wma_pro",
+        ];
+        let has_late_track = matches!(self.container.as_str(), "flv" | "ps")
+            && self.found.programme == Programme::Rewritten;
+        // A track's start isn't stored, but a late one is shorter than the video.
+        let late_ns = self.video.duration_ns.saturating_sub(1_000_000_000);
+        let mut warnings = Vec::new();
+        for (number, track) in (1..).zip(&mut self.audio) {
+            if CODECS.contains(&track.codec.as_str())
+                || has_late_track && track.duration_ns < late_ns
+            {
+                track.skip("unsupported");
+                warnings.push(format!(
+                    "Audio track {number} was skipped because playing it needs format level 4."
+                ));
+            }
+        }
+        if warnings.len() == self.audio.len() {
+            self.audio.clear();
+        }
+        for warning in warnings {
+            self.warn(warning);
         }
     }
 

@@ -146,6 +146,10 @@ rules! {
     stores_pool_addresses = 4,
     /// A backup for a CLI up to `aa2fe677` needs an envelope.
     wraps_backups = 4,
+    /// The files of a take that has one file per track become one recording.
+    joins_takes = 4,
+    /// Workers read tracks that start late in program streams and FLV, and more audio codecs.
+    reads_late_tracks = 4,
     /// Probes have the roles of audio tracks, which decide what is mixed.
     has_audio_roles = 4,
 }

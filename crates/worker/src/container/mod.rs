@@ -31,6 +31,8 @@ pub mod matroska;
 
 pub mod audio_clock;
 
+pub mod audio_roles;
+
 pub mod timing;
 
 pub(crate) mod bits;

@@ -7,6 +7,7 @@
 //! container, except for ranges: those of MXF files and transport streams are located by a
 //! [`window`], and those of Matroska files by their block headers.
 
+pub(crate) mod adts;
 pub(crate) mod audio_decoders;
 pub(crate) mod audio_reader;
 pub(crate) mod avi_clock;

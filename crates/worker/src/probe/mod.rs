@@ -8,6 +8,7 @@ mod appearance;
 mod audio;
 mod audio_check;
 mod audio_file;
+mod audio_roles;
 pub(crate) mod camera_raw;
 mod first_frame;
 mod headers;
@@ -84,17 +85,17 @@ pub fn run(request: &Request) -> Result<Probe, Failure> {
     let mut notices = Notices::default();
     let mut headers = Headers::read(path, &mut notices)?;
     if let Some(pcm) = headers.pcm.take_if(|pcm| pcm.is_read_directly()) {
-        return audio_file::of_pcm(&pcm, notices);
+        return audio_roles::add(&request.input, None, audio_file::of_pcm(&pcm, notices)?);
     }
     let scan = headers.scan(path)?;
     unexposed_tracks::check(path, &headers, &scan, &mut notices)?;
-    if audio_file::is_audio_only(&scan, &headers) {
-        return audio_file::of_streams(path, headers, &scan, notices);
-    }
-    audio_check::run(
-        &request.input,
-        probe_video(request, headers, &scan, notices)?,
-    )
+    let probe = if audio_file::is_audio_only(&scan, &headers) {
+        audio_file::of_streams(path, headers, &scan, notices)?
+    } else {
+        let probe = probe_video(request, headers, &scan, notices)?;
+        audio_check::run(&request.input, probe)?
+    };
+    audio_roles::add(&request.input, Some(&scan), probe)
 }
 
 /// Probes a file that has video.

@@ -187,6 +187,7 @@ pub(super) fn scan(
     patches: Vec<Patch>,
 ) -> Result<Scan, Failure> {
     let pipeline = Running(gst::Pipeline::new());
+    crate::input::adts::allow_config_elements(&pipeline.0);
     let shared = Shared::default();
     let source = make(crate::span::source::element_for(path))?;
     set_location(&source, path)?;

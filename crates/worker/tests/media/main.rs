@@ -21,5 +21,6 @@ mod requested;
 mod review_files;
 mod seeking;
 mod sequences;
+mod short_videos;
 mod stringouts;
 mod subclips;

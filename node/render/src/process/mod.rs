@@ -299,6 +299,13 @@ impl Launcher {
         if let Some(supplier) = supplier {
             input.append(&mut worker::frame(&supplier.announcement()).map_err(failed)?);
         }
+        // GStreamer creates a context on every visible GPU, and names its elements by those that
+        // work. A spare worker can't hide the others, because it has its environment already.
+        if let Some(device) = task_profile::cuda_device(request) {
+            let mut command = self.command_with(policy)?;
+            command.env("CUDA_VISIBLE_DEVICES", device);
+            return Ok((self.spawn(command).await?, input));
+        }
         let Some(spare) = self.spares.take(urgency) else {
             return Ok((self.spawn(self.command_with(policy)?).await?, input));
         };

@@ -320,7 +320,11 @@ impl Catalog {
     /// A hash of everything that affects a video's frames and audio.
     fn source_fingerprint(&self, id: VideoId) -> Option<BlobHash> {
         let video = self.video(id)?;
-        let originals: Vec<_> = self.sources(video).map(|file| file.blob).collect();
+        let mut originals: Vec<_> = self.sources(video).map(|file| file.blob).collect();
+        // A take can get further tracks after it was synced.
+        if let Some(take) = (self.active_recording(id)).and_then(|it| self.video(it.recording)) {
+            originals.extend(self.sources(take).skip(1).map(|file| file.blob));
+        }
         let view = video.sequence().and(video.published);
         let lut = self.colour_transform(video).map(|(lut, _)| lut);
         let audio = (self.active_recording(id)).map(|it| (it.recording, it.start_ns));

@@ -3,6 +3,8 @@
 use std::io::{self, Read};
 use std::ops::RangeInclusive;
 
+use protocol::media::audio_roles::Purpose;
+
 use super::Survey;
 use super::clock::Clock;
 use super::table::{Stream, Table};
@@ -21,6 +23,7 @@ pub struct ListedAudio {
     pub pid: u16,
     /// `None` for a private stream that doesn't declare its content.
     pub codec: Option<String>,
+    pub purpose: Purpose,
 }
 
 /// The tracks that the demuxer is given.
@@ -65,7 +68,11 @@ impl Survey {
                 _ => return None,
             };
             let (pid, codec) = (stream.pid, is_certain.then(|| codec_name(stream)));
-            Some(ListedAudio { pid, codec })
+            Some(ListedAudio {
+                pid,
+                codec,
+                purpose: purpose(&stream.descriptors),
+            })
         };
         table.streams.iter().filter_map(listed).collect()
     }
@@ -116,6 +123,23 @@ fn is_private_audio(descriptors: &[Vec<u8>]) -> Option<bool> {
         }
     }
     Some(is_audio)
+}
+
+/// The audio type in the language descriptor (ISO/IEC 13818-1, 2.6.19), or the editorial
+/// classification in the supplementary audio descriptor (ETSI EN 300 468, 6.4.11).
+fn purpose(descriptors: &[Vec<u8>]) -> Purpose {
+    let found = descriptors.iter().find_map(|it| match it[..] {
+        [0x0a, _, _, _, _, 1, ..] => Some(Purpose::Effects),
+        [0x0a, _, _, _, _, 2, ..] => Some(Purpose::HearingImpaired),
+        [0x0a, _, _, _, _, 3, ..] => Some(Purpose::Description),
+        [0x7f, _, 0x06, flags, ..] => match flags >> 2 & 31 {
+            1 | 3 => Some(Purpose::Description),
+            2 => Some(Purpose::HearingImpaired),
+            _ => None,
+        },
+        _ => None,
+    });
+    found.unwrap_or_default()
 }
 
 /// The format identifier in the registration descriptor.

@@ -2,6 +2,7 @@
 
 mod client;
 mod history;
+mod hold_time;
 mod plan;
 mod playlists;
 mod request;
@@ -132,7 +133,7 @@ async fn own_file(
             return Ok(Some(response));
         }
     };
-    let bytes = segment::read(api, generation, rendition, segment, client).await?;
+    let bytes = segment::read(api, generation, rendition, segment, client, headers).await?;
     Ok(Some(segment::response(&bytes, name, headers)))
 }
 

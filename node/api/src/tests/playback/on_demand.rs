@@ -22,6 +22,9 @@ use crate::tests::*;
 
 /// The stream of the 720p rendition.
 const HD: Stream = Stream::Video(1);
+/// The headers that ask for the longest hold, and for none.
+const PATIENT: &[(&str, &str)] = &[("accept", "*/*;wait=25")];
+const IMPATIENT: &[(&str, &str)] = &[("accept", "*/*;wait=0")];
 
 /// A node with a probed video of 15 GOPs, of which nothing is rendered.
 struct Probed {
@@ -53,7 +56,7 @@ impl Probed {
     }
 
     async fn get(&self, name: &str) -> Answer {
-        Box::pin(self.node.get(&self.url(name))).await
+        Box::pin(self.node.get_with(&self.url(name), PATIENT)).await
     }
 
     async fn video(&self) -> Video {
@@ -272,6 +275,45 @@ async fn waiting_is_limited_in_time_and_number() {
 }
 
 #[tokio::test]
+async fn each_player_gets_a_response_before_its_timeout() {
+    let it = Probed::new().await;
+    let url = it.url("720p/part-000003.m4s");
+    it.node.get_with(&url, IMPATIENT).await;
+    let browser = ("user-agent", "Mozilla/5.0");
+    let clients = [
+        (vec![], 5),
+        (vec![browser, ("x-playback-session-id", "1")], 5),
+        (vec![("user-agent", "Dalvik/2.1.0")], 7),
+        (vec![browser], 9),
+        (vec![browser, ("accept", "*/*;wait=soon")], 9),
+        (vec![browser, ("accept", "video/mp4; wait=12, */*")], 12),
+        (vec![("accept", "*/*;wait=3600")], 25),
+        (vec![("user-agent", "Lavf/59.27.100")], 25),
+    ];
+    tokio::time::pause();
+    let began = tokio::time::Instant::now();
+    let requests = clients.iter().map(|(headers, expected_s)| {
+        it.node.get_with(&url, headers).map(move |answer| {
+            answer.check_problem(503, "segment_not_ready");
+            assert_eq!(began.elapsed().as_secs(), *expected_s, "{headers:?}");
+        })
+    });
+    futures::future::join_all(requests).await;
+}
+
+#[tokio::test]
+async fn a_render_continues_until_the_player_retries() {
+    let it = Probed::new().await;
+    // The player switches renditions after the error, or another one shares its address.
+    for name in ["720p/part-000003", "360p/part-000003", "720p/part-000012"] {
+        let url = it.url(&format!("{name}.m4s"));
+        let answer = it.node.get_with(&url, IMPATIENT).await;
+        answer.check_problem(503, "segment_not_ready");
+    }
+    assert_eq!(it.renders(HD), [(3, 4), (4, 5), (12, 13), (13, 14)]);
+}
+
+#[tokio::test]
 async fn waiting_requests_do_not_keep_proposing() {
     let it = Probed::new().await;
     tokio::time::pause();
@@ -479,7 +521,7 @@ async fn a_private_video_renders_only_with_a_grant() {
         it.until_queued(HD, 2).await;
         it.finish_renders().await;
     };
-    check_segment(&tokio::join!(it.node.get(&url), render).0, 2);
+    check_segment(&tokio::join!(it.node.get_with(&url, PATIENT), render).0, 2);
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! Audio is never cut, clipped or shifted silently, and never blocks the video.
 
 mod codecs;
+mod containers;
 mod damage;
 mod held_frames;
 mod legacy;

@@ -2,6 +2,7 @@
 
 mod cut_off;
 mod dropped_frames;
+mod fields;
 mod frame_rates;
 mod mid_gop;
 pub(super) mod outputs;
