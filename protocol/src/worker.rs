@@ -23,6 +23,7 @@ use crate::codec;
 use crate::failure::Failure;
 use crate::gpu::{Comparison, Gpu};
 use crate::job::Progress;
+use crate::media::audio_roles::AudioSource;
 use crate::media::probe::Probe;
 use crate::media::{FrameRange, Rendition, Resolution, waveform};
 use crate::preset::{Lut, Preset};
@@ -381,7 +382,7 @@ impl AudioTask {
 }
 
 /// One audio rendition, in stereo.
-#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
 pub struct AudioOutput {
     /// Name of the rendition, such as `audio`; also the name of its folder.
     pub name: String,
@@ -391,6 +392,9 @@ pub struct AudioOutput {
     pub language: Option<String>,
     /// Positions in [`Probe::audio`] of the tracks to mix.
     pub tracks: Vec<u16>,
+    /// The channels to mix, for those tracks that are not mixed as a whole.
+    #[since(4)]
+    pub channels: Vec<AudioSource>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize)]
@@ -410,6 +414,8 @@ pub struct StillsTask {
 pub struct Recording {
     /// Absolute path of the recording, to which the worker has read-only access.
     pub input: String,
+    /// Absolute paths of the other files of a take that has one file per track.
+    pub parts: Vec<String>,
     pub probe: Probe,
     /// Where the recording starts on the video's timeline. Negative if it started before the video.
     pub start_ns: i64,

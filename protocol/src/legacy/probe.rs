@@ -2,12 +2,19 @@
 
 use crate::format_level::FormatLevel;
 use crate::media::audio_fit::{HELD_NOTICE, seconds};
+use crate::media::audio_roles::TrackRole;
 use crate::media::probe::{Alpha, AudioTrack, Probe};
 use crate::media::{lead_in::LeadIn, programme::Programme};
 
 impl Probe {
     /// Removes what the nodes of a cluster at format level `level` may not be able to use.
     pub fn limit_to(&mut self, level: FormatLevel) {
+        if !level.has_audio_roles() {
+            self.remove_audio_roles();
+        }
+        if !level.reads_late_tracks() {
+            self.remove_level_4_tracks();
+        }
         if !level.has_detailed_probes() {
             self.remove_seeking();
             if std::mem::take(&mut self.found.lead_in).skips_frames() {
@@ -27,6 +34,56 @@ impl Probe {
             && !self.video.variable_frame_rate;
         if !level.reads_partial_originals() && !is_found {
             self.video.random_access = false;
+        }
+    }
+
+    /// Removes the roles of the audio tracks, which workers at format level 3 ignore.
+    fn remove_audio_roles(&mut self) {
+        self.found.audio_choice = None;
+        for (position, track) in (0..).zip(&mut self.audio) {
+            if let Some(warning) = track.data_warning(position) {
+                let texts = self.notices.iter_mut().chain(&mut self.warnings);
+                for text in texts.filter(|text| **text == warning) {
+                    *text = format!(
+                        "Audio track {} contains data, such as Dolby E, which plays as loud noise. Silencing it needs format level 4.",
+                        position + 1
+                    );
+                }
+            }
+            track.role = TrackRole::default();
+        }
+    }
+
+    /// Skips the audio tracks that workers at format level 3 can't find or decode.
+    fn remove_level_4_tracks(&mut self) {
+        const CODECS: [&str; 6] = [
+            "adpcm_g726",
+            "adpcm_swf",
+            "nellymoser_asao",
+            "s302m",
+            "wma_lossless",
+            "wma_pro",
+        ];
+        let has_late_track = matches!(self.container.as_str(), "flv" | "ps")
+            && self.found.programme == Programme::Rewritten;
+        // A track's start isn't stored, but a late one is shorter than the video.
+        let late_ns = self.video.duration_ns.saturating_sub(1_000_000_000);
+        let mut warnings = Vec::new();
+        for (number, track) in (1..).zip(&mut self.audio) {
+            if CODECS.contains(&track.codec.as_str())
+                || has_late_track && track.duration_ns < late_ns
+            {
+                track.skip("unsupported");
+                warnings.push(format!(
+                    "Audio track {number} was skipped because playing it needs format level 4."
+                ));
+            }
+        }
+        if warnings.len() == self.audio.len() {
+            self.audio.clear();
+        }
+        for warning in warnings {
+            self.warn(warning);
         }
     }
 

@@ -148,6 +148,12 @@ rules! {
     wraps_backups = 4,
     /// A video whose render fails is rendered again on a safer path, and units report damage.
     falls_back = 4,
+    /// The files of a take that has one file per track become one recording.
+    joins_takes = 4,
+    /// Workers read tracks that start late in program streams and FLV, and more audio codecs.
+    reads_late_tracks = 4,
+    /// Probes have the roles of audio tracks, which decide what is mixed.
+    has_audio_roles = 4,
 }
 
 impl FormatLevel {

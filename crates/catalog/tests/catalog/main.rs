@@ -2,6 +2,7 @@
 
 mod audio_sync;
 mod camera_raw;
+mod fallback;
 mod fields;
 mod finished_jobs;
 mod golden;

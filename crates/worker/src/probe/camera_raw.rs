@@ -5,6 +5,7 @@ use std::time::Duration;
 use gst::prelude::*;
 use protocol::failure::Failure;
 use protocol::media::Resolution;
+use protocol::media::audio_roles::AudioChoice;
 use protocol::media::probe::{
     Alpha, AudioTrack, Found, Geometry, Keyframes, Probe, Recording, SourceTimecode, VideoTrack,
     Web, display_size,
@@ -83,6 +84,7 @@ pub(super) fn run(path: &str, format: &str) -> Result<Probe, Failure> {
             source: "tag".to_owned(),
         }),
         found: Found {
+            audio_choice: Some(AudioChoice::default()),
             parts: 0,
             reel_source: reel.as_ref().map(|_| format.to_owned()),
             keyframes: Keyframes::of(keyframes(frames), frames),
@@ -126,11 +128,10 @@ fn probe_audio_track(
         codec: "pcm".to_owned(),
         channels,
         sample_rate: info.rate(),
-        language: None,
         duration_ns,
-        label: None,
         layout: layout.to_owned(),
         sample_bits: u16::try_from(info.depth()).unwrap_or(0),
+        ..AudioTrack::default()
     })
 }
 

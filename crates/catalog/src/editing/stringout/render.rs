@@ -320,11 +320,22 @@ impl Catalog {
     /// A hash of everything that affects a video's frames and audio.
     fn source_fingerprint(&self, id: VideoId) -> Option<BlobHash> {
         let video = self.video(id)?;
-        let originals: Vec<_> = self.sources(video).map(|file| file.blob).collect();
+        let mut originals: Vec<_> = self.sources(video).map(|file| file.blob).collect();
+        // A take can get further tracks after it was synced.
+        if let Some(take) = (self.active_recording(id)).and_then(|it| self.video(it.recording)) {
+            originals.extend(self.sources(take).skip(1).map(|file| file.blob));
+        }
         let view = video.sequence().and(video.published);
         let lut = self.colour_transform(video).map(|(lut, _)| lut);
         let audio = (self.active_recording(id)).map(|it| (it.recording, it.start_ns));
-        Some(hash(&(originals, view, lut, audio)))
+        let fingerprint = hash(&(originals, view, lut, audio));
+        let heard = audio.map_or(id, |(recording, _)| recording);
+        let tracks = self.video(heard)?.audio_choice().default;
+        // Pieces with the automatic choice keep their released keys.
+        if tracks.is_empty() {
+            return Some(fingerprint);
+        }
+        Some(hash(&(fingerprint, tracks)))
     }
 
     fn job_of_step(&self, step: &Step) -> Option<&Job> {

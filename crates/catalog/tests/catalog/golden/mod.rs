@@ -247,6 +247,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
             DeliveryCommand::RenderAllRenditions(_) => "delivery_render_all_renditions",
             DeliveryCommand::RetryJoin(_) => "delivery_retry_join",
             DeliveryCommand::RejectPieces(_) => "delivery_reject_pieces",
+            DeliveryCommand::SetAudioChoice(..) => "delivery_set_audio_choice",
         },
         Command::Card(command) => match command {
             CardCommand::File(_) => "card_file",
@@ -381,7 +382,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 187;
+const COMMANDS: usize = 189;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)

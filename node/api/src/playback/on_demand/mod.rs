@@ -2,6 +2,7 @@
 
 mod client;
 mod history;
+mod hold_time;
 mod plan;
 mod playlists;
 mod request;
@@ -110,7 +111,9 @@ fn successor(catalog: &Catalog, old: &Generation) -> Option<GenerationId> {
     let new = catalog.generation(catalog.video(old.video)?.published?)?;
     let has_same_segments = new.renditions == old.renditions
         && (new.gop_frames, new.segment_frames) == (old.gop_frames, old.segment_frames)
-        && new.cuts == old.cuts;
+        && new.cuts == old.cuts
+        // After another audio choice, the same rendition name can stand for other tracks.
+        && old.earlier_probe.is_none();
     (old.is_lazy && new.id != old.id && has_same_segments).then_some(new.id)
 }
 
@@ -130,7 +133,7 @@ async fn own_file(
             return Ok(Some(response));
         }
     };
-    let bytes = segment::read(api, generation, rendition, segment, client).await?;
+    let bytes = segment::read(api, generation, rendition, segment, client, headers).await?;
     Ok(Some(segment::response(&bytes, name, headers)))
 }
 

@@ -11,6 +11,7 @@ use futures::FutureExt as _;
 use protocol::failure::{Failure, FailureClass};
 use protocol::http::library::video::Video;
 use protocol::http::playback::Grant;
+use protocol::http::playback::audio_choice::AudioChoiceStatus;
 use protocol::job::Unit;
 use protocol::media::Lazy;
 use protocol::media::probe::VideoTrack;
@@ -21,6 +22,9 @@ use crate::tests::*;
 
 /// The stream of the 720p rendition.
 const HD: Stream = Stream::Video(1);
+/// The headers that ask for the longest hold, and for none.
+const PATIENT: &[(&str, &str)] = &[("accept", "*/*;wait=25")];
+const IMPATIENT: &[(&str, &str)] = &[("accept", "*/*;wait=0")];
 
 /// A node with a probed video of 15 GOPs, of which nothing is rendered.
 struct Probed {
@@ -52,7 +56,7 @@ impl Probed {
     }
 
     async fn get(&self, name: &str) -> Answer {
-        Box::pin(self.node.get(&self.url(name))).await
+        Box::pin(self.node.get_with(&self.url(name), PATIENT)).await
     }
 
     async fn video(&self) -> Video {
@@ -271,6 +275,45 @@ async fn waiting_is_limited_in_time_and_number() {
 }
 
 #[tokio::test]
+async fn each_player_gets_a_response_before_its_timeout() {
+    let it = Probed::new().await;
+    let url = it.url("720p/part-000003.m4s");
+    it.node.get_with(&url, IMPATIENT).await;
+    let browser = ("user-agent", "Mozilla/5.0");
+    let clients = [
+        (vec![], 5),
+        (vec![browser, ("x-playback-session-id", "1")], 5),
+        (vec![("user-agent", "Dalvik/2.1.0")], 7),
+        (vec![browser], 9),
+        (vec![browser, ("accept", "*/*;wait=soon")], 9),
+        (vec![browser, ("accept", "video/mp4; wait=12, */*")], 12),
+        (vec![("accept", "*/*;wait=3600")], 25),
+        (vec![("user-agent", "Lavf/59.27.100")], 25),
+    ];
+    tokio::time::pause();
+    let began = tokio::time::Instant::now();
+    let requests = clients.iter().map(|(headers, expected_s)| {
+        it.node.get_with(&url, headers).map(move |answer| {
+            answer.check_problem(503, "segment_not_ready");
+            assert_eq!(began.elapsed().as_secs(), *expected_s, "{headers:?}");
+        })
+    });
+    futures::future::join_all(requests).await;
+}
+
+#[tokio::test]
+async fn a_render_continues_until_the_player_retries() {
+    let it = Probed::new().await;
+    // The player switches renditions after the error, or another one shares its address.
+    for name in ["720p/part-000003", "360p/part-000003", "720p/part-000012"] {
+        let url = it.url(&format!("{name}.m4s"));
+        let answer = it.node.get_with(&url, IMPATIENT).await;
+        answer.check_problem(503, "segment_not_ready");
+    }
+    assert_eq!(it.renders(HD), [(3, 4), (4, 5), (12, 13), (13, 14)]);
+}
+
+#[tokio::test]
 async fn waiting_requests_do_not_keep_proposing() {
     let it = Probed::new().await;
     tokio::time::pause();
@@ -409,6 +452,32 @@ async fn a_viewer_continues_when_all_renditions_of_a_lazy_video_are_rendered() {
 }
 
 #[tokio::test]
+async fn a_soloed_channel_is_listed_only_by_the_new_generation() {
+    let mut settings = Settings::default();
+    settings.ladder.lazy = Lazy::Always;
+    let it = Probed::with(settings).await;
+    it.finish_video().await;
+    let path = format!("/api/v1/videos/{}/audio", it.id);
+    let solo = async |channel: u16| {
+        let choice = serde_json::json!({"default": [], "solo": [{"track": 0, "channel": channel}]});
+        it.node.json(Method::PUT, &path, &choice.to_string()).await
+    };
+    solo(2).await.check_problem(422, "bad_audio_choice");
+    let video: Video = solo(1).await.json();
+    let audio = video.audio_selection.unwrap();
+    assert_eq!(audio.default_tracks, [0]);
+    assert_eq!(audio.status, AudioChoiceStatus::Rendering);
+    assert_eq!(video.generation, Some(it.generation));
+
+    let new = it.node.catalog.read(|c| c.video(it.id)?.building).unwrap();
+    for (generation, renditions) in [(it.generation, 1), (new, 2)] {
+        let url = format!("/hls/{}/{generation}/master.m3u8", it.id);
+        let master = it.node.get(&url).await;
+        assert_eq!(text(&master).matches("TYPE=AUDIO").count(), renditions);
+    }
+}
+
+#[tokio::test]
 async fn a_cdn_gets_the_video_once_the_origin_has_its_start() {
     let it = Probed::with(Settings {
         delivery_base_url: "https://cdn.example".to_owned(),
@@ -452,7 +521,7 @@ async fn a_private_video_renders_only_with_a_grant() {
         it.until_queued(HD, 2).await;
         it.finish_renders().await;
     };
-    check_segment(&tokio::join!(it.node.get(&url), render).0, 2);
+    check_segment(&tokio::join!(it.node.get_with(&url, PATIENT), render).0, 2);
 }
 
 #[tokio::test]

@@ -1,10 +1,12 @@
 //! Audio is never cut, clipped or shifted silently, and never blocks the video.
 
 mod codecs;
+mod containers;
 mod damage;
 mod held_frames;
 mod legacy;
 mod levels;
+mod roles;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
