@@ -43,6 +43,8 @@ export default {
     delete: "Löschen",
     name: "Name des Videos",
     rename: "Umbenennen",
+    fileListed: "Diese Datei liegt auf externem Speicher und wartet auf die Analyse.",
+    proxies: "Proxys",
     labels: "Tags und Bins bearbeiten",
     copy: "Kopieren",
     copied: "Kopiert",
@@ -141,7 +143,6 @@ export default {
     site: (site) => `Standort ${site}`,
     storage: "Original",
     storageAway: "Dieser Speicher ist offline: Kein laufender Knoten kann darauf zugreifen.",
-    fileListed: "Diese Datei liegt auf externem Speicher und wartet auf die Analyse.",
     fileMissing: (since) => `Das Original fehlt seit ${since}. Sie können das Video weiterhin abspielen.`,
     fileReplaced: (since) =>
       `Seit ${since} liegt unter diesem Pfad eine andere Datei. Sie können das Video weiterhin abspielen.`,

@@ -44,6 +44,8 @@ export default {
     delete: "Supprimer",
     name: "Nom de la vidéo",
     rename: "Renommer",
+    fileListed: "Ce fichier se trouve sur un stockage externe et est en attente d’analyse.",
+    proxies: "Proxys",
     labels: "Modifier les tags et chutiers",
     copy: "Copier",
     copied: "Copié",
@@ -142,7 +144,6 @@ export default {
     site: (site) => `site ${site}`,
     storage: "Original",
     storageAway: "Ce stockage est hors ligne : aucun nœud actif ne peut y accéder.",
-    fileListed: "Ce fichier se trouve sur un stockage externe et est en attente d’analyse.",
     fileMissing: (since) =>
       `L’original est introuvable depuis le ${since}. Vous pouvez toujours lire la vidéo.`,
     fileReplaced: (since) =>

@@ -5,7 +5,8 @@ import type { TRACK_LIST } from "../../playback/audio/strings";
 import type { KEY_NAMES, KEY_TEXTS } from "../../playback/shortcuts/strings";
 import type { COMMAND_NAMES, MARKS, PLAYER, PROBLEMS, TIMELINE, TRACKS } from "../../playback/strings";
 import type { STILL } from "../../playback/still/strings";
-import type { FACTS, LINKS, RENDER_AGAIN, TABS, VIDEO, NEIGHBOURS } from "../../playback/video-page/strings";
+import type { FACTS } from "../../library/video-info/factStrings";
+import type { LINKS, RENDER_AGAIN, TABS, VIDEO, NEIGHBOURS } from "../../playback/video-page/strings";
 import type { Text } from "../text";
 
 export interface Translation {

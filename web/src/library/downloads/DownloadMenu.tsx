@@ -3,7 +3,7 @@
 import { useLayoutEffect, type RefObject } from "react";
 import type { Video } from "../../api/types";
 import Proxies from "../../editing/edit-proxies/Proxies";
-import type { EditProxies } from "../../editing/edit-proxies/useEditProxies";
+import { useEditProxies } from "../../editing/edit-proxies/useEditProxies";
 import { OtherTracks } from "../../editing/audio-sync/OtherTracks";
 import { bytes } from "../../lib/format";
 import { useRestingFrame } from "../../playback/player/playhead";
@@ -24,11 +24,11 @@ export interface StillProps {
 }
 
 interface DownloadMenuProps extends StillProps {
-  proxies: EditProxies;
   hasProxies: boolean;
 }
 
-export default function DownloadMenu({ video, editor, player, proxies, hasProxies }: DownloadMenuProps) {
+export default function DownloadMenu({ video, editor, player, hasProxies }: DownloadMenuProps) {
+  const proxies = useEditProxies(video, hasProxies);
   const frame = useRestingFrame(editor.playhead);
   // On first use, the popover opens before this code has loaded.
   useLayoutEffect(

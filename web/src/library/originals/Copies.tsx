@@ -2,7 +2,7 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { UNNAMED_SITE, type SafetyState, type Video } from "../../api/types";
-import { FACTS } from "../../playback/video-page/strings";
+import { FACTS } from "../video-info/factStrings";
 import { Chip, type Tone } from "../../ui/StateChip";
 import { COPIES } from "./copyStrings";
 import { ORIGINALS as O } from "./strings";

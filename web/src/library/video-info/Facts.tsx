@@ -10,7 +10,8 @@ import { ago, bytes, channels, codec, dayAndTime, frameRate } from "../../lib/fo
 import { useNow } from "../../lib/hooks";
 import { CARD } from "./cardStrings";
 import { PLAYER } from "../../playback/strings";
-import { FACTS as F, VIDEO } from "../../playback/video-page/strings";
+import { FACTS as F } from "./factStrings";
+import { VIDEO } from "../../playback/video-page/strings";
 import { describeColour } from "./colour";
 import { Copies } from "../originals/Copies";
 import { originalUrl } from "../api";

@@ -2,7 +2,8 @@
 
 import type { Video } from "../../api/types";
 import { dayAndTime } from "../../lib/format";
-import { FACTS as F } from "../../playback/video-page/strings";
+import { FACTS as F } from "./factStrings";
+import { VIDEO } from "../../playback/video-page/strings";
 
 export function OnStorage({ place }: { place: NonNullable<Video["in_place"]> }) {
   const { folder, path, state, missing_since: since } = place;
@@ -12,7 +13,7 @@ export function OnStorage({ place }: { place: NonNullable<Video["in_place"]> }) 
       <div>
         {folder}: {path}
       </div>
-      {state === "listed" && <div className="hint">{F.fileListed}</div>}
+      {state === "listed" && <div className="hint">{VIDEO.fileListed}</div>}
       {state === "away" && <div className="hint">{F.storageAway}</div>}
       {state === "missing" && <div className="hint">{F.fileMissing(time)}</div>}
       {state === "replaced" && <div className="hint">{F.fileReplaced(time)}</div>}

@@ -7,6 +7,7 @@ import { useCommands } from "../../app/command-palette/commands";
 import { TRACKS } from "../strings";
 import { frameUnder, type View } from "../timeline/zoom";
 import { TRACK_LIST } from "./strings";
+import { useMixParts } from "./useMixParts";
 import type { Tracks } from "./useTracks";
 import { Waveform } from "../timeline/Waveform";
 
@@ -27,11 +28,13 @@ interface TrackListProps {
 }
 
 export default function TrackList({ id, tracks, view, width, frame, rate, ...props }: TrackListProps) {
-  const { all, switches, heard, hasMix, toggle, channel, setChannel } = tracks;
+  const { all, switches, heard, toggle, channel, setChannel, setParts } = tracks;
+  const parts = useMixParts(tracks.videoId, all);
+  useEffect(() => setParts(parts), [parts, setParts]);
   // Only this list shows that a channel is soloed.
   useEffect(() => () => setChannel(undefined), [setChannel]);
-  const shown = hasMix ? all.slice(1) : all;
-  const isHeard = (index: number) => heard.includes(index) || (hasMix && heard[0] === 0);
+  const shown = parts.length > 0 ? all.slice(1) : all;
+  const isHeard = (index: number) => heard.includes(index) || (heard[0] === 0 && parts.includes(index));
   useCommands(
     shown.flatMap(({ index, name }) => [
       { name: TRACK_LIST.solo(name), run: () => toggle("solo", index) },

@@ -1,13 +1,11 @@
 import { expect, it } from "vitest";
 import { ALL_ON, heardTracks, switched } from "./tracks";
 
-const named = (...names: string[]) => names.map((name) => ({ name }));
-const MICROPHONES = named("Mix", "Boom", "Lav Anna", "Lav Ben");
+const MICROPHONES = [1, 2, 3];
 
 it("plays the mix while all tracks are on", () => {
   expect(heardTracks(MICROPHONES, ALL_ON)).toEqual([0]);
-  expect(heardTracks(named("Sound"), ALL_ON)).toEqual([0]);
-  expect(heardTracks(named("English", "French"), ALL_ON)).toEqual([0]);
+  expect(heardTracks([], ALL_ON)).toEqual([0]);
 });
 
 it("plays soloed tracks, and all but the muted ones", () => {
@@ -19,14 +17,19 @@ it("plays soloed tracks, and all but the muted ones", () => {
   expect(heardTracks(MICROPHONES, switched(boom, "solo", 1))).toEqual([0]);
 });
 
-it("plays the sound of the camera only if it is soloed", () => {
-  const synced = [...MICROPHONES, { name: "Camera", isCamera: true }];
-  expect(heardTracks(synced, ALL_ON)).toEqual([0]);
-  expect(heardTracks(synced, switched(ALL_ON, "muted", 1))).toEqual([2, 3]);
-  expect(heardTracks(synced, switched(ALL_ON, "solo", 4))).toEqual([4]);
-  expect(heardTracks([{ name: "Sound" }, { name: "Camera", isCamera: true }], ALL_ON)).toEqual([0]);
+it("plays a rendition outside the mix only if it is soloed", () => {
+  const other = switched(ALL_ON, "solo", 1);
+  expect(heardTracks([2, 3], switched(ALL_ON, "muted", 2))).toEqual([3]);
+  expect(heardTracks([2, 3], switched(ALL_ON, "muted", 1))).toEqual([0]);
+  expect(heardTracks([2, 3], other)).toEqual([1]);
+  expect(heardTracks([2, 3], switched(other, "solo", 2))).toEqual([1, 2]);
+});
+
+it("plays no other rendition if the parts of the mix are unknown", () => {
+  expect(heardTracks([], switched(ALL_ON, "muted", 1))).toEqual([0]);
+  expect(heardTracks([], switched(ALL_ON, "muted", 0))).toEqual([]);
 });
 
 it("plays one of several languages", () => {
-  expect(heardTracks(named("English", "French"), switched(ALL_ON, "solo", 1))).toEqual([1]);
+  expect(heardTracks([], switched(ALL_ON, "solo", 1))).toEqual([1]);
 });

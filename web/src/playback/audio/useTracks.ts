@@ -4,7 +4,7 @@
 import { useCallback, useEffect, useMemo, useRef, useState, type RefObject } from "react";
 import { fetchMedia } from "../streaming/api";
 import type { Mixer } from "./mixer";
-import { ALL_ON, hasMix, heardTracks, switched, type TrackSwitches } from "./tracks";
+import { ALL_ON, heardTracks, switched, type TrackSwitches } from "./tracks";
 import type { Stream } from "../streaming/useHls";
 
 export type Tracks = ReturnType<typeof useTracks>;
@@ -12,11 +12,14 @@ export type Tracks = ReturnType<typeof useTracks>;
 export function useTracks(
   video: RefObject<HTMLVideoElement | null>,
   { audioTracks, chooseAudioTrack }: Stream,
+  videoId: string,
   privateId: string | null,
   sound: { muted: boolean; volume: number },
 ) {
   const [switches, setSwitches] = useState(ALL_ON);
-  const heard = useMemo(() => heardTracks(audioTracks, switches), [audioTracks, switches]);
+  /** The renditions in the default mix. The track list sets them, which keeps that code out of the first paint. */
+  const [parts, setParts] = useState<readonly number[]>([]);
+  const heard = useMemo(() => heardTracks(parts, switches), [parts, switches]);
   /** The soloed channel: 0 is left, and 1 is right. */
   const [channel, setChannel] = useState<number>();
   const isMixed = channel !== undefined || (audioTracks.length > 0 && heard.length !== 1);
@@ -66,12 +69,13 @@ export function useTracks(
   }, [mixer, isMuted, sound.volume]);
 
   return {
+    videoId,
     all: audioTracks,
     switches,
     heard,
     channel,
     setChannel,
-    hasMix: hasMix(audioTracks),
+    setParts,
     toggle: useCallback(
       (what: keyof TrackSwitches, index: number) => setSwitches((old) => switched(old, what, index)),
       [],

@@ -85,7 +85,7 @@ export function usePlayback(source: Source, root: RefObject<HTMLDivElement | nul
     [seekWithin, growing, rate, id],
   );
   const look = useLook(source.footage);
-  const tracks = useTracks(video, stream, privateId, state);
+  const tracks = useTracks(video, stream, id, privateId, state);
   const { frame, paused } = state;
   // The element still has the duration of the upload preview until the first segment arrives.
   const playable = isOnDemand ? frames : state.playable;

@@ -299,7 +299,7 @@ async function fetchSubtitleCount({ url, privateId }: StreamSource, signal: Abor
 }
 
 /** Sound that was recorded apart is in a folder of its own. */
-const isOfRecorder = (url: string) => url.includes("/sound/");
+export const isOfRecorder = (url: string) => url.includes("/sound/");
 
 /** The name of the rendition. The height alone would be wrong for wide formats: 1920×804 is also `1080p`. */
 function nameOf({ width, height, bitrate, videoCodec }: HlsLevel, renditions: readonly Rendition[]): string {

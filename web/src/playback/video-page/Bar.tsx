@@ -15,7 +15,6 @@ import { useCommands } from "../../app/command-palette/commands";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
 import { LINKS, RENDER_AGAIN, VIDEO } from "./strings";
 import { ActionMenu } from "../../ui/ActionMenu";
-import { PROXIES } from "../../editing/edit-proxies/strings";
 import { VERSIONS } from "../../review/versions/strings";
 import { useNewVersion } from "../../review/versions/useNewVersion";
 import { VersionMenu } from "../../review/versions/VersionMenu";
@@ -168,7 +167,7 @@ function Actions({ video, can, onRename, onDialog, onUpload }: ActionsProps) {
         ...(onUpload ? [{ key: "version", name: VERSIONS.upload, run: onUpload }] : []),
         { key: "rename", name: VIDEO.rename, run: onRename },
         { key: "labels", name: VIDEO.labels, run: () => onDialog("labels") },
-        ...(hasProxies ? [{ key: "proxies", name: PROXIES.title, run: () => onDialog("proxies") }] : []),
+        ...(hasProxies ? [{ key: "proxies", name: VIDEO.proxies, run: () => onDialog("proxies") }] : []),
         ...(video.status === "ready"
           ? [
               ...(canRepair

@@ -15,7 +15,7 @@ import type { Place } from "./deepLink";
 import { Player, type PlayerHandle } from "../player/Player";
 import { sourceOf } from "../streaming/source";
 import type { Editor } from "./useEditor";
-import { FACTS, VIDEO } from "./strings";
+import { VIDEO } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { receiverOf } from "./useEarlyRender";
 import { largeImage } from "../still/image";
@@ -86,7 +86,7 @@ function PendingNote({ video }: { video: Video }) {
   }, []);
   const { uploading, probing, rendering } = VIDEO.pending;
   const receiver = receiverOf(video);
-  const analysis = isListed(video) ? FACTS.fileListed : probing;
+  const analysis = isListed(video) ? VIDEO.fileListed : probing;
   const isEmpty = video.sequence?.files === 0;
   const text = video.status === "uploading" ? uploading : video.status === "probing" ? analysis : rendering;
   return (

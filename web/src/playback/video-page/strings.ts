@@ -26,6 +26,7 @@ export const VIDEO = texts("VIDEO", {
     probing: "Analysing the file…",
     rendering: "Rendering. You can start watching as soon as the first few seconds are ready.",
   },
+  fileListed: "This file is on external storage and is waiting to be analysed.",
   progress: "Progress",
   renderFailed: "This video could not be rendered.",
   technicalDetails: "Technical details",
@@ -44,6 +45,7 @@ export const VIDEO = texts("VIDEO", {
   name: "Video name",
   rename: "Rename",
   labels: "Edit tags and bins",
+  proxies: "Proxies",
   copy: "Copy",
   copied: "Copied",
   jobs: "Jobs",
@@ -109,37 +111,4 @@ export const RENDER_AGAIN = texts("RENDER_AGAIN", {
     if (parts.length === 0) return "Nothing to repair: no files are missing.";
     return `Re-rendering ${parts.join(", ")}.`;
   },
-} as const);
-
-export const FACTS = texts("FACTS", {
-  title: "Original file",
-  resolution: "Resolution",
-  rate: "Frame rate",
-  duration: "Duration",
-  start: "Timecode",
-  reel: "Reel",
-  slate: "Scene / take",
-  circled: (slate: string) => `${slate} (circled)`,
-  note: "Note",
-  format: "Format",
-  colour: "Colour",
-  bits: (bits: number) => `${bits}-bit`,
-  bytes: (size: number) => count(size, "byte"),
-  added: "Added",
-  audio: "Audio",
-  none: "None",
-  size: "Size",
-  files: "Files",
-  firstHash: "BLAKE3 (first file)",
-  renditions: "Renditions",
-  onDemand: "rendered when watched",
-  copies: "Stored on",
-  site: (site: string) => `site ${site}`,
-  storage: "Original",
-  storageAway: "This storage is offline. None of the available nodes can access it.",
-  fileListed: "This file is on external storage and is waiting to be analysed.",
-  fileMissing: (since: string) =>
-    `The original has been missing since ${since}. You can still play the video.`,
-  fileReplaced: (since: string) =>
-    `The original was replaced by a different file (detected ${since}). You can still play the video.`,
 } as const);

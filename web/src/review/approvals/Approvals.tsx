@@ -1,7 +1,7 @@
 // Approves a version or requests changes, and shows what everybody else decided.
 
 import "../versions/versions.css";
-import { useState, type FormEvent } from "react";
+import { lazy, Suspense, useState, type FormEvent } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { changeVideo } from "../../api/events";
@@ -13,8 +13,9 @@ import { takeFocus } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
 import { APPROVALS as V, REVIEWERS } from "./strings";
 import { Icon } from "../../ui/Icon";
-import { Reviewers } from "./Reviewers";
 import { decide } from "../versions/versions";
+
+const Reviewers = lazy(async () => ({ default: (await import("./Reviewers")).Reviewers }));
 
 const DECISIONS = ["approved", "needs_changes"] as const;
 const ICONS = { approved: "check", needs_changes: "retry" } as const;
@@ -69,7 +70,9 @@ export function Verdicts({ video }: { video: Video }) {
             {decision === "approved" ? V.approve : V.requestChanges}
           </button>
         ))}
-      <Reviewers video={video} />
+      <Suspense fallback={null}>
+        <Reviewers video={video} />
+      </Suspense>
       {nameless && (
         <form className="verdict-name" onSubmit={saveName}>
           <input
