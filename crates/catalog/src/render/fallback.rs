@@ -107,8 +107,11 @@ impl Catalog {
         if !probe.fall_back(failure) {
             return false;
         }
-        // Pieces that were already encoded would only differ in repeating lost frames.
-        let is_same = !failed.keeps_top() && failure.code != FRAMES_LOST;
+        // Pieces that were already encoded would only differ in repeating lost frames, and in
+        // reading all audio by the seek index.
+        let is_same = !failed.keeps_top()
+            && failure.code != FRAMES_LOST
+            && probe.found.seeking.index.is_empty();
         if is_same && probe.render_path() == RenderPath::Pieces {
             probe.fall_back(failure);
         }

@@ -27,7 +27,7 @@ impl Cluster {
         }
         add(&mut cluster.0, 1, "a.mp4", 0);
         complete(&mut cluster.0, 1);
-        finish_probe(&mut cluster.0, 1, probe(640, 360, 1500, true));
+        finish_probe(&mut cluster.0, 1, probe(640, 360, 1501, true));
         assert!(cluster.building().pieces.len() > 1);
         cluster
     }

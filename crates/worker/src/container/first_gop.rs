@@ -17,6 +17,9 @@ const CODECS: [&str; 8] = [
 /// start.
 const SEARCHED_FRAMES: u32 = 1200;
 
+/// Number of bytes at the start of a frame that [`is_lost`] needs.
+pub const LOST_HEAD_BYTES: u32 = 16;
+
 /// How a coded frame depends on others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum FrameType {
@@ -160,7 +163,7 @@ fn recovery_frames(payload: &[u8]) -> Option<u32> {
 /// which no frame of these codecs starts.
 pub fn is_lost(codec: &str, frame: &[u8]) -> bool {
     let has_header = CODECS.contains(&codec) || matches!(codec, "dnxhd" | "mjpeg" | "prores");
-    frame.is_empty() || has_header && frame.starts_with(&[0; 16])
+    frame.is_empty() || has_header && frame.starts_with(&[0; LOST_HEAD_BYTES as usize])
 }
 
 /// Whether `frame` has image data after its headers. It has none if the file was cut off there.

@@ -400,7 +400,7 @@ fn parse_seekable(file: &[u8]) -> [usize; 4] {
         }],
     };
     let walked =
-        mxf::window(&mut Cursor::new(file), 0..size, 0..8, &tracks).expect("memory can be read");
+        mxf::window(&mut Cursor::new(file), 0..size, 0..3, &tracks).expect("memory can be read");
     let listed =
         mxf_tables::points(&mut Cursor::new(file), size, 3, &tracks).expect("memory can be read");
     let index = SeekIndex::decode(file).inspect(|index| {

@@ -103,6 +103,7 @@ impl Decoding {
     /// Call this after the pipeline has ended. For a variable frame rate, it returns the stored frame
     /// that each frame shows.
     pub(crate) fn finish(self) -> Result<Option<Vec<u32>>, Failure> {
+        self.check.as_ref().map(DecoderCheck::finish).transpose()?;
         let schedule = self.schedule.as_ref().map(FrameSchedule::map);
         if self.variable {
             return Ok(self.map.or(schedule));

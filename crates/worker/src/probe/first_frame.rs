@@ -51,6 +51,8 @@ pub(super) struct FirstFrame {
 const UNSUPPORTED_FORMAT: &str = "GStreamer has no such pixel format";
 /// Time limit for the first frame.
 const TIMEOUT: Duration = Duration::from_secs(20);
+/// Time limit for the first frame after an error.
+const DRAIN_TIMEOUT: gst::ClockTime = gst::ClockTime::from_seconds(2);
 /// Maximum number of bytes of the first coded frame that are searched for metadata.
 const CODED_MAX_BYTES: usize = 4 << 20;
 
@@ -179,7 +181,13 @@ impl Decoding {
             if let Some(sample) = self.sink.try_pull_sample(gst::ClockTime::from_mseconds(10)) {
                 return Ok(sample);
             }
-            self.running.poll_bus().map_err(|failure| failure.detail)?;
+            if let Err(failure) = self.running.poll_bus() {
+                // A demuxer reads ahead, and can reach damage before the first frame is decoded.
+                return self
+                    .sink
+                    .try_pull_sample(DRAIN_TIMEOUT)
+                    .ok_or(failure.detail);
+            }
             if self.sink.is_eos() {
                 return Err("the stream ended without a frame".to_owned());
             }

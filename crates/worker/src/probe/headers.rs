@@ -132,6 +132,9 @@ impl Headers {
         let located = Located::read(path, self.container, self.mxf.essence.as_ref(), &scan);
         let located = located.map_err(unreadable)?;
         let located = located.filter(|it| it.index.encode().is_some());
+        if located.is_some() {
+            scan.error = None;
+        }
         // Uneven timestamps can also mean that some packets hold several frames.
         let is_certain = located.as_ref().is_some_and(|it| !it.timing.variable);
         // Only the full scan follows changes of the programme table.

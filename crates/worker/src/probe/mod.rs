@@ -31,7 +31,7 @@ mod web;
 use std::path::Path;
 
 use protocol::failure::Failure;
-use protocol::media::fallback::{Fallback, RenderPath};
+use protocol::media::fallback::{FRAMES_LOST, Fallback, RenderPath};
 use protocol::media::probe::{
     Alpha, AudioTrack, Found, Geometry, Keyframes, Probe, Seeking, SubtitleTrack, VideoTrack,
 };
@@ -126,6 +126,11 @@ fn probe_video(
         ..
     } = timeline;
     let seeking = seeking(&video, has_index, located.as_ref());
+    let has_lost_frames = |it: &Located| it.frames.frames().any(|(_, frame)| frame.size == 0);
+    let fallback = fallback.or_else(|| {
+        let (path, code) = (RenderPath::Pieces, FRAMES_LOST.to_owned());
+        (located.as_ref().is_some_and(has_lost_frames)).then_some(Fallback { path, code })
+    });
     let timecode = index.as_ref().and_then(|index| index.timecode.clone());
     let timecode = timecode
         .or_else(|| recording::mxf_timecode(&mxf, timing.frame_rate))

@@ -46,7 +46,9 @@ impl Located {
         scan: &Scan,
     ) -> io::Result<Option<Self>> {
         let mut videos = scan.of_kind(Kind::Video);
-        let (Some(video), None, None) = (videos.next(), videos.next(), &scan.error) else {
+        // mxfdemux stops at damage, which our parser skips.
+        let error = scan.error.as_ref().filter(|_| essence.is_none());
+        let (Some(video), None, None) = (videos.next(), videos.next(), error) else {
             return Ok(None);
         };
         let Some(codec) = video.codec.filter(|_| video.outside == 0) else {

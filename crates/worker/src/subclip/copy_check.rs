@@ -4,7 +4,7 @@ use protocol::failure::Failure;
 use protocol::media::fallback::index_mismatch;
 
 use super::cannot_cut;
-use crate::container::first_gop::FrameType;
+use crate::container::first_gop::{FrameType, LOST_HEAD_BYTES, is_lost};
 use crate::container::mp4::cut::{Cut, Error, Span};
 use crate::container::mp4::lead_in::frame_type;
 use crate::input::check::Refusal;
@@ -15,16 +15,28 @@ const SEARCHED_FRAMES: usize = 64;
 /// Maximum size of the headers before the first slice of a frame.
 const HEAD_MAX_BYTES: u32 = 16 << 10;
 
-/// Checks that `cut` of `source` starts with a keyframe, and that its index reorders frames if the
-/// stream does.
-pub(super) fn run(cut: &Cut<'_>, source: &Original) -> Result<(), Failure> {
+/// Checks that `cut` of `source` has the data of all its frames, that it starts with a keyframe, and
+/// that its index reorders frames if the stream does.
+pub(super) fn run(cut: &Cut<'_>, codec: &str, source: &Original) -> Result<(), Failure> {
     let video = &cut.tracks[cut.main_video];
-    let type_of = |span: &Span| {
-        let mut head = vec![0; span.size.min(HEAD_MAX_BYTES) as usize];
-        let read = source.read_exact_at(&mut head, span.offset);
+    let head = |offset: u64, size: u32| {
+        let mut head = vec![0; size as usize];
+        let read = source.read_exact_at(&mut head, offset);
         read.map_err(|error| Refusal::Unreadable.with_detail(error.to_string()))?;
-        Ok::<_, Failure>(frame_type(video.track, &head))
+        Ok::<_, Failure>(head)
     };
+    let type_of = |span: &Span| {
+        let head = head(span.offset, span.size.min(HEAD_MAX_BYTES));
+        head.map(|head| frame_type(video.track, &head))
+    };
+    for span in video.spans().filter(|span| span.size >= LOST_HEAD_BYTES) {
+        for sample in 0..u64::from(span.count) {
+            let offset = span.offset + sample * u64::from(span.size);
+            if is_lost(codec, &head(offset, LOST_HEAD_BYTES)?) {
+                return Err(cannot_cut(Error::LostFrames));
+            }
+        }
+    }
     let Some(first) = video.spans().next() else {
         return Ok(());
     };

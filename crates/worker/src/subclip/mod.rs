@@ -59,7 +59,8 @@ pub(super) fn run(
     let can_encode = !task.probe.video.hdr;
     let mut probe = task.probe.clone();
     // A copy can still be right if the video only lost frames, or failed passthrough.
-    if !can_encode || probe.render_path() < RenderPath::OnePass || !has_references(&probe) {
+    let is_always_exact = probe.has_sample_index() && !has_references(&probe);
+    if !can_encode || is_always_exact || probe.render_path() < RenderPath::OnePass {
         probe.found.fallback = None;
     }
     // After a failure on a GPU, the node tries software first.
@@ -189,7 +190,7 @@ fn cut_video(
         cut.map_err(cannot_cut)
     };
     let cut = full_cut()?;
-    copy_check::run(&cut, &source)?;
+    copy_check::run(&cut, &video.codec, &source)?;
     let is_copy = match task.mode {
         Mode::Instant => true,
         Mode::Smart => cut.begins_with_key && smart::starts_with_idr(&cut, &source)?,

@@ -43,6 +43,8 @@ struct State {
     numbering: Numbering,
     order: FrameOrder,
     rate: FrameRate,
+    /// The source pad of [`Pipeline::GATE`], if there is one.
+    gate: gst::glib::WeakRef<gst::Pad>,
     /// The frame to repeat in place of a lost one.
     previous: Option<gst::Buffer>,
     /// The number of decoder errors so far; `None` while they can be about frames before the start.
@@ -63,8 +65,11 @@ impl DecoderCheck {
     ) -> Result<Self, Failure> {
         let pad = running.element(Pipeline::DECODED)?.static_pad("src");
         let pad = pad.ok_or_else(|| internal("the decoder has no source pad"))?;
+        let gate = running.element(Pipeline::GATE).ok();
+        let gate = gate.and_then(|gate| gate.static_pad("src"));
         let check = Self(Arc::new(Mutex::new(State {
             rate: numbering.rate(),
+            gate: gate.map(|gate| gate.downgrade()).unwrap_or_default(),
             numbering,
             order: FrameOrder::new(expected),
             previous: None,
@@ -111,6 +116,12 @@ impl DecoderCheck {
         state.has_seams && !state.has_ended
     }
 
+    /// Checks that no frame was lost before the gate ended the stream.
+    pub(crate) fn finish(&self) -> Result<(), Failure> {
+        let state = lock(&self.0);
+        (state.order.check_losses()).map_err(|mismatch| state.failure(mismatch))
+    }
+
     pub(crate) fn findings(&self) -> Findings {
         std::mem::take(&mut lock(&self.0).findings)
     }
@@ -148,8 +159,12 @@ impl State {
         match event.type_() {
             gst::EventType::Caps => self.previous = None,
             gst::EventType::Eos if !std::mem::replace(&mut self.has_ended, true) => {
-                let lost = self.order.end()?;
-                self.fill(pad, lost, None);
+                // A gate that has all its frames ends the stream early.
+                let gate = self.gate.upgrade();
+                if gate.is_none_or(|gate| !gate.pad_flags().contains(gst::PadFlags::EOS)) {
+                    let lost = self.order.end()?;
+                    self.fill(pad, lost, None);
+                }
                 self.previous = None;
             }
             _ => {}

@@ -11,7 +11,7 @@ use std::ops::Range;
 use protocol::media::fallback::RenderPath;
 
 /// A frame that is this far behind can't be late because of reordering, so it is lost.
-const REORDERED_MAX: u64 = 64;
+const REORDERED_MAX: u64 = 16;
 /// Number of frames that a decoder can output after the last one. libav repeats the last frame of
 /// some MPEG-4 streams.
 const SURPLUS_MAX: u64 = 2;
@@ -67,8 +67,9 @@ pub(crate) struct FrameOrder {
     pub(crate) expected: Expected,
     next: u64,
     first_lost: Option<u64>,
-    /// Whether an earlier frame exists that can be shown in place of a lost one.
-    has_previous: bool,
+    /// The highest frame so far, and the last one that followed a gap. Both can precede the range.
+    latest: Option<u64>,
+    after_gap: Option<u64>,
     surplus: u64,
 }
 
@@ -78,7 +79,8 @@ impl FrameOrder {
             next: expected.frames.start,
             expected,
             first_lost: None,
-            has_previous: false,
+            latest: None,
+            after_gap: None,
             surplus: 0,
         }
     }
@@ -97,7 +99,12 @@ impl FrameOrder {
             return Err(Mismatch::Incomplete(frame));
         }
         // GStreamer gives a frame that is late the timestamp of the one before it.
-        let is_late = (frames.start..self.next).contains(&frame) && self.first_lost.is_some();
+        let latest = self.latest.unwrap_or(frame);
+        let is_near_gap = (self.after_gap).is_some_and(|it| latest <= it + REORDERED_MAX);
+        let is_late = self.latest >= Some(frame) && is_near_gap;
+        if frame > latest + 1 || self.latest.is_none() && frame > frames.start {
+            self.after_gap = Some(frame);
+        }
         let is_explained = self.expected.path == RenderPath::Recovery || self.expected.is_damaged;
         if is_late && !is_explained {
             return Err(Mismatch::Order(frame));
@@ -105,7 +112,7 @@ impl FrameOrder {
         self.surplus += u64::from(frame >= frames.end);
         let lost = self.lose(frame.min(frames.end))?;
         self.next += u64::from(is_shown);
-        self.has_previous = true;
+        self.latest = self.latest.max(Some(frame));
         match self.intolerable_loss() {
             Some(first) if frame > first + REORDERED_MAX => Err(Mismatch::Lost(first)),
             _ => Ok(Step { lost, is_shown }),
@@ -115,10 +122,8 @@ impl FrameOrder {
     /// Takes the end of the stream, and returns the frames that were still expected.
     pub(crate) fn end(&mut self) -> Result<Range<u64>, Mismatch> {
         let lost = self.lose(self.expected.frames.end)?;
-        if let Some(first) = self.intolerable_loss() {
-            return Err(Mismatch::Lost(first));
-        }
-        if !self.has_previous && !lost.is_empty() {
+        self.check_losses()?;
+        if self.latest.is_none() && !lost.is_empty() {
             return Err(Mismatch::Lost(lost.start));
         }
         let is_counted = self.expected.is_to_end && self.expected.path != RenderPath::Recovery;
@@ -126,6 +131,11 @@ impl FrameOrder {
             return Err(Mismatch::Surplus(self.surplus));
         }
         Ok(lost)
+    }
+
+    /// Checks that no frame was lost so far, unless another can replace it.
+    pub(crate) fn check_losses(&self) -> Result<(), Mismatch> {
+        (self.intolerable_loss()).map_or(Ok(()), |first| Err(Mismatch::Lost(first)))
     }
 
     /// Gives up the frames before `frame`.
@@ -136,7 +146,7 @@ impl FrameOrder {
         }
         // One pass would show an earlier frame here, which this decoder doesn't have.
         let is_first = lost.start == self.expected.frames.start;
-        let lacks_previous = !self.has_previous || self.expected.is_variable && is_first;
+        let lacks_previous = self.latest.is_none() || self.expected.is_variable && is_first;
         if lacks_previous && self.expected.start == Start::Seek && self.tolerates_loss() {
             return Err(Mismatch::Lost(lost.start));
         }
@@ -179,11 +189,12 @@ mod tests {
     #[test]
     fn a_gap_is_a_loss_unless_its_frame_comes_later() {
         use RenderPath::{Copy, Pieces};
-        assert_eq!(lost(Copy, &[8, 10, 11, 11, 12, 13, 14, 15]), Ok(vec![]));
+        assert_eq!(lost(Copy, &[9, 10, 11, 11, 12, 13, 14, 15]), Ok(vec![]));
         assert_eq!(lost(Copy, &[10, 13, 14]), Err(Mismatch::Lost(11)));
         assert_eq!(lost(Pieces, &[10, 13]), Ok(vec![11, 12, 14]));
         for path in [Copy, Pieces] {
             assert_eq!(lost(path, &[10, 12, 13, 13]), Err(Mismatch::Order(13)));
+            assert_eq!(lost(path, &[6, 8, 8, 9, 10]), Err(Mismatch::Order(8)));
         }
         let surplus = lost(Copy, &[10, 11, 12, 13, 14, 15, 16, 17]);
         assert_eq!(surplus, Err(Mismatch::Surplus(3)));

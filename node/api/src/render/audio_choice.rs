@@ -6,7 +6,7 @@ use catalog::library::video::Video;
 use catalog::playback::DeliveryCommand;
 use catalog::{Catalog, Command};
 use protocol::http::library::video as body;
-use protocol::http::playback::audio_choice::AudioSelection;
+use protocol::http::playback::audio_choice::{AudioChoiceStatus, AudioSelection};
 use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 use protocol::media::audio_roles::{self, AudioChoice};
@@ -51,10 +51,15 @@ pub(crate) async fn set_audio_choice(
 /// The tracks that a video plays by default; `None` if it has no audio to play.
 pub(crate) fn selection(catalog: &Catalog, video: &Video) -> Option<AudioSelection> {
     let plan = audio_roles::decide(video.probe.as_deref()?);
+    let status = catalog.audio_choice_status(video);
     Some(AudioSelection {
+        mix_renditions: match status {
+            AudioChoiceStatus::Applied => plan.mix_parts(),
+            AudioChoiceStatus::Rendering | AudioChoiceStatus::Stopped => Vec::new(),
+        },
         default_tracks: plan.outputs.into_iter().next()?.tracks,
         reason: plan.reason,
         choice: video.audio_choice(),
-        status: catalog.audio_choice_status(video),
+        status,
     })
 }

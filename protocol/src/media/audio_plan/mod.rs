@@ -26,6 +26,23 @@ pub struct AudioPlan {
     pub reason: String,
 }
 
+impl AudioPlan {
+    /// The positions of the outputs that together equal the default one. Empty if it has only one
+    /// track, or a part without an output of its own.
+    pub fn mix_parts(&self) -> Vec<u16> {
+        let Some(mix) = self.outputs.first().filter(|mix| mix.tracks.len() > 1) else {
+            return Vec::new();
+        };
+        let part = |track: &u16| {
+            let channels = || mix.channels.iter().filter(|it| it.track == *track);
+            let is_part = |it: &AudioOutput| it.tracks == [*track] && channels().eq(&it.channels);
+            u16::try_from(self.outputs.iter().position(is_part)?).ok()
+        };
+        let parts: Option<Vec<u16>> = mix.tracks.iter().map(part).collect();
+        parts.unwrap_or_default()
+    }
+}
+
 /// Channels that are never separated: a track, or mono tracks with different speaker labels.
 struct Group<'a> {
     sources: Vec<AudioSource>,

@@ -41,13 +41,14 @@ fn a_repeated_speaker_starts_another_programme() {
     let plan = decide(&probe(&["Lt", "Rt", "L", "R", "mono", "LFE", "Ls", "Rs"]));
     assert_eq!(plan.outputs[0].tracks, [0, 1]);
     assert_eq!(plan.outputs[1].tracks, [2, 3, 4, 5, 6, 7]);
+    assert_eq!(plan.mix_parts(), [2, 3]);
     assert_eq!(
         plan.reason,
         "Tracks 1, 2 are mixed, because the rest of the audio is an alternative version."
     );
     let plan = decide(&probe(&["L R C LFE Ls Rs Lt Rt"]));
     let counts: Vec<usize> = plan.outputs.iter().map(|it| it.channels.len()).collect();
-    assert_eq!(counts, [6, 2]);
+    assert_eq!((counts, plan.mix_parts()), (vec![6, 2], vec![]));
     for camera in [["L", "R", "mono", "mono"], ["C"; 4], ["L R"; 4]] {
         assert_eq!(decide(&probe(&camera)).outputs[0].tracks, [0, 1, 2, 3]);
     }

@@ -155,7 +155,7 @@ fn strikes() -> Strikes {
     }
 }
 
-const fn totals() -> UnitTotals {
+fn totals() -> UnitTotals {
     UnitTotals {
         objects: 37,
         size_bytes: 123_456_789,
@@ -1366,6 +1366,7 @@ fn stored_bytes_never_change() {
     for (name, record) in records.chain(extra_records()) {
         golden.check(&format!("record_{name}"), &record);
     }
+    on_demand::check_render_records(&mut golden);
     rejections::check(&mut golden);
     golden.finish(&RELEASED);
 }

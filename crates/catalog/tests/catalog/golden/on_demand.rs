@@ -1,6 +1,7 @@
 //! Samples of the commands and records of on-demand rendering.
 
 use catalog::Command;
+use catalog::command::UnitTotals;
 use catalog::playback::DeliveryCommand;
 use catalog::render::fallback::RejectPieces;
 use catalog::render::generation::Generation;
@@ -10,8 +11,10 @@ use catalog::snapshot::Record;
 use protocol::cluster::throughput::Processor;
 use protocol::failure::{Failure, FailureClass};
 use protocol::id::NodeId;
-use protocol::media::fallback::INDEX_MISMATCH;
+use protocol::media::audio_roles::{Purpose, TrackRole};
+use protocol::media::fallback::{INDEX_MISMATCH, RenderPath, index_mismatch};
 use protocol::worker::Urgency;
+use testkit::golden::Golden;
 use testkit::world::{at_ms, failure, probe, video_id};
 
 use crate::on_demand::audio_choice::channel;
@@ -36,6 +39,27 @@ pub(super) fn commands() -> [Command; 5] {
         DeliveryCommand::SetAudioChoice(video_id(3), channel(1)),
     ]
     .map(Command::Delivery)
+}
+
+/// Checks what renders record from format level 4: fallbacks, damage and the roles of audio tracks.
+pub(super) fn check_render_records(golden: &mut Golden) {
+    let mut probe = probe(640, 360, 25, true);
+    probe.fall_back(&index_mismatch(""));
+    probe.audio[0].role = TrackRole {
+        is_default: true,
+        is_disabled: false,
+        alternate_group: 300,
+        purpose: Purpose::Description,
+        speaker: Some("LFE".to_owned()),
+        data_channels: vec![2, 3],
+    };
+    golden.check("probe_with_fallback_and_roles", &probe);
+    let totals = UnitTotals {
+        damage: Some((3000, 3006)),
+        path: RenderPath::Recovery,
+        ..super::totals()
+    };
+    golden.check("totals_with_damage", &totals);
 }
 
 pub(super) fn records() -> Vec<(&'static str, Record)> {

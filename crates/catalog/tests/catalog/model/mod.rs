@@ -90,8 +90,17 @@ fn assert_lacks_only(level: FormatLevel, lacking: &[Broken]) {
 
 #[test]
 fn no_sequence_of_commands_loses_data_or_bypasses_a_permission() {
-    let report = run(FormatLevel::NEWEST, Proposer::Current, seeds(9), |_| false);
-    let samples = samples();
+    // Every new kind of command changes all sequences, so more of them run if that leaves a kind out.
+    let (samples, least, done) = (samples(), seeds(9), std::cell::Cell::new(0));
+    let report = run(
+        FormatLevel::NEWEST,
+        Proposer::Current,
+        least * 3,
+        |report| {
+            done.set(done.get() + 1);
+            done.get() >= least && uncovered(&samples, report).is_empty()
+        },
+    );
     let uncovered = uncovered(&samples, &report).into_iter();
     let uncovered: Vec<_> = uncovered.map(name_of_command).collect();
 

@@ -99,6 +99,8 @@ pub enum Error {
     FrameCount { shown: u64, probed: u64 },
     #[error("there is no keyframe at or before the in point")]
     NoStart,
+    #[error("the data of some of its frames is missing")]
+    LostFrames,
     #[error("its index is damaged")]
     Damaged,
 }

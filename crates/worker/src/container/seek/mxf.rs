@@ -124,29 +124,33 @@ fn runs(
     let (mut runs, mut run) = (Vec::new(), Run::default());
     let mut at = range.start;
     while at < range.end {
+        let start = at;
         let found = packet(file, at, u64::MAX / 2)?.filter(|(key, _)| key.starts_with(&LABEL));
         if let Some((key, value)) = found {
             regular!((value.end <= range.end).then_some(()));
             let number = track_number(&key);
-            let (start, before) = (std::mem::replace(&mut at, value.end), run.frames.len());
+            at = value.end;
             if let Some(track) = tracks.audio.iter().position(|it| Some(it.number) == number) {
-                run.audio.push((track, before, value));
+                run.audio.push((track, run.frames.len(), value));
                 continue;
             } else if number != Some(tracks.video_number) {
                 continue;
-            } else if let Some(header) = frame_header(file, &value, &mut parser)? {
+            }
+            // An empty element stands for a dropped frame, which is not damage.
+            regular!((!value.is_empty()).then_some(()));
+            if let Some(header) = frame_header(file, &value, &mut parser)? {
                 run.frames.push((start, value, header));
                 continue;
             }
-            // An empty element stands for a dropped frame, which is not damage.
+            // Only zeros are taken for damage. Other data can be a layout that isn't supported.
             let head = bytes(
                 file,
                 value.start..value.end.min(value.start + HEAD_BYTES[0]),
             )?;
             regular!((head.last() == Some(&0)).then_some(()));
         }
-        let next = next_frame(file, at..range.end, tracks.video_number)?;
-        run.damaged_bytes = (next - at).max(1);
+        let next = next_frame(file, at.max(start + 1)..range.end, tracks.video_number)?;
+        run.damaged_bytes = next - start;
         runs.push(std::mem::take(&mut run));
         at = next;
     }

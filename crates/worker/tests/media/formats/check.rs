@@ -62,6 +62,12 @@ pub(super) fn check(path: &Path, expect: &str) -> Vec<String> {
     } else {
         Plan::Pieces
     });
+    let pieces = renditions.iter().flat_map(|it| &it.manifests);
+    if let Some(damage) = pieces.flat_map(|piece| &piece.damage).next()
+        && option(expect, "damaged").is_none()
+    {
+        complaints.push(format!("called damaged at frame {}", damage.start));
+    }
     // Users can request subclips and proxies before a piece fails, so only the string-out gets the
     // probe after all fallbacks.
     let final_probe = renditions.as_ref().map_or(&found, |it| &it.probe).clone();

@@ -60,7 +60,8 @@ fn fact(found: &Probe, name: &str) -> String {
 }
 
 /// Names in an expectation that are test options rather than probe results.
-const OPTIONS: [&str; 7] = [
+const OPTIONS: [&str; 8] = [
+    "damaged",
     "refused",
     "tones",
     "sides",

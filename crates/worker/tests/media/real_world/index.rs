@@ -320,6 +320,7 @@ fn local_damage_is_concealed_and_reported_at_its_frame() {
         ("in.mxf", MPEG2, ""),
         ("in.mp4", X264, "-qp 10"),
         ("in.mkv", MPEG4, "-c:a pcm_s16le"),
+        ("in.mov", "-c:v prores_aw", ""),
     ] {
         // The noise makes each frame larger than the damage.
         let source = Source::new(name, &format!(",noise=alls=6:allf=t {codec} {options}"));

@@ -243,7 +243,8 @@ impl Walk {
             );
         }
         let is_purge = route.path == "/api/v1/trash/{id}";
-        let mut originals = before.originals_after(None);
+        // An unfinished upload has no original to keep.
+        let mut originals = before.originals_after(None).filter(|it| it.blob.is_some());
         assert!(
             is_purge || originals.all(|one| after.original(one.id).is_some()),
             "{step}"

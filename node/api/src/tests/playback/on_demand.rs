@@ -339,7 +339,7 @@ async fn a_failed_render_is_reported_with_its_reason() {
         let render = it.render_id(HD, 14).unwrap();
         let job = |c: &Catalog| c.job_of_unit(render, Unit::Piece(0)).unwrap().id;
         let job = it.node.catalog.read(job);
-        let failure = Failure::new(FailureClass::Input, "damaged", "A frame is damaged.", "");
+        let failure = Failure::new(FailureClass::Input, "encrypted", "It is encrypted.", "");
         let command = commands::fail_job(job, cmaf::assign(&it.node, job).await, cmaf::ME, failure);
         it.propose(command).await;
     };
@@ -347,7 +347,7 @@ async fn a_failed_render_is_reported_with_its_reason() {
     for answer in [held, it.get(name).await] {
         answer.check_problem(503, "segment_failed");
         let detail = answer.json::<Problem>().detail;
-        assert!(detail.ends_with("A frame is damaged."), "{detail}");
+        assert!(detail.ends_with("It is encrypted."), "{detail}");
     }
     assert!(it.video().await.seekable);
 }

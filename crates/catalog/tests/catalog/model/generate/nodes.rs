@@ -257,7 +257,8 @@ impl Generator<'_> {
                 *generation = self.rng.pick(self.catalog.generations())?.id;
             }
             DeliveryCommand::RejectPieces(it) => {
-                it.generation = self.generation_in(Stage::Building)?;
+                let building = self.catalog.generations_in(Stage::Building);
+                it.generation = self.rng.pick(building.filter(|it| it.is_whole()))?.id;
             }
             DeliveryCommand::RequestSegment(it) => {
                 it.generation = self.generation_in(Stage::Building)?;

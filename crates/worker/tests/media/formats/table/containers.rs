@@ -275,24 +275,6 @@ pub(super) const RECORDINGS: &[Row] = &[
 
 pub(super) const CONTAINERS: &[Row] = &[
     (
-        true,
-        "zeros-in-the-middle.mp4",
-        r#"ff $MOVING $AVC a.mp4; perl -0777 -pe '$part = 4 * int(length($_) / 24); substr($_, 2 * $part, $part) = "\0\0\0\0" x ($part / 4)' a.mp4 > "$OUT""#,
-        "refused=frames_lost",
-    ),
-    (
-        false,
-        "other-data-in-the-middle.mov",
-        r#"ff $MOVING -c:v libx265 -x265-params log-level=none -pix_fmt yuv420p -tag:v hvc1 a.mov; perl -0777 -pe '$part = 4 * int(length($_) / 24); substr($_, 2 * $part, $part) = "RIFF" x ($part / 4)' a.mov > "$OUT""#,
-        "refused=frames_lost",
-    ),
-    (
-        false,
-        "zeros-in-the-middle.mov",
-        r#"ff $MOVING -c:v prores_ks a.mov; perl -0777 -pe '$part = 4 * int(length($_) / 24); substr($_, 2 * $part, $part) = "\0\0\0\0" x ($part / 4)' a.mov > "$OUT""#,
-        "refused=frames_lost",
-    ),
-    (
         false,
         "clock-wraps.ts",
         "out $FLASH $BEEP $AVC -c:a aac -muxdelay 0 -output_ts_offset 95441.7",

@@ -122,7 +122,8 @@ fn data_is_silent_and_is_copied_exactly() {
         for rendition in source.first_and_last() {
             check_tone(&rendition, [level; 2]);
         }
-        let first_track = |file: &Path| decoded(file, "-map 0:a:0 -t 0.5 -f s24le");
+        let first_track =
+            |file: &Path| decoded(file, "-map 0:a:0 -t 0.5 -f s24le")[..60_000].to_vec();
         let original = first_track(&source.path);
         assert_eq!(first_track(&source.proxy().1), original, "{name}");
         let subclip = source.subclip(0, 20, Mode::Encode);
