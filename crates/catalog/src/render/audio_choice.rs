@@ -34,7 +34,12 @@ impl Catalog {
     /// Whether players already get the video's audio choice.
     pub fn audio_choice_status(&self, video: &Video) -> AudioChoiceStatus {
         let playing = self.playing_generation(video);
-        if playing.is_none_or(|it| it.earlier_probe.is_none()) {
+        let earlier = playing.and_then(|it| it.earlier_probe.as_deref());
+        let choice = earlier.map(|it| it.found.audio_choice.clone().unwrap_or_default());
+        // A fallback keeps an earlier probe too.
+        let path = |probe: &Probe| probe.render_path();
+        let has_fallen_back = earlier.map(path) != video.probe.as_deref().map(path);
+        if choice.is_none_or(|choice| has_fallen_back && choice == video.audio_choice()) {
             AudioChoiceStatus::Applied
         } else if video.published.and(video.building).is_some() && video.failure.is_none() {
             AudioChoiceStatus::Rendering

@@ -13,7 +13,7 @@ use crate::Catalog;
 use crate::command::UnitTotals;
 use crate::context::Context;
 use crate::limits;
-use crate::outcome::{Rejection, Reply};
+use crate::outcome::{Effect, Rejection, Reply};
 
 /// The pieces of a generation are complete, but don't fit together.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -104,6 +104,7 @@ impl Catalog {
         let Some(probe) = video.probe.as_deref_mut() else {
             return false;
         };
+        let earlier = Box::new(probe.clone());
         if !probe.fall_back(failure) {
             return false;
         }
@@ -127,10 +128,15 @@ impl Catalog {
         };
         let job = self.job_of_unit(failed.id, Unit::Piece(0));
         let priority = job.map(|job| job.priority).unwrap_or_default();
-        match video.building.replace(id) {
-            Some(building) => self.retire_generation(context, building),
-            None => self.retire_renders_of(context, failed.id),
+        if let Some(building) = video.building.replace(id) {
+            self.retire_generation(context, building);
         }
+        // Its playlists and on-demand renders still follow the plan of the earlier probe.
+        if let Some(Ok(mut published)) = video.published.map(|id| self.generation_or_refuse(id)) {
+            published.earlier_probe.get_or_insert(earlier);
+            self.put_generation(context, published);
+        }
+        context.wake(Effect::StringoutsChanged);
         video.failure = None;
         self.queue_generation(context, generation, priority);
         self.put_video(context, video);

@@ -67,7 +67,7 @@ pub struct Generation {
     /// Set for a piece or the audio of a string-out.
     #[since(3)]
     pub stringout: Option<Box<Recipe>>,
-    /// The probe that it was planned with, if the video's audio choice has changed since.
+    /// The probe that it was planned with, if the video's audio choice or render path has changed.
     #[since(4)]
     pub earlier_probe: Option<Box<Probe>>,
 }

@@ -235,7 +235,8 @@ impl SampleFeed {
             },
             frames,
             path: self.path,
-            is_variable: index.starts_ns.is_some(),
+            // Counting would give the frames after a lost one the wrong times.
+            is_variable: index.starts_ns.is_some() && !self.counts_frames(),
             is_damaged: self.samples.iter().any(|sample| sample.size == 0),
             is_to_end: false,
         };

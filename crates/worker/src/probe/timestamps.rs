@@ -20,6 +20,8 @@ const AUDIO_DELAY_NS: u64 = 25_100_000;
 /// Maximum number of frames that are missing, or displayed after a missing one, if a recording ends
 /// in the middle of a group of B-frames.
 const REORDERED_FRAMES: usize = 8;
+/// A higher frame rate in a header is the clock of a variable-rate encoder, such as 90 kHz.
+const DECLARED_RATE_MAX: u64 = 1000;
 /// An AVI file that declares more frames per second has empty chunks instead of timestamps.
 const AVI_RATE_MAX: u64 = 120;
 
@@ -44,11 +46,10 @@ pub(super) fn timing(
 
 /// The frame rate in the headers of the stream or the container.
 pub(super) fn declared(stream: &Stream) -> Option<FrameRate> {
-    let parsed = stream.parsed.as_ref();
-    parsed
-        .and_then(|caps| field_fraction(caps, "framerate"))
-        .or_else(|| field_fraction(&stream.caps, "framerate"))
-        .map(unrounded)
+    let caps = stream.parsed.iter().chain([&stream.caps]);
+    let mut rates = caps.filter_map(|caps| field_fraction(caps, "framerate"));
+    let rate = rates.find(|rate| rate.frames_in_ms(1000) <= DECLARED_RATE_MAX);
+    rate.map(unrounded)
 }
 
 /// The timing of `frames` frames of `stream`. `starts_ns` has the timestamps of those that have one.

@@ -328,7 +328,11 @@ impl Catalog {
         let view = video.sequence().and(video.published);
         let lut = self.colour_transform(video).map(|(lut, _)| lut);
         let audio = (self.active_recording(id)).map(|it| (it.recording, it.start_ns));
-        let fingerprint = hash(&(originals, view, lut, audio));
+        let mut fingerprint = hash(&(originals, view, lut, audio));
+        // Pieces from before a fallback can have failed, or can show the wrong frames.
+        if let Some(fallback) = (video.probe.as_ref()).and_then(|it| it.found.fallback.as_ref()) {
+            fingerprint = hash(&(fingerprint, fallback.path));
+        }
         let heard = audio.map_or(id, |(recording, _)| recording);
         let tracks = self.video(heard)?.audio_choice().default;
         // Pieces with the automatic choice keep their released keys.

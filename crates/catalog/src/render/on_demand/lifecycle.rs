@@ -96,7 +96,13 @@ impl Catalog {
         if failure.class.is_retryable() && attempts < ATTEMPTS_MAX {
             job.wait(context.at);
             self.put_job(context, job);
-        } else if !self.fall_back(context, &job, &failure) {
+            return;
+        }
+        // Attempts without a backoff don't show that an internal error is caused by the file.
+        if failure.class != FailureClass::Internal {
+            self.fall_back(context, &job, &failure);
+        }
+        if self.job(job.id).is_some() {
             self.give_up_render(context, &job, failure);
         }
     }

@@ -73,7 +73,7 @@ impl Catalog {
     /// Whether `generation` has full playlists, whose missing segments are rendered on request.
     pub fn renders_on_demand(&self, generation: &Generation) -> bool {
         let video = self.video(generation.video);
-        let probe = video.and_then(|video| video.probe.as_deref());
+        let probe = self.probe_of(generation);
         self.level().renders_on_demand()
             && generation.has_playlists()
             && generation.stage != Stage::Retired

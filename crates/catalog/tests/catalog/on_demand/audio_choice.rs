@@ -8,6 +8,7 @@ use catalog::rejection::Reason;
 use protocol::http::playback::audio_choice::AudioChoiceStatus;
 use protocol::id::{StringoutId, VideoId};
 use protocol::media::audio_roles::{AudioChoice, AudioSource};
+use protocol::media::fallback::index_mismatch;
 use protocol::preset::Preset;
 use testkit::world::proxy_id;
 
@@ -61,6 +62,25 @@ impl Farm {
         let probe = self.catalog().probe_of(self.catalog().generation(id)?)?;
         probe.found.audio_choice.clone()
     }
+}
+
+#[test]
+fn a_lazy_video_keeps_its_renditions_while_it_falls_back() {
+    let mut farm = Farm::published();
+    for (segment, is_first) in [(100, true), (120, false)] {
+        farm.load(1, TOP, segment, 0);
+        let (job, node) = (farm.job(TOP, segment).id, NodeId(1));
+        let lease_until = at_ms(farm.now_ms + 15_000);
+        farm.must(Command::AssignJob(AssignJob::new(job, node, lease_until)));
+        let before = farm.video().building;
+        farm.must(commands::fail_job(job, 1, node, index_mismatch("")));
+        farm.world.assert_invariants();
+        assert_eq!(farm.video().building != before, is_first);
+        assert!(farm.catalog().renders_on_demand(farm.parent()));
+    }
+    let new = farm.catalog().generation(farm.building()).expect("stored");
+    assert_eq!((new.pieces.len(), new.is_lazy), (1, false));
+    assert_eq!(farm.status(), AudioChoiceStatus::Applied);
 }
 
 #[test]
