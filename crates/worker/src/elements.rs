@@ -199,8 +199,10 @@ pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
         "eac3" => "ac3parse ! capssetter join=false caps=audio/x-eac3 ! avdec_eac3",
         "truehd" | "true-hd" => "avdec_truehd",
         "dts" => "dcaparse ! avdec_dca",
-        "amr_nb" | "AMR" => "amrparse ! avdec_amrnb",
-        "amr_wb" | "AMR-WB" => "amrparse ! avdec_amrwb",
+        // amrparse accepts only AMR files, not the output of a demuxer.
+        "amr_nb" | "AMR" => "avdec_amrnb",
+        // avdec_amrwb rejects its own output format in GStreamer 1.22.
+        "amr_wb" | "AMR-WB" => "amrwbdec",
         "alaw" | "pcm_alaw" => "alawdec",
         "mulaw" | "pcm_mulaw" => "mulawdec",
         "private1-lpcm" | "private-ts-lpcm" => "dvdlpcmdec",

@@ -199,6 +199,7 @@ impl Running {
         decoder_pool::install(&pipeline);
         crate::gpu::setup::apply(&pipeline);
         audio_decoders::keep_in_sync(&pipeline);
+        crate::input::dvd_pcm::align_groups(&pipeline);
         crate::input::adts::allow_config_elements(&pipeline);
         Ok(Self {
             pipeline,

@@ -3,6 +3,7 @@
 //! The result spans from the first video frame to the last. It has integer samples, which every NLE
 //! reads, unless they would clip.
 
+use std::borrow::Cow;
 use std::fs::File;
 use std::sync::{Arc, Mutex};
 
@@ -58,6 +59,26 @@ fn reaches_full_scale(pcm: &[u8], sample_bits: u16) -> bool {
     })
 }
 
+/// Adds silent channels to a mono or stereo part of a track that has `channels`.
+fn widened<'a>(pcm: &'a [u8], sample: &gst::Sample, channels: u16) -> Cow<'a, [u8]> {
+    const CENTRE: usize = 2;
+    let info = sample.caps().map(gst_audio::AudioInfo::from_caps);
+    let info = info.and_then(Result::ok);
+    let Some(info) = info.filter(|info| info.channels() < u32::from(channels)) else {
+        return Cow::Borrowed(pcm);
+    };
+    let (own_bytes, sample_bytes) = (info.bpf() as usize, info.bps() as usize);
+    let frame_bytes = usize::from(channels) * sample_bytes;
+    let has_centre = info.channels() == 1 && channels > 4;
+    let first = if has_centre { CENTRE * sample_bytes } else { 0 };
+    let mut wide = vec![0; pcm.len() / own_bytes * frame_bytes];
+    let frames = wide.chunks_exact_mut(frame_bytes);
+    for (frame, own) in frames.zip(pcm.chunks_exact(own_bytes)) {
+        frame[first..][..own_bytes].copy_from_slice(own);
+    }
+    Cow::Owned(wide)
+}
+
 /// PCM samples of one audio track, in a file.
 #[derive(Debug)]
 pub(crate) struct PcmTrack {
@@ -93,7 +114,7 @@ pub(crate) fn decode(
     let clock = clock.ok_or_else(|| internal("an audio track has no clock"))?;
     let clock = clock.from(begins_ns);
     let (rate, failure_slot) = (task.sample_rate, decode.failure_slot());
-    let sink = Arc::clone(&writer);
+    let (sink, channels) = (Arc::clone(&writer), task.channels);
     let callbacks = gst_app::AppSinkCallbacks::builder()
         .new_sample(move |appsink| {
             let sample = appsink.pull_sample().map_err(|_| gst::FlowError::Eos)?;
@@ -101,6 +122,7 @@ pub(crate) fn decode(
             let pcm = buffer
                 .map_readable()
                 .map_err(|error| failure_slot.set(internal(&error.to_string())))?;
+            let pcm = widened(&pcm, &sample, channels);
             let mut writer = lock(&sink);
             let frame_bytes = writer.frame_bytes;
             let count = (pcm.len() / frame_bytes) as u64;

@@ -13,7 +13,7 @@ const MARK: u8 = 0x02;
 const STEREO: u8 = 0x80;
 const HEADER_BYTES: usize = 7;
 
-/// Applies the workaround to every aacparse that `pipeline` has or gets.
+/// Applies this workaround and that for LATM to every aacparse that `pipeline` has or gets.
 pub(crate) fn allow_config_elements(pipeline: &gst::Pipeline) {
     pipeline.connect_deep_element_added(|_, _, element| wrap(element));
     for element in pipeline.iterate_elements().into_iter().flatten() {
@@ -27,6 +27,7 @@ fn wrap(element: &gst::Element) {
     let Some((sink, source)) = pads.filter(|_| is_parser) else {
         return;
     };
+    super::loas::prime(&sink, &source);
     let at_sink = Arc::new(OnceLock::new());
     let at_source = Arc::clone(&at_sink);
     sink.add_probe(gst::PadProbeType::BUFFER, move |_, info| {

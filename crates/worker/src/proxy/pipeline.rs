@@ -423,8 +423,16 @@ fn audio(probe: &Probe, number: u16, track: &AudioTrack) -> Result<PcmTrackPlan,
     // The pipeline below keeps the channel mask and sets no mix matrix, because an empty matrix
     // would mix the channels.
     source(&probe.container)?;
+    let samples = format!("audio/x-raw,format={format},layout=interleaved,rate={rate}");
+    // audioconvert would spread a mono or stereo part of a surround track over all speakers.
+    // `pcm::decode` adds silent channels instead.
+    let caps = if channels > 2 {
+        format!("{samples},channels={channels};{samples},channels=[1,2]")
+    } else {
+        format!("{samples},channels={channels}")
+    };
     let text = format!(
-        "{} ! {} ! audioconvert dithering=none noise-shaping=none ! audioresample quality=6 ! capsfilter caps=\"audio/x-raw,format={format},layout=interleaved,rate={rate},channels={channels}\" ! appsink name={} sync=false async=false max-buffers=32",
+        "{} ! {} ! audioconvert dithering=none noise-shaping=none ! audioresample quality=6 ! capsfilter caps=\"{caps}\" ! appsink name={} sync=false async=false max-buffers=32",
         audio_entry(0),
         audio_decoder(&track.codec)?,
         Pipeline::sink(0),
