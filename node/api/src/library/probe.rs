@@ -43,7 +43,14 @@ pub(crate) async fn facts(
         let video = video.ok_or_else(|| Error::video_not_found(id))?;
         let probe = video.probe.as_deref();
         let probe = probe.ok_or_else(|| Error::video_not_probed(id))?;
-        Ok(axum::Json(probe.clone()))
+        let mut probe = probe.clone();
+        // Roles aren't serialised, so the speaker of a mono track is shown as its channel list.
+        for track in &mut probe.audio {
+            if let Some(speaker) = track.role.speaker.take() {
+                track.layout = speaker;
+            }
+        }
+        Ok(axum::Json(probe))
     })
 }
 

@@ -52,14 +52,36 @@ pub(crate) async fn set_audio_choice(
 pub(crate) fn selection(catalog: &Catalog, video: &Video) -> Option<AudioSelection> {
     let plan = audio_roles::decide(video.probe.as_deref()?);
     let status = catalog.audio_choice_status(video);
+    let synced = synced_reason(catalog, video);
+    if plan.outputs.is_empty() && synced.is_none() {
+        return None;
+    }
     Some(AudioSelection {
         mix_renditions: match status {
             AudioChoiceStatus::Applied => plan.mix_parts(),
             AudioChoiceStatus::Rendering | AudioChoiceStatus::Stopped => Vec::new(),
         },
-        default_tracks: plan.outputs.into_iter().next()?.tracks,
-        reason: plan.reason,
+        default_tracks: plan
+            .outputs
+            .into_iter()
+            .next()
+            .map_or_else(Vec::new, |output| output.tracks),
+        reason: synced.unwrap_or(plan.reason),
         choice: video.audio_choice(),
         status,
     })
+}
+
+/// Says that a synced recording plays instead of the video's own tracks, if one does.
+fn synced_reason(catalog: &Catalog, video: &Video) -> Option<String> {
+    let recording = catalog.video(catalog.active_recording(video.id)?.recording)?;
+    // The viewer may have no access to another project.
+    let name = if recording.project == video.project {
+        format!("The synced recording {:?}", recording.filename)
+    } else {
+        "A synced recording".to_owned()
+    };
+    Some(format!(
+        "{name} plays. To change the audio, choose the tracks of that recording."
+    ))
 }

@@ -18,6 +18,7 @@ use protocol::id::{GenerationId, NodeId, UploadId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
 use protocol::media::probe::Probe;
+use protocol::subclip::Clock;
 
 use super::clip::clip;
 use super::job::job_permille;
@@ -261,6 +262,7 @@ fn is_played_from_cdn(catalog: &Catalog) -> bool {
 fn notices(video: &Video) -> Vec<String> {
     let probe = video.probe.as_deref();
     let mut notices = probe.map_or_else(Vec::new, |probe| probe.notices.clone());
+    span::reword_for_take(video, &mut notices);
     if video.shown_from.is_some() {
         let text = "This file can't be decoded, so the camera's own proxy is shown instead.";
         notices.insert(0, text.to_owned());
@@ -305,12 +307,23 @@ fn with_omissions(catalog: &Catalog, video: &Video, mut texts: Vec<String>) -> V
 /// The warning that locates the damage that the pieces of `generation` have found.
 fn damage(video: &Video, generation: &Generation) -> Option<String> {
     const LISTED: usize = 5;
-    let rate = video.probe.as_ref()?.video.frame_rate;
+    let probe = video.probe.as_deref()?;
+    let rate = probe.video.frame_rate;
+    let clock = Clock::of(probe).filter(|_| probe.timecode.is_some());
     let time = |frame: u32| protocol::time::clock(rate.frame_to_ns(frame.into()) / 1_000_000);
+    let timecodes = |first: u32, last: u32| match &clock {
+        None => String::new(),
+        Some(clock) if first == last => format!(" (timecode {})", clock.at(first.into())),
+        Some(clock) => format!(
+            " (timecode {} to {})",
+            clock.at(first.into()),
+            clock.at(last.into())
+        ),
+    };
     let mut spans: Vec<String> = (generation.damage())
         .map(|(first, last)| match (time(first), time(last)) {
-            (first, last) if first == last => format!("at {first}"),
-            (first, last) => format!("between {first} and {last}"),
+            (from, to) if from == to => format!("at {from}{}", timecodes(first, last)),
+            (from, to) => format!("between {from} and {to}{}", timecodes(first, last)),
         })
         .collect();
     spans.dedup();
@@ -320,9 +333,16 @@ fn damage(video: &Video, generation: &Generation) -> Option<String> {
         ""
     };
     spans.truncate(LISTED);
+    let audio = if probe.audio.is_empty() {
+        ""
+    } else {
+        ", and the audio can be silent"
+    };
     let spans = spans.join(", ");
     (!spans.is_empty()).then(|| {
-        format!("The original is damaged {spans}{more}. Frames there are repeated or incomplete.")
+        format!(
+            "The original is damaged {spans}{more}. Frames there are repeated or incomplete{audio}."
+        )
     })
 }
 

@@ -159,6 +159,7 @@ async fn create(shared: &Shared, args: CreateArgs, is_for_script: bool) -> Resul
     let video = client.video(&args.video).await?;
     let file = args.output.as_deref();
     let new = new(&args, &video)?;
+    crate::library::sequence::print_warnings(&video);
     let clip = match file {
         Some(file) => save(&client, video.id, &new, file, args.force).await?,
         None => client.mark(video.id, &new).await?,

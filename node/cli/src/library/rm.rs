@@ -1,6 +1,7 @@
 //! `reelmesh rm`: deletes videos.
 
 use protocol::http::Page;
+use protocol::http::editing::audio_sync::SyncedAudio;
 use protocol::http::editing::stringout::Stringout;
 use protocol::http::library::trash::TrashedVideo;
 use protocol::http::library::video::Video;
@@ -77,6 +78,7 @@ async fn delete(
     // Older nodes have no string-outs.
     let query = [("video", id.to_string())];
     let affected: Option<Page<Stringout>> = client.fetch("/stringouts", &query).await.ok();
+    let synced: Option<Page<SyncedAudio>> = client.fetch("/synced-sound", &query).await.ok();
     let query = if permanently { "?permanently=true" } else { "" };
     client.delete(&format!("/videos/{id}{query}")).await?;
     if permanently {
@@ -88,6 +90,12 @@ async fn delete(
     }
     for Stringout { name, .. } in affected.into_iter().flat_map(|page| page.items) {
         eprintln!("Deleting {filename} leaves a gap in the string-out {name:?}.");
+    }
+    for pair in synced.into_iter().flat_map(|page| page.items) {
+        if pair.is_used && pair.recording.id == id {
+            let name = pair.video.filename;
+            eprintln!("Deleting {filename} removes the synced audio of {name:?}.");
+        }
     }
     // The video is already deleted, so a failure to read the trash is not an error.
     let is_trashed = if permanently {

@@ -47,7 +47,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let query = [("video", video.id.to_string())];
     let page: Page<Job> = client.fetch("/jobs", &query).await?;
     let base = client.page_url().await;
-    for (name, value) in facts(&video, &base) {
+    let tracks = audio_lines(&client, &video).await;
+    for (name, value) in facts(&video, tracks, &base) {
         println!("{name:<12} {value}");
     }
     if !video.bins.is_empty() {
@@ -156,7 +157,26 @@ fn video_format(video: &Video) -> Option<String> {
     })
 }
 
-fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
+/// One line for each audio track. Piped lines keep their released format.
+async fn audio_lines(client: &Client, video: &Video) -> Vec<String> {
+    if table::is_terminal() {
+        let lines = audio_tracks::list(client, video).await;
+        return lines.iter().map(|line| table::printable(line)).collect();
+    }
+    let lines = video.audio_tracks.iter().map(|track| {
+        format!(
+            "{}, {} channels, {} Hz, {}{}",
+            track.codec,
+            track.channels,
+            track.sample_rate,
+            track.language.as_deref().unwrap_or("no language"),
+            (track.label.as_ref()).map_or_else(String::new, |label| format!(", {label}"))
+        )
+    });
+    lines.collect()
+}
+
+fn facts(video: &Video, tracks: Vec<String>, base: &str) -> Vec<(&'static str, String)> {
     let mut facts = vec![
         ("name", video.filename.clone()),
         ("id", video.id.to_string()),
@@ -208,23 +228,8 @@ fn facts(video: &Video, base: &str) -> Vec<(&'static str, String)> {
         video.take.as_ref().map(|take| format!("{take}{mark}")),
     );
     add("note", video.note.clone());
-    for track in &video.audio_tracks {
-        let language = track.language.as_deref().unwrap_or("no language");
-        add(
-            "audio",
-            Some(format!(
-                "{}, {} {}, {} Hz, {language}{}",
-                track.codec,
-                track.channels,
-                if track.channels == 1 {
-                    table::term("channel", "channels")
-                } else {
-                    "channels"
-                },
-                track.sample_rate,
-                (track.label.as_ref()).map_or_else(String::new, |label| format!(", {label}"))
-            )),
-        );
+    for track in tracks {
+        add("audio", Some(track));
     }
     let selection = video
         .audio_selection

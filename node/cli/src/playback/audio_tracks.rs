@@ -5,6 +5,7 @@ use std::num::NonZeroU16;
 use protocol::http::library::video::Video;
 use protocol::http::playback::audio_choice::{AudioChoiceStatus, AudioSelection};
 use protocol::media::audio_roles::{AudioChoice, AudioSource};
+use protocol::media::probe::Probe;
 use reqwest::Method;
 
 use crate::access::users::print;
@@ -66,11 +67,40 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
         let path = format!("/videos/{}/audio", video.id);
         video = client.send_json(Method::PUT, &path, &choice).await?;
     }
+    let tracks = list(&client, &video).await;
     print(shared, &video.audio_selection, || {
         let none = || vec![format!("{} has no audio to play.", video.filename)];
-        table::printable_lines(&video.audio_selection.as_ref().map_or_else(none, describe))
+        let plays = video.audio_selection.as_ref().map_or_else(none, describe);
+        table::printable_lines(&[tracks.as_slice(), plays.as_slice()].concat())
     });
     Ok(())
+}
+
+/// Describes each track of `video` in a numbered line.
+pub(crate) async fn list(client: &Client, video: &Video) -> Vec<String> {
+    // Only the layouts are missing if the probe can't be read.
+    let path = format!("/videos/{}/probe", video.id);
+    let probe: Option<Probe> = client.fetch(&path, &[]).await.ok();
+    let mut lines = Vec::new();
+    for (index, track) in video.audio_tracks.iter().enumerate() {
+        let number = index + 1;
+        let probed = probe.as_ref().and_then(|probe| probe.audio.get(index));
+        let layout = probed.map(|it| &it.layout).filter(|it| !it.is_empty());
+        let channels = table::count(u64::from(track.channels), "channel");
+        let mut facts = vec![
+            track.codec.clone(),
+            layout.map_or_else(|| channels.clone(), |it| format!("{channels} ({it})")),
+            format!("{} Hz", track.sample_rate),
+        ];
+        facts.extend(track.language.iter().chain(&track.label).cloned());
+        // The API reports data, such as Dolby E, only in warnings.
+        let data = format!("track {number} contain");
+        if video.warnings.iter().any(|text| text.contains(&data)) {
+            facts.push("contains data".to_owned());
+        }
+        lines.push(format!("Track {number}: {}", facts.join(", ")));
+    }
+    lines
 }
 
 /// Says which tracks play and why, in a few lines.

@@ -9,6 +9,7 @@ import { copyText } from "../../lib/copy";
 import { ago, bytes, channels, codec, dayAndTime, frameRate } from "../../lib/format";
 import { useNow } from "../../lib/hooks";
 import { CARD } from "./cardStrings";
+import { AUDIO_CHOICE } from "../../playback/audio-choice/strings";
 import { PLAYER } from "../../playback/strings";
 import { FACTS as F } from "./factStrings";
 import { VIDEO } from "../../playback/video-page/strings";
@@ -53,7 +54,7 @@ export function Facts({ video }: { video: Video }) {
         ? F.none
         : tracks.map((track, index) => (
             // biome-ignore lint/suspicious/noArrayIndexKey: the tracks of a file have no other identity.
-            <div key={index}>{describeTrack(track, probe?.audio[index])}</div>
+            <div key={index}>{describeTrack(video, track, index + 1, probe?.audio[index])}</div>
           )),
     ]);
   }
@@ -124,17 +125,27 @@ function formatBitRate(kbps: number): string {
   return kbps >= 1000 ? `${(kbps / 1000).toFixed(1)} Mbit/s` : `${kbps} kbit/s`;
 }
 
-/** `probed`: the same track with its name and sample size, once that is loaded. */
-function describeTrack(track: AudioTrack, probed: Probe["audio"][number] | undefined): string {
+/** `probed`: the same track with its layout and sample size, once that is loaded. */
+function describeTrack(
+  video: Video,
+  track: AudioTrack,
+  number: number,
+  probed: Probe["audio"][number] | undefined,
+): string {
+  const layout = probed?.layout ?? "";
+  const isPlain = ["", "mono", "stereo", "5.1", "7.1"].includes(layout);
+  // The API reports data, such as Dolby E, only in warnings.
+  const hasData = (video.warnings ?? []).some((text) => text.includes(`track ${number} contain`));
   const facts = [
     codec(track.codec),
-    channels(track.channels),
+    channels(track.channels) + (isPlain ? "" : ` (${layout})`),
     `${track.sample_rate / 1000} kHz`,
     probed && probed.sample_bits > 0 && F.bits(probed.sample_bits),
     track.language,
+    hasData && AUDIO_CHOICE.data,
   ];
-  const text = facts.filter(Boolean).join(", ");
-  return probed?.label ? `${probed.label}: ${text}` : text;
+  const name = AUDIO_CHOICE.track(number) + (track.label ? ` (${track.label})` : "");
+  return `${name}: ${facts.filter(Boolean).join(", ")}`;
 }
 
 function Hash({ hash }: { hash: string }) {

@@ -46,6 +46,13 @@ async fn a_video_plays_with_a_manually_synced_recording() {
         (FoundBy::User, true, false)
     );
 
+    let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
+    let reason = shown.audio_selection.unwrap().reason;
+    assert!(
+        reason.starts_with("The synced recording \"12A.WAV\" plays."),
+        "{reason}"
+    );
+
     let master = url().await;
     assert!(master.contains(".-24000/master.m3u8"), "{master}");
     let folder = master.strip_suffix("master.m3u8").unwrap();

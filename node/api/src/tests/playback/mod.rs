@@ -2,6 +2,7 @@
 
 pub(crate) mod cmaf;
 mod cut;
+mod damage;
 pub(crate) mod grants;
 pub(crate) mod hls;
 mod mp4;

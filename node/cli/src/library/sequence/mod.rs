@@ -252,13 +252,14 @@ pub(super) fn shot_name(sequence: &Sequence) -> String {
         .to_owned()
 }
 
-/// Prints the warnings of an image sequence, such as its missing frames.
+/// Prints the warnings of an image sequence, such as its missing frames, or the damage warning of
+/// another video.
 #[expect(clippy::print_stderr, reason = "a warning beside the output")]
 pub(crate) fn print_warnings(video: &Video) {
-    if video.sequence.is_none() {
-        return;
-    }
     for warning in &video.warnings {
+        if video.sequence.is_none() && !warning.starts_with("The original is damaged ") {
+            continue;
+        }
         let text = format!("Warning: {}: {warning}", video.filename);
         eprintln!("{}", printable(&text));
     }
