@@ -93,11 +93,6 @@ pub(crate) async fn list(client: &Client, video: &Video) -> Vec<String> {
             format!("{} Hz", track.sample_rate),
         ];
         facts.extend(track.language.iter().chain(&track.label).cloned());
-        // The API reports data, such as Dolby E, only in warnings.
-        let data = format!("track {number} contain");
-        if video.warnings.iter().any(|text| text.contains(&data)) {
-            facts.push("contains data".to_owned());
-        }
         lines.push(format!("Track {number}: {}", facts.join(", ")));
     }
     lines

@@ -228,7 +228,6 @@ export default {
     right: "Nur rechts",
   },
   AUDIO_CHOICE: {
-    data: "enthält Daten",
     title: "Audiowiedergabe",
     track: (number) => `Spur ${number}`,
     channel: (track, number) => `${track}, Kanal ${number}`,

@@ -230,7 +230,6 @@ export default {
     right: "Droite seule",
   },
   AUDIO_CHOICE: {
-    data: "contient des données",
     title: "Lecture audio",
     track: (number) => `Piste ${number}`,
     channel: (track, number) => `${track}, canal ${number}`,

@@ -54,7 +54,7 @@ export function Facts({ video }: { video: Video }) {
         ? F.none
         : tracks.map((track, index) => (
             // biome-ignore lint/suspicious/noArrayIndexKey: the tracks of a file have no other identity.
-            <div key={index}>{describeTrack(video, track, index + 1, probe?.audio[index])}</div>
+            <div key={index}>{describeTrack(track, index + 1, probe?.audio[index])}</div>
           )),
     ]);
   }
@@ -127,22 +127,18 @@ function formatBitRate(kbps: number): string {
 
 /** `probed`: the same track with its layout and sample size, once that is loaded. */
 function describeTrack(
-  video: Video,
   track: AudioTrack,
   number: number,
   probed: Probe["audio"][number] | undefined,
 ): string {
   const layout = probed?.layout ?? "";
   const isPlain = ["", "mono", "stereo", "5.1", "7.1"].includes(layout);
-  // The API reports data, such as Dolby E, only in warnings.
-  const hasData = (video.warnings ?? []).some((text) => text.includes(`track ${number} contain`));
   const facts = [
     codec(track.codec),
     channels(track.channels) + (isPlain ? "" : ` (${layout})`),
     `${track.sample_rate / 1000} kHz`,
     probed && probed.sample_bits > 0 && F.bits(probed.sample_bits),
     track.language,
-    hasData && AUDIO_CHOICE.data,
   ];
   const name = AUDIO_CHOICE.track(number) + (track.label ? ` (${track.label})` : "");
   return `${name}: ${facts.filter(Boolean).join(", ")}`;

@@ -6,7 +6,6 @@ export const AUDIO_CHOICE = texts("AUDIO_CHOICE", {
   title: "Audio playback",
   track: (number: number) => `Track ${number}`,
   channel: (track: string, number: number) => `${track}, channel ${number}`,
-  data: "contains data",
   default: "Play by default",
   defaultHint: "Several tracks are mixed. Select none to use the automatic choice.",
   solo: "Solo channels",

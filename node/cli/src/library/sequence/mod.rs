@@ -252,14 +252,10 @@ pub(super) fn shot_name(sequence: &Sequence) -> String {
         .to_owned()
 }
 
-/// Prints the warnings of an image sequence, such as its missing frames, or the damage warning of
-/// another video.
+/// Prints the warnings of a video, such as its missing or damaged frames.
 #[expect(clippy::print_stderr, reason = "a warning beside the output")]
 pub(crate) fn print_warnings(video: &Video) {
     for warning in &video.warnings {
-        if video.sequence.is_none() && !warning.starts_with("The original is damaged ") {
-            continue;
-        }
         let text = format!("Warning: {}: {warning}", video.filename);
         eprintln!("{}", printable(&text));
     }
