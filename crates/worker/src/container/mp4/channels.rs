@@ -155,8 +155,20 @@ pub fn speakers(layout: &str, channels: usize) -> Option<Vec<Speaker>> {
     (speakers.len() == channels && is_known).then_some(speakers)
 }
 
+/// The content of a `chan` box. `speaker` is the label of a mono track, such as `L`.
+pub fn content(layout: &str, speaker: Option<&str>, channels: u16) -> Vec<u8> {
+    let known = LABELS.iter().find(|(_, name, _)| Some(*name) == speaker);
+    // The version and flags, the tag, the bitmap, and the number of channel descriptions.
+    let fields = match known.filter(|_| channels == 1) {
+        // A description has a label, flags and three coordinates.
+        Some((label, _, _)) => vec![0, BY_DESCRIPTIONS, 0, 1, *label, 0, 0, 0, 0],
+        None => vec![0, tag(layout, channels), 0, 0],
+    };
+    fields.into_iter().flat_map(u32::to_be_bytes).collect()
+}
+
 /// Core Audio's tag for a layout.
-pub fn tag(layout: &str, channels: u16) -> u32 {
+fn tag(layout: &str, channels: u16) -> u32 {
     let list = layout_channels(layout);
     let known = LAYOUTS.iter().find(|(_, known)| *known == list);
     let known = known.filter(|(_, list)| list.split(' ').count() == usize::from(channels));
@@ -199,6 +211,18 @@ mod tests {
         assert_eq!(layout(&[0; 7]), None);
         // The box declares more channels than it contains.
         assert_eq!(layout(&[[0; 12], [0xff; 12]].concat()), None);
+    }
+
+    #[test]
+    fn a_mono_track_keeps_its_speaker() {
+        for (_, name, _) in LABELS {
+            let written = content("mono", Some(name), 1);
+            assert_eq!(speaker(&written).as_deref(), Some(name));
+            assert_eq!(layout(&written).as_deref(), Some("mono"));
+        }
+        assert_eq!(speaker(&content("mono", None, 1)), None);
+        let surround = content("5.1", Some("L"), 6);
+        assert_eq!(layout(&surround).as_deref(), Some("5.1"));
     }
 
     #[test]

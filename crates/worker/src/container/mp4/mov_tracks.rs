@@ -287,11 +287,9 @@ fn audio_entry(task: &PcmTrackPlan, track: &AudioTrack) -> Vec<u8> {
         linear_pcm(&mut entry, task, bytes);
         *b"lpcm"
     };
-    let mut layout = Body::full(0, 0);
-    layout
-        .u32(channels::tag(&track.layout, task.channels))
-        .u32(0)
-        .u32(0);
+    let speaker = track.role.speaker.as_deref();
+    let mut layout = Body::default();
+    layout.bytes(&channels::content(&track.layout, speaker, task.channels));
     entry.bytes(&layout.boxed(*b"chan"));
     entry.boxed(kind)
 }
