@@ -188,7 +188,8 @@ pub(crate) fn audio_decoder(codec: &str) -> Result<&'static str, Error> {
         // One decoder handles all three MPEG audio layers. mpg123audiodec is not used, because it
         // needs a second frame to decode the first.
         "mp3" | "mp2" | "mp1" => "mpegaudioparse ! avdec_mp3float",
-        "opus" => "opusparse ! opusdec",
+        // opusparse would damage the multistream packets of surround audio.
+        "opus" => "opusdec",
         // vorbisparse would replace the timestamps with a sample count, which damage makes wrong.
         "vorbis" => "vorbisdec",
         "flac" => "flacparse ! flacdec",

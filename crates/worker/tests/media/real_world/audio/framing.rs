@@ -47,6 +47,16 @@ fn a_stereo_part_of_a_surround_track_is_not_upmixed() {
 }
 
 #[test]
+fn surround_opus_is_decoded() {
+    for (name, layout) in [("a.mkv", "7.1"), ("a.mp4", "5.1"), ("a.ts", "5.1")] {
+        let audio = format!("{} -af pan={layout}|c0=c0 -c:a libopus", tone("0.5", "1"));
+        let source = Source::new(name, &format!("{VIDEO} {audio} {H264}"));
+        assert_eq!(source.probe.audio.len(), 1, "{name}");
+        assert!(peak(&source.rendition()[RATE / 2..]) > 0.1, "{name}");
+    }
+}
+
+#[test]
 fn amr_in_3gp_is_decoded() {
     for (magic, header, size) in [("#!AMR\n", 0x3c, 31), ("#!AMR-WB\n", 0x44, 60)] {
         // ffmpeg has no AMR encoder of its own. Arbitrary bits decode to noise.
