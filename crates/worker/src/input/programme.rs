@@ -58,9 +58,10 @@ pub(crate) fn stabilise(
     let packets = match (name.as_deref(), extent) {
         (Some("tsdemux"), _) => {
             let mut clock = Clock::default();
-            let plan = Plan::read(open()?.take(limit_bytes), &mut clock);
+            let repairs_clock = matches!(extent, Extent::Whole);
+            let plan = Plan::read(open()?.take(limit_bytes), &mut clock, repairs_clock);
             let plan = plan.map_err(|error| unreadable(&error))?;
-            let clock = Some(clock).filter(|it| matches!(extent, Extent::Whole) && it.has_gaps());
+            let clock = Some(clock).filter(|it| repairs_clock && it.has_gaps());
             let is_rewritten = plan.rewrite.is_some() || clock.is_some();
             if is_rewritten {
                 rewrite_packets(&pad, open()?, plan.rewrite, clock);

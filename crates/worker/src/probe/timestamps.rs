@@ -101,6 +101,8 @@ pub(super) fn of_starts(
     let mean = last.unwrap_or(0).saturating_sub(first.unwrap_or(0)) / gaps;
     let length = stream
         .frame_ns
+        // Parsers derive the duration from the declared rate, even if that is a clock rate.
+        .filter(|ns| *ns >= 1_000_000_000 / DECLARED_RATE_MAX)
         .and_then(|ns| i64::try_from(ns).ok())
         .unwrap_or(mean);
     let end = last.unwrap_or(0).saturating_add(length);

@@ -83,12 +83,7 @@ impl Clock {
         for at in positions(bytes) {
             let packet = &mut bytes[at..at + PACKET_BYTES];
             if early.is_some_and(|(spare, _)| spare == offset + at as u64) {
-                // The packet has only an adaptation field.
-                let [high, low] = clock_pid.to_be_bytes();
-                packet.fill(0xff);
-                packet[..12]
-                    .copy_from_slice(&[0x47, high, low, 0x2f, 183, 0x10, 0, 0, 0, 0, 0x7e, 0]);
-                set_pcr(packet, start);
+                packet.copy_from_slice(&pcr_packet(clock_pid, start));
             } else if let Some(ticks) = pcr(packet) {
                 set_pcr(
                     packet,
@@ -102,6 +97,22 @@ impl Clock {
             }
         }
     }
+}
+
+/// The only PCR of a stream that has none, and whose first presentation time is `first_ticks`.
+pub(super) fn only_pcr(pid: u16, first_ticks: u64) -> [u8; PACKET_BYTES] {
+    /// Other tracks can start earlier, and tsdemux takes a time before the PCR for a wrap.
+    const LEAD_TICKS: u64 = 5 * 90_000;
+    pcr_packet(pid, elapsed(LEAD_TICKS, first_ticks))
+}
+
+/// A packet that has only an adaptation field with a PCR.
+fn pcr_packet(pid: u16, ticks: u64) -> [u8; PACKET_BYTES] {
+    let [high, low] = pid.to_be_bytes();
+    let mut packet = [0xff; PACKET_BYTES];
+    packet[..12].copy_from_slice(&[0x47, high, low, 0x2f, 183, 0x10, 0, 0, 0, 0, 0x7e, 0]);
+    set_pcr(&mut packet, ticks);
+    packet
 }
 
 fn set_pcr(packet: &mut [u8], ticks: u64) {
@@ -126,7 +137,7 @@ fn remove_early_dts(pes: &mut [u8]) {
 }
 
 /// The presentation time of the audio or video PES packet that starts in `packet`.
-fn pts(packet: &[u8]) -> Option<u64> {
+pub(super) fn pts(packet: &[u8]) -> Option<u64> {
     match payload(packet).filter(|_| is_start(packet))? {
         [
             0,

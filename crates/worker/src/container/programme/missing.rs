@@ -1,9 +1,9 @@
-//! Pure: writes the programme tables that a transport stream lacks, from the content of its packets.
+//! Pure: writes the programme tables and the clock that a transport stream lacks, from its packets.
 
 use std::collections::BTreeMap;
 
 use super::TABLE_PID;
-use super::clock::pcr;
+use super::clock::{only_pcr, pcr, pts};
 use super::packets::{NULL_PID, PACKET_BYTES, is_start, payload, pid};
 use super::table::{Stream, Table, first_programme};
 
@@ -19,7 +19,10 @@ pub(super) struct Contents {
     offsets: Vec<u64>,
     /// The first programme in the association table, and the PID of its map table.
     programme: Option<(u16, u16)>,
-    pcr_pid: Option<u16>,
+    /// The PIDs that have a PCR, in order of appearance.
+    pcr_pids: Vec<u16>,
+    /// The offset and the value of each PID's first presentation time.
+    starts: BTreeMap<u16, (u64, u64)>,
     /// The stream type of each PID that has PES packets.
     kinds: BTreeMap<u16, u8>,
 }
@@ -31,7 +34,12 @@ impl Contents {
         if self.offsets.len() < 2 {
             self.offsets.push(offset);
         }
-        self.pcr_pid = self.pcr_pid.or_else(|| pcr(packet).map(|_| own));
+        if pcr(packet).is_some() && !self.pcr_pids.contains(&own) {
+            self.pcr_pids.push(own);
+        }
+        if let Some(ticks) = pts(packet) {
+            self.starts.entry(own).or_insert((offset, ticks));
+        }
         match payload(packet).filter(|_| is_start(packet)) {
             Some([pointer, rest @ ..]) if own == 0 && self.programme.is_none() => {
                 self.programme = rest.get(usize::from(*pointer)..).and_then(first_programme);
@@ -56,16 +64,33 @@ impl Contents {
             descriptors: Vec::new(),
         };
         let streams = self.kinds.iter().take(STREAMS_MAX).map(stream).collect();
-        let pcr_pid = self.pcr_pid.unwrap_or(NULL_PID);
+        let pcr_pid = self.pcr_pids.first().copied().unwrap_or(NULL_PID);
         (!self.kinds.is_empty()).then(|| Table::new(own_pid, programme, pcr_pid, streams))
     }
 
-    /// Packets with the missing tables, if any are missing. `first` is the file's first map table.
-    pub(super) fn preamble(&self, first: Option<&Table>) -> Option<Vec<u8>> {
+    /// A packet with a PCR, if the programme that `tables` describe in turn never has one. tsdemux
+    /// times all frames from a single PCR, even if that has the null PID.
+    pub(super) fn missing_pcr(&self, tables: &[&Table]) -> Option<[u8; PACKET_BYTES]> {
+        if tables.iter().any(|it| self.pcr_pids.contains(&it.pcr_pid)) {
+            return None;
+        }
+        let table = tables.first()?;
+        let streams = table.streams.iter();
+        let (_, ticks) = streams.filter_map(|it| self.starts.get(&it.pid)).min()?;
+        Some(only_pcr(table.pcr_pid, *ticks))
+    }
+
+    /// Packets with `clock` and the missing tables, if anything is missing. `first` is the file's
+    /// first map table.
+    pub(super) fn preamble(
+        &self,
+        first: Option<&Table>,
+        clock: Option<[u8; PACKET_BYTES]>,
+    ) -> Option<Vec<u8>> {
         let mut null = [0xff; PACKET_BYTES];
         null[..4].copy_from_slice(&[0x47, 0x1f, 0xff, 0x10]);
         let (association, map) = match first {
-            Some(_) if self.programme.is_some() => return None,
+            Some(_) if self.programme.is_some() => clock.map(|_| (null, null))?,
             Some(table) => (table.association_packet()?, null),
             None => {
                 let table = self.table()?;
@@ -78,7 +103,7 @@ impl Contents {
             _ => 0,
         };
         // tsdemux needs five packets to detect their size, and can skip the first.
-        let packets = [null, association, map, null, null];
+        let packets = [null, clock.unwrap_or(null), association, map, null, null];
         let padded = packets.map(|packet| [&packet[..], &[0; 16][..extra_bytes]].concat());
         Some(padded.concat())
     }

@@ -33,7 +33,7 @@ const FIRST_STREAM_PID: u16 = 0x100;
 pub struct Plan {
     /// `None` if the file needs no rewrite, or if its tracks don't fit into a table of one packet.
     pub rewrite: Option<Rewrite>,
-    /// Packets with the tables that the file lacks.
+    /// Packets with the tables and the PCR that the file lacks.
     pub preamble: Option<Vec<u8>>,
 }
 
@@ -78,12 +78,14 @@ struct Survey {
 }
 
 impl Plan {
-    /// Reads `file` to its end. `clock` gets every packet.
-    pub fn read(file: impl Read, clock: &mut Clock) -> io::Result<Self> {
+    /// Reads `file` to its end. `clock` gets every packet. A missing PCR is supplied only if
+    /// `repairs_clock` is set.
+    pub fn read(file: impl Read, clock: &mut Clock, repairs_clock: bool) -> io::Result<Self> {
         let survey = Survey::read(file, clock)?;
         let rewrite = survey.rewrite();
         let first = survey.periods.first().map(|period| &period.table);
-        let mut preamble = survey.contents.preamble(first);
+        let pcr = survey.missing_pcr().filter(|_| repairs_clock);
+        let mut preamble = survey.contents.preamble(first, pcr);
         if let Some((rewrite, preamble)) = rewrite.as_ref().zip(preamble.as_mut()) {
             rewrite.apply(0, preamble);
         }
@@ -211,6 +213,15 @@ impl Survey {
             let mut streams = it.table.streams.iter();
             streams.any(|stream| it.counters.contains_key(&stream.pid))
         })
+    }
+
+    /// A packet with a PCR, if the followed programme has none.
+    fn missing_pcr(&self) -> Option<[u8; PACKET_BYTES]> {
+        let Some(followed) = self.followed() else {
+            return self.contents.missing_pcr(&[&self.contents.table()?]);
+        };
+        let tables: Vec<&Table> = followed.iter().map(|it| &self.periods[*it].table).collect();
+        self.contents.missing_pcr(&tables)
     }
 
     fn rewrite(&self) -> Option<Rewrite> {

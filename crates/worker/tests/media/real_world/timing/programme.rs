@@ -60,3 +60,26 @@ fn a_stream_without_tables_plays() {
         assert_eq!(warns(&found, "(PMT)"), missing.contains(&PMT), "{audio}");
     }
 }
+
+#[test]
+fn a_stream_without_a_pcr_plays_in_sync() {
+    const PCR_FLAG: u8 = 0x10;
+    const PMT: [u8; 2] = [0x50, 0];
+    // The file's table names the video PID for the PCR, and a guessed table names the null PID.
+    for (video, audio, has_table) in [(X264, "aac", true), (MPEG2, "mp2", false)] {
+        let source = Source::new("in.ts", &format!(" {video} -c:a {audio}")).changed(|bytes| {
+            let kept = bytes.chunks(188).filter(|it| has_table || it[1..3] != PMT);
+            let without_pcr = kept.flat_map(|packet| {
+                let mut packet = packet.to_vec();
+                if packet[3] & 0x20 != 0 && packet[4] > 0 {
+                    packet[5] &= !PCR_FLAG;
+                }
+                packet
+            });
+            without_pcr.collect()
+        });
+        let found = source.check(&(0..60).collect::<Vec<_>>());
+        assert_eq!(found.found.programme, Programme::Rewritten);
+        assert_eq!(found.audio[0].codec, audio);
+    }
+}
