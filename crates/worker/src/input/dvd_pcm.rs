@@ -39,7 +39,7 @@ pub(crate) fn align_groups(pipeline: &gst::Pipeline) {
                 return gst::PadProbeReturn::Ok;
             };
             if packet.len() == HEADER_BYTES {
-                return gst::PadProbeReturn::Drop;
+                return gst::PadProbeReturn::Handled;
             }
             let memory = gst::Memory::from_mut_slice(packet);
             buffer.make_mut().replace_all_memory(memory);

@@ -39,7 +39,7 @@ pub(super) fn prime(sink: &gst::Pad, source: &gst::Pad) {
         if let Some((primer, buffer)) = at_source.get().zip(info.buffer())
             && buffer.map_readable().is_ok_and(|it| it[..] == primer[..])
         {
-            return gst::PadProbeReturn::Drop;
+            return gst::PadProbeReturn::Handled;
         }
         gst::PadProbeReturn::Ok
     });

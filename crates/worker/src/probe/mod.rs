@@ -374,6 +374,13 @@ fn add_notices(
     if scan.error.is_some() {
         notices.warn("The file is damaged. Only the readable part will play.");
     }
+    let split = (scan.frames_before_damage).and_then(|it| stream.starts.split_at_checked(it));
+    if let Some(([first, .., last], [_, ..])) = split {
+        let time = protocol::time::clock(last.abs_diff(*first) / 1_000_000);
+        notices.warn(format!(
+            "The original is damaged at {time}. Frames there are repeated, and the audio can be silent."
+        ));
+    }
     if stream.outside > 0 {
         notices.warn(format!(
             "Frames beyond the file's stated duration were skipped ({} in total).",

@@ -51,6 +51,8 @@ pub(super) struct Scan {
     pub(super) tags: Vec<gst::TagList>,
     /// The error that ended the scan, if there was one. Everything found before it is kept.
     pub(super) error: Option<String>,
+    /// The number of video frames before the first damage that the demuxer has skipped.
+    pub(super) frames_before_damage: Option<usize>,
     /// Whether the scan has reached the end of the file.
     pub(super) is_at_end: bool,
     /// Whether the demuxer has read the file with changes; see [`programme::stabilise`].
@@ -220,6 +222,7 @@ pub(super) fn scan(
         .0
         .bus()
         .ok_or_else(|| internal("the pipeline has no bus"))?;
+    watch_damage(&bus, &shared);
     demuxer.connect_no_more_pads(move |demuxer| {
         lock(&on_complete).complete = true;
         wake(demuxer);
@@ -279,6 +282,22 @@ pub(super) fn scan(
         scan.streams.sort_by_key(|stream| stream.number);
     }
     Ok(scan)
+}
+
+/// Records where the demuxer warns that it skips damage. Its own thread runs the handler, so no
+/// later frame has been counted yet.
+fn watch_damage(bus: &gst::Bus, shared: &Shared) {
+    let shared = shared.clone();
+    bus.set_sync_handler(move |_, message| {
+        if let gst::MessageView::Warning(warning) = message.view()
+            && warning.error().matches(gst::StreamError::Demux)
+        {
+            let mut scan = lock(&shared);
+            let frames = scan.of_kind(Kind::Video).next().map(|it| it.starts.len());
+            scan.frames_before_damage = scan.frames_before_damage.or(frames);
+        }
+        gst::BusSyncReply::Pass
+    });
 }
 
 /// Fails if `error` is an I/O error of the source, which says nothing about the file's contents.

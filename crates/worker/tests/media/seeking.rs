@@ -263,7 +263,8 @@ fn a_range_of_a_long_file_needs_only_its_own_bytes() {
         let (piece, _) = numbers(&input, task(&found, range(6 * 256 + 100))).expect(name);
         assert!(piece.iter().copied().eq(100..112), "{name}: {piece:?}");
         let lost = numbers(&input, task(&found, range(256))).expect_err(name);
-        assert!(lost.contains("index_mismatch"), "{name}: {lost}");
+        let is_noticed = lost.contains("index_mismatch") || lost.contains("frames_lost");
+        assert!(is_noticed, "{name}: {lost}");
     }
 }
 

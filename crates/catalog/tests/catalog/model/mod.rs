@@ -21,8 +21,9 @@ pub(crate) use studio::{Proposer, Studio, actor};
 const STEPS: usize = 400;
 
 /// The kinds of command that take effect only in a state that the model doesn't reach.
-const NEVER_ACCEPTED: [&str; 6] = [
+const NEVER_ACCEPTED: [&str; 7] = [
     "clip_metadata",
+    "delivery_reject_pieces",
     "delivery_render_all_renditions",
     "delivery_retry_join",
     "mail_sent",

@@ -62,7 +62,13 @@ impl FrameIndex {
     }
 
     /// Builds the table for a track without hidden frames. `samples` are in decoding order.
-    pub fn of_all(samples: Vec<Sample>) -> Self {
+    pub fn of_all(mut samples: Vec<Sample>) -> Self {
+        // Without any listed keyframe, the track can still be decoded from its start.
+        if !samples.iter().any(|sample| sample.sync)
+            && let Some(first) = samples.first_mut()
+        {
+            first.sync = true;
+        }
         let mut shown: Vec<u32> = (0..).take(samples.len()).collect();
         shown.sort_by_key(|index| at(&samples, *index).map(|sample| sample.time));
         let mut ranks = vec![0; samples.len()];

@@ -11,7 +11,7 @@ use protocol::subclip::Mode;
 use protocol::worker::{LadderTask, Urgency};
 use testkit_base::samples::resolution;
 
-use super::timing::outputs::{BEEP_FRAME, FRAMES, SYNC_MS, Source};
+use super::timing::outputs::{BEEP_FRAME, FRAMES, SYNC_MS, Source, warns};
 use super::timing::{MPEG2, MPEG4, X264, X265};
 use crate::acceptance::proxy;
 use crate::false_index::{Defect, box_start, set_word, word};
@@ -208,6 +208,7 @@ fn decoding_never_starts_at_a_false_keyframe() {
     for (name, codec, defect) in [
         ("in.mp4", X264, Defect::AllKeyframes),
         ("in.mov", X265, every_fourth),
+        ("in.mp4", VP9, Defect::Keyframes(0)),
         ("in.mkv", VP9, Defect::AllKeyframes),
         ("in.mkv", MPEG2, every_fourth),
         ("in.mp4", MPEG4, Defect::AllKeyframes),
@@ -333,7 +334,10 @@ fn local_damage_is_concealed_and_reported_at_its_frame() {
         case.damaged = 15..30;
         let manifests = case.check().manifests;
         let first = manifests.iter().flat_map(|it| &it.damage).next();
-        let start = first.expect(name).start;
-        assert!((17..=24).contains(&start), "{name}: frame {start}");
+        match first {
+            Some(first) => assert!((17..=24).contains(&first.start), "{name}: {first:?}"),
+            // matroskademux skips the damaged block, which the probe notices.
+            None => assert!(warns(&case.probe, "damaged at 0:00:00"), "{name}"),
+        }
     }
 }

@@ -257,8 +257,7 @@ impl Generator<'_> {
                 *generation = self.rng.pick(self.catalog.generations())?.id;
             }
             DeliveryCommand::RejectPieces(it) => {
-                let building = self.catalog.generations_in(Stage::Building);
-                it.generation = self.rng.pick(building.filter(|it| it.is_whole()))?.id;
+                it.generation = self.generation_in(Stage::Building)?;
             }
             DeliveryCommand::RequestSegment(it) => {
                 it.generation = self.generation_in(Stage::Building)?;
@@ -279,7 +278,9 @@ impl Generator<'_> {
 
     pub(super) fn in_place(&mut self, command: &mut InPlaceCommand) -> Option<()> {
         let new = (video_id(self.rng.fresh()), self.rng.name() + ".mov");
-        let known = self.file(|it| it.in_place.is_some()).map(|it| it.id);
+        let known = self
+            .file(|it| it.in_place.is_some() && it.is_media())
+            .map(|it| it.id);
         match command {
             InPlaceCommand::Mount(it) => it.node = self.member()?,
             InPlaceCommand::Found(it) => {

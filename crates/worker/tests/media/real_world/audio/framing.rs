@@ -23,7 +23,7 @@ fn dvd_pcm_with_24_bits_is_decoded_exactly() {
         let audio = format!("{} -af pan={layout}", tone("0.5", "1"));
         let codecs = format!("-c:v mpeg2video -c:a pcm_dvd -sample_fmt s32 -ar {rate}");
         let source = Source::new("a.vob", &format!("{VIDEO} {audio} {codecs}"));
-        let all = |file: &Path| floats(&decoded(file, "-vn -t 0.9 -f f32le"));
+        let all = |file: &Path| floats(&decoded(file, "-vn -f f32le"))[..40_000].to_vec();
         assert!(all(&source.proxy().1) == all(&source.path), "{layout}");
     }
 }
