@@ -166,7 +166,7 @@ impl Card {
         while let Some(job) = self.due_probes().first() {
             let inputs = self.world.catalog.inputs_of(job).count();
             let mut found = probe(1920, 1080, FRAMES, true);
-            found.container = "wav".to_owned();
+            "wav".clone_into(&mut found.container);
             found.video = VideoTrack::plain(found.video.frame_rate, found.video.duration_ns);
             let track = &mut found.audio[0];
             (track.codec, track.label) = ("pcm".to_owned(), None);

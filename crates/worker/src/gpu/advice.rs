@@ -132,7 +132,7 @@ mod tests {
             api,
             driver: driver.to_owned(),
             cuda_index: None,
-            cuda_device: None,
+            cuda_selector: None,
             elements: Vec::new(),
         };
         let amd = device(Api::Va, "renderD129", "amdgpu");

@@ -42,7 +42,7 @@ pub(super) struct Device {
     /// Its number in CUDA, which counts only the GPUs that this process can use.
     pub(super) cuda_index: Option<u32>,
     /// The value of `CUDA_VISIBLE_DEVICES` that selects only this GPU, if CUDA sees several.
-    pub(super) cuda_device: Option<String>,
+    pub(super) cuda_selector: Option<String>,
     /// Names of its elements.
     pub(super) elements: Vec<String>,
 }
@@ -68,7 +68,7 @@ impl Device {
             api,
             driver,
             cuda_index: None,
-            cuda_device: None,
+            cuda_selector: None,
             elements: Vec::new(),
         }
     }
@@ -188,7 +188,7 @@ fn set_cuda_devices(devices: &mut [Device]) {
     for device in devices {
         if let Some(index) = device.cuda_index {
             let uuid = nvidia_field(&device.id, "GPU UUID:");
-            device.cuda_device = Some(visible::only(index, uuid, list.as_deref()));
+            device.cuda_selector = Some(visible::only(index, uuid, list.as_deref()));
         }
     }
 }

@@ -127,7 +127,7 @@ impl Trial<'_> {
             id: device.id.clone(),
             name: device.name.clone(),
             api: device.api,
-            cuda_device: device.cuda_device.clone(),
+            cuda_device: device.cuda_selector.clone(),
             encoder: None,
             decoders: Vec::new(),
             filters: Filters::default(),

@@ -118,7 +118,7 @@ pub(super) fn test_video(seed: u64) -> TestVideo {
     let (ending, encoders, audio, keeps_timecode) = dice.pick(&CONTAINERS);
     let (encoder, has_range) = dice.pick(encoders);
     let (num, den) = dice.pick(&RATES);
-    let size = dice.pick(&["320x240", "320x180", "352x288", "1280x320", "256x320"]);
+    let size = dice.pick(&["320x240", "320x180", "352x288", "1280x320", "360x640"]);
     let frames = 12 + dice.below(28);
     let mut expect = format!("rate={num}/{den}");
     let is_hd = size == "1280x320";

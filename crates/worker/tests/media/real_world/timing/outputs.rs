@@ -169,6 +169,6 @@ fn beep_ms(file: &Path) -> usize {
 }
 
 /// Whether `probe` has a warning that contains `text`.
-pub(super) fn warns(probe: &Probe, text: &str) -> bool {
+pub(crate) fn warns(probe: &Probe, text: &str) -> bool {
     probe.warnings.iter().any(|warning| warning.contains(text))
 }
