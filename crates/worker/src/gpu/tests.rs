@@ -48,7 +48,7 @@ pub(super) fn gpu(api: Api) -> Gpu {
         id: "gpu0".to_owned(),
         name: "Test GPU".to_owned(),
         api,
-        cuda_selector: None,
+        cuda_device: None,
         encoder: Some(GpuEncoder {
             kind: if api == Api::Va {
                 Encoder::Va
