@@ -2,7 +2,7 @@
 
 mod audio_sync;
 mod camera_raw;
-mod fallback;
+mod failures;
 mod fields;
 mod finished_jobs;
 mod golden;
@@ -14,12 +14,10 @@ mod mail;
 mod model;
 mod offline;
 mod on_demand;
-mod optional_units;
 mod placement;
 mod placement_model;
 mod pool;
 mod proxy;
-mod quarantine;
 mod replay;
 mod review;
 mod safety;
