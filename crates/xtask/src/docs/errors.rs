@@ -27,7 +27,7 @@ const CONSTRUCTORS: [(&str, &str, usize, Option<u16>); 9] = [
 const TYPES: [&str; 4] = ["Failure", "Invalid", "Problem", "VideoError"];
 
 /// Functions that choose a code or pass one on. Every string in them that looks like a code is one.
-const INDIRECT: [(&str, &[&str]); 16] = [
+const INDIRECT: [(&str, &[&str]); 18] = [
     ("crates/catalog/src/limits.rs", &["bounded_failure"]),
     (
         "crates/catalog/src/placement/repair.rs",
@@ -35,6 +35,7 @@ const INDIRECT: [(&str, &[&str]); 16] = [
     ),
     ("crates/catalog/src/sequence/unavailable.rs", &["failure"]),
     ("crates/worker/src/elements.rs", &["from"]),
+    ("crates/worker/src/fallback.rs", &["run"]),
     ("crates/worker/src/input/check.rs", &["code", "with_detail"]),
     ("crates/worker/src/pipeline.rs", &["build"]),
     ("node/api/src/editing/error.rs", &["invalid"]),
@@ -58,6 +59,7 @@ const INDIRECT: [(&str, &[&str]); 16] = [
     ("node/render/src/process/exit.rs", &["failure", "reported"]),
     ("node/render/src/process/mod.rs", &["end", "run_with"]),
     ("node/render/src/runner/attempt.rs", &["resource"]),
+    ("protocol/src/media/fallback.rs", &["index_mismatch"]),
 ];
 
 /// Strings in those functions that only look like codes.
