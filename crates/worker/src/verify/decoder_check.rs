@@ -3,6 +3,7 @@
 //! It also repeats frames in place of lost ones, if the render path allows that.
 
 use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 
 use gst::prelude::*;
@@ -43,8 +44,8 @@ struct State {
     numbering: Numbering,
     order: FrameOrder,
     rate: FrameRate,
-    /// The source pad of [`Pipeline::GATE`], if there is one.
-    gate: gst::glib::WeakRef<gst::Pad>,
+    /// Set once [`Pipeline::GATE`] has ended the stream. Later frames are not needed.
+    is_gate_closed: Arc<AtomicBool>,
     /// The frame to repeat in place of a lost one.
     previous: Option<gst::Buffer>,
     /// The number of decoder errors so far; `None` while they can be about frames before the start.
@@ -65,11 +66,9 @@ impl DecoderCheck {
     ) -> Result<Self, Failure> {
         let pad = running.element(Pipeline::DECODED)?.static_pad("src");
         let pad = pad.ok_or_else(|| internal("the decoder has no source pad"))?;
-        let gate = running.element(Pipeline::GATE).ok();
-        let gate = gate.and_then(|gate| gate.static_pad("src"));
         let check = Self(Arc::new(Mutex::new(State {
             rate: numbering.rate(),
-            gate: gate.map(|gate| gate.downgrade()).unwrap_or_default(),
+            is_gate_closed: watch_gate(running),
             numbering,
             order: FrameOrder::new(expected),
             previous: None,
@@ -127,6 +126,22 @@ impl DecoderCheck {
     }
 }
 
+/// Returns a flag that is set when the gate of `running` ends the stream. The pad's own flag won't
+/// do, because stopping the pipeline clears it while the decoder is still draining.
+fn watch_gate(running: &Running) -> Arc<AtomicBool> {
+    let is_closed = Arc::new(AtomicBool::new(false));
+    let gate = running.element(Pipeline::GATE).ok();
+    if let Some(pad) = gate.and_then(|gate| gate.static_pad("src")) {
+        let flag = Arc::clone(&is_closed);
+        pad.add_probe(gst::PadProbeType::EVENT_DOWNSTREAM, move |_, info| {
+            let is_end = info.event().map(|it| it.type_()) == Some(gst::EventType::Eos);
+            flag.fetch_or(is_end, Ordering::Relaxed);
+            gst::PadProbeReturn::Ok
+        });
+    }
+    is_closed
+}
+
 impl State {
     /// Takes a decoded frame, and returns whether it is shown.
     fn take(&mut self, pad: &gst::Pad, buffer: &mut gst::Buffer) -> Result<bool, Mismatch> {
@@ -134,6 +149,10 @@ impl State {
         let Some(frame) = self.numbering.number(pts) else {
             return Ok(false);
         };
+        if self.is_gate_closed.load(Ordering::Relaxed) {
+            self.record_seam(pad, buffer, frame);
+            return Ok(false);
+        }
         let is_corrupt = buffer.flags().contains(gst::BufferFlags::CORRUPTED);
         let step = self.order.push(frame, is_corrupt)?;
         self.fill(pad, step.lost, Some(buffer));
@@ -159,9 +178,7 @@ impl State {
         match event.type_() {
             gst::EventType::Caps => self.previous = None,
             gst::EventType::Eos if !std::mem::replace(&mut self.has_ended, true) => {
-                // A gate that has all its frames ends the stream early.
-                let gate = self.gate.upgrade();
-                if gate.is_none_or(|gate| !gate.pad_flags().contains(gst::PadFlags::EOS)) {
+                if !self.is_gate_closed.load(Ordering::Relaxed) {
                     let lost = self.order.end()?;
                     self.fill(pad, lost, None);
                 }
