@@ -201,6 +201,7 @@ test("changes the audio track that plays by default", async ({ page, api, videos
   await page.getByRole("checkbox", { name: "Track 2 (Lav 1)" }).check();
   await expectAccessible(page);
   await button(page.getByRole("dialog"), "Save").click();
+  await expect(page.getByRole("dialog")).toBeHidden();
   await expect(section.getByText("Track 2 (Lav 1)", { exact: true })).toBeVisible();
   await poll(selection).toMatchObject({ default_tracks: [1], status: "applied" });
   await expect(button(page, /^Audio tracks/)).toContainText("Lav 1");
