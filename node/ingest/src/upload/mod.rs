@@ -165,6 +165,16 @@ pub enum Error {
     ShuttingDown,
 }
 
+impl From<transport::stream::Error> for Error {
+    /// Only a malformed request is final. After a stalled or broken stream, the client resumes.
+    fn from(error: transport::stream::Error) -> Self {
+        match error {
+            transport::stream::Error::Frame(error) => Self::Invalid(error.to_string()),
+            error => Self::Gone(error.to_string()),
+        }
+    }
+}
+
 impl Error {
     /// Whether a write failed because the data disk is full.
     fn is_disk_full(&self) -> bool {

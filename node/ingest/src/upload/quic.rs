@@ -23,7 +23,7 @@ use super::active_upload::{ActiveUpload, WriterToken};
 use super::begin::Begin;
 use super::registry::Handle;
 use super::{Error, writer};
-use transport::stream::{read_frame, write_frame_at};
+use transport::stream::{self, read_frame, write_frame_at};
 use transport::{Handler, level};
 
 /// Timeout for a client to send its request, and to read the response.
@@ -105,7 +105,7 @@ struct Peer {
 
 impl Peer {
     async fn serve(&self, mut send: SendStream, mut recv: RecvStream) {
-        let answer = match read_frame(&mut recv, REQUEST_MAX, FRAME_DEADLINE).await {
+        let answer = match self.read_request(&mut recv).await {
             Ok(Request::Open(open)) => self.open(open).await,
             Ok(Request::Put(put)) => self.put(put, &mut recv).await,
             Ok(Request::Finish(finish)) => self.finish(finish, &mut send).await,
@@ -124,7 +124,7 @@ impl Peer {
                     Err(error) => Err(error),
                 }
             }
-            Err(error) => Err(Error::Invalid(error.to_string())),
+            Err(error) => Err(error.into()),
         };
         let answer = answer.unwrap_or_else(|error| match error {
             Error::Elsewhere { node, address } => Answer::Elsewhere { node, address },
@@ -144,6 +144,21 @@ impl Peer {
             .is_ok()
         {
             drop(send.finish());
+        }
+    }
+
+    /// Waits for a request as long as the connection receives data. On a slow link, the request is
+    /// queued behind the chunks of other streams.
+    async fn read_request(&self, recv: &mut RecvStream) -> Result<Request, stream::Error> {
+        let received = || self.connection.stats().frame_rx.stream;
+        let mut request = std::pin::pin!(read_frame(recv, REQUEST_MAX, Duration::MAX));
+        loop {
+            let before = received();
+            match tokio::time::timeout(FRAME_DEADLINE, &mut request).await {
+                Ok(request) => return request,
+                Err(_) if received() == before => return Err(stream::Error::Deadline),
+                Err(_) => {}
+            }
         }
     }
 

@@ -79,7 +79,7 @@ impl PeerSession {
     async fn serve(&self, mut send: SendStream, mut receive: RecvStream) {
         let answer = match read_frame(&mut receive, REQUEST_MAX, FRAME_WITHIN).await {
             Ok(request) => self.answer(request, &mut receive).await,
-            Err(error) => Err(Error::Invalid(error.to_string())),
+            Err(error) => Err(error.into()),
         };
         let (answer, bytes) = answer.unwrap_or_else(|error| {
             debug!(node = %self.node, %error, "chunk refused");

@@ -828,3 +828,11 @@ async fn loopback_speed() {
     }
     node.stop().await;
 }
+
+#[test]
+fn a_request_that_stalls_can_be_retried() {
+    use transport::stream::Error::{Deadline, Ended};
+    for error in [Deadline, Ended] {
+        assert!(super::Error::from(error).code().is_retryable());
+    }
+}
