@@ -20,6 +20,7 @@ use super::upload::OpenUpload;
 use crate::access::api_token::AccessCommand;
 use crate::access::audit_log::AuditCommand;
 use crate::access::users::UserCommand;
+use crate::archive::ArchiveCommand;
 use crate::cluster::format_level::RaiseLevel;
 use crate::cluster::membership::ClusterCommand;
 use crate::cluster::node::Node;
@@ -195,6 +196,9 @@ pub enum Command {
     /// Makes its transaction fail if a value has changed.
     #[since(4)]
     Expect(Expectation) = 49,
+    /// Archives, and the copies of originals in them.
+    #[since(4)]
+    Archive(ArchiveCommand) = 50,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.

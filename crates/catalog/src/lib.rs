@@ -30,6 +30,7 @@ pub mod sorted_set;
 pub mod transaction;
 
 pub mod access;
+pub mod archive;
 pub mod cluster;
 mod context;
 pub mod editing;
@@ -63,6 +64,7 @@ use access::audit_log::Entry;
 use access::branding::Branding;
 use access::caller::Actor;
 use access::users::{Moved, UserTables};
+use archive::ArchiveTables;
 use cluster::ca::CaState;
 use cluster::membership::Token;
 use cluster::node::Node;
@@ -129,6 +131,7 @@ pub struct Catalog {
     cards: OrdMap<CardId, Arc<Card>>,
     /// Folders on external storage.
     in_place: Shared<InPlaceTables>,
+    archive: Shared<ArchiveTables>,
     synced_audio: Shared<AudioSyncTables>,
     colour_transforms: ColourTransformTable,
     sequence_defaults: DefaultsTable,
@@ -299,6 +302,7 @@ impl Catalog {
             Command::Stringout(command) => self.change_stringouts(context, command),
             Command::Transaction(command) => self.change_transactions(context, command),
             Command::Expect(expected) => self.check_expectation(&expected),
+            Command::Archive(command) => self.change_archives(context, command),
         }
     }
 

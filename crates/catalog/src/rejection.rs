@@ -74,6 +74,12 @@ pub enum Reason {
         "this is not possible because the video can't play the chosen audio tracks or channels"
     )]
     InvalidAudioChoice = 19,
+    #[error(
+        "there is no archive {0:?}; add an [[archive]] section to cluster.toml and restart a node that can access it"
+    )]
+    NoArchive(String) = 20,
+    #[error("the name {0:?} already belongs to an archive on other storage")]
+    OtherArchive(String) = 21,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.
@@ -98,7 +104,7 @@ impl Reason {
             | Self::ChangeTooLarge { .. }
             | Self::TooManyChanges { .. } => Kind::Limit,
             Self::ChangesReviewLink { .. } | Self::FramesNotShared => Kind::Denied,
-            Self::SubclipNotInTrash(_) => Kind::NotFound,
+            Self::SubclipNotInTrash(_) | Self::NoArchive(_) => Kind::NotFound,
             Self::SubclipExists(_) | Self::ReplyExists(_) => Kind::Exists,
             _ => Kind::WrongState,
         }

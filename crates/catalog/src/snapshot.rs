@@ -23,6 +23,7 @@ use super::upload::Upload;
 use crate::access::account::Account;
 use crate::access::audit_log::Entry;
 use crate::access::users::{Moved, UserRecord};
+use crate::archive::ArchiveRecord;
 use crate::cluster::ca::CaState;
 use crate::cluster::membership::Token;
 use crate::cluster::node::Node;
@@ -119,6 +120,8 @@ pub enum Record {
     /// A chunk of a transaction, and when it was staged.
     #[since(4)]
     Staged(Timestamp, Chunk) = 38,
+    #[since(4)]
+    Archive(ArchiveRecord) = 39,
 }
 
 impl Catalog {
@@ -179,6 +182,7 @@ impl Catalog {
                 .map(|(project, defaults)| Record::SequenceDefaults(project, defaults)),
         )
         .chain(self.ca.record())
+        .chain(self.archive.records().map(Record::Archive))
         .chain(
             self.staged_chunks()
                 .map(|(at, chunk)| Record::Staged(at, chunk)),
@@ -282,6 +286,7 @@ impl Catalog {
             Record::Stringout(stringout) => {
                 self.stringouts.insert(stringout.id, Arc::new(stringout));
             }
+            Record::Archive(record) => self.archive.load(record),
             Record::Ca(state) => *self.ca = state,
             Record::Staged(at, chunk) => self.load_chunk(at, chunk),
             Record::Card(card) => {

@@ -61,7 +61,8 @@ impl Catalog {
         self.load_clip(clip);
     }
 
-    pub(super) fn put_job(&mut self, context: &mut Context, job: Job) {
+    pub(super) fn put_job(&mut self, context: &mut Context, mut job: Job) {
+        job.is_parked = self.needs_parking(&job);
         context.wake(Effect::JobChanged(job.id));
         self.load_job(job);
     }

@@ -1,5 +1,6 @@
 //! A node's media storage: originals, the origin and the caches, and transfers between sites.
 
+pub mod archive;
 pub mod bandwidth;
 pub mod blob;
 pub mod edge;

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::Record;
 use crate::cluster::throughput::Throughput;
 use crate::gpu::GpuStatus;
-use crate::id::NodeId;
+use crate::id::{BlobHash, NodeId};
 use crate::time::Timestamp;
 
 /// Status report of one node.
@@ -65,6 +65,19 @@ pub struct StatusReport {
     /// The settings with which it was started; `None` on a pool worker and in older versions.
     #[since(4)]
     pub started_with: Option<Fingerprints>,
+    /// The archives that it is configured for.
+    #[since(4)]
+    pub archives: Vec<ArchiveReport>,
+}
+
+/// One node's work on one archive.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
+pub struct ArchiveReport {
+    pub name: String,
+    /// Why the node can't use it, or why its last attempt failed, as a clause.
+    pub problem: Option<String>,
+    /// The originals that it is archiving, verifying or restoring, each with the bytes that are done.
+    pub transfers: Vec<(BlobHash, u64)>,
 }
 
 /// Short hashes of the settings that a node reads only when it starts, by key. Keys that have their

@@ -154,6 +154,8 @@ rules! {
     reads_late_tracks = 4,
     /// Probes have the roles of audio tracks, which decide what is mixed.
     has_audio_roles = 4,
+    /// Originals can be archived, verified on request, and moved by storage policies.
+    manages_storage = 4,
 }
 
 impl FormatLevel {

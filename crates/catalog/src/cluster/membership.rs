@@ -447,6 +447,7 @@ impl Catalog {
         node.removed_at = Some(context.at);
         self.clear_all_strikes(node.id);
         self.unmount_all(node.id);
+        self.unmount_archives(node.id);
         node.draining = true;
         self.put_node(context, node);
         self.remove_copies_on(context, id);

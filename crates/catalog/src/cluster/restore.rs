@@ -2,6 +2,7 @@
 
 use super::pool::PoolRecord;
 use crate::access::users::UserRecord;
+use crate::archive::ArchiveRecord;
 use crate::library::in_place::InPlaceTables;
 use crate::playback::DeliveryCommand;
 use crate::render::generation::{Stage, UnitState};
@@ -99,6 +100,10 @@ impl Record {
                 video.copies.clear();
                 video.damaged_copies.clear();
                 Self::Video(video)
+            }
+            Self::Archive(ArchiveRecord::Archive(mut archive)) => {
+                archive.nodes.clear();
+                Self::Archive(ArchiveRecord::Archive(archive))
             }
             Self::InPlace(record) => {
                 Self::InPlace(InPlaceTables::without_nodes(record))

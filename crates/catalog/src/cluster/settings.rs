@@ -59,6 +59,9 @@ pub struct Settings {
     /// The sites that have a `[[site]]` section, sorted by name.
     #[since(3)]
     pub sites: Vec<Site>,
+    /// The archives that must have an original before the nodes' copies are removed; `None` is 1.
+    #[since(4)]
+    pub archive_copies: Option<u32>,
 }
 
 impl Default for Settings {
@@ -78,6 +81,7 @@ impl Default for Settings {
             trash_kept_for: None,
             raw: BTreeSet::new(),
             sites: Vec::default(),
+            archive_copies: None,
         }
     }
 }
@@ -135,6 +139,7 @@ impl Settings {
             1024,
         )?;
         within("copies", self.copies.into(), 1, 16)?;
+        within("archive_copies", self.archive_copies.unwrap_or(1).into(), 1, 16)?;
         let kept_ms = self.trash_kept_for.map_or(0, Span::as_millis);
         within_range("the time in the trash in ms", kept_ms, &TRASH_KEPT_MS)?;
         let formats = u64::try_from(self.raw.len()).unwrap_or(u64::MAX);

@@ -19,6 +19,7 @@ use super::node::{Node, Role};
 use super::pool::{Pool, PoolRecord};
 use super::settings::Settings;
 use crate::Catalog;
+use crate::archive::{Archive, ArchiveRecord};
 use crate::editing::audio_sync::{AudioSyncRecord, SyncedAudio};
 use crate::editing::colour_transform::{ColourTransform, TransformScope};
 use crate::editing::lut;
@@ -50,6 +51,7 @@ pub struct OwnWork {
     colour_transforms: BTreeMap<TransformScope, ColourTransform>,
     synced_audio: BTreeMap<(VideoId, VideoId), SyncedAudio>,
     folders: BTreeMap<String, Folder>,
+    archives: BTreeMap<String, Archive>,
     pool: Vec<PoolRecord>,
     ca: CaState,
 }
@@ -99,6 +101,7 @@ impl OwnWork {
             .copied()
             .map(AudioSyncRecord::Pair);
         let folders = self.folders.values().cloned().map(InPlaceRecord::Folder);
+        let archives = self.archives.values().cloned().map(ArchiveRecord::Archive);
         let transforms = self.colour_transforms.clone().into_iter();
         (std::iter::once(head).chain(level).chain(videos))
             .chain(generations.map(OwnPart::record))
@@ -114,6 +117,7 @@ impl OwnWork {
             )
             .chain((self.logos.values()).map(|png| Record::Proxy(ProxyRecord::Logo(png.to_vec()))))
             .chain(folders.map(Record::InPlace))
+            .chain(archives.map(Record::Archive))
             .chain(audio_tracks.map(Record::SyncedAudio))
             .chain(transforms.map(|(scope, transform)| Record::ColourTransform(scope, transform)))
             .chain(self.pool.iter().map(|p| Record::Pool(p.clone())))
@@ -138,6 +142,9 @@ impl OwnWork {
             .map(|location| location.folder.as_str());
         if let Some(folder) = folder.and_then(|name| catalog.folder(name)) {
             self.folders.insert(folder.name.clone(), folder.clone());
+        }
+        for archive in (video.archive_copies()).filter_map(|copy| catalog.archive(&copy.archive)) {
+            self.archives.insert(archive.name.clone(), archive.clone());
         }
         // Also add the video's camera proxy, because camera raw may be rendered from it.
         self.take_video(catalog, catalog.footage(video).id);

@@ -20,6 +20,8 @@ pub(crate) struct JobIndex {
     /// Queued jobs, grouped by class and project so that heavy jobs cannot crowd out light ones,
     /// and one project cannot crowd out the others. Each group is sorted by priority first.
     pub(crate) waiting: BTreeMap<(Class, ProjectId), BTreeSet<QueueKey>>,
+    /// Queued jobs that wait for an archive. They are not in `waiting`.
+    pub(crate) parked: BTreeSet<JobId>,
     /// A job with a duplicate attempt is listed under both nodes.
     pub(crate) running: BTreeMap<NodeId, BTreeSet<JobId>>,
     /// Jobs with a failed attempt, whatever their state is now.
@@ -53,7 +55,9 @@ impl JobIndex {
             if let Kind::Unit { generation, unit } = old.kind {
                 self.by_unit.remove(&(generation, unit));
             }
-            if old.state == State::Waiting {
+            if old.is_parked {
+                self.parked.remove(&old.id);
+            } else if old.state == State::Waiting {
                 unlink(&mut self.waiting, &(old.class(), project), &turn(old));
             }
             for node in old.attempt_nodes() {
@@ -71,7 +75,9 @@ impl JobIndex {
             if let Kind::Unit { generation, unit } = new.kind {
                 self.by_unit.insert((generation, unit), new.id);
             }
-            if new.state == State::Waiting {
+            if new.is_parked {
+                self.parked.insert(new.id);
+            } else if new.state == State::Waiting {
                 link(&mut self.waiting, (new.class(), project), turn(new));
             }
             for node in new.attempt_nodes() {
@@ -99,6 +105,7 @@ struct IndexedFields {
     phase: Phase,
     priority: Priority,
     not_before: Timestamp,
+    is_parked: bool,
     node: Option<NodeId>,
     duplicate: Option<NodeId>,
     failed_since: Option<Timestamp>,
@@ -115,6 +122,7 @@ impl IndexedFields {
             phase: job.state.phase(),
             priority: job.priority,
             not_before: job.not_before,
+            is_parked: job.is_parked,
             node: job.attempt_nodes().next(),
             duplicate: job.duplicate.map(|duplicate| duplicate.node),
             failed_since: failed_since(job),

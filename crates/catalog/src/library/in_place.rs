@@ -15,6 +15,7 @@ use protocol::upload::card::check_path;
 use super::relink::{Duplicate, NewFiles};
 use super::video::{Status, Video};
 use crate::Catalog;
+use crate::archive::CopyState;
 use crate::context::Context;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
@@ -236,7 +237,7 @@ impl Video {
         location.is_some_and(|location| !location.is_hashed)
     }
 
-    /// Whether the original is an archived object in a bucket.
+    /// Whether the original is in-place media that its bucket has moved to cold storage.
     pub fn is_archived(&self) -> bool {
         let location = self.in_place.as_deref();
         location.is_some_and(|location| location.is_archived && location.missing.is_none())
@@ -280,7 +281,8 @@ impl Catalog {
         self.in_place.left_out.get(folder)?.get(path).copied()
     }
 
-    /// The nodes that store a copy of the original or can read it from external storage.
+    /// The nodes that store a copy of the original, or can read it from external storage or an
+    /// online archive.
     pub fn holders(&self, video: &Video) -> Vec<NodeId> {
         let mut holders = video.copies.clone();
         if let Some(location) = video.in_place.as_deref().filter(|it| it.missing.is_none())
@@ -292,6 +294,7 @@ impl Catalog {
                 .filter(|node| !video.copies.contains(node));
             holders.extend(others);
         }
+        self.add_archive_readers(&mut holders, video, CopyState::Online);
         holders
     }
 

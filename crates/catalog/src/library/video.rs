@@ -14,6 +14,7 @@ use super::annotation::Annotation;
 use super::in_place::InPlace;
 use super::tags::Labels;
 use crate::Catalog;
+use crate::archive::Archival;
 use crate::context::Context;
 use crate::limits;
 use crate::outcome::{Rejection, Reply};
@@ -92,6 +93,9 @@ pub struct Video {
     /// The account that last changed what proxy rules match on, and when.
     #[since(4)]
     pub edited: Option<Box<(BlobHash, Timestamp)>>,
+    /// Set once it has been sent to an archive.
+    #[since(4)]
+    pub archival: Option<Box<Archival>>,
 }
 
 /// The kinds of file that have a [`Video`] record, and so share its originals, copies and trash.

@@ -41,6 +41,7 @@ impl Video {
         self.remove_copy(node);
         self.copies.push(node);
         self.copies.sort_unstable();
+        self.arrived_on_node();
     }
 
     fn remove_copy(&mut self, node: NodeId) {
@@ -166,7 +167,7 @@ impl Catalog {
     }
 
     /// Saves a video whose copies changed, either in the library or in the trash.
-    pub(super) fn put_original(&mut self, context: &mut Context, video: Video) {
+    pub(crate) fn put_original(&mut self, context: &mut Context, video: Video) {
         if self.video(video.id).is_some() {
             self.put_video(context, video);
         } else {

@@ -10,6 +10,7 @@ use protocol::id::{BlobHash, NodeId, ProjectId};
 
 use super::{Holding, Source};
 use crate::Catalog;
+use crate::archive::Tier;
 use crate::library::video::Video;
 
 /// The state of a node, as another node sees it.
@@ -187,7 +188,10 @@ impl Catalog {
     /// The placement rule for originals with this holding.
     pub fn policy(&self, holding: &Holding) -> Policy {
         let rules = self.site_rules(holding.project);
-        let copies = self.copies_for(holding.project, holding.source);
+        let copies = match holding.tier {
+            Tier::Archived => 0,
+            Tier::Nodes | Tier::Restoring => self.copies_for(holding.project, holding.source),
+        };
         let mut policy = Policy {
             copies: usize::try_from(copies).unwrap_or(usize::MAX),
             sites: rules.originals.clone(),

@@ -115,7 +115,7 @@ impl Catalog {
 
     /// Handles a video whose last intact copy was removed with its node. Another video with the
     /// same original may have copies elsewhere. Otherwise, its unfinished jobs fail.
-    pub(super) fn original_lost(&mut self, context: &mut Context, id: VideoId) {
+    pub(crate) fn original_lost(&mut self, context: &mut Context, id: VideoId) {
         let video = self.original(id).filter(|video| self.lacks_original(video));
         let Some((video, blob)) = video.and_then(|video| Some((video, video.blob?))) else {
             return;

@@ -13,12 +13,13 @@ use protocol::id::{NodeId, ProjectId, VideoId};
 
 use super::Policy;
 use crate::Catalog;
+use crate::archive::Tier;
 use crate::cluster::node::Role;
 use crate::library::video::Video;
 use crate::limits::count;
 
 /// Where an original is stored, and which rules apply to it.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Holding {
     pub project: ProjectId,
     pub source: Source,
@@ -28,11 +29,17 @@ pub struct Holding {
     pub damaged: Vec<NodeId>,
     /// False for sidecar files and for videos in the trash, which video lists leave out.
     pub is_listed: bool,
+    /// Set only in [`Catalog::holdings`].
+    pub is_in_trash: bool,
+    /// The archives with an intact copy.
+    pub archives: Vec<String>,
+    pub tier: Tier,
 }
 
 /// Where an original came from.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Source {
+    #[default]
     Uploaded,
     InPlace,
     /// In-place media whose file is no longer on the external storage.
@@ -68,6 +75,11 @@ impl Holding {
             intact: video.intact_copies().collect(),
             damaged: video.damaged_copies.clone(),
             is_listed: video.is_media(),
+            is_in_trash: false,
+            archives: (video.intact_archives().into_iter())
+                .map(str::to_owned)
+                .collect(),
+            tier: video.tier(),
         })
     }
 
@@ -96,14 +108,20 @@ impl Video {
 impl Catalog {
     /// All holdings, each with its videos, sidecar files and videos in the trash.
     pub fn holdings(&self) -> impl Iterator<Item = (&Holding, &BTreeSet<VideoId>)> {
+        (self.holdings_with_sizes()).map(|(holding, videos, _)| (holding, videos))
+    }
+
+    /// Like [`Self::holdings`], with the size of one copy of each of the files, in bytes.
+    pub fn holdings_with_sizes(&self) -> impl Iterator<Item = (&Holding, &BTreeSet<VideoId>, u64)> {
         self.index.videos.holdings.iter()
     }
 
-    /// Whether the original is lost: neither a node nor external storage has it intact.
+    /// Whether the original is lost: no node, archive or external storage has it intact.
     pub fn lacks_original(&self, video: &Video) -> bool {
         video.blob.is_some()
             && video.source() != Source::InPlace
             && video.intact_copies().next().is_none()
+            && video.intact_archives().is_empty()
     }
 
     /// Whether a video's original is safe; `None` until its upload is complete.
@@ -233,8 +251,7 @@ impl Catalog {
             project: ProjectId::LIBRARY,
             source: Source::Uploaded,
             intact: self.voters_and_learners().map(|node| node.id).collect(),
-            damaged: Vec::new(),
-            is_listed: true,
+            ..Default::default()
         };
         self.assess(&everywhere, &|_| true).shortfall
     }
@@ -275,38 +292,50 @@ impl Catalog {
         // If every node is draining, the copies have nowhere better to go.
         let will_keep =
             |node: &&NodeId| policy.nodes.is_empty() || policy.nodes.contains_key(*node);
-        let lasting = available.iter().filter(will_keep).count();
+        // A tape on a shelf is as safe as one in the drive.
+        let is_available = |name: &&String| {
+            let archive = self.archive(name);
+            archive.is_some_and(|it| it.details.is_cold || it.nodes.iter().any(|it| is_online(*it)))
+        };
+        let archives: Vec<&String> = holding.archives.iter().filter(is_available).collect();
+        let lasting = available.iter().filter(will_keep).count() + archives.len();
         let has_copy = |site: &str| {
             let mut nodes = available.iter().filter_map(|node| self.node(*node));
             nodes.any(|node| node.site == site)
+                || archives.iter().any(|name| self.is_at_site(name, site))
         };
         let sites = self.site_rules(holding.project).originals.iter();
         let missing_sites: Vec<&str> = sites
             .map(String::as_str)
             .filter(|site| !has_copy(site))
             .collect();
-        let required = policy.required().max(policy.copies.min(1));
-        let state = if policy.copies == 0 {
+        let (required, configured) = if holding.tier == Tier::Nodes {
+            (policy.required().max(policy.copies.min(1)), policy.copies)
+        } else {
+            (self.archives_required(), self.archives_required())
+        };
+        let available = available.len() + archives.len();
+        let state = if configured == 0 {
             SafetyState::External
         } else if lasting >= required && missing_sites.is_empty() {
             SafetyState::Safe
-        } else if !available.is_empty() || holding.source == Source::InPlace {
+        } else if available > 0 || holding.source == Source::InPlace {
             SafetyState::AtRisk
-        } else if holding.intact.is_empty() {
+        } else if holding.intact.is_empty() && holding.archives.is_empty() {
             SafetyState::Lost
         } else {
             SafetyState::Unreachable
         };
-        let is_short = (required..policy.copies).contains(&lasting);
+        let is_short = (required..configured).contains(&lasting);
         Assessment {
             state,
             required,
-            available: available.len(),
+            available,
             lasting,
             missing_sites,
             shortfall: is_short.then(|| CopyShortfall {
                 copies: to_u32(lasting),
-                configured_copies: to_u32(policy.copies),
+                configured_copies: to_u32(configured),
             }),
         }
     }
@@ -317,7 +346,14 @@ impl Catalog {
             let names: Vec<&str> = nodes.map(|node| node.name.as_str()).collect();
             names.join(", ")
         };
-        let has = format!("The original has {}", verified_copies(found.available));
+        let archives = holding.archives.join(", ");
+        let in_archives = match (holding.intact.is_empty(), holding.archives.len()) {
+            (_, 0) => String::new(),
+            (true, 1) => format!(" in the archive {archives}"),
+            (true, _) => format!(" in the archives {archives}"),
+            (false, _) => format!(", counting the archives ({archives}),"),
+        };
+        let has = format!("The original has {}{in_archives}", verified_copies(found.available));
         let leaving = if found.lasting < found.available {
             " Copies on workers, on draining nodes and at excluded sites don't count."
         } else {
@@ -329,7 +365,7 @@ impl Catalog {
             }
             SafetyState::Safe => match found.shortfall {
                 Some(shortfall) => format!("The original has {}.{leaving}", shortfall.with_reason()),
-                None => format!("{has}."),
+                None => format!("{}.", has.trim_end_matches(',')),
             },
             SafetyState::AtRisk => {
                 let sites = match found.missing_sites.join(", ") {
@@ -337,6 +373,9 @@ impl Catalog {
                     sites => format!(" Required sites without a copy online: {sites}."),
                 };
                 format!("{has} online and needs {}.{sites}{leaving}", found.required)
+            }
+            SafetyState::Unreachable if holding.intact.is_empty() => {
+                format!("No online node can read the original{in_archives}.")
             }
             SafetyState::Unreachable => format!(
                 "Every node with a copy of the original is offline: {}.",
@@ -346,6 +385,10 @@ impl Catalog {
                 "The original is damaged or missing on every node that stored it: {}. Upload the file again to repair it.",
                 names(&holding.damaged)
             ),
+            SafetyState::Lost if holding.tier != Tier::Nodes => {
+                "The original is damaged or missing in its archive. Put the file back and run `reelmesh originals verify`, or upload it again."
+                    .to_owned()
+            }
             SafetyState::Lost if holding.source == Source::InPlaceMissing => {
                 "The original is missing from external storage, and no node has a copy. Restore the file."
                     .to_owned()

@@ -45,6 +45,9 @@ pub struct Job {
     /// `Prefetch` or `Requested` for the job of an on-demand render, and `Background` otherwise.
     #[since(3)]
     pub urgency: Urgency,
+    /// Whether it is queued, but waits for an original from an archive. `put_job` decides this.
+    #[since(4)]
+    pub is_parked: bool,
 }
 
 /// A second attempt of a running job, with the same epoch as the first.

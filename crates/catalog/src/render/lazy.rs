@@ -10,6 +10,7 @@ use protocol::media::{Lazy, Rendition, VideoCodec};
 use super::generation::Generation;
 use crate::Catalog;
 use crate::context::Context;
+use crate::library::video::Video;
 use crate::outcome::{Rejection, Reply};
 
 impl Generation {
@@ -36,7 +37,13 @@ impl Catalog {
             Lazy::InPlace => (self.video(video)).is_some_and(|video| video.in_place.is_some()),
             Lazy::Always => true,
         };
+        // Playback must not depend on an archive.
+        let is_archived = |video: &Video| {
+            let mut files = self.sources(video).chain(self.packs_of(video.id));
+            files.any(Video::leaves_nodes)
+        };
         is_selected
+            && !self.video(video).is_some_and(|video| is_archived(video))
             && self.level().renders_on_demand()
             && probe.video.random_access
             && !probe.is_audio()

@@ -130,6 +130,7 @@ impl Catalog {
             pack.is_pack_in(&PackState::Listed)
                 && pack.size_bytes < SMALL_BYTES
                 && !self.lacks_original(pack)
+                && pack.archival.is_none()
         };
         // A merged pack is charged to one token.
         let mut runs = packs

@@ -86,6 +86,7 @@ pub(crate) fn waiting(number: u64, video: u64, class: Class) -> WaitingJob {
         suspect: false,
         copies: Vec::new(),
         folder: None,
+        parked_because: None,
         is_unread: false,
         extra_encoder: None,
         reads_origin: false,

@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind, Read as _};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use media::archive::paths::portable_name;
+use protocol::name::portable_name;
 use protocol::name::{composed, folded, shortened};
 use protocol::upload::card::check_path;
 

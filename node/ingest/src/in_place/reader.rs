@@ -188,6 +188,7 @@ impl Reader {
             bucket: self.bucket.origin.clone(),
             key: path.to_owned(),
             state,
+            archived: None,
         };
         match self.bucket.originals.import_object(&object).await {
             Ok(hash) => {

@@ -52,6 +52,9 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
             stop,
         )
     });
+    services.add_on_replica("free archived originals", |stop| {
+        blob::sweep::free_archived(catalog.clone(), blobs.clone(), stop)
+    });
     let replication = blob::replicate::Options {
         catalog: catalog.clone(),
         fetcher: originals.clone(),

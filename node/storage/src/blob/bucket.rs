@@ -1,4 +1,4 @@
-//! Reads in-place originals from an external bucket.
+//! Reads originals from an external bucket or an archive.
 
 use std::fs::File;
 use std::io::Write;
@@ -16,6 +16,7 @@ use super::Fetcher;
 use super::file_hash::hash_file;
 use super::ranges::resume;
 use super::transfer::{self, io};
+use crate::archive::{Archived, Progress};
 use crate::origin::{self, ObjectStream, Origin};
 
 /// Maximum consecutive attempts without progress.
@@ -46,11 +47,17 @@ pub struct Object {
     pub bucket: Origin,
     pub key: String,
     pub state: FileState,
+    /// Set if it is in an archive. Its modification time is then unknown.
+    pub archived: Option<Archived>,
 }
 
 impl Object {
     async fn open(&self, range: Range<u64>) -> Result<ObjectStream, Error> {
-        let reading = self.bucket.open_object(&self.key, Some(range)).await?;
+        let reading = self.bucket.open_object(&self.key, Some(range)).await;
+        if let Some(archived) = &self.archived {
+            return archived.check(self, reading).await;
+        }
+        let reading = reading?;
         // Compare whole seconds: listings have milliseconds, but response headers do not.
         let listed_s = self.state.modified_ns.div_euclid(1_000_000_000);
         let is_same = reading.size_bytes == self.state.size_bytes
@@ -77,16 +84,32 @@ impl Object {
         Ok(bytes.freeze())
     }
 
+    /// The encoded chunk hashes that an archive has for the object.
+    pub(super) async fn chunk_hashes(&self) -> Option<Bytes> {
+        self.archived.as_ref()?.chunk_hashes(self).await
+    }
+
+    /// Records that the object doesn't match the original's hash.
+    pub(super) fn report_mismatch(&self) -> String {
+        if let Some(archived) = &self.archived {
+            archived.suspect();
+        }
+        format!("{} does not match the original's hash", self.key)
+    }
+
     /// Appends the object from `offset` on to the file at `path`.
     pub(super) async fn append_to(&self, path: &Path, mut offset: u64) -> Result<(), Error> {
         let (mut tries, mut pause) = (0, PAUSE);
+        let progress = self.archived.as_ref().map(Archived::progress);
         while offset < self.state.size_bytes {
             let before = offset;
-            match self.append_response(path, &mut offset).await {
+            match self.append_response(path, &mut offset, progress.as_ref()).await {
                 Ok(()) | Err(Error::Store(_) | Error::Broken(_)) if offset > before => {
                     (tries, pause) = (0, PAUSE);
                 }
-                Err(Error::Store(error)) if error.is_archived() => return Err(error.into()),
+                Err(Error::Store(error)) if error.is_archived() || error.is_not_found() => {
+                    return Err(error.into());
+                }
                 Err(error @ (Error::Store(_) | Error::Broken(_))) => {
                     tries += 1;
                     if tries == TRIES {
@@ -102,7 +125,7 @@ impl Object {
     }
 
     /// Appends the response of one request to the file, and advances `offset`.
-    async fn append_response(&self, path: &Path, offset: &mut u64) -> Result<(), Error> {
+    async fn append_response(&self, path: &Path, offset: &mut u64, progress: Option<&Progress>) -> Result<(), Error> {
         let mut stream = self.open(*offset..self.state.size_bytes).await?.stream;
         let mut collected = BytesMut::new();
         loop {
@@ -120,6 +143,9 @@ impl Object {
                 let write = move || File::options().append(true).open(path)?.write_all(&bytes);
                 blocking(write).await?;
                 *offset += length;
+                if let Some(progress) = progress {
+                    progress.set(*offset);
+                }
             }
             if let Some(end) = end {
                 return end;
@@ -160,9 +186,9 @@ impl Fetcher {
     }
 }
 
-type Stream = futures::stream::BoxStream<'static, Result<Bytes, object_store::Error>>;
+pub(crate) type Stream = futures::stream::BoxStream<'static, Result<Bytes, object_store::Error>>;
 
-async fn next(stream: &mut Stream) -> Option<Result<Bytes, Error>> {
+pub(crate) async fn next(stream: &mut Stream) -> Option<Result<Bytes, Error>> {
     match tokio::time::timeout(STALL, stream.next()).await {
         Ok(next) => next.map(|bytes| bytes.map_err(|error| Error::Broken(error.to_string()))),
         Err(_) => Some(Err(Error::Broken(format!(

@@ -56,6 +56,7 @@ impl InPlace {
                     bucket: self.buckets.get(&location.folder)?.clone(),
                     key: location.path.clone(),
                     state: video.state_in_place()?,
+                    archived: None,
                 })
             })
         })

@@ -109,6 +109,9 @@ impl Original {
                 store.report_damage(&self.hash);
             }
         }
+        if hashes.is_none() && file.is_none() && store.object(&self.hash).is_some() {
+            hashes = self.fetcher.hashes_of(self.hash).await?;
+        }
         if file.is_some() && store.is_damaged(&self.hash) && (is_whole || hashes.is_none()) {
             let other = self.fetcher.read(self.hash, range.start, 1).await;
             other.map_err(|_| Error::Damaged)?;

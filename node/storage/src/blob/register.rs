@@ -66,7 +66,9 @@ pub async fn run(
 /// Whether the original is unreachable or lost. In-place media doesn't count, because its own
 /// service adds and removes the copies that its jobs need.
 fn is_unavailable(holding: &Holding, is_reachable: &impl Fn(NodeId) -> bool) -> bool {
-    holding.source == Source::Uploaded && !holding.intact.iter().any(|node| is_reachable(*node))
+    holding.source == Source::Uploaded
+        && holding.archives.is_empty()
+        && !holding.intact.iter().any(|node| is_reachable(*node))
 }
 
 /// The holdings that are unreachable or lost, each with its number of originals.

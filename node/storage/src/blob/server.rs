@@ -71,11 +71,19 @@ impl Handler for Server {
     }
 }
 
-/// Reads a range of an original from a bucket, if this node has access to it.
+/// Reads a range of an original from a bucket or an archive, if this node has access to it.
+/// Offsets past the last byte address the chunk hashes.
 async fn of_bucket(store: &Store, request: &ReadRange, length: u64) -> Option<(u64, Bytes)> {
     let object = store.object(&request.blob)?;
     let size_bytes = object.state.size_bytes;
-    let begin = request.offset.min(size_bytes);
+    if request.offset >= size_bytes {
+        let list = object.chunk_hashes().await?;
+        let within = |at: u64| usize::try_from(at).unwrap_or(usize::MAX).min(list.len());
+        let begin = request.offset - size_bytes;
+        let part = within(begin)..within(begin.saturating_add(length));
+        return Some((size_bytes, list.slice(part)));
+    }
+    let begin = request.offset;
     let end = begin.saturating_add(length).min(size_bytes);
     let read = object.read(begin..end).await;
     let read =

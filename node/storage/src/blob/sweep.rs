@@ -1,13 +1,16 @@
 //! Deletes unreferenced originals, and copies that were fetched for a job that has finished.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
-use catalog::Catalog;
-use catalog::library::video::Status;
+use catalog::{Catalog, Effect};
+use catalog::archive::Tier;
+use catalog::library::video::{Status, Video};
 use catalog::render::job::Phase;
 use coordinator::raft::Handle;
-use node_base::runtime::now;
+use node_base::runtime::{blocking, now};
 use protocol::id::{BlobHash, NodeId};
+use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -42,6 +45,9 @@ fn local_status(
         return LocalStatus::Unknown;
     }
     let is_needed = videos.any(|video| {
+        if is_freed(video) {
+            return catalog.has_unfinished_jobs(video);
+        }
         let mut holders = catalog.holders(video).into_iter();
         !holders.any(|node| is_reachable(node) && !video.damaged_copies.contains(&node))
             || video.copies.contains(&me)
@@ -54,6 +60,58 @@ fn local_status(
         LocalStatus::Keep
     } else {
         LocalStatus::Remove
+    }
+}
+
+fn is_freed(video: &Video) -> bool {
+    video.tier() == Tier::Archived && !video.intact_archives().is_empty()
+}
+
+/// Deletes the files of archived originals as soon as the catalogue has freed them.
+pub async fn free_archived(catalog: Handle, blobs: Store, shutdown: CancellationToken) {
+    let mut effects = catalog.effects();
+    let work = async {
+        loop {
+            let mut changed = BTreeSet::new();
+            // The regular sweep finds the changes that were missed.
+            while changed.is_empty() || !effects.is_empty() {
+                match effects.recv().await {
+                    Ok(Effect::VideoChanged(id)) => changed.extend(catalog.read(|all| {
+                        all.original(id).filter(|it| is_freed(it))?.blob
+                    })),
+                    Ok(_) | Err(RecvError::Lagged(_)) => {}
+                    Err(RecvError::Closed) => std::future::pending().await,
+                }
+            }
+            if catalog.linearize().await.is_ok() {
+                let (catalog, blobs) = (catalog.clone(), blobs.clone());
+                let remove = move |hash: &BlobHash| remove_if_freed(&catalog, &blobs, hash);
+                blocking(move || changed.iter().for_each(remove)).await;
+            }
+        }
+    };
+    shutdown.run_until_cancelled(work).await;
+}
+
+/// Deletes an original that only archived videos use. Blocks.
+fn remove_if_freed(catalog: &Handle, blobs: &Store, hash: &BlobHash) {
+    let _closed = blobs.entrance();
+    // An upload stores its file before it records the hash. There is no grace period here, so any
+    // upload of the same size leaves the file to the regular sweep.
+    let is_unused = |all: &Catalog| {
+        let mut videos = all.originals_of_blob(hash).peekable();
+        let size_bytes = videos.peek().map(|video| video.size_bytes);
+        let mut uploads = all.uploads().filter_map(|upload| all.video(upload.video));
+        size_bytes.is_some()
+            && videos.all(|video| is_freed(video) && !all.has_unfinished_jobs(video))
+            && !uploads.any(|video| Some(video.size_bytes) == size_bytes)
+    };
+    if blobs.stores(hash)
+        && !catalog.pending().holds_blob(hash)
+        && catalog.read(is_unused)
+        && let Err(error) = blobs.remove(hash)
+    {
+        warn!(blob = %hash, %error, "cannot delete an archived original from this node");
     }
 }
 

@@ -452,8 +452,7 @@ impl Fetcher {
             match self.download(&object, &path).await {
                 Err(error) => failed.push(error.to_string()),
                 Ok(()) if self.adopt(hash, size_bytes, path).await? => return Ok(()),
-                Ok(()) => failed
-                    .push("the file in the bucket does not match the original's hash".to_owned()),
+                Ok(()) => failed.push(object.report_mismatch()),
             }
         }
         Err(Error::NoHolder(failed.join("; ")))
@@ -497,7 +496,7 @@ impl Fetcher {
             let site = catalog.node(me).map(|node| node.site.clone());
             // Videos with the same original can have different holders.
             let videos = || catalog.originals_of_blob(&hash);
-            let all: BTreeSet<NodeId> = videos().flat_map(|it| catalog.holders(it)).collect();
+            let all: BTreeSet<NodeId> = videos().flat_map(|it| catalog.suppliers(it)).collect();
             let mut holders: Vec<_> = (all.into_iter())
                 .filter(|&holder| holder != me)
                 .filter(|holder| !is_in_bucket || videos().any(|it| it.copies.contains(holder)))
@@ -642,9 +641,7 @@ impl Fetcher {
                     if let Some(proof) = blocking(move || verify_chunk(&read)).await {
                         return Ok((bytes, proof));
                     }
-                    failed.push(
-                        "the file in the bucket does not match the original's hash".to_owned(),
-                    );
+                    failed.push(object.report_mismatch());
                 }
                 Err(error) => failed.push(error.to_string()),
             }

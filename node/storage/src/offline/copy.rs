@@ -70,9 +70,7 @@ impl<'a> Targets<'a> {
             let holding = Holding {
                 project,
                 source: Source::Uploaded,
-                intact: Vec::new(),
-                damaged: Vec::new(),
-                is_listed: true,
+                ..Default::default()
             };
             self.catalog.read(|all| all.policy(&holding))
         });

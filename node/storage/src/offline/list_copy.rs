@@ -51,9 +51,7 @@ impl ListPeers {
             let policy = all.policy(&Holding {
                 project: video.project,
                 source: Source::Uploaded,
-                intact: Vec::new(),
-                damaged: Vec::new(),
-                is_listed: true,
+                ..Default::default()
             });
             let nodes = policy.nodes.iter();
             let nodes = nodes.filter(|(node, _)| **node != me && is_online(**node));

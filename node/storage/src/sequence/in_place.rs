@@ -48,6 +48,7 @@ pub(crate) async fn read(
         bucket: store.bucket(&storage)?.clone(),
         key: path.to_string_lossy().into_owned(),
         state: expected,
+        archived: None,
     };
     Some(object.read(range).await.map_err(|error| match error {
         bucket::Error::Changed => changed(),

@@ -1,6 +1,7 @@
 //! Pure: maps each command to the permission that it needs and to its audit log entry.
 
 mod accounts;
+mod archive;
 pub(crate) mod safeguard;
 mod sequence;
 mod stringout;
@@ -351,6 +352,7 @@ impl Catalog {
             }
             Command::Cluster(command) => on_cluster(self, command),
             Command::Pool(command) => self.on_pool(command),
+            Command::Archive(command) => self.on_archive(command),
             Command::Sequence(command) => self.on_sequence(by, command),
             Command::ChangeFields(change) => self.on_fields(change),
             Command::Stringout(command) => self.on_stringout(by, command),

@@ -252,6 +252,10 @@ impl Catalog {
         for generation in self.generation_ids_of_video(id) {
             self.retire_generation(context, generation);
         }
+        let file = self.video(id).cloned();
         self.remove_video(context, id);
+        if let Some(file) = file {
+            self.delete_from_archives(&file);
+        }
     }
 }

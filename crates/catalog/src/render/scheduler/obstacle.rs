@@ -106,7 +106,8 @@ impl<'a> Rules<'a> {
 
     /// Whether a node with the original is online. Also true if no location is recorded.
     pub(super) fn has_source(self, job: &WaitingJob) -> bool {
-        (job.copies.is_empty() && job.folder.is_none()) || self.holders(job).next().is_some()
+        let is_unknown = job.copies.is_empty() && job.folder.is_none();
+        job.parked_because.is_none() && (is_unknown || self.holders(job).next().is_some())
     }
 
     /// Whether a node with the original could run `job` once it has a free slot.

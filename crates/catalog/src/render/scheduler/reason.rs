@@ -54,6 +54,9 @@ pub fn waiting_because(
     let Some(job) = view.waiting.get(&job) else {
         return Vec::new();
     };
+    if let Some(sentence) = &job.parked_because {
+        return vec![sentence.clone()];
+    }
     if job.due > now {
         return vec![retry_sentence(job)];
     }

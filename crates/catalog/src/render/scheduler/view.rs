@@ -110,6 +110,8 @@ pub struct WaitingJob {
     pub copies: Vec<NodeId>,
     /// The external storage folder that holds the original, if no node stores a copy.
     pub folder: Option<String>,
+    /// What it is waiting for, if it is parked.
+    pub parked_because: Option<String>,
     /// Whether the original has not been hashed yet, so that other nodes cannot fetch it.
     pub is_unread: bool,
     /// A software encoder that it needs in addition to the one that every rendering node has.
@@ -727,6 +729,9 @@ impl WaitingJob {
                 .filter(|video| video.copies.is_empty())
                 .and_then(|video| Some(video.in_place.as_deref()?.folder.clone()))
                 .or_else(|| Some(video?.sequence()?.storage()?.to_owned())),
+            parked_because: (job.is_parked)
+                .then(|| catalog.parked_because(job, now))
+                .flatten(),
             is_unread: video.is_some_and(Video::is_unread),
             extra_encoder: encodes_av1(catalog, job).then_some(Encoder::SvtAv1),
             reads_origin: catalog.reads_origin(job),

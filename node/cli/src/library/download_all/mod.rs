@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use futures::future::join_all;
-use media::archive::paths::{portable, portable_name};
+use protocol::name::{portable, portable_name};
 use protocol::http::Page;
 use protocol::http::access::users::Project;
 use protocol::http::library::sequence::Sequence;

@@ -14,7 +14,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
-use media::archive::paths::{numbered, portable, portable_name};
+use protocol::name::{numbered, portable, portable_name};
 use media::checksum::mhl::{self, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use media::text::decode_xml;

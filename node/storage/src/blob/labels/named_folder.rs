@@ -10,7 +10,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use durable::sync;
-use media::archive::paths::numbered;
+use protocol::name::numbered;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::name::fitted;
 

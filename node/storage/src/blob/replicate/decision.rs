@@ -83,7 +83,8 @@ struct Original<'a> {
     policy: Policy,
     seed: Vec<u8>,
     holders: Vec<NodeId>,
-    /// The reachable nodes that can supply it, including those that mount its external storage.
+    /// The reachable nodes that can supply it, including those that read external storage or an
+    /// archive.
     sources: Vec<NodeId>,
 }
 
@@ -119,7 +120,7 @@ pub(super) fn decide(catalog: &Catalog, view: &View, video: &Video) -> Decision 
     if policy.copies == 0 {
         return Decision::default();
     }
-    let mut sources = catalog.holders(video);
+    let mut sources = catalog.suppliers(video);
     sources.retain(|node| view.reachable.contains(node) && !holding.damaged.contains(node));
     let original = Original {
         catalog,

@@ -318,7 +318,9 @@ impl Tracker {
 fn unsettled<'a>(catalog: &'a Catalog, view: &View) -> Vec<(Unsettled, &'a BTreeSet<VideoId>)> {
     let mut found = Vec::new();
     for (holding, videos) in catalog.holdings() {
-        let has_source = !holding.intact.is_empty() || holding.source == Source::InPlace;
+        let has_source = !holding.intact.is_empty()
+            || !holding.archives.is_empty()
+            || holding.source == Source::InPlace;
         let policy = catalog.policy(holding);
         let is_gone = |node: &NodeId| view.presence(*node, 0) == Presence::Gone;
         let is_settled = policy.is_settled(&holding.intact)

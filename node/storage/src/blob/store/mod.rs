@@ -32,6 +32,7 @@ use super::frame_lists::{FrameLists, is_frame_list};
 use super::in_place::InPlace;
 use super::labels::Label;
 use super::labels::named_folder::{self, Method};
+use crate::archive::Archives;
 use crate::mount::Mount;
 use crate::origin::Origin;
 
@@ -89,6 +90,8 @@ pub struct Store {
     frame_lists: FrameLists,
     /// Locates in-place media on external storage. Unset until the catalogue is open.
     in_place: Arc<OnceLock<(InPlace, Vec<Mount>)>>,
+    /// Unset on nodes without archives.
+    archives: Arc<OnceLock<Archives>>,
     /// Unset on workers without a replica, which write no labels.
     labelling: Arc<OnceLock<Labelling>>,
     /// The blobs that this process has added, and has not written a label for.
@@ -127,6 +130,7 @@ impl Store {
             damage,
             frame_lists: FrameLists::default(),
             in_place: Arc::default(),
+            archives: Arc::default(),
             labelling: Arc::default(),
             unlabelled: Arc::default(),
         })
@@ -138,6 +142,11 @@ impl Store {
         // Set once, when the node starts.
         let mounts = in_place.folders.values().map(Mount::new).collect();
         drop(self.in_place.set((in_place, mounts)));
+    }
+
+    /// Lets the store also read originals from archives. Call it once, when the node starts.
+    pub fn read_archives(&self, archives: Archives) {
+        self.archives.get_or_init(|| archives);
     }
 
     /// Moves the file at `from`, whose verified hash is `hash`, into the store: makes it read-only,
@@ -405,9 +414,10 @@ impl Store {
         in_place.find(hash, mounts)
     }
 
-    /// The bucket object from which the original can be fetched, if there is one.
+    /// The object in a bucket or an archive from which the original can be fetched, if there is one.
     pub fn object(&self, hash: &BlobHash) -> Option<Object> {
-        self.in_place.get()?.0.object(hash)
+        let in_place = self.in_place.get().and_then(|it| it.0.object(hash));
+        in_place.or_else(|| self.archives.get()?.object(hash))
     }
 
     /// Size of the blob in bytes.

@@ -4,10 +4,14 @@
 //! are the same name (Unicode Standard Annex 15), so names are compared in NFC but stored
 //! unchanged.
 
+mod portable;
+
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 
 use unicode_normalization::{UnicodeNormalization, is_nfc};
+
+pub use portable::{numbered, portable, portable_name};
 
 use crate::id::BlobHash;
 

@@ -1,0 +1,304 @@
+//! Pure: the commands for archives, and the handlers of users' requests.
+
+use protocol::Record;
+use protocol::id::{CardId, JobId, NodeId, VideoId};
+
+use super::index::ArchiveIndex;
+use super::{    Archival, Archive, ArchiveCopy, Details, FolderId, Local, Report};
+use crate::Catalog;
+use crate::context::Context;
+use crate::library::video::Video;
+use crate::limits::{self, count};
+use crate::outcome::{Effect, Rejection, Reply};
+use crate::rejection::Reason;
+
+/// Maximum number of files in one command.
+pub const FILES_AT_ONCE: usize = 500;
+const ARCHIVES_MAX: usize = 1_000;
+const NAME_MAX_CHARS: usize = 200;
+
+/// Changes to archives and to the copies in them. Append only.
+///
+/// A command with a list skips the files that it doesn't apply to, so it can be repeated.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[repr(u8)]
+pub enum ArchiveCommand {
+    /// A node has gained or lost access to an archive.
+    Mount(Mount) = 0,
+    Archive(ArchiveFiles) = 1,
+    /// Has the nodes store these originals again. The archives keep their copies.
+    Restore(Vec<VideoId>) = 2,
+    /// Stops archiving or restoring these originals, and leaves them where they are.
+    Cancel(Vec<VideoId>) = 3,
+    /// Has the copies in one archive, or in all, read again.
+    Verify(Vec<VideoId>, Option<String>) = 4,
+    /// What a node found when it wrote or read due copies.
+    Report(Vec<Report>) = 5,
+    /// The path of the folder with this ID and number belongs to something else.
+    FolderTaken(FolderId, u64) = 6,
+    /// The files with these names are no longer in the folder.
+    Deleted(FolderId, Vec<String>) = 7,
+    /// Removes the nodes' copies of these originals if that is safe.
+    Free(Vec<VideoId>) = 8,
+    /// Restores the cold originals that a parked job needs, or resumes it if it needs none.
+    Unpark(Vec<JobId>) = 9,
+}
+
+/// Reports whether a node can access an archive.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct Mount {
+    pub archive: String,
+    pub node: NodeId,
+    /// `None` if it can't.
+    pub details: Option<Details>,
+}
+
+/// Copies originals to an archive.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct ArchiveFiles {
+    pub archive: String,
+    /// See [`super::Selection`].
+    pub files: Vec<(VideoId, Option<CardId>)>,
+    /// Whether the nodes' copies are removed afterwards.
+    pub frees: bool,
+}
+
+/// Why an original can't be copied to an archive.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Refusal {
+    #[error("its upload is not complete")]
+    Incomplete,
+    #[error("it is in-place media, which stays on its own storage")]
+    InPlace,
+    #[error("no intact copy of it exists; upload the file again")]
+    Lost,
+    #[error("it is only in a cold archive; restore it first")]
+    Cold,
+    #[error("its project excludes site {0}, where the archive is")]
+    ExcludedSite(String),
+}
+
+impl Catalog {
+    pub(crate) fn change_archives(
+        &mut self,
+        context: &mut Context,
+        command: ArchiveCommand,
+    ) -> Result<Reply, Rejection> {
+        match command {
+            ArchiveCommand::Mount(mount) => self.mount_archive(context, mount),
+            ArchiveCommand::Archive(request) => {
+                let archive = self.archive_or_refuse(&request.archive)?.clone();
+                self.for_each(request.files, |catalog, (id, card)| {
+                    catalog.archive_file(context, id, card, &archive, request.frees)
+                })
+            }
+            ArchiveCommand::Restore(ids) => self.for_each(ids, |it, id| it.restore(context, id)),
+            ArchiveCommand::Cancel(ids) => self.for_each(ids, |it, id| it.cancel(context, id)),
+            ArchiveCommand::Verify(ids, name) => self.for_each(ids, |catalog, id| {
+                catalog.verify_in_archives(context, id, name.as_deref())
+            }),
+            ArchiveCommand::Report(all) => self.for_each(all, |it, one| it.report(context, one)),
+            ArchiveCommand::FolderTaken(id, number) => Ok(self.folder_taken(context, id, number)),
+            ArchiveCommand::Deleted(folder, names) => Ok(self.deleted(folder, &names)),
+            ArchiveCommand::Free(ids) => self.for_each(ids, |it, id| it.free(context, id)),
+            ArchiveCommand::Unpark(ids) => self.for_each(ids, |it, id| it.unpark(context, id)),
+        }
+    }
+
+    /// # Errors
+    /// No node has reported an archive with this name.
+    pub fn archive_or_refuse(&self, name: &str) -> Result<&Archive, Rejection> {
+        let missing = || Reason::NoArchive(name.chars().take(NAME_MAX_CHARS).collect()).into();
+        self.archive(name).ok_or_else(missing)
+    }
+
+    /// Whether `node` can register other storage than before under an archive's name. That is
+    /// harmless while the archive has no files and no other node uses it.
+    pub fn can_replace_archive(&self, name: &str, node: NodeId) -> bool {
+        let archive = self.archive(name);
+        archive.is_none_or(|it| !it.is_used && it.nodes.iter().all(|other| *other == node))
+    }
+
+    /// Whether archiving `file` would change anything.
+    ///
+    /// # Errors
+    /// It can't be archived there.
+    pub fn needs_archiving(
+        &self,
+        file: &Video,
+        card: Option<CardId>,
+        archive: &Archive,
+        frees: bool,
+    ) -> Result<bool, Refusal> {
+        if file.in_place.is_some() || file.sequence.is_some() {
+            return Err(Refusal::InPlace);
+        }
+        if file.blob.is_none() {
+            return Err(Refusal::Incomplete);
+        }
+        if self.lacks_original(file) {
+            return Err(Refusal::Lost);
+        }
+        let site = archive.details.site.as_ref();
+        if let Some(site) = site.filter(|site| !self.allows_original_at(file.project, site)) {
+            return Err(Refusal::ExcludedSite(site.clone()));
+        }
+        let copies = file.archive_copies().filter(|it| it.archive == archive.name);
+        let places = self.places(file, card);
+        let lacks_copy = (places.iter()).any(|at| !copies.clone().any(|it| self.is_at(it, at)));
+        if lacks_copy && file.is_cold() {
+            return Err(Refusal::Cold);
+        }
+        let is_freed = (file.archival.as_deref()).is_some_and(|it| it.local == Local::Free);
+        Ok(lacks_copy || (frees && !is_freed && !places.is_empty()))
+    }
+
+    fn for_each<T>(
+        &mut self,
+        items: Vec<T>,
+        mut change: impl FnMut(&mut Self, T) -> bool,
+    ) -> Result<Reply, Rejection> {
+        limits::at_most("the number of files", count(items.len()), count(FILES_AT_ONCE))?;
+        let mut reply = Reply::Already;
+        for item in items {
+            if change(self, item) {
+                reply = Reply::Done;
+            }
+        }
+        Ok(reply)
+    }
+
+    /// Changes the [`Archival`] of an original that has one. Returns whether it differs afterwards.
+    pub(super) fn change_archival(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+        change: impl FnOnce(&mut Self, &mut Archival),
+    ) -> bool {
+        let Some(mut file) = self.original(id).cloned() else {
+            return false;
+        };
+        let before = file.archival.clone();
+        if let Some(archival) = file.archival.as_deref_mut() {
+            change(self, archival);
+        }
+        let is_changed = file.archival != before;
+        if is_changed {
+            self.put_original(context, file);
+        }
+        is_changed
+    }
+
+    pub(super) fn archive_index(&self) -> &ArchiveIndex {
+        &self.index.videos.holdings.archived
+    }
+
+    fn mount_archive(&mut self, context: &mut Context, mount: Mount) -> Result<Reply, Rejection> {
+        let (name, node) = (mount.archive, mount.node);
+        let before = self.archive(&name).cloned();
+        let mut archive = before.clone().unwrap_or_default();
+        if let Some(details) = mount.details {
+            limits::check_line("the name of an archive", &name, NAME_MAX_CHARS)?;
+            self.permanent_member_or_refuse(node)?;
+            let known = self.archive.archives.len() + usize::from(before.is_none());
+            limits::at_most("the number of archives", count(known), count(ARCHIVES_MAX))?;
+            if archive.details.id != details.id {
+                if !self.can_replace_archive(&name, node) {
+                    return Err(Reason::OtherArchive(name).into());
+                }
+                self.renew_epochs(context, &name);
+            }
+            archive.details = details;
+            archive.nodes.insert(node);
+        } else if !archive.nodes.remove(&node) {
+            return Ok(Reply::Already);
+        }
+        archive.name.clone_from(&name);
+        if before.as_ref() == Some(&archive) {
+            return Ok(Reply::Already);
+        }
+        let mut folders = self.archive.folders.values();
+        if archive.nodes.is_empty() && !folders.any(|folder| folder.archive == name) {
+            self.archive.archives.remove(&name);
+        } else {
+            self.archive.archives.insert(name, archive);
+        }
+        context.wake(Effect::NodeChanged(node));
+        Ok(Reply::Done)
+    }
+
+    /// Invalidates the work in progress on an archive, because it was done on other storage.
+    fn renew_epochs(&mut self, context: &mut Context, name: &str) {
+        for id in self.due_archive_folders() {
+            if self.archive_folder(id).is_some_and(|it| it.archive == name) {
+                self.restart_folder(context, id);
+            }
+        }
+    }
+
+    fn archive_file(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+        card: Option<CardId>,
+        archive: &Archive,
+        frees: bool,
+    ) -> bool {
+        let is_needed = |it: &&Video| self.needs_archiving(it, card, archive, frees) == Ok(true);
+        let Some(mut file) = self.original(id).filter(is_needed).cloned() else {
+            return false;
+        };
+        let mut archival = file.archival.take().unwrap_or_default();
+        for place in self.places(&file, card) {
+            let is_there = |it: &ArchiveCopy| it.archive == archive.name && self.is_at(it, &place);
+            let position = archival.copies.iter().position(is_there);
+            if let Some(copy) = position.and_then(|at| archival.copies.get_mut(at)) {
+                if copy.is_cancelled() {
+                    self.make_due(copy);
+                }
+                continue;
+            }
+            let (owner, path) = place;
+            let mut copy = ArchiveCopy {
+                archive: archive.name.clone(),
+                folder: self.open_folder(&archive.name, file.project, owner),
+                path,
+                ..Default::default()
+            };
+            self.number_copy(&mut copy, &archival.copies);
+            self.make_due(&mut copy);
+            archival.copies.push(copy);
+        }
+        if frees && archival.local != Local::Free {
+            self.begin_freeing(&mut archival);
+        }
+        file.archival = Some(archival);
+        self.put_original(context, file);
+        true
+    }
+
+    fn cancel(&mut self, context: &mut Context, id: VideoId) -> bool {
+        let is_on_nodes = self.original(id).is_some_and(|it| !it.copies.is_empty());
+        self.change_archival(context, id, |_, archival| {
+            for copy in &mut archival.copies {
+                copy.is_due &= copy.verified_at.is_some();
+            }
+            if is_on_nodes && archival.local == Local::Free {
+                archival.local = Local::Keep;
+            } else if !is_on_nodes && archival.is_restoring {
+                (archival.local, archival.is_restoring) = (Local::Free, false);
+            }
+        })
+    }
+
+    fn verify_in_archives(&mut self, context: &mut Context, id: VideoId, name: Option<&str>) -> bool {
+        self.change_archival(context, id, |catalog, archival| {
+            for copy in &mut archival.copies {
+                let is_selected = name.is_none_or(|name| name == copy.archive);
+                if is_selected && !copy.is_due && !copy.is_cancelled() {
+                    catalog.make_due(copy);
+                }
+            }
+        })
+    }
+}

@@ -1,0 +1,146 @@
+//! Pure: decides when the nodes' copies of an archived original can be removed, and removes them.
+
+use std::collections::BTreeSet;
+use std::ops::Bound;
+
+use protocol::id::VideoId;
+use protocol::time::{Span, Timestamp};
+
+use super::{Archival, Local};
+use crate::Catalog;
+use crate::context::Context;
+use crate::library::video::Video;
+use crate::render::job::Phase;
+
+/// A copy that was checked longer ago than this is checked again before the nodes' copies go.
+const FRESH_FOR: Span = Span::from_secs(24 * 3600);
+
+/// Why the nodes still store an original that is to be freed.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Wait {
+    #[error("it is being copied or verified")]
+    Copying,
+    #[error("`cluster.archive_copies` requires {required} archives, and it is in {found}")]
+    Archives { found: usize, required: usize },
+    #[error("its project requires a copy at site {0}, and no archive there has one")]
+    Site(String),
+    #[error("it is also on a card that is not archived")]
+    OtherCard,
+    #[error("jobs still need it")]
+    Jobs,
+    /// This video has renditions that are rendered on demand.
+    #[error("its remaining renditions are rendered first")]
+    Renditions(VideoId),
+    #[error("its remaining renditions could not be rendered; retry the failed job")]
+    RenditionsFailed,
+}
+
+impl Wait {
+    /// Whether it ends without a user doing anything.
+    pub const fn is_temporary(&self) -> bool {
+        matches!(self, Self::Copying | Self::Jobs | Self::Renditions(_))
+    }
+}
+
+impl Catalog {
+    /// The originals after `after` whose copies on nodes may be removed, in ID order.
+    pub fn originals_to_free(&self, after: Option<VideoId>) -> impl Iterator<Item = &Video> {
+        let from = after.map_or(Bound::Unbounded, Bound::Excluded);
+        let ids = self.archive_index().to_free.range((from, Bound::Unbounded));
+        ids.filter_map(|id| self.original(*id))
+    }
+
+    /// Why the nodes' copies of `file` can't be removed now. This is the only such check.
+    pub fn wait_before_freeing(&self, file: &Video) -> Option<Wait> {
+        if file.archive_copies().any(|copy| copy.is_due) {
+            return Some(Wait::Copying);
+        }
+        let archives = file.intact_archives();
+        let (found, required) = (archives.len(), self.archives_required());
+        if found < required {
+            return Some(Wait::Archives { found, required });
+        }
+        let mut sites = self.site_rules(file.project).originals.iter();
+        if let Some(site) = sites.find(|site| !archives.iter().any(|it| self.is_at_site(it, site))) {
+            return Some(Wait::Site(site.clone()));
+        }
+        let has_copy = |place| (file.archive_copies()).any(|copy| self.is_at(copy, place));
+        if file.is_sidecar() && !self.places(file, None).iter().all(has_copy) {
+            return Some(Wait::OtherCard);
+        }
+        if self.has_unfinished_jobs(file) {
+            return Some(Wait::Jobs);
+        }
+        let is_lazy = |video: &&Video| {
+            let published = video.published.and_then(|id| self.generation(id));
+            published.is_some_and(|generation| generation.is_lazy)
+        };
+        let lazy = self.videos_reading(file).find(is_lazy)?;
+        Some(match (&lazy.failure, lazy.building) {
+            (Some(_), _) => Wait::RenditionsFailed,
+            (None, Some(_)) => Wait::Jobs,
+            (None, None) => Wait::Renditions(lazy.id),
+        })
+    }
+
+    /// Whether [`super::ArchiveCommand::Free`] would change `file` at `now`.
+    pub fn is_ready_to_free(&self, file: &Video, now: Timestamp) -> bool {
+        match file.archival.as_deref().map(|archival| archival.local) {
+            Some(Local::Free) => !file.copies.is_empty() && self.wait_before_freeing(file).is_none(),
+            Some(Local::Until(until)) => until <= now && !self.has_unfinished_jobs(file),
+            Some(Local::Keep) | None => false,
+        }
+    }
+
+    /// Whether a job of a video that is rendered from `file` is queued or running.
+    pub fn has_unfinished_jobs(&self, file: &Video) -> bool {
+        let videos = self.videos_reading(file);
+        let mut jobs = videos.flat_map(|video| self.jobs_of_video(video.id));
+        jobs.any(|job| {
+            matches!(job.state.phase(), Phase::Waiting | Phase::Running) && self.reads_original(job)
+        })
+    }
+
+    pub(crate) fn is_at_site(&self, archive: &str, site: &str) -> bool {
+        (self.archive(archive)).is_some_and(|it| it.details.site.as_deref() == Some(site))
+    }
+
+    /// Marks an original for freeing. Its copies may have been lost since they were verified, so
+    /// they are checked again.
+    pub(super) fn begin_freeing(&mut self, archival: &mut Archival) {
+        (archival.local, archival.is_restoring) = (Local::Free, false);
+        for copy in archival.copies.iter_mut().filter(|copy| copy.is_intact()) {
+            self.make_due(copy);
+        }
+    }
+
+    pub(super) fn free(&mut self, context: &mut Context, id: VideoId) -> bool {
+        let file = self.original(id);
+        let Some(mut file) = file.filter(|it| self.is_ready_to_free(it, context.at)).cloned() else {
+            return false;
+        };
+        let is_recent = |at: Timestamp| context.at.since(at) <= FRESH_FOR;
+        let mut intact = file.archive_copies().filter(|copy| copy.is_intact());
+        let is_checked = intact.all(|copy| copy.checked_at.is_some_and(is_recent));
+        drop(intact);
+        if !is_checked || (file.archival.as_deref()).is_some_and(|it| it.local != Local::Free) {
+            return self.change_archival(context, id, Self::begin_freeing);
+        }
+        file.copies.clear();
+        file.damaged_copies.clear();
+        self.put_original(context, file);
+        true
+    }
+
+    /// The videos in the library that are rendered from `file`.
+    fn videos_reading<'a>(&'a self, file: &Video) -> impl Iterator<Item = &'a Video> + use<'a> {
+        let mut ids: BTreeSet<VideoId> = file.span().owners.clone();
+        ids.insert(file.id);
+        ids.extend(file.pack().map(|pack| pack.sequence));
+        for slot in file.slots.iter().filter(|_| !file.is_media()) {
+            let clips = self.clips_of(slot).map(|(_, clip)| clip);
+            ids.extend(clips.filter(|it| it.shown_from == Some(file.id)).map(|it| it.id));
+        }
+        ids.into_iter().filter_map(|id| self.video(id).map(AsRef::as_ref))
+    }
+}

@@ -1,0 +1,55 @@
+//! Pure: index of the names and the outstanding work of the copies in archives.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use protocol::id::{BlobHash, VideoId};
+use protocol::name::folded;
+
+use super::{FolderId, Local};
+use crate::index::{link, unlink};
+use crate::library::video::Video;
+
+/// Covers sidecar files and the trash too.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct ArchiveIndex {
+    /// Hashes of the names in each folder. A collision would only add a number to a name.
+    pub(super) names: BTreeMap<FolderId, BTreeSet<u128>>,
+    /// The originals that have a due copy in each folder.
+    pub(super) due: BTreeMap<FolderId, BTreeSet<VideoId>>,
+    /// The originals whose copies on nodes may be removed, now or later.
+    pub(super) to_free: BTreeSet<VideoId>,
+}
+
+impl ArchiveIndex {
+    pub(crate) fn updated(&mut self, old: Option<&Video>, new: Option<&Video>) {
+        if let Some((video, archival)) = old.and_then(|it| Some((it, it.archival.as_deref()?))) {
+            for copy in &archival.copies {
+                unlink(&mut self.names, &copy.folder, &name_hash(&copy.name()));
+                unlink(&mut self.due, &copy.folder, &video.id);
+            }
+            self.to_free.remove(&video.id);
+        }
+        if let Some((video, archival)) = new.and_then(|it| Some((it, it.archival.as_deref()?))) {
+            for copy in &archival.copies {
+                link(&mut self.names, copy.folder, name_hash(&copy.name()));
+                if copy.is_due {
+                    link(&mut self.due, copy.folder, video.id);
+                }
+            }
+            let has_work = match archival.local {
+                Local::Keep => false,
+                Local::Free => !video.copies.is_empty(),
+                Local::Until(_) => true,
+            };
+            if has_work && !archival.copies.iter().any(|it| it.is_due) {
+                self.to_free.insert(video.id);
+            }
+        }
+    }
+}
+
+/// Ignores case, like many file systems.
+pub(super) fn name_hash(name: &str) -> u128 {
+    let hash = BlobHash::of(folded(name).as_bytes());
+    (hash.as_bytes().first_chunk()).map_or(0, |bytes| u128::from_be_bytes(*bytes))
+}

@@ -1,0 +1,104 @@
+//! Pure: selects the next files to copy, verify and delete in one folder of an archive.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::BTreeSet;
+
+use catalog::Catalog;
+use catalog::archive::{ArchiveCopy, Deletion, Folder, FolderId};
+use protocol::id::{BlobHash, NodeId, VideoId};
+
+use super::manifest;
+
+/// Limits of a batch. Its files count only when it is complete, so a crash repeats their reading.
+const FILES_MAX: usize = 200;
+const BYTES_MAX: u64 = 32 << 30;
+/// Limit on the names in a batch's deletions, which must fit into a log entry.
+const NAME_BYTES_MAX: usize = 32 << 10;
+
+/// Work on one folder, which becomes one generation of its checksum files.
+#[derive(Debug, Clone)]
+pub(super) struct Batch {
+    pub(super) folder: Folder,
+    /// The ID that the archive's marker must have.
+    pub(super) archive_id: String,
+    pub(super) description: manifest::Folder,
+    pub(super) tasks: Vec<Task>,
+    pub(super) deletions: Vec<Deletion>,
+    /// Whether the folder has no files after the deletions.
+    pub(super) empties_folder: bool,
+}
+
+/// One due copy.
+#[derive(Debug, Clone)]
+pub(super) struct Task {
+    pub(super) video: VideoId,
+    pub(super) blob: BlobHash,
+    pub(super) size_bytes: u64,
+    pub(super) copy: ArchiveCopy,
+    pub(super) key: String,
+    /// Whether another intact copy exists.
+    pub(super) has_source: bool,
+    pub(super) description: manifest::File,
+}
+
+impl Batch {
+    /// The next work in a folder, without the originals in `skipped`; `None` if there is none.
+    pub(super) fn next(catalog: &Catalog, id: FolderId, skipped: &BTreeSet<VideoId>) -> Option<Self> {
+        let folder = catalog.archive_folder(id)?;
+        let (mut tasks, mut bytes) = (Vec::new(), 0);
+        for (file, copy) in (catalog.due_copies(id)).filter(|(it, _)| !skipped.contains(&it.id)) {
+            if tasks.len() == FILES_MAX || bytes >= BYTES_MAX {
+                break;
+            }
+            bytes += file.size_bytes;
+            tasks.push(Task {
+                video: file.id,
+                blob: file.blob?,
+                size_bytes: file.size_bytes,
+                copy: copy.clone(),
+                key: catalog.archive_key(copy)?,
+                has_source: file.can_repair_archives(),
+                description: manifest::File::of(catalog, file, copy),
+            });
+        }
+        let mut name_bytes = 0;
+        let deletions = catalog.due_deletions(id).take(FILES_MAX).take_while(|it| {
+            name_bytes += it.name.len();
+            name_bytes <= NAME_BYTES_MAX
+        });
+        let deletions: Vec<Deletion> = deletions.cloned().collect();
+        if tasks.is_empty() && deletions.is_empty() {
+            return None;
+        }
+        let is_last = catalog.due_deletions(id).nth(deletions.len()).is_none();
+        Some(Self {
+            archive_id: catalog.archive(&folder.archive)?.details.id.clone(),
+            description: manifest::Folder::of(catalog, folder),
+            empties_folder: folder.is_closed && is_last,
+            folder: folder.clone(),
+            tasks,
+            deletions,
+        })
+    }
+}
+
+/// The node that works on a folder, preferably one at a site that has its next file.
+/// Nodes can disagree for a moment, which only duplicates work.
+pub(super) fn writer(catalog: &Catalog, id: FolderId, online: &BTreeSet<NodeId>) -> Option<NodeId> {
+    let folder = catalog.archive_folder(id)?;
+    let file = catalog.due_copies(id).next().map(|(file, _)| file);
+    let project = file.map_or(folder.project, |file| file.project);
+    let site = |node: NodeId| catalog.node(node).map(|node| &node.site);
+    let holders: Vec<NodeId> = file.into_iter().flat_map(|it| it.intact_copies()).collect();
+    let nodes = catalog.archive_nodes(&folder.archive, project);
+    nodes.filter(|node| online.contains(node)).min_by_key(|node| {
+        let is_far = !holders.iter().any(|holder| site(*holder) == site(*node));
+        let seed = [id.to_be_bytes().as_slice(), &node.0.to_be_bytes()].concat();
+        (is_far, BlobHash::of(&seed))
+    })
+}

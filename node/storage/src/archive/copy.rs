@@ -1,0 +1,221 @@
+//! Carries out one batch: writes the missing files, verifies all, and reports what it found.
+//!
+//! Every step can be repeated after a crash. A file is reported as intact only after it was read
+//! back, is in the checksum files, and the archive's marker is still there.
+
+use std::collections::BTreeSet;
+use std::io;
+use std::sync::Arc;
+
+use anyhow::{Context as _, bail};
+use bytes::Bytes;
+use catalog::archive::{ArchiveCommand, CopyState, Deletion, Finding, Report};
+use futures::future::{BoxFuture, join_all};
+use futures::stream::{self, BoxStream, StreamExt as _, TryStreamExt as _};
+use protocol::chunk_hashes::ChunkHashes;
+use protocol::id::VideoId;
+use protocol::time::Timestamp;
+
+use super::batch::{Batch, Task};
+use super::read_back::{Contents, Hashes, read_back};
+use super::{Target, chunk_hashes_key, manifest, marker};
+use crate::origin;
+
+pub(super) type Source = BoxStream<'static, io::Result<Bytes>>;
+
+/// What a batch needs from the rest of the cluster.
+pub(super) trait Cluster: Sync {
+    /// Streams the original of `task`. The stream fails instead of ending if the data is wrong.
+    fn open<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, anyhow::Result<Source>>;
+    /// Whether the copy is still due with the epoch of `task`, according to the leader.
+    fn is_current<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool>;
+    fn propose(&self, command: ArchiveCommand) -> BoxFuture<'_, anyhow::Result<()>>;
+    fn now(&self) -> Timestamp;
+}
+
+/// The files of a batch that failed by themselves, and the last reason.
+#[derive(Debug, Default)]
+pub(super) struct Failures {
+    pub(super) videos: BTreeSet<VideoId>,
+    pub(super) reason: Option<String>,
+}
+
+/// The result for one file.
+enum Outcome {
+    /// With its XXH64.
+    Verified(String),
+    Found(Finding),
+    /// It was written, and the archive returned other contents.
+    Corrupted,
+}
+
+pub(super) async fn run(
+    cluster: &dyn Cluster,
+    target: &Arc<Target>,
+    batch: &Batch,
+) -> anyhow::Result<Failures> {
+    let (store, folder) = (&target.store, &batch.folder);
+    let check_marker = || marker::identify(store, &folder.archive, Some(&batch.archive_id));
+    check_marker().await?;
+    let is_ours = marker::claim_folder(store, folder).await? || folder.is_used;
+    if !batch.deletions.is_empty() {
+        if is_ours {
+            delete_all(target, batch).await?;
+        }
+        check_marker().await?;
+        let names = batch.deletions.iter().map(|it| it.name.clone()).collect();
+        cluster.propose(ArchiveCommand::Deleted(folder.id, names)).await?;
+    }
+    let mut failures = Failures::default();
+    if batch.tasks.is_empty() {
+        return Ok(failures);
+    }
+    if !is_ours {
+        cluster.propose(ArchiveCommand::FolderTaken(folder.id, folder.number)).await?;
+        return Ok(failures);
+    }
+    let outcomes = join_all(batch.tasks.iter().map(|task| process(cluster, target, task))).await;
+    let (mut findings, mut verified) = (Vec::new(), Vec::new());
+    for (task, outcome) in batch.tasks.iter().zip(outcomes) {
+        match outcome {
+            Ok(Outcome::Verified(xxh64)) => {
+                verified.push((task.description.clone(), xxh64));
+                let finding = if store.freezes() { Finding::ReadyToFreeze } else { Finding::Intact };
+                findings.push((task, finding));
+            }
+            Ok(Outcome::Found(finding)) => findings.push((task, finding)),
+            Ok(Outcome::Corrupted) => {
+                failures.add(task, "the archive returned other contents than were written");
+                findings.push((task, Finding::Damaged));
+            }
+            Err(error) => failures.add(task, &describe(&error)),
+        }
+    }
+    if !verified.is_empty() {
+        manifest::record(store, &batch.description, verified, cluster.now()).await?;
+    }
+    check_marker().await?;
+    report(cluster, &findings).await?;
+
+    findings.retain(|(_, finding)| *finding == Finding::ReadyToFreeze);
+    let mut frozen = Vec::new();
+    let results = join_all(findings.iter().map(|(task, _)| freeze(target, task))).await;
+    for ((task, _), result) in findings.iter().zip(results) {
+        match result {
+            Ok(()) => frozen.push((*task, Finding::Frozen)),
+            Err(error) => failures.add(task, &describe(&error)),
+        }
+    }
+    report(cluster, &frozen).await?;
+    Ok(failures)
+}
+
+/// The text of an error for users. The store's own would speak of the origin.
+pub(super) fn describe(error: &anyhow::Error) -> String {
+    let store = error.downcast_ref::<origin::Error>();
+    store.map_or_else(|| error.to_string(), origin::Error::reason)
+}
+
+impl Failures {
+    fn add(&mut self, task: &Task, reason: &str) {
+        self.videos.insert(task.video);
+        self.reason = Some(format!("{}: {reason}", task.key));
+    }
+}
+
+async fn report(cluster: &dyn Cluster, findings: &[(&Task, Finding)]) -> anyhow::Result<()> {
+    if findings.is_empty() {
+        return Ok(());
+    }
+    let reports = findings.iter().map(|(task, finding)| Report {
+        video: task.video,
+        epoch: task.copy.epoch,
+        finding: *finding,
+    });
+    cluster.propose(ArchiveCommand::Report(reports.collect())).await
+}
+
+async fn process(cluster: &dyn Cluster, target: &Arc<Target>, task: &Task) -> anyhow::Result<Outcome> {
+    let _turn = target.turns.acquire().await;
+    let (store, original) = (&target.store, (task.blob, task.size_bytes));
+    let progress = target.progress(task.blob);
+    // A damaged copy is replaced without reading it, unless it is the only one.
+    let replaces = task.copy.state == CopyState::Damaged && task.has_source;
+    if !replaces {
+        let found = read_back(store, &task.key, original, |done| progress.set(done)).await?;
+        match (found, task.copy.state) {
+            (Contents::Intact(hashes), _) => return accept(target, task, hashes).await,
+            (Contents::Missing, CopyState::Unwritten) => {}
+            (_, CopyState::Unwritten) => return Ok(Outcome::Found(Finding::Taken)),
+            (Contents::Frozen, CopyState::Online | CopyState::Cold) => {
+                return Ok(Outcome::Found(Finding::Frozen));
+            }
+            _ => return Ok(Outcome::Found(Finding::Damaged)),
+        }
+    }
+    let mut written = 0;
+    let source = cluster.open(task).await?.inspect_ok(|bytes| {
+        written += bytes.len() as u64;
+        progress.set(written / 2);
+    });
+    // Another node may have finished this copy, and the nodes may rely on it by now.
+    let last_check = stream::once(cluster.is_current(task)).filter_map(|is_current| {
+        let outdated = || Err(io::Error::other("the request has changed"));
+        std::future::ready((!is_current).then(outdated))
+    });
+    let source = source.chain(last_check).boxed();
+    if !(store.put_stream(&task.key, task.size_bytes, source, replaces)).await? {
+        bail!("another node has just written it");
+    }
+    let half = |done: u64| progress.set(u64::midpoint(task.size_bytes, done));
+    match read_back(store, &task.key, original, half).await? {
+        Contents::Intact(hashes) => accept(target, task, hashes).await,
+        Contents::Different => Ok(Outcome::Corrupted),
+        Contents::Missing => bail!("the archive accepted the file, but doesn't have it"),
+        Contents::Frozen => bail!("the archive moved the file to cold storage before it was verified"),
+    }
+}
+
+/// Stores the chunk hashes of a new copy that jobs can read in ranges.
+async fn accept(target: &Target, task: &Task, hashes: Hashes) -> anyhow::Result<Outcome> {
+    if hashes.chunks.len() > 1 && !task.copy.is_intact() && !target.section.is_cold() {
+        let list = ChunkHashes::new(&task.blob, task.size_bytes, hashes.chunks);
+        let list = list.context("the chunk hashes don't match the file")?.encode();
+        target.store.put(&chunk_hashes_key(&task.key), list.into()).await?;
+    }
+    Ok(Outcome::Verified(hashes.xxh64))
+}
+
+/// Moves a verified file to its cold storage class, and checks that it is still there.
+async fn freeze(target: &Target, task: &Task) -> anyhow::Result<()> {
+    let _turn = target.turns.acquire().await;
+    target.store.freeze(&task.key).await?;
+    if target.store.size(&task.key).await? != Some(task.size_bytes) {
+        bail!("it is missing after the change of its storage class");
+    }
+    Ok(())
+}
+
+async fn delete_all(target: &Target, batch: &Batch) -> anyhow::Result<()> {
+    // The catalogue may not know yet that this node's settings have changed.
+    if target.section.retain {
+        return Ok(());
+    }
+    let path = batch.folder.path();
+    for deletion in &batch.deletions {
+        delete(target, &format!("{path}/{}", deletion.name), deletion).await?;
+    }
+    if batch.empties_folder && manifest::remove(&target.store, &batch.description).await? {
+        target.store.delete(&marker::owner_key(&batch.folder)).await?;
+    }
+    Ok(())
+}
+
+async fn delete(target: &Target, key: &str, deletion: &Deletion) -> anyhow::Result<()> {
+    let (store, original) = (&target.store, (deletion.blob, deletion.size_bytes));
+    if deletion.is_written || matches!(read_back(store, key, original, drop).await?, Contents::Intact(_)) {
+        store.delete(&chunk_hashes_key(key)).await?;
+        store.delete(key).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,233 @@
+//! Archives: buckets and folders that store originals outside the nodes.
+//!
+//! The catalogue says which copies are due. `service` gives each folder of an archive to one node,
+//! which writes and verifies its files in batches. Restores and ranged reads need no code here,
+//! because the blob store reads an archive like any other bucket.
+
+mod batch;
+mod copy;
+mod leader;
+pub mod manifest;
+pub mod marker;
+mod read_back;
+mod service;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use bytes::Bytes;
+use catalog::archive::Tier;
+use catalog::library::in_place::FileState;
+use coordinator::raft::Handle;
+use node_base::config;
+use protocol::chunk_hashes::ChunkHashes;
+use protocol::cluster::node_status::ArchiveReport;
+use protocol::id::{BlobHash, VideoId};
+use protocol::upload::Layout;
+pub use service::{Options, run};
+use tokio::sync::Semaphore;
+
+use crate::blob::bucket::{self, Object};
+use crate::origin::{self, ObjectStream, Origin};
+
+/// The folder in an archive for everything that isn't an original or a checksum file.
+pub const OWN_FOLDER: &str = ".reelmesh";
+/// Files that a node copies to one archive at once. A tape gets one at a time.
+const FILES_AT_ONCE: usize = 4;
+
+/// The archives that this node is configured for. Cheap to clone.
+#[derive(Debug, Clone)]
+pub struct Archives {
+    targets: Arc<BTreeMap<String, Arc<Target>>>,
+    catalog: Handle,
+}
+
+/// One archive, and this node's work on it.
+#[derive(Debug)]
+pub struct Target {
+    pub section: config::Archive,
+    pub store: Origin,
+    turns: Semaphore,
+    state: Mutex<State>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    /// The ID in its marker, while this node can read it and the catalogue agrees.
+    id: Option<String>,
+    /// Why this node can't read it, or must not change it.
+    obstacle: Option<String>,
+    /// Why the last work on each folder failed. Restores use folder 0.
+    failures: BTreeMap<u64, String>,
+    /// The bytes that are done of each file in progress.
+    transfers: BTreeMap<BlobHash, u64>,
+    /// Originals whose copy turned out to be missing, wrong or frozen when it was read.
+    suspects: BTreeSet<VideoId>,
+}
+
+/// The part of a [`bucket::Object`] that is specific to archives.
+#[derive(Debug, Clone)]
+pub struct Archived {
+    target: Arc<Target>,
+    video: VideoId,
+    blob: BlobHash,
+    is_restoring: bool,
+}
+
+/// Shows a transfer in the node's status report until it is dropped.
+#[derive(Debug)]
+pub struct Progress {
+    target: Arc<Target>,
+    blob: BlobHash,
+}
+
+impl Archives {
+    /// `stores` has each `[[archive]]` section that applies to this node, with its opened store.
+    pub fn new(catalog: Handle, stores: impl IntoIterator<Item = (config::Archive, Origin)>) -> Self {
+        let targets = (stores.into_iter())
+            .map(|(section, store)| (section.name.clone(), Arc::new(Target::new(section, store))));
+        Self {
+            targets: Arc::new(targets.collect()),
+            catalog,
+        }
+    }
+
+    /// The archive called `name`, while this node can read it.
+    pub fn mounted(&self, name: &str) -> Option<&Arc<Target>> {
+        self.targets.get(name).filter(|it| it.state().id.is_some())
+    }
+
+    /// For this node's status report.
+    pub fn reports(&self) -> Vec<ArchiveReport> {
+        let reports = self.targets.iter().map(|(name, target)| {
+            let state = target.state();
+            ArchiveReport {
+                name: name.clone(),
+                problem: (state.obstacle.iter().chain(state.failures.values())).next().cloned(),
+                transfers: state.transfers.clone().into_iter().collect(),
+            }
+        });
+        reports.collect()
+    }
+
+    /// The file in an archive from which this node can read an original now.
+    pub(crate) fn object(&self, hash: &BlobHash) -> Option<Object> {
+        if self.targets.is_empty() {
+            return None;
+        }
+        self.catalog.read(|catalog| {
+            catalog.originals_of_blob(hash).find_map(|video| {
+                video.readable_archive_copies().find_map(|copy| {
+                    let target = self.mounted(&copy.archive)?;
+                    Some(Object {
+                        bucket: target.store.clone(),
+                        key: catalog.archive_key(copy)?,
+                        state: FileState {
+                            size_bytes: video.size_bytes,
+                            modified_ns: 0,
+                        },
+                        archived: Some(Archived {
+                            target: Arc::clone(target),
+                            video: video.id,
+                            blob: *hash,
+                            is_restoring: video.tier() == Tier::Restoring,
+                        }),
+                    })
+                })
+            })
+        })
+    }
+}
+
+impl Target {
+    fn new(section: config::Archive, store: Origin) -> Self {
+        let is_tape = section.is_cold() && store.is_folder();
+        Self {
+            section,
+            store,
+            turns: Semaphore::new(if is_tape { 1 } else { FILES_AT_ONCE }),
+            state: Mutex::default(),
+        }
+    }
+
+    /// Never read the catalogue while holding this, because readers of the catalogue take it too.
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn set_failure(&self, folder: u64, failure: Option<String>) {
+        let failures = &mut self.state().failures;
+        match failure {
+            Some(text) => failures.insert(folder, text),
+            None => failures.remove(&folder),
+        };
+    }
+
+    fn progress(self: &Arc<Self>, blob: BlobHash) -> Progress {
+        let progress = Progress {
+            target: Arc::clone(self),
+            blob,
+        };
+        progress.set(0);
+        progress
+    }
+}
+
+impl Archived {
+    /// Checks the response to a read. Starts thawing a frozen file if it is being restored.
+    pub(crate) async fn check(
+        &self,
+        object: &Object,
+        response: Result<ObjectStream, origin::Error>,
+    ) -> Result<ObjectStream, bucket::Error> {
+        match response {
+            Ok(found) if found.size_bytes == object.state.size_bytes => Ok(found),
+            Ok(_) => {
+                self.suspect();
+                Err(bucket::Error::Changed)
+            }
+            Err(error) => {
+                if error.is_archived() && self.is_restoring {
+                    let failure = object.bucket.thaw(&object.key).await.err();
+                    let text = |it: origin::Error| format!("cannot restore {}: {}", object.key, it.reason());
+                    self.target.set_failure(0, failure.map(text));
+                } else if !error.is_outage() {
+                    self.suspect();
+                }
+                Err(error.into())
+            }
+        }
+    }
+
+    /// Has the copy verified.
+    pub(crate) fn suspect(&self) {
+        self.target.state().suspects.insert(self.video);
+    }
+
+    pub(crate) fn progress(&self) -> Progress {
+        self.target.progress(self.blob)
+    }
+
+    pub(crate) async fn chunk_hashes(&self, object: &Object) -> Option<Bytes> {
+        let size_bytes = ChunkHashes::encoded_bytes(Layout::new(object.state.size_bytes)?);
+        let key = chunk_hashes_key(&object.key);
+        object.bucket.get(&key, size_bytes).await.ok()
+    }
+}
+
+impl Progress {
+    pub(crate) fn set(&self, done_bytes: u64) {
+        self.target.state().transfers.insert(self.blob, done_bytes);
+    }
+}
+
+impl Drop for Progress {
+    fn drop(&mut self) {
+        self.target.state().transfers.remove(&self.blob);
+    }
+}
+
+/// Where the chunk hashes of the file at `key` are, which let a job verify the ranges it reads.
+fn chunk_hashes_key(key: &str) -> String {
+    format!("{OWN_FOLDER}/chunks/{key}")
+}

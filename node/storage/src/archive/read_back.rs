@@ -1,0 +1,104 @@
+//! Reads a file back from an archive, and compares it with its original.
+
+use bytes::Bytes;
+use futures::StreamExt as _;
+use media::checksum::{Algorithm, Hasher};
+use node_base::runtime::blocking;
+use protocol::id::BlobHash;
+use protocol::upload::ChunkHash;
+
+use crate::blob::bucket;
+use crate::blob::file_hash::FileHasher;
+use crate::origin::Origin;
+
+/// Bytes that are hashed at once, on another thread.
+const HASHED_BYTES: usize = 4 << 20;
+
+/// What is at a key in an archive.
+#[derive(Debug)]
+pub(super) enum Contents {
+    Missing,
+    Different,
+    /// It has the right size, and can't be read without a restore.
+    Frozen,
+    Intact(Hashes),
+}
+
+#[derive(Debug)]
+pub(super) struct Hashes {
+    /// For the checksum files.
+    pub(super) xxh64: String,
+    pub(super) chunks: Vec<ChunkHash>,
+}
+
+/// Reads the file at `key`, and compares it with an original. Calls `progress` with the bytes read.
+pub(super) async fn read_back(
+    store: &Origin,
+    key: &str,
+    (blob, size_bytes): (BlobHash, u64),
+    progress: impl Fn(u64) + Send,
+) -> Result<Contents, bucket::Error> {
+    match store.size(key).await? {
+        None => return Ok(Contents::Missing),
+        Some(found) if found != size_bytes => return Ok(Contents::Different),
+        Some(_) => {}
+    }
+    store.drop_cached(key).await;
+    let mut hashers = (FileHasher::new(size_bytes), Hasher::new(Algorithm::Xxh64));
+    let mut offset = 0;
+    while offset < size_bytes {
+        let mut stream = match store.open_object(key, Some(offset..size_bytes)).await {
+            Err(error) if error.is_archived() => return Ok(Contents::Frozen),
+            opened => opened?.stream.fuse().boxed(),
+        };
+        let start = offset;
+        let (mut parts, mut failure) = collect(&mut stream).await;
+        while !parts.is_empty() {
+            offset += parts.iter().map(|part| part.len() as u64).sum::<u64>();
+            let hash = blocking(move || {
+                for part in &parts {
+                    hashers.0.update(part);
+                    hashers.1.update(part);
+                }
+                hashers
+            });
+            // The next bytes arrive while these are hashed.
+            let more = async {
+                match failure {
+                    None => collect(&mut stream).await,
+                    ended @ Some(_) => (Vec::new(), ended),
+                }
+            };
+            (hashers, (parts, failure)) = tokio::join!(hash, more);
+            progress(offset);
+        }
+        // An interrupted response is resumed as long as each one makes progress.
+        if offset == start {
+            let empty = || bucket::Error::Broken("the response is empty".to_owned());
+            return Err(failure.unwrap_or_else(empty));
+        }
+    }
+    Ok(match hashers.0.finish() {
+        Some((found, chunks)) if found == blob => Contents::Intact(Hashes {
+            xxh64: hashers.1.text(),
+            chunks,
+        }),
+        _ => Contents::Different,
+    })
+}
+
+/// Reads about [`HASHED_BYTES`], or less if the stream ends or fails.
+async fn collect(stream: &mut bucket::Stream) -> (Vec<Bytes>, Option<bucket::Error>) {
+    let (mut parts, mut length) = (Vec::new(), 0);
+    while length < HASHED_BYTES {
+        match bucket::next(stream).await {
+            Some(Ok(bytes)) => {
+                length += bytes.len();
+                parts.push(bytes);
+            }
+            Some(Err(error)) => return (parts, Some(error)),
+            None => break,
+        }
+    }
+    (parts, None)
+}

@@ -1,0 +1,288 @@
+//! Keeps this node's archives registered in the catalogue, and starts their batches.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use catalog::access::caller::Caller;
+use catalog::archive::{ArchiveCommand, Details, FILES_AT_ONCE, FolderId, Mount};
+use catalog::{Catalog, Command};
+use coordinator::raft::Handle;
+use futures::future::{BoxFuture, join_all};
+use futures::stream::{FuturesUnordered, StreamExt as _};
+use node_base::runtime::now;
+use node_cluster::node_status::Table;
+use protocol::id::{ClusterId, NodeId, VideoId};
+use protocol::time::Timestamp;
+use tokio::sync::watch;
+use tokio::time::{Instant, MissedTickBehavior};
+use tokio_util::sync::CancellationToken;
+use tracing::{debug, info, warn};
+
+use super::batch::{Batch, Task, writer};
+use super::copy::{self, Cluster, Failures, Source};
+use super::{Archives, Target, leader, marker};
+use crate::blob::Fetcher;
+use crate::blob::replicate::reachable_nodes;
+
+/// Interval between checks for new work.
+pub(super) const POLL_EVERY: Duration = Duration::from_millis(200);
+/// Interval between checks of an archive's marker, while it can be used and while it can't.
+const CHECK_EVERY: Duration = Duration::from_secs(20);
+const RETRY_EVERY: Duration = Duration::from_secs(3);
+/// Batches per archive. With several, small folders keep the transfers busy.
+const BATCHES_AT_ONCE: usize = 4;
+/// Backoff after the first failure, and its upper bound.
+const BACKOFF: Duration = Duration::from_secs(2);
+const BACKOFF_MAX: Duration = Duration::from_mins(5);
+
+/// The services and state that archiving uses.
+#[derive(Debug, Clone)]
+pub struct Options {
+    pub archives: Archives,
+    pub cluster: ClusterId,
+    pub fetcher: Fetcher,
+    pub statuses: watch::Receiver<Table>,
+}
+
+/// The failures of one folder.
+#[derive(Debug)]
+struct Backoff {
+    /// The files to leave out until `until`; the whole folder if it is empty.
+    videos: BTreeSet<VideoId>,
+    until: Instant,
+    delay: Duration,
+}
+
+/// Every voter and learner runs this, even without archives, because it may become the leader.
+pub async fn run(options: Options, shutdown: CancellationToken) {
+    let options = &options;
+    let targets = options.archives.targets.values();
+    let each = targets.map(|it| async move { tokio::join!(options.monitor(it), options.work(it)) });
+    let all = async { tokio::join!(join_all(each), options.withdraw(), leader::run(options.catalog())) };
+    shutdown.run_until_cancelled(all).await;
+}
+
+pub(super) async fn propose(catalog: &Handle, command: ArchiveCommand) -> anyhow::Result<()> {
+    catalog.propose(Caller::Node, Command::Archive(command)).await?;
+    Ok(())
+}
+
+impl Options {
+    fn catalog(&self) -> &Handle {
+        &self.archives.catalog
+    }
+
+    async fn mount(&self, name: &str, details: Option<Details>) -> anyhow::Result<()> {
+        let (archive, node) = (name.to_owned(), self.catalog().node());
+        self.propose(ArchiveCommand::Mount(Mount { archive, node, details })).await
+    }
+
+    /// Unregisters this node from the archives that its configuration no longer has.
+    async fn withdraw(&self) {
+        let me = self.catalog().node();
+        loop {
+            tokio::time::sleep(RETRY_EVERY).await;
+            let name = self.catalog().read(|catalog| {
+                let mut own = catalog.archives().filter(|it| it.nodes.contains(&me));
+                let found = own.find(|it| !self.archives.targets.contains_key(&it.name));
+                found.map(|archive| archive.name.clone())
+            });
+            if let Some(name) = name
+                && let Err(error) = self.mount(&name, None).await
+            {
+                debug!(archive = name, %error, "cannot unregister from an archive yet");
+            }
+        }
+    }
+
+    /// Registers this node with an archive for as long as it finds the archive's marker.
+    async fn monitor(&self, target: &Target) {
+        let name = &target.section.name;
+        let mut is_announced = false;
+        loop {
+            if !self.catalog().level().manages_storage() {
+                let text = "archives need format level 4; upgrade all nodes, then run `reelmesh cluster finalise`";
+                target.state().obstacle = Some(text.to_owned());
+            } else if self.catalog().linearize().await.is_ok() {
+                match self.check(target, is_announced).await {
+                    Ok(is_mounted) => is_announced = is_mounted,
+                    Err(error) => debug!(archive = name, %error, "cannot register with an archive yet"),
+                }
+            }
+            let is_usable = is_announced && target.state().obstacle.is_none();
+            let pause = match (is_usable, self.catalog().has_caught_up()) {
+                (true, _) => CHECK_EVERY,
+                (false, true) if self.catalog().level().manages_storage() => RETRY_EVERY,
+                (false, _) => POLL_EVERY,
+            };
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    /// Reads the markers, and updates the catalogue. Returns whether the archive can be read.
+    async fn check(&self, target: &Target, is_announced: bool) -> anyhow::Result<bool> {
+        let (section, me) = (&target.section, self.catalog().node());
+        let (known, listed_id) = self.catalog().read(|catalog| {
+            let archive = catalog.archive(&section.name);
+            let fixed = archive.filter(|_| !catalog.can_replace_archive(&section.name, me));
+            let id = archive.filter(|it| it.nodes.contains(&me)).map(|it| it.details.id.clone());
+            (fixed.map(|archive| archive.details.id.clone()), id)
+        });
+        let found = marker::identify(&target.store, &section.name, known.as_deref()).await;
+        let (id, obstacle) = match found {
+            Ok(id) => (Some(id), marker::claim_archive(&target.store, self.cluster).await.err()),
+            Err(error) => (None, Some(error)),
+        };
+        let obstacle = obstacle.map(|error| error.to_string());
+        let before = std::mem::replace(&mut target.state().obstacle, obstacle.clone());
+        if let Some(problem) = obstacle.filter(|problem| before.as_ref() != Some(problem)) {
+            warn!(archive = section.name, problem, "cannot use an archive");
+        }
+        target.state().id.clone_from(&id);
+        if id != listed_id || (id.is_some() && !is_announced) {
+            let details = id.clone().map(|id| Details {
+                id,
+                site: section.site.clone(),
+                is_cold: section.is_cold(),
+                is_retained: section.retain,
+                auto_restore_bytes: section.auto_restore.as_bytes(),
+            });
+            self.mount(&section.name, details).await?;
+        }
+        Ok(id.is_some())
+    }
+
+    /// Runs the batches of the folders that are this node's to write.
+    async fn work(&self, target: &Arc<Target>) {
+        let mut running = FuturesUnordered::new();
+        let mut busy = BTreeSet::new();
+        let mut backoffs = BTreeMap::<FolderId, Backoff>::new();
+        let mut polls = tokio::time::interval(POLL_EVERY);
+        polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                _ = polls.tick() => {}
+                Some((folder, result)) = running.next() => {
+                    busy.remove(&folder);
+                    record(target, &mut backoffs, folder, result);
+                }
+            }
+            let is_usable = {
+                let state = target.state();
+                state.id.is_some() && state.obstacle.is_none()
+            };
+            if !is_usable || !self.catalog().has_majority() || !self.catalog().has_caught_up() {
+                continue;
+            }
+            self.verify_suspects(target).await;
+            let online = reachable_nodes(self.catalog().node(), &self.statuses.borrow(), now());
+            let batches = (self.catalog())
+                .read(|catalog| self.next_batches(catalog, target, &online, &busy, &mut backoffs));
+            for batch in batches {
+                busy.insert(batch.folder.id);
+                running.push(Box::pin(async move {
+                    (batch.folder.id, copy::run(self, target, &batch).await)
+                }));
+            }
+        }
+    }
+
+    fn next_batches(
+        &self,
+        catalog: &Catalog,
+        target: &Target,
+        online: &BTreeSet<NodeId>,
+        busy: &BTreeSet<FolderId>,
+        backoffs: &mut BTreeMap<FolderId, Backoff>,
+    ) -> Vec<Batch> {
+        let room = BATCHES_AT_ONCE.saturating_sub(busy.len());
+        if room == 0 {
+            return Vec::new();
+        }
+        let is_own = |id: &FolderId| {
+            (catalog.archive_folder(*id)).is_some_and(|it| it.archive == target.section.name)
+                && writer(catalog, *id, online) == Some(self.catalog().node())
+        };
+        let due = catalog.due_archive_folders();
+        for (id, _) in backoffs.extract_if(.., |id, _| !due.contains(id) || !is_own(id)) {
+            target.set_failure(id, None);
+        }
+        let (none, at) = (BTreeSet::new(), Instant::now());
+        let idle = due.difference(busy).copied().filter(is_own);
+        let batches = idle.filter_map(|id| match backoffs.get(&id).filter(|it| it.until > at) {
+            Some(backoff) if backoff.videos.is_empty() => None,
+            Some(backoff) => Batch::next(catalog, id, &backoff.videos),
+            None => Batch::next(catalog, id, &none),
+        });
+        batches.take(room).collect()
+    }
+
+    async fn verify_suspects(&self, target: &Target) {
+        let suspects = std::mem::take(&mut target.state().suspects);
+        let suspects: Vec<VideoId> = suspects.into_iter().take(FILES_AT_ONCE).collect();
+        if !suspects.is_empty() {
+            let verify = ArchiveCommand::Verify(suspects, Some(target.section.name.clone()));
+            // If this fails, the next read of these files reports them again.
+            drop(self.propose(verify).await);
+        }
+    }
+}
+
+/// Updates the backoff and the reported problem of a folder after a batch.
+fn record(
+    target: &Target,
+    backoffs: &mut BTreeMap<FolderId, Backoff>,
+    folder: FolderId,
+    result: anyhow::Result<Failures>,
+) {
+    let (archive, at) = (&target.section.name, Instant::now());
+    let mut failures = result.unwrap_or_else(|error| Failures {
+        videos: BTreeSet::new(),
+        reason: Some(copy::describe(&error)),
+    });
+    let old = backoffs.remove(&folder);
+    let Some(problem) = failures.reason else {
+        info!(archive, folder, "finished a batch of files in an archive");
+        match old.filter(|old| old.until > at) {
+            Some(old) => drop(backoffs.insert(folder, old)),
+            None => target.set_failure(folder, None),
+        }
+        return;
+    };
+    warn!(archive, problem, "work on an archive failed, and will be retried");
+    target.set_failure(folder, Some(problem));
+    let delay = (old.as_ref()).map_or(BACKOFF, |old| (old.delay * 2).min(BACKOFF_MAX));
+    if let Some(old) = old.filter(|old| old.until > at && !failures.videos.is_empty()) {
+        failures.videos.extend(old.videos);
+    }
+    let (videos, until) = (failures.videos, at + delay);
+    backoffs.insert(folder, Backoff { videos, until, delay });
+}
+
+impl Cluster for Options {
+    fn open<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, anyhow::Result<Source>> {
+        Box::pin(async move {
+            let original = self.fetcher.open(task.blob, task.size_bytes).await?;
+            Ok(original.bytes(0..task.size_bytes).await?)
+        })
+    }
+
+    fn is_current<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool> {
+        Box::pin(async move {
+            let is_due = |catalog: &Catalog| {
+                let mut copies = catalog.original(task.video).into_iter().flat_map(|it| it.archive_copies());
+                copies.any(|copy| copy.is_due && copy.epoch == task.copy.epoch)
+            };
+            self.catalog().linearize().await.is_ok() && self.catalog().read(is_due)
+        })
+    }
+
+    fn propose(&self, command: ArchiveCommand) -> BoxFuture<'_, anyhow::Result<()>> {
+        Box::pin(propose(self.catalog(), command))
+    }
+
+    fn now(&self) -> Timestamp {
+        now()
+    }
+}
