@@ -16,6 +16,7 @@ mod openapi;
 pub mod playback;
 mod render;
 mod review;
+mod storage;
 mod route;
 mod routes;
 pub mod server;

@@ -17,6 +17,7 @@ pub mod progress;
 mod prompt;
 mod render;
 mod review;
+mod storage;
 pub mod secret;
 pub mod table;
 mod upload;

@@ -11,6 +11,7 @@ pub mod library;
 pub mod playback;
 pub mod problem;
 pub mod review;
+pub mod storage;
 pub mod upload;
 pub mod webhook;
 

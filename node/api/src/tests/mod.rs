@@ -19,6 +19,7 @@ mod playback;
 mod pools;
 mod requests;
 mod review;
+mod storage;
 mod tls;
 mod ui;
 

@@ -1,0 +1,2 @@
+//! Archives, storage policies, verification and the storage report.
+

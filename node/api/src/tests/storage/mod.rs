@@ -1,0 +1,2 @@
+//! Tests of archives, storage policies, verification and the storage report.
+

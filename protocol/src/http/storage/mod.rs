@@ -1,0 +1,2 @@
+//! Pure: HTTP bodies for archives, storage policies, verification and the storage report.
+
