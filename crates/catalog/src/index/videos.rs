@@ -119,6 +119,7 @@ impl VideoIndex {
             && old.filename == new.filename
             && old.created_at == new.created_at
             && length_ms(old) == length_ms(new)
+            && old.media_bytes() == new.media_bytes()
             && (old.timecode_ms(), old.shot_at()) == (new.timecode_ms(), new.shot_at())
         {
             // The name and sort keys are unchanged, as in most updates, so only the status needs to
@@ -211,6 +212,7 @@ fn named(video: &Video, name: Arc<str>) -> NameEntry {
         length_ms: length_ms(video),
         timecode_ms: video.timecode_ms(),
         shot_at: video.shot_at(),
+        size_bytes: video.media_bytes(),
     }
 }
 

@@ -152,6 +152,9 @@ fn expected(world: &World, query: &VideoQuery) -> Vec<VideoId> {
             let day = |video: &Video| video.probe.as_ref()?.found.recording.at.clone();
             videos.sort_by_key(|video| (day(video), video.created_at, video.id));
         }
+        VideoOrder::Size | VideoOrder::SizeDescending => {
+            videos.sort_by_key(|video| (video.media_bytes(), video.id));
+        }
         VideoOrder::Length | VideoOrder::LengthDescending => {
             let length = |video: &Video| (video.probe.as_ref()).map_or(0, |p| p.video.duration_ns);
             videos.sort_by_key(|video| (length(video), video.id));
@@ -164,6 +167,7 @@ fn expected(world: &World, query: &VideoQuery) -> Vec<VideoId> {
             | VideoOrder::LengthDescending
             | VideoOrder::TimecodeDescending
             | VideoOrder::ShotDescending
+            | VideoOrder::SizeDescending
     ) {
         videos.reverse();
     }

@@ -16,7 +16,7 @@ async fn bad_requests_get_problem_documents() {
         ("/api/v1/videos?limit=0", 400, "bad_query"),
         ("/api/v1/videos?limit=201", 400, "bad_query"),
         ("/api/v1/videos?limit=many", 400, "bad_query"),
-        ("/api/v1/videos?sort=size", 400, "bad_query"),
+        ("/api/v1/videos?sort=weight", 400, "bad_query"),
         ("/api/v1/videos?status=lost", 400, "bad_query"),
         ("/api/v1/videos?colour=red", 400, "bad_query"),
         ("/api/v1/videos?cursor=AAAA", 400, "bad_cursor"),

@@ -17,8 +17,8 @@ pub(crate) struct Args {
     query: Option<String>,
     #[command(flatten)]
     filter: Filter,
-    /// Sort by `created_at`, `filename`, `duration`, `timecode` or `recorded_at`. Prefix with `-`
-    /// for descending order [default: the order of the saved search, or `-created_at`].
+    /// Sort by `created_at`, `filename`, `duration`, `size`, `timecode` or `recorded_at`. Prefix
+    /// with `-` for descending order [default: the order of the saved search, or `-created_at`].
     #[arg(long, value_name = "FIELD", allow_hyphen_values = true)]
     sort: Option<String>,
     /// Maximum number of videos to list [default: all].

@@ -34,6 +34,7 @@ fn prefix(named: &NameEntry, sort: Sort) -> [u64; 3] {
         Sort::Length => [named.length_ms.into(), high, low],
         Sort::Timecode => [named.timecode_ms.into(), high, low],
         Sort::Shot => [named.shot_at.as_millis().abs_diff(i64::MIN), high, low],
+        Sort::Size => [named.size_bytes, high, low],
         Sort::Name => {
             let mut words = [[0; 8]; 3];
             let bytes = words.as_flattened_mut();

@@ -16,10 +16,10 @@
 //!
 //! Each [`Facet`] has its own set of slots.
 //!
-//! Each video takes 72 bytes for its name and sort orders, at most 2 bytes for each byte of the
+//! Each video takes 84 bytes for its name and sort orders, at most 2 bytes for each byte of the
 //! name (one bit where more than one video in sixteen has that bigram at that offset), and a share
 //! of the bitmap headers. That share is small unless names have nothing in common. A name of 23
-//! bytes takes about 95 bytes. Slots leave no gaps, so no compaction is needed.
+//! bytes takes about 107 bytes. Slots leave no gaps, so no compaction is needed.
 
 mod bulk;
 mod order;
@@ -56,6 +56,7 @@ pub(crate) struct NameIndex {
     by_length: Order,
     by_timecode: Order,
     by_shot: Order,
+    by_size: Order,
     all: RoaringBitmap,
     by_status: BTreeMap<Status, RoaringBitmap>,
     by_byte: BTreeMap<u8, RoaringBitmap>,
@@ -78,6 +79,8 @@ pub(crate) struct NameEntry {
     pub(crate) length_ms: u32,
     pub(crate) timecode_ms: u32,
     pub(crate) shot_at: Timestamp,
+    /// See [`crate::library::video::Video::media_bytes`].
+    pub(crate) size_bytes: u64,
 }
 
 impl NameEntry {
@@ -87,6 +90,7 @@ impl NameEntry {
             Sort::Length => Key::Length(self.length_ms, self.id),
             Sort::Timecode => Key::Timecode(self.timecode_ms, self.id),
             Sort::Shot => Key::Shot(self.shot_at, self.id),
+            Sort::Size => Key::Size(self.size_bytes, self.id),
             Sort::Name => Key::Name(&self.name, self.id),
         }
     }
@@ -99,6 +103,7 @@ pub(crate) enum Sort {
     Name,
     Timecode,
     Shot,
+    Size,
 }
 
 /// Sort key of a video; keys of different orders are never compared.
@@ -109,15 +114,17 @@ pub(crate) enum Key<'a> {
     Name(&'a str, VideoId),
     Timecode(u32, VideoId),
     Shot(Timestamp, VideoId),
+    Size(u64, VideoId),
 }
 
 impl Sort {
-    const ALL: [Self; 5] = [
+    const ALL: [Self; 6] = [
         Self::Created,
         Self::Length,
         Self::Name,
         Self::Timecode,
         Self::Shot,
+        Self::Size,
     ];
 }
 
@@ -363,6 +370,7 @@ impl NameIndex {
             Sort::Name => &self.by_name,
             Sort::Timecode => &self.by_timecode,
             Sort::Shot => &self.by_shot,
+            Sort::Size => &self.by_size,
         };
         let slots = if is_descending {
             let walk = order.backward_from(|slot| {
@@ -446,6 +454,7 @@ impl NameIndex {
             Sort::Name => &mut self.by_name,
             Sort::Timecode => &mut self.by_timecode,
             Sort::Shot => &mut self.by_shot,
+            Sort::Size => &mut self.by_size,
         };
         (order, &self.named)
     }
@@ -464,6 +473,7 @@ impl NameIndex {
             &self.by_length,
             &self.by_timecode,
             &self.by_shot,
+            &self.by_size,
         ];
         let orders = orders.map(|order| {
             let order = order.forward_from(|_| false);
@@ -652,6 +662,7 @@ mod tests {
                         length_ms: u32::from(twist % 5),
                         timecode_ms: u32::from(twist % 7),
                         shot_at: Timestamp::from_millis(i64::from(twist % 11) - 5),
+                        size_bytes: u64::from(twist % 13),
                     };
                     index.insert(named.clone(), status(twist), &facets(&named));
                     videos.push((named, status(twist)));
@@ -770,6 +781,7 @@ mod tests {
             length_ms: 40,
             timecode_ms: 0,
             shot_at: Timestamp::default(),
+            size_bytes: 0,
         };
         for number in 0..100 {
             index.insert(named(number), Status::Ready, &facets(&named(number)));

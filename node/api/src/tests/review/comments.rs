@@ -52,7 +52,7 @@ async fn videos_are_found_by_their_tags_and_bins() {
         found("from=2000-01-01T00:00:00Z&to=2001-01-01T00:00:00Z").await,
         0
     );
-    for bad in ["rate=fast", "from=yesterday", "bin=x", "sort=size"] {
+    for bad in ["rate=fast", "from=yesterday", "bin=x", "sort=weight"] {
         let answer = node.get(&format!("/api/v1/videos?{bad}")).await;
         answer.check_problem(400, "bad_query");
     }
