@@ -1,6 +1,6 @@
-// Measures the real program with a large library: its start, its memory, and lists while it takes uploads and renders.
+// Measures the real program with a large library: its start, its memory, the storage report, and lists under load.
 //
-//   [ROUNDS=3] node bench/scripts/library.mjs PROGRAM CLIP [--only start,lists] [--older PROGRAM]
+//   [ROUNDS=3] node bench/scripts/library.mjs PROGRAM CLIP [--only start,lists,storage] [--older PROGRAM]
 //
 // target/release/examples/list_bench must be next to PROGRAM. An older program is measured in turns with the new one.
 //
@@ -20,8 +20,8 @@ import { run, temporaryFolder } from "../../tests/support/process.mjs";
 import { median, percentile } from "../../tests/support/statistics.mjs";
 import { pause, until } from "../../tests/support/wait.mjs";
 
-const usage = "library.mjs PROGRAM CLIP [--only start,lists] [--older PROGRAM]";
-const [{ only, older }, program, clip] = readArguments(usage, { only: "start,lists", older: "" });
+const usage = "library.mjs PROGRAM CLIP [--only start,lists,storage] [--older PROGRAM]";
+const [{ only, older }, program, clip] = readArguments(usage, { only: "start,lists,storage", older: "" });
 const ROUNDS = Number(process.env.ROUNDS ?? 3);
 const programs = Object.entries(older ? { reelmesh: program, older } : { reelmesh: program });
 /** Requests for each path and round, and the time between two of them. */
@@ -33,6 +33,7 @@ const PATHS = [
   "/api/v1/videos?limit=50&sort=filename&status=ready",
   "/api/v1/videos?limit=50&sort=-created_at&tags=b-roll",
   "/api/v1/videos?limit=50&sort=filename&q=take-7",
+  "/api/v1/videos?limit=50&sort=-size",
 ];
 
 /** Returns a function that prepares a node of a program with a library of `videos`. */
@@ -158,5 +159,32 @@ const lists = async (videos) => {
   await node.remove();
 };
 
+/** Times the storage report, through the API and with the CLI. */
+const storage = async (videos) => {
+  const node = await (await library(videos))(program);
+  node.launch();
+  const url = `${node.url}/api/v1/storage`;
+  await until("the library is loaded", () => isOk(`${node.url}${PATHS[0]}`), 300, 10);
+  const { total } = await fetchJson(url);
+  assert.ok(total.originals_bytes > videos * 3e9 && total.renditions_bytes > 0, "the whole library is counted");
+  console.log(`Storage report with ${videos} videos, in ms (goal: 200)`);
+  const requests = {
+    "GET /storage": () => fetchJson(url),
+    "reelmesh storage": () => run(program, ["storage", "--to", node.url]),
+  };
+  for (const [name, request] of Object.entries(requests)) {
+    const times = [];
+    for (let count = 0; count < 10 * ROUNDS; count += 1) {
+      const began = performance.now();
+      await request();
+      times.push(performance.now() - began);
+    }
+    console.log(`  ${name.padEnd(20)} median ${median(times).toFixed(1)}, slowest ${Math.max(...times).toFixed(1)}`);
+  }
+  await node.remove();
+};
+
 if (only.includes("start")) await start(1_000_000);
 if (only.includes("lists")) await lists(100_000);
+// One video in 25 is still uploading, which leaves more than 1,000,000 originals.
+if (only.includes("storage")) await storage(1_050_000);

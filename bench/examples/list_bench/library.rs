@@ -46,7 +46,7 @@ fn video(number: u64, filename: String) -> Video {
     Video {
         id: VideoId::derived(at, number, 0),
         filename,
-        size_bytes: 4_000_000_000,
+        size_bytes: 3_500_000_000 + (scattered >> 34),
         created_at: at,
         blob: complete.then(|| BlobHash::of(&number.to_be_bytes())),
         copies: if complete {
@@ -89,7 +89,10 @@ fn generation(video: &Video) -> Generation {
             .collect()
     };
     let published = |unit| {
-        let totals = UnitTotals::default();
+        let totals = UnitTotals {
+            size_bytes: 10_000_000,
+            ..Default::default()
+        };
         (unit, UnitState::Published { totals })
     };
     let units = (0..5).map(Unit::Piece).chain((0..3).map(Unit::Audio));

@@ -51,6 +51,7 @@ impl Catalog {
     pub(super) fn remove_generation(&mut self, context: &mut Context, id: GenerationId) {
         if let Some(old) = self.generations.remove(&id) {
             self.index.generations.updated(Some(&old), None);
+            self.index_rendered(Some(&old), None);
             self.index.sequences.generation_updated(id, None);
             context.wake(Effect::GenerationChanged(id));
         }
@@ -127,6 +128,8 @@ impl Catalog {
         }
         let old = self.videos.insert(new.id, Arc::clone(&new));
         self.index.videos.updated(old.as_deref(), Some(&new));
+        let from = old.as_deref().map(|old| old.project);
+        self.move_rendered(new.id, from, Some(new.project));
         self.index_description(&new);
         self.index_span(new.id, old.as_deref(), Some(&new));
         self.index.sequences.updated(old.as_deref(), Some(&new));
@@ -179,7 +182,36 @@ impl Catalog {
         let new = Arc::new(generation);
         let old = self.generations.insert(new.id, Arc::clone(&new));
         self.index.generations.updated(old.as_deref(), Some(&new));
+        self.index_rendered(old.as_deref(), Some(&new));
         self.index.sequences.generation_updated(new.id, Some(&new));
+    }
+
+    /// A generation counts towards the project of its video, and only while that is in the library.
+    fn index_rendered(&mut self, old: Option<&Generation>, new: Option<&Generation>) {
+        let project = |it: &Generation| self.videos.get(&it.video).map(|video| video.project);
+        if let Some(old) = old {
+            self.index.rendered.moved(old, project(old), None);
+        }
+        if let Some(new) = new {
+            self.index.rendered.moved(new, None, project(new));
+        }
+    }
+
+    /// Updates the projects' sizes when a video changes its project, or enters or leaves the library.
+    pub(super) fn move_rendered(
+        &mut self,
+        video: VideoId,
+        from: Option<ProjectId>,
+        to: Option<ProjectId>,
+    ) {
+        if from == to {
+            return;
+        }
+        for id in self.generation_ids_of_video(video) {
+            if let Some(generation) = self.generations.get(&id) {
+                self.index.rendered.moved(generation, from, to);
+            }
+        }
     }
 
     pub(super) fn load_clip(&mut self, clip: Clip) {

@@ -11,3 +11,4 @@ pub mod origin;
 pub mod playlists;
 pub mod renditions;
 pub mod sequence;
+pub mod usage_history;

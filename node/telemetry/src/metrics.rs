@@ -7,6 +7,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use catalog::render::job::Work;
+use catalog::usage::Usage;
 use metrics::{
     Counter, Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram,
 };
@@ -16,8 +17,10 @@ use protocol::format_level::FormatLevel;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::pool::Pool;
 use protocol::http::library::original::SafetySummary;
+use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
+pub const ARCHIVE_STORED: &str = "reelmesh_archive_stored_bytes";
 pub const BACKUP_FAILURE_TIME: &str = "reelmesh_backup_failure_timestamp_seconds";
 pub const BACKUP_TIME: &str = "reelmesh_backup_timestamp_seconds";
 pub const BUILD_INFO: &str = "reelmesh_build_info";
@@ -33,6 +36,7 @@ pub const NODE_CPU: &str = "reelmesh_node_cpu_ratio";
 pub const NODE_DISK_FREE: &str = "reelmesh_node_disk_free_bytes";
 pub const NODE_DISK_TOTAL: &str = "reelmesh_node_disk_total_bytes";
 pub const NODE_MEMORY_USED: &str = "reelmesh_node_memory_used_bytes";
+pub const NODE_STORED: &str = "reelmesh_node_stored_bytes";
 pub const ON_DEMAND_SEGMENTS: &str = "reelmesh_on_demand_segments_total";
 pub const ON_DEMAND_WAIT: &str = "reelmesh_on_demand_wait_seconds";
 pub const ORIGIN_FAILURES: &str = "reelmesh_origin_failures_total";
@@ -59,6 +63,7 @@ pub const RAFT_VOTERS: &str = "reelmesh_raft_voters";
 pub const READY: &str = "reelmesh_ready";
 pub const SITE_BACKLOG: &str = "reelmesh_site_link_backlog_bytes";
 pub const SITE_TRAFFIC: &str = "reelmesh_site_link_bytes_per_second";
+pub const STORED: &str = "reelmesh_stored_bytes";
 pub const UPLOADS_HELD: &str = "reelmesh_uploads_held";
 pub const UPLOADS_PENDING: &str = "reelmesh_uploads_waiting_to_sync";
 pub const UPLOADED_BYTES: &str = "reelmesh_upload_bytes_total";
@@ -359,6 +364,21 @@ fn describe() {
         UPLOADS_OPEN,
         "Uploads that have been started but not completed."
     );
+    describe_gauge!(
+        STORED,
+        Unit::Bytes,
+        "Space that the whole cluster uses, by kind. Every copy of an original counts."
+    );
+    describe_gauge!(
+        NODE_STORED,
+        Unit::Bytes,
+        "Space that this node uses, by kind: originals, trash or cache."
+    );
+    describe_gauge!(
+        ARCHIVE_STORED,
+        Unit::Bytes,
+        "Size of the verified originals in the named archive."
+    );
     describe_gauge!(VIDEOS, "Videos in the catalogue, by status.");
     describe_gauge!(
         WORKER_SLOTS,
@@ -471,6 +491,20 @@ pub fn counted(counts: &Counts) {
     gauge!(ORIGINALS_UNDER_REPLICATED).set(float(at_risk + unreachable + lost));
     gauge!(ORIGINALS_UNREACHABLE).set(float(unreachable));
     gauge!(ORIGINALS_LOST).set(float(lost));
+}
+
+/// Records the space that the cluster, `node` and each archive use.
+pub fn storage(usage: &Usage, node: NodeId) {
+    for (kind, bytes) in usage.total.by_kind() {
+        gauge!(STORED, "kind" => kind).set(float(bytes));
+    }
+    let own = usage.nodes.get(&node).copied().unwrap_or_default();
+    gauge!(NODE_STORED, "kind" => "originals").set(float(own.originals_bytes));
+    gauge!(NODE_STORED, "kind" => "trash").set(float(own.trash_bytes));
+    gauge!(NODE_STORED, "kind" => "cache").set(float(own.cache_bytes));
+    for (name, (_, bytes)) in &usage.archives {
+        gauge!(ARCHIVE_STORED, "archive" => name.clone()).set(float(*bytes));
+    }
 }
 
 pub fn disconnected(is_disconnected: bool) {

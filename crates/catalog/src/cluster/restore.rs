@@ -113,6 +113,10 @@ impl Record {
                 pool.tokens.clear();
                 Self::Pool(PoolRecord::Pool(pool))
             }
+            Self::UsageSample(mut sample) => {
+                sample.nodes.clear();
+                Self::UsageSample(sample)
+            }
             Self::Generation(mut generation) => {
                 generation.rendered_offline_on = None;
                 Self::Generation(generation)

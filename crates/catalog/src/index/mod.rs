@@ -11,6 +11,7 @@ mod in_place;
 mod jobs;
 mod markers;
 mod names;
+mod rendered;
 mod sort_keys;
 mod tags;
 mod texts;
@@ -32,6 +33,7 @@ pub(super) use in_place::InPlaceIndex;
 pub(super) use jobs::JobIndex;
 pub(super) use markers::MarkerIndex;
 pub(super) use names::{Key, NameEntry, Sort};
+pub(super) use rendered::{RenderedIndex, RenderedKind};
 pub(super) use texts::{TextIndex, TextSource};
 pub(super) use videos::{Unsorted, VideoIndex, folded};
 
@@ -41,6 +43,7 @@ pub(super) struct Index {
     pub(super) videos: VideoIndex,
     pub(super) jobs: JobIndex,
     pub(super) generations: GenerationIndex,
+    pub(super) rendered: RenderedIndex,
     pub(super) clips: ClipIndex,
     pub(super) voters_and_learners: BTreeSet<NodeId>,
     /// Open uploads by file key.
@@ -56,11 +59,16 @@ pub(super) struct Index {
     pub(super) stored_replies: BTreeSet<(Timestamp, BlobHash)>,
     /// Videos in the trash by their original.
     pub(super) trash_by_hash: BTreeMap<BlobHash, BTreeSet<VideoId>>,
+    /// Image sequences and spanned recordings in the trash.
+    pub(super) trash_with_parts: BTreeSet<VideoId>,
 }
 
 impl Index {
     pub(super) fn link_trash(&mut self, video: &Video) {
         self.videos.holdings.link_trash(video);
+        if video.sequence.is_some() || video.spanned.is_some() {
+            self.trash_with_parts.insert(video.id);
+        }
         if let Some(blob) = video.blob {
             link(&mut self.trash_by_hash, blob, video.id);
         }
@@ -68,6 +76,7 @@ impl Index {
 
     pub(super) fn unlink_trash(&mut self, video: &Video) {
         self.videos.holdings.unlink_trash(video);
+        self.trash_with_parts.remove(&video.id);
         if let Some(blob) = video.blob {
             unlink(&mut self.trash_by_hash, &blob, &video.id);
         }

@@ -346,6 +346,9 @@ impl Catalog {
         };
         let Bundle { trashed, parts } = Arc::unwrap_or_clone(bundle);
         self.index.unlink_trash(&trashed.video);
+        for generation in generations(&parts) {
+            (self.index.rendered).moved(generation, Some(trashed.video.project), None);
+        }
         let Trashed {
             mut video,
             charge,
@@ -412,6 +415,10 @@ impl Catalog {
         let mut new = (**bundle).clone();
         self.index.unlink_trash(&new.trashed.video);
         self.index.link_trash(&video);
+        let (from, to) = (new.trashed.video.project, video.project);
+        for generation in generations(&new.parts) {
+            self.index.rendered.moved(generation, Some(from), Some(to));
+        }
         new.trashed.video = video;
         *bundle = Arc::new(new);
         context.wake(Effect::TrashChanged);
@@ -419,6 +426,9 @@ impl Catalog {
 
     fn load_bundle(&mut self, bundle: Bundle) {
         self.index.link_trash(&bundle.trashed.video);
+        for generation in generations(&bundle.parts) {
+            (self.index.rendered).moved(generation, None, Some(bundle.trashed.video.project));
+        }
         self.trash.insert(bundle.trashed.video.id, Arc::new(bundle));
     }
 
@@ -430,6 +440,10 @@ impl Catalog {
             }),
             Stored::Part { video, part } => {
                 if let Some(bundle) = self.trash.get_mut(&video) {
+                    if let Part::Generation(generation) = &*part {
+                        let project = bundle.trashed.video.project;
+                        self.index.rendered.moved(generation, None, Some(project));
+                    }
                     Arc::make_mut(bundle).parts.push(Arc::from(part));
                 }
             }
@@ -467,6 +481,13 @@ impl Catalog {
             }
         }
     }
+}
+
+fn generations(parts: &[Arc<Part>]) -> impl Iterator<Item = &Generation> {
+    parts.iter().filter_map(|part| match &**part {
+        Part::Generation(generation) => Some(generation),
+        _ => None,
+    })
 }
 
 impl Part {

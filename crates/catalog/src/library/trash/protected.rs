@@ -49,6 +49,7 @@ impl Catalog {
     pub(super) fn remove_video(&mut self, context: &mut Context, id: VideoId) {
         if let Some(old) = self.videos.remove(&id) {
             self.index.videos.updated(Some(&old), None);
+            self.move_rendered(id, Some(old.project), None);
             self.index_span(id, Some(&old), None);
             self.index.sequences.updated(Some(&old), None);
             self.index.in_place.updated(Some(&old), None);
