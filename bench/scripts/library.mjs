@@ -170,7 +170,7 @@ const storage = async (videos) => {
   console.log(`Storage report with ${videos} videos, in ms (goal: 200)`);
   const requests = {
     "GET /storage": () => fetchJson(url),
-    "reelmesh storage": () => run(program, ["storage", "--to", node.url]),
+    "reelmesh storage": () => run(program, ["storage", "--server", node.url]),
   };
   for (const [name, request] of Object.entries(requests)) {
     const times = [];
