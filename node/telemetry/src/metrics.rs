@@ -20,7 +20,6 @@ use protocol::http::library::original::SafetySummary;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
-pub const ARCHIVE_STORED: &str = "reelmesh_archive_stored_bytes";
 pub const BACKUP_FAILURE_TIME: &str = "reelmesh_backup_failure_timestamp_seconds";
 pub const BACKUP_TIME: &str = "reelmesh_backup_timestamp_seconds";
 pub const BUILD_INFO: &str = "reelmesh_build_info";
@@ -64,6 +63,7 @@ pub const READY: &str = "reelmesh_ready";
 pub const SITE_BACKLOG: &str = "reelmesh_site_link_backlog_bytes";
 pub const SITE_TRAFFIC: &str = "reelmesh_site_link_bytes_per_second";
 pub const STORED: &str = "reelmesh_stored_bytes";
+pub const STORED_IN_ARCHIVE: &str = "reelmesh_archive_stored_bytes";
 pub const UPLOADS_HELD: &str = "reelmesh_uploads_held";
 pub const UPLOADS_PENDING: &str = "reelmesh_uploads_waiting_to_sync";
 pub const UPLOADED_BYTES: &str = "reelmesh_upload_bytes_total";
@@ -375,7 +375,7 @@ fn describe() {
         "Space that this node uses, by kind: originals, trash or cache."
     );
     describe_gauge!(
-        ARCHIVE_STORED,
+        STORED_IN_ARCHIVE,
         Unit::Bytes,
         "Size of the verified originals in the named archive."
     );
@@ -503,7 +503,7 @@ pub fn storage(usage: &Usage, node: NodeId) {
     gauge!(NODE_STORED, "kind" => "trash").set(float(own.trash_bytes));
     gauge!(NODE_STORED, "kind" => "cache").set(float(own.cache_bytes));
     for (name, (_, bytes)) in &usage.archives {
-        gauge!(ARCHIVE_STORED, "archive" => name.clone()).set(float(*bytes));
+        gauge!(STORED_IN_ARCHIVE, "archive" => name.clone()).set(float(*bytes));
     }
 }
 
