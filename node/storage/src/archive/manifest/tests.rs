@@ -1,0 +1,119 @@
+//! Tests of the indexes and checksum files, on a store in memory.
+
+use catalog::Catalog;
+use catalog::archive::{self, Owner};
+use testkit::world::{at_ms, card_id};
+
+use super::*;
+
+const PATH: &str = "Spring/A001 & Küste";
+
+fn card() -> Folder {
+    let record = archive::Folder {
+        id: 1,
+        archive: "nas".to_owned(),
+        project: protocol::id::ProjectId::LIBRARY,
+        owner: Owner::Card(card_id(1)),
+        base: PATH.to_owned(),
+        number: 1,
+        is_used: false,
+        is_closed: false,
+    };
+    let mut folder = Folder::of(&Catalog::default(), &record);
+    folder.empty.insert("CLIP/empty".to_owned());
+    folder
+}
+
+async fn add(store: &Origin, folder: &Folder, paths: &[&str]) {
+    let file = |path: &&str| {
+        let info = FileInfo {
+            path: (*path).to_owned(),
+            number: 1,
+            size_bytes: 3,
+            ..Default::default()
+        };
+        let is_recorded = false;
+        (File { info, is_recorded }, "44bc2cf5ad770999".to_owned())
+    };
+    let files = paths.iter().map(file).collect();
+    record(store, folder, files, at_ms(1000)).await.unwrap();
+}
+
+async fn text(store: &Origin, key: &str) -> String {
+    String::from_utf8(store.get(key, BYTES_MAX).await.unwrap().into()).unwrap()
+}
+
+async fn history(store: &Origin) -> Vec<String> {
+    let listed = store.list(&format!("{PATH}/ascmhl")).await.unwrap();
+    listed.into_keys().collect()
+}
+
+#[tokio::test]
+async fn each_batch_with_new_files_is_one_generation() {
+    let (store, folder) = (Origin::in_memory(), card());
+    for paths in [["a & b.mov"].as_slice(), &["a & b.mov", "Täke.xml"], &["Täke.xml"]] {
+        add(&store, &folder, paths).await;
+    }
+    let keys = history(&store).await;
+    assert_eq!(keys.len(), 3);
+    let chain = text(&store, &folder.chain_key()).await;
+    for (key, expected) in keys.iter().zip([vec!["a & b.mov", "CLIP/empty"], vec!["Täke.xml"]]) {
+        let generation = text(&store, key).await;
+        let entries = mhl::parse(&generation).unwrap();
+        assert_eq!(entries.iter().map(|it| it.path.as_str()).collect::<Vec<_>>(), expected);
+        let mut c4 = Hasher::new(Algorithm::C4);
+        c4.update(generation.as_bytes());
+        assert!(chain.contains(&c4.text()));
+    }
+    let indexes = all_indexes(&store).await.unwrap();
+    let second = read_index(&store, &indexes[1].2).await.unwrap().unwrap();
+    assert_eq!(second.folder, folder.info);
+    assert_eq!(second.files[0].name(), "Täke.xml");
+}
+
+#[tokio::test]
+async fn a_call_without_files_repairs_a_crash() {
+    let (store, folder) = (Origin::in_memory(), card());
+    let key = folder.chain_key();
+    add(&store, &folder, &["a.mov"]).await;
+    let first = text(&store, &key).await;
+    add(&store, &folder, &["b.mov"]).await;
+    let (keys, complete) = (history(&store).await, text(&store, &key).await);
+    for chain in [first, "damaged".to_owned()] {
+        store.put(&key, chain.into()).await.unwrap();
+        store.delete(&keys[1]).await.unwrap();
+        add(&store, &folder, &[]).await;
+        assert_eq!(history(&store).await, keys);
+        assert_eq!(text(&store, &key).await, complete);
+    }
+}
+
+#[tokio::test]
+async fn a_cards_own_history_stands() {
+    let (store, mut folder) = (Origin::in_memory(), card());
+    add(&store, &folder, &["a.mov"]).await;
+    folder.has_own_history = true;
+    make_way(&store, &folder).await.unwrap();
+    store.put(&folder.chain_key(), "own".into()).await.unwrap();
+    add(&store, &folder, &["ascmhl/ascmhl_chain.xml"]).await;
+    make_way(&store, &folder).await.unwrap();
+    add(&store, &card(), &["b.mov"]).await;
+    assert!(!remove(&store, &folder).await.unwrap());
+    assert_eq!(history(&store).await, [folder.chain_key()]);
+    assert_eq!(text(&store, &folder.chain_key()).await, "own");
+}
+
+#[tokio::test]
+async fn a_folder_is_removed_only_without_other_files() {
+    let (store, folder) = (Origin::in_memory(), card());
+    add(&store, &folder, &["a.mov"]).await;
+    for (name, contents) in [("a.mov", "abc"), ("other", ""), ("ascmhl/other.mhl", "abc")] {
+        let key = format!("{PATH}/{name}");
+        store.put(&key, contents.into()).await.unwrap();
+        assert!(!remove(&store, &folder).await.unwrap(), "{name}");
+        store.delete(&key).await.unwrap();
+    }
+    assert!(remove(&store, &folder).await.unwrap());
+    let left: Vec<String> = store.list("").await.unwrap().into_keys().collect();
+    assert_eq!(left, [".reelmesh/README.txt"]);
+}
