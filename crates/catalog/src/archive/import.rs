@@ -1,0 +1,445 @@
+//! Pure: adds the files that an archive's indexes list to the library, as archived originals.
+//!
+//! An index is untrusted. An import only adds records, and never replaces a file or a card's path.
+
+use protocol::Record;
+use protocol::archive_index::{CardInfo, FileInfo, FolderInfo, OwnerInfo, SequenceInfo};
+use protocol::id::{ProjectId, VideoId};
+use protocol::name::{folded, portable};
+use protocol::sequence::name::Pattern;
+use protocol::time::Timestamp;
+use protocol::upload::card::{CardLocation, PATH_BYTES_MAX, check_path};
+
+use super::folder::storable;
+use super::index::name_hash;
+use super::restore::KEPT_FOR;
+use super::{Archival, ArchiveCopy, CopyState, Folder, FolderId, Local, Owner};
+use crate::Catalog;
+use crate::access::caller::{Actor, Principal};
+use crate::access::users::{ChangeProject, CreateProject, UserCommand};
+use crate::context::Context;
+use crate::library::video::Video;
+use crate::limits::{self, count};
+use crate::outcome::{Rejection, Reply};
+use crate::sequence::command::OpenSequence;
+use crate::sequence::pack::{Pack, PackState};
+use crate::sequence::{Origin, SequenceCommand};
+use crate::upload::card::{AddFile, CardCommand, Slot};
+
+/// Number of files in one command, which then fits into a transaction with the longest paths.
+pub const IMPORTED_AT_ONCE: usize = 50;
+/// A file that has this many copies in archives gets no more, which bounds its record.
+const COPIES_PER_FILE: usize = 64;
+/// The project's name is cut to this length to make room for a suffix.
+const RENAMED_CHARS: usize = 80;
+
+/// Imports files of one index.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct ImportFiles {
+    pub archive: String,
+    pub folder: FolderInfo,
+    pub recorded_at: Timestamp,
+    pub files: Vec<FileInfo>,
+    /// Empty files to add to the folder's card, if the card exists.
+    pub empty: Vec<String>,
+}
+
+/// Why a file isn't imported.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum Skip {
+    #[error("the library already has it")]
+    Known,
+    #[error("you can't see its project")]
+    Hidden,
+    #[error("its entry in the index is not valid")]
+    Invalid,
+    #[error("another file has its ID, its folder, its path on the card or its sequence's name")]
+    Conflict,
+}
+
+/// The path in an archive's folder for a path on a card.
+pub fn stored_path(path: &str) -> String {
+    storable(portable(path))
+}
+
+impl ImportFiles {
+    /// The path of the folder in the archive.
+    pub fn folder_path(&self) -> String {
+        self.record(self.folder.project).path()
+    }
+
+    /// The folder's record, without an ID.
+    fn record(&self, project: ProjectId) -> Folder {
+        Folder {
+            id: 0,
+            archive: self.archive.clone(),
+            project,
+            owner: match &self.folder.owner {
+                OwnerInfo::Card(card) => Owner::Card(card.id),
+                OwnerInfo::Sequence(sequence) => Owner::Sequence(sequence.id),
+                OwnerInfo::Day(date) => Owner::Day(date.clone()),
+            },
+            base: self.folder.base.clone(),
+            number: self.folder.number,
+            is_used: true,
+            is_closed: false,
+        }
+    }
+
+    fn is_valid(&self) -> bool {
+        let FolderInfo { base, owner, .. } = &self.folder;
+        let is_line = |text: &str| text.len() <= PATH_BYTES_MAX && !text.contains(char::is_control);
+        let is_owner_valid = match owner {
+            OwnerInfo::Card(card) => is_line(&card.name),
+            OwnerInfo::Sequence(it) => {
+                let mut texts = [&it.prefix, &it.suffix, &it.folder].into_iter();
+                texts.all(|text| is_line(text)) && it.settings.layer.as_deref().is_none_or(is_line)
+            }
+            OwnerInfo::Day(date) => is_line(date),
+        };
+        is_owner_valid
+            && is_line(&self.folder.project_name)
+            && self.folder.number > 0
+            && check_path(base).is_ok()
+            && base.matches('/').count() == 1
+            && !base.starts_with('.')
+    }
+
+    fn card(&self) -> Option<&CardInfo> {
+        match &self.folder.owner {
+            OwnerInfo::Card(card) => Some(card),
+            OwnerInfo::Sequence(_) | OwnerInfo::Day(_) => None,
+        }
+    }
+
+    fn sequence(&self) -> Option<&SequenceInfo> {
+        match &self.folder.owner {
+            OwnerInfo::Sequence(sequence) => Some(sequence),
+            OwnerInfo::Card(_) | OwnerInfo::Day(_) => None,
+        }
+    }
+
+    fn slot(&self, path: Option<&String>) -> Option<Slot> {
+        let (card, path) = (self.card()?.id, path?.clone());
+        Some(Slot { card, path })
+    }
+}
+
+impl Catalog {
+    /// Whether each file of `request` would be imported for `by`.
+    pub fn check_import(&self, by: Option<Actor>, request: &ImportFiles) -> Vec<Result<(), Skip>> {
+        let folder = self.folder_to_import(by, request);
+        let check = |file| self.check_file_to_import(by, request, folder?, file);
+        request.files.iter().map(check).collect()
+    }
+
+    /// The empty files of `request` that its card lacks.
+    pub fn empty_files_to_import(&self, by: Option<Actor>, request: &ImportFiles) -> Vec<String> {
+        let card = request.card().and_then(|card| self.card(card.id));
+        let Some(card) = card.filter(|_| self.folder_to_import(by, request).is_ok()) else {
+            return Vec::new();
+        };
+        let is_new = |path: &&String| check_path(path).is_ok() && !card.empty.contains(*path);
+        request.empty.iter().filter(is_new).cloned().collect()
+    }
+
+    pub(super) fn import_from_archive(
+        &mut self,
+        context: &mut Context,
+        request: &ImportFiles,
+    ) -> Result<Reply, Rejection> {
+        let is_cold = self.archive_or_refuse(&request.archive)?.details.is_cold;
+        let given = count(request.files.len() + request.empty.len());
+        limits::at_most("the number of files", given, count(IMPORTED_AT_ONCE))?;
+        let mut reply = Reply::Already;
+        if self.check_import(context.by, request).contains(&Ok(())) {
+            let project = self.import_project(context, request)?;
+            let folder = self.import_folder(context, request, project);
+            if let Some(sequence) = request.sequence() {
+                self.import_sequence(context, sequence, project);
+            }
+            let verified_at = Some(request.recorded_at.min(context.at));
+            for file in &request.files {
+                // An earlier file of this command may have taken its name.
+                if (self.check_file_to_import(context.by, request, Some(folder), file)).is_err() {
+                    continue;
+                }
+                let copy = ArchiveCopy {
+                    archive: request.archive.clone(),
+                    folder,
+                    path: file.path.clone(),
+                    number: file.number,
+                    state: if is_cold { CopyState::Cold } else { CopyState::Online },
+                    is_due: false,
+                    epoch: self.archive.next_number(),
+                    verified_at,
+                    checked_at: verified_at,
+                };
+                self.import_original(context, request, project, file, copy);
+            }
+            reply = Reply::Done;
+        }
+        for path in self.empty_files_to_import(context.by, request) {
+            if self.import_card_path(context, request, None, Some(&path)) {
+                reply = Reply::Done;
+            }
+        }
+        Ok(reply)
+    }
+
+    fn project_to_import(&self, request: &ImportFiles) -> ProjectId {
+        if self.has_users() { request.folder.project } else { ProjectId::LIBRARY }
+    }
+
+    fn can_import_into(&self, by: Option<Actor>, id: ProjectId) -> bool {
+        let permissions = self.permissions_of(by);
+        // An API token can't be a member of the sealed project that its import has created.
+        let is_new = (self.project(id)).is_some_and(|it| it.is_sealed && it.members.is_empty());
+        let is_forgotten = self.project(id).is_none() && self.was_sealed(id);
+        (permissions.sees(id) || (is_new && permissions.user.is_none()))
+            && !(is_forgotten && permissions.account.is_some())
+    }
+
+    /// The ID of the folder of `request`; `None` if it has no record yet.
+    fn folder_to_import(
+        &self,
+        by: Option<Actor>,
+        request: &ImportFiles,
+    ) -> Result<Option<FolderId>, Skip> {
+        let new = request.record(self.project_to_import(request));
+        if !self.can_import_into(by, new.project) {
+            return Err(Skip::Hidden);
+        }
+        if !request.is_valid() {
+            return Err(Skip::Invalid);
+        }
+        if !self.archive.folder_paths.contains(&new.path_key()) {
+            return Ok(None);
+        }
+        // Most folders are open, which saves the scan.
+        let open = self.archive.open_folders.get(&new.owner_key());
+        let open = open.and_then(|id| self.archive.folders.get(id));
+        let found = open.into_iter().chain(self.archive.folders.values()).find(|it| {
+            (&it.owner, it.number, &it.base, &it.archive)
+                == (&new.owner, new.number, &new.base, &new.archive)
+        });
+        found.map(|it| Some(it.id)).ok_or(Skip::Conflict)
+    }
+
+    fn check_file_to_import(
+        &self,
+        by: Option<Actor>,
+        request: &ImportFiles,
+        folder: Option<FolderId>,
+        file: &FileInfo,
+    ) -> Result<(), Skip> {
+        let is_valid = check_path(&file.path).is_ok()
+            && file.card_path.as_deref().is_none_or(|it| check_path(it).is_ok())
+            && limits::check_filename(&file.filename, &self.settings).is_ok()
+            && (file.number > 0 && file.size_bytes > 0 && file.xxh64.len() == 16)
+            && file.pack.is_some() == request.sequence().is_some()
+            && file.pack.is_none_or(|number| u32::try_from(number).is_ok());
+        if !is_valid {
+            return Err(Skip::Invalid);
+        }
+        let known = self.original(file.video);
+        if known.is_some_and(|it| !self.can_import_into(by, it.project)) {
+            return Err(Skip::Hidden);
+        }
+        let name = file.name();
+        if let Some(id) = folder {
+            // Two records of one file would delete each other's copy.
+            let names = self.archive_index().names.get(&id);
+            let is_deleted = self.archive.due_deletions.contains(&(id, folded(&name)));
+            if is_deleted || names.is_some_and(|names| names.contains(&name_hash(&name))) {
+                return Err(Skip::Known);
+            }
+        }
+        let is_trashed = |id: VideoId| self.trashed(id).is_some();
+        if is_trashed(file.video) || request.sequence().is_some_and(|it| is_trashed(it.id)) {
+            return Err(Skip::Known);
+        }
+        let is_free = if let Some(known) = known {
+            (known.blob, known.size_bytes) == (Some(file.blake3), file.size_bytes)
+                && (known.in_place.is_none() && known.sequence.is_none())
+                && known.archive_copies().count() < COPIES_PER_FILE
+        } else if let Some(info) = request.sequence() {
+            let project = self.project_to_import(request);
+            match self.video(info.id) {
+                Some(video) => {
+                    self.can_import_into(by, video.project) && self.project_for_pack(info.id).is_ok()
+                }
+                None => self.find_sequence(project, &info.folder, &pattern(info)).is_none(),
+            }
+        } else {
+            let other = request.slot(file.card_path.as_ref()).and_then(|it| self.file_at(&it));
+            let other = other.and_then(|id| self.video(id));
+            if other.is_some_and(|it| it.blob == Some(file.blake3)) {
+                return Err(Skip::Known);
+            }
+            // A video can do without its card, but a sidecar file can't.
+            other.is_none() || file.is_media
+        };
+        is_free.then_some(()).ok_or(Skip::Conflict)
+    }
+
+    /// Creates the project if needed. Projects are matched by ID, because one with the same name
+    /// can have other members.
+    fn import_project(
+        &mut self,
+        context: &mut Context,
+        request: &ImportFiles,
+    ) -> Result<ProjectId, Rejection> {
+        let (project, info) = (self.project_to_import(request), &request.folder);
+        if project == ProjectId::LIBRARY {
+            return Ok(project);
+        }
+        if self.project(project).is_none() {
+            let start: String = info.project_name.chars().take(RENAMED_CHARS).collect();
+            let mut create = |name| {
+                let create = UserCommand::CreateProject(CreateProject { project, name });
+                self.change_users(context, create)
+            };
+            create(info.project_name.clone())
+                .or_else(|_| create(format!("{start} (imported)")))
+                .or_else(|_| create(project.to_string()))?;
+        }
+        // A project that is older than the index has its own, current settings.
+        let imported = self.project(project).filter(|it| it.created_at >= request.recorded_at);
+        if let Some(imported) = imported {
+            let change = ChangeProject {
+                project,
+                is_sealed: info.is_sealed.then_some(true),
+                locked_until: info.locked_until.max(imported.locked_until),
+                ..Default::default()
+            };
+            // Sealing, and extending a lock, can't fail.
+            drop(self.change_users(context, UserCommand::ChangeProject(change)));
+        }
+        Ok(project)
+    }
+
+    fn import_folder(
+        &mut self,
+        context: &Context,
+        request: &ImportFiles,
+        project: ProjectId,
+    ) -> FolderId {
+        let known = self.folder_to_import(context.by, request).ok().flatten();
+        let known = known.and_then(|id| self.archive_folder(id)).cloned();
+        let mut folder = known.unwrap_or_else(|| {
+            let mut folder = request.record(project);
+            folder.id = self.archive.next_number();
+            folder.is_closed = self.archive.open_folders.contains_key(&folder.owner_key());
+            folder
+        });
+        folder.is_used = true;
+        let id = folder.id;
+        self.archive.put_folder(folder);
+        if let Some(archive) = self.archive.archives.get_mut(&request.archive) {
+            archive.is_used = true;
+        }
+        id
+    }
+
+    fn import_sequence(&mut self, context: &mut Context, info: &SequenceInfo, project: ProjectId) {
+        let pattern = pattern(info);
+        let same_name = self.find_sequence(project, &info.folder, &pattern);
+        if self.original(info.id).or(same_name).is_some() {
+            return;
+        }
+        let open = SequenceCommand::Open(Box::new(OpenSequence {
+            video: info.id,
+            pattern,
+            folder: info.folder.clone(),
+            origin: Origin::Uploaded,
+            expected: info.expected,
+            settings: info.settings.clone(),
+        }));
+        let by = context.by;
+        let who = by.map_or(Principal::CLUSTER, |by| by.who);
+        context.by = Some(Actor { who, project });
+        // If the sequence isn't valid, its packs are skipped.
+        drop(self.change_sequence(context, open));
+        context.by = by;
+    }
+
+    fn import_original(
+        &mut self,
+        context: &mut Context,
+        request: &ImportFiles,
+        project: ProjectId,
+        file: &FileInfo,
+        copy: ArchiveCopy,
+    ) {
+        let (id, card_path) = (file.video, file.card_path.as_ref());
+        if let Ok(mut known) = self.video_or_refuse(id) {
+            known.archival.get_or_insert_default().copies.push(copy);
+            self.put_video(context, known);
+            self.import_card_path(context, request, Some(id), card_path);
+            return;
+        }
+        let created_at = file.uploaded_at.min(context.at);
+        let mut video = Video::new(id, file.filename.clone(), project, created_at);
+        let mut archival = Archival {
+            copies: vec![copy],
+            local: Local::Free,
+            ..Default::default()
+        };
+        video.size_bytes = file.size_bytes;
+        if let Some((info, number)) = request.sequence().zip(file.pack) {
+            let Ok(project) = self.project_for_pack(info.id) else {
+                return;
+            };
+            // Only a node that has a pack can add its frames to the frame list.
+            (archival.local, archival.is_restoring) = (Local::Until(context.at + KEPT_FOR), true);
+            (video.project, video.blob, video.is_stored_only) = (project, Some(file.blake3), true);
+            video.archival = Some(Box::new(archival));
+            video.pack = Some(Box::new(Pack {
+                sequence: info.id,
+                number,
+                state: PackState::Pending,
+            }));
+            self.put_video(context, video);
+            return;
+        }
+        // As in an upload, the card decides what kind of file it is before it has an original.
+        self.put_video(context, video);
+        self.import_card_path(context, request, Some(id), card_path);
+        if let Ok(mut video) = self.video_or_refuse(id) {
+            video.archival = Some(Box::new(archival));
+            self.store_original(context, video, file.blake3, Vec::new());
+        }
+    }
+
+    /// Adds a file or an empty file to the folder's card, if no file has its path.
+    fn import_card_path(
+        &mut self,
+        context: &mut Context,
+        request: &ImportFiles,
+        video: Option<VideoId>,
+        path: Option<&String>,
+    ) -> bool {
+        let slot = request.slot(path).filter(|slot| self.file_at(slot).is_none());
+        let Some((card, slot)) = request.card().zip(slot) else {
+            return false;
+        };
+        let location = CardLocation {
+            card: card.id,
+            name: card.name.clone(),
+            path: slot.path,
+            files: card.files,
+            expected: None,
+        };
+        let add = CardCommand::File(AddFile { video, location });
+        self.change_cards(context, add) == Ok(Reply::Done)
+    }
+}
+
+fn pattern(info: &SequenceInfo) -> Pattern {
+    Pattern {
+        prefix: info.prefix.clone(),
+        padding: info.padding,
+        suffix: info.suffix.clone(),
+    }
+}

@@ -1,0 +1,140 @@
+//! Importing the files of an archive into a new catalogue.
+
+use catalog::archive::import::{ImportFiles, Skip};
+use catalog::archive::{ArchiveCommand, Details, Mount, Tier};
+use catalog::library::trash::TrashCommand;
+use catalog::{Command, Reply};
+use protocol::archive_index::{CardInfo, FileInfo, FolderInfo, OwnerInfo, SequenceInfo};
+use protocol::format_level::FormatLevel;
+use protocol::id::{NodeId, ProjectId, UserId};
+use testkit::commands;
+use testkit::world::{World, at_ms, blob, card_id, node, video_id};
+
+fn file(number: u64, path: &str) -> FileInfo {
+    FileInfo {
+        path: path.to_owned(),
+        number: 1,
+        size_bytes: 100,
+        blake3: blob(number),
+        xxh64: "44bc2cf5ad770999".to_owned(),
+        video: video_id(number),
+        filename: path.to_owned(),
+        uploaded_at: at_ms(1),
+        card_path: Some(path.to_owned()),
+        ..Default::default()
+    }
+}
+
+/// A card with a video, a sidecar file and an empty file.
+pub(crate) fn card() -> ImportFiles {
+    ImportFiles {
+        archive: "nas".to_owned(),
+        folder: FolderInfo {
+            base: "Spring/A001".to_owned(),
+            number: 2,
+            project: project(),
+            project_name: "Spring".to_owned(),
+            is_sealed: true,
+            locked_until: Some(at_ms(5)),
+            owner: OwnerInfo::Card(CardInfo {
+                id: card_id(1),
+                name: "A001".to_owned(),
+                files: Some(3),
+            }),
+        },
+        recorded_at: at_ms(2),
+        files: vec![file(1, "a.mov"), file(2, "a.txt")],
+        empty: vec!["empty".to_owned()],
+    }
+}
+
+fn project() -> ProjectId {
+    ProjectId::from_uuid(*video_id(77).as_uuid())
+}
+
+fn apply(world: &mut World, command: Command) -> Reply {
+    let reply = world.apply(at_ms(1000), command).reply.expect("accepted");
+    world.assert_invariants();
+    reply
+}
+
+fn import(world: &mut World, request: &ImportFiles) -> Reply {
+    let command = ArchiveCommand::Import(Box::new(request.clone()));
+    apply(world, Command::Archive(command))
+}
+
+fn cluster() -> World {
+    let mut world = World::at_level(FormatLevel::NEWEST);
+    apply(&mut world, commands::announce(node(1)));
+    let mount = ArchiveCommand::Mount(Mount {
+        archive: "nas".to_owned(),
+        node: NodeId(1),
+        details: Some(Details::default()),
+    });
+    apply(&mut world, Command::Archive(mount));
+    world
+}
+
+#[test]
+fn a_card_is_imported_once_and_stays_in_the_archive() {
+    let mut world = cluster();
+    assert_eq!(import(&mut world, &card()), Reply::Done);
+    let all = &world.catalog;
+    let video = all.video(video_id(1)).unwrap();
+    assert_eq!((video.tier(), video.project), (Tier::Archived, ProjectId::LIBRARY));
+    let copy = video.archive_copies().next().unwrap();
+    assert_eq!(all.archive_key(copy).unwrap(), "Spring/A001-2/a.mov");
+    assert_eq!(copy.verified_at, Some(at_ms(2)));
+    assert_eq!(all.jobs_of_video(video.id).count(), 1);
+    assert!(all.video(video_id(2)).unwrap().is_sidecar());
+    assert!(all.card(card_id(1)).unwrap().empty.contains("empty"));
+
+    apply(&mut world, Command::Trash(TrashCommand::Put { video: video_id(1) }));
+    assert_eq!(import(&mut world, &card()), Reply::Already);
+}
+
+#[test]
+fn a_sealed_project_is_not_merged_with_another_of_its_name() {
+    let mut world = cluster();
+    let other = ProjectId::from_uuid(*video_id(78).as_uuid());
+    let admin = commands::create_user(UserId::from_uuid(*other.as_uuid()), "ana", true);
+    apply(&mut world, Command::Users(admin));
+    apply(&mut world, Command::Users(commands::create_project(other, "Spring")));
+    import(&mut world, &card());
+    let imported = world.catalog.project(project()).unwrap();
+    assert_eq!((imported.name.as_str(), imported.is_sealed), ("Spring (imported)", true));
+    assert_eq!(world.catalog.video(video_id(1)).unwrap().project, project());
+}
+
+#[test]
+fn invalid_and_conflicting_entries_are_skipped() {
+    let (mut world, mut request) = (cluster(), card());
+    import(&mut world, &request);
+    let mut replaced = file(4, "a.txt");
+    replaced.number = 2;
+    let mut other_contents = file(1, "b.mov");
+    other_contents.blake3 = blob(9);
+    request.files = vec![file(3, "../a.mov"), file(5, "A.MOV"), replaced, other_contents];
+    let expected = [Skip::Invalid, Skip::Known, Skip::Conflict, Skip::Conflict];
+    assert_eq!(world.catalog.check_import(None, &request), expected.map(Err));
+    assert_eq!(import(&mut world, &request), Reply::Already);
+    request.folder.base = ".reelmesh/chunks".to_owned();
+    assert_eq!(world.catalog.check_import(None, &request), [Err(Skip::Invalid); 4]);
+}
+
+#[test]
+fn the_packs_of_a_sequence_are_restored_for_indexing() {
+    let (mut world, mut request) = (cluster(), card());
+    request.folder.owner = OwnerInfo::Sequence(SequenceInfo {
+        id: video_id(9),
+        prefix: "sh010.".to_owned(),
+        padding: 4,
+        suffix: ".exr".to_owned(),
+        ..Default::default()
+    });
+    (request.files[0].pack, request.files[1].pack) = (Some(7), Some(3));
+    import(&mut world, &request);
+    let packs = world.catalog.pending_packs_of(video_id(9));
+    let packs: Vec<_> = packs.map(|it| (it.id, it.tier())).collect();
+    assert_eq!(packs, [2, 1].map(|it| (video_id(it), Tier::Restoring)));
+}

@@ -1,0 +1,115 @@
+//! `reelmesh originals import`: adds the files in an archive to the library.
+
+use protocol::http::storage::import::{ArchiveImport, ImportArchive};
+
+use crate::client::Client;
+use crate::progress::print_notice;
+use crate::{Error, Kind, Shared, prompt, table};
+
+/// Number of errors that are kept.
+const ERRORS_LISTED: usize = 100;
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Args {
+    /// The archive's name in `cluster.toml`.
+    archive: String,
+    /// Import only the project that had this name when its files were archived.
+    #[arg(long, value_name = "NAME")]
+    project: Option<String>,
+    /// Show how much would be imported, and change nothing.
+    #[arg(long)]
+    dry_run: bool,
+    /// Don't ask before importing from a cold archive.
+    #[arg(long)]
+    yes: bool,
+}
+
+pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
+    let client = Client::new(shared)?;
+    let mut request = ImportArchive {
+        archive: args.archive,
+        project: args.project,
+        dry_run: true,
+        cursor: None,
+    };
+    let mut total = all_parts(shared, &client, request.clone()).await?;
+    if !args.dry_run {
+        if total.is_cold && total.files > 0 && !args.yes {
+            confirm(&total)?;
+        }
+        request.dry_run = false;
+        total = all_parts(shared, &client, request).await?;
+    }
+    let unless_zero = |number: u64, text: String| if number == 0 { String::new() } else { text };
+    let files = |number: u64| unless_zero(number, table::count(number, "file"));
+    let restored = format!("{} of image sequences", table::bytes(total.restore_bytes));
+    let fields = [
+        (if args.dry_run { "To import" } else { "Imported" }, amount(&total)),
+        ("To restore", unless_zero(total.restore_bytes, restored)),
+        ("Projects", table::printable(&total.projects.join(", "))),
+        ("Known", files(total.known)),
+        ("Missing", files(total.missing)),
+    ];
+    table::details(shared, &total, &fields);
+    if !shared.json {
+        for error in &total.errors {
+            print_notice(&table::printable(error));
+        }
+        if let Some(problem) = &total.archive_problem {
+            print_notice(&table::printable(&format!("The archive needs attention: {problem}.")));
+        }
+    }
+    if total.failed > 0 {
+        let message = format!("{} can't be imported", table::count(total.failed, "file"));
+        return Err(Error::new(Kind::Failed, message));
+    }
+    Ok(())
+}
+
+fn amount(total: &ArchiveImport) -> String {
+    let files = table::count(total.files, "file");
+    format!("{files}, {}", table::bytes(total.size_bytes))
+}
+
+/// Asks before an import that can cost money or load tapes.
+fn confirm(total: &ArchiveImport) -> Result<(), Error> {
+    let cost = format!(
+        "importing {} from a cold archive restores {} now, and the videos as its `auto_restore` limit allows",
+        amount(total),
+        table::bytes(total.restore_bytes)
+    );
+    if prompt::is_interactive() && prompt::confirm(&format!("Warning: {cost}. Continue?")) {
+        return Ok(());
+    }
+    Err(Error::new(Kind::Usage, cost).hint("add --yes to import it"))
+}
+
+/// Requests the parts of the archive one by one, and adds up their results.
+async fn all_parts(
+    shared: &Shared,
+    client: &Client,
+    mut request: ImportArchive,
+) -> Result<ArchiveImport, Error> {
+    let mut total = ArchiveImport::default();
+    loop {
+        let part: ArchiveImport = client.post_and_wait("/originals/import", &request).await?;
+        total.files += part.files;
+        total.size_bytes += part.size_bytes;
+        total.restore_bytes += part.restore_bytes;
+        total.known += part.known;
+        total.missing += part.missing;
+        total.failed += part.failed;
+        total.errors.extend(part.errors);
+        total.errors.truncate(ERRORS_LISTED);
+        total.projects.extend(part.projects);
+        total.projects.sort_unstable();
+        total.projects.dedup();
+        (total.is_cold, total.archive_problem) = (part.is_cold, part.archive_problem);
+        request.cursor = part.next_cursor;
+        if request.cursor.is_none() {
+            return Ok(total);
+        }
+        let verb = if request.dry_run { "Found" } else { "Imported" };
+        crate::progress::confirm(shared, &format!("{verb} {} so far.", amount(&total)));
+    }
+}
