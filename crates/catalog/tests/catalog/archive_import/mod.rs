@@ -10,7 +10,7 @@ use protocol::id::{NodeId, ProjectId, UserId};
 use testkit::commands;
 use testkit::world::{World, at_ms, blob, card_id, node, video_id};
 
-fn file(number: u64, path: &str) -> FileInfo {
+pub(crate) fn file(number: u64, path: &str) -> FileInfo {
     FileInfo {
         path: path.to_owned(),
         number: 1,
