@@ -1,10 +1,11 @@
 //! Pure: the invariants of the catalogue, one function each.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::id::{NodeId, ProjectId};
 use protocol::job::Unit;
 use protocol::media::FrameRange;
+use protocol::name::folded;
 
 use super::Catalog;
 use crate::cluster::node::Role;
@@ -36,6 +37,7 @@ pub fn check(catalog: &Catalog) -> Vec<Violation> {
     charges_are_consistent(catalog, &mut found);
     pools_are_consistent(catalog, &mut found);
     sequences_are_consistent(catalog, &mut found);
+    archives_are_consistent(catalog, &mut found);
     found.0
 }
 
@@ -59,6 +61,35 @@ fn indexes_match_the_records(catalog: &Catalog, found: &mut Violations) {
         "the indexes match the records",
         "catalogue",
     );
+}
+
+fn archives_are_consistent(catalog: &Catalog, found: &mut Violations) {
+    let (mut names, mut epochs) = (BTreeSet::new(), BTreeSet::new());
+    for file in catalog.originals_after(None) {
+        for copy in file.archival.iter().flat_map(|it| &it.copies) {
+            let folder = catalog.archive_folder(copy.folder);
+            found.require(
+                folder.is_some_and(|it| it.archive == copy.archive && !it.is_closed)
+                    && catalog.archive(&copy.archive).is_some(),
+                "a copy's archive exists, and its folder is open",
+                file.id,
+            );
+            let key = catalog.archive_key(copy).map(|key| folded(&key));
+            found.require(
+                names.insert((&copy.archive, key)) && epochs.insert(copy.epoch),
+                "a copy's path in its archive and its epoch are unique",
+                file.id,
+            );
+            found.require(
+                !copy.is_intact() || copy.verified_at.is_some(),
+                "an intact copy in an archive was verified",
+                file.id,
+            );
+        }
+    }
+    for job in catalog.jobs().filter(|job| job.is_parked) {
+        found.require(job.state == State::Waiting, "only queued jobs are parked", job.id);
+    }
 }
 
 fn charges_are_consistent(catalog: &Catalog, found: &mut Violations) {

@@ -285,8 +285,9 @@ fn count(catalog: &raft::Handle, data_dir: &Path, cluster: ClusterId) -> anyhow:
     blob::unmerge::recover_packs(catalog, &blobs).context("cannot list the originals")?;
     Ok(catalog.read(|catalog| {
         let videos = || catalog.videos_after(None);
-        // In-place media was never in the data folder, and a frame list can be rebuilt.
+        // In-place and archived media aren't in the data folder, and a frame list can be rebuilt.
         let stored = videos().filter(|it| it.in_place.is_none() && it.sequence().is_none());
+        let stored = stored.filter(|it| !it.is_only_in_archives());
         let originals: BTreeSet<_> = stored.filter_map(|video| video.blob).collect();
         let is_missing = |hash: &&BlobHash| !blobs.contains(hash);
         Restored {

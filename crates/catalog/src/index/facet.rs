@@ -22,6 +22,8 @@ pub(crate) enum Facet {
     /// The node has a copy of the original.
     Holder(NodeId),
     Holding(Arc<Holding>),
+    /// The original is only in a cold archive.
+    Cold,
     Project(ProjectId),
     /// Camera make and model.
     Camera(Arc<str>),
@@ -57,6 +59,7 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
     facets.extend(cards.into_iter().map(Facet::Card));
     facets.extend(video.copies.iter().copied().map(Facet::Holder));
     facets.extend(Holding::of(video).map(Arc::new).map(Facet::Holding));
+    facets.extend(video.is_cold().then_some(Facet::Cold));
     facets.push(Facet::Project(video.project));
     facets.push(Facet::Rating(video.annotation.rating));
     let fields = video.fields.iter();

@@ -33,7 +33,10 @@ impl Catalog {
         nodes: &[NodeId],
         can_edit: bool,
     ) -> Option<VideoId> {
-        let repaired = self.repair_originals(context, blob, nodes);
+        let mut repaired = self.repair_originals(context, blob, nodes);
+        if can_edit && !nodes.is_empty() {
+            repaired.extend(self.copy_to_archived(context, upload, blob, nodes));
+        }
         if repaired.is_empty() || !can_edit || self.has_user_work(upload) {
             return None;
         }
@@ -70,6 +73,30 @@ impl Catalog {
         } else {
             self.reclassify_file(context, video);
         }
+        Some(id)
+    }
+
+    /// Records copies on `nodes` for the archived video that `upload` repeats, and returns it.
+    /// [`crate::upload::resume::AdoptOriginal`] recognises only originals that a node has.
+    fn copy_to_archived(
+        &mut self,
+        context: &mut Context,
+        upload: VideoId,
+        blob: BlobHash,
+        nodes: &[NodeId],
+    ) -> Option<VideoId> {
+        let upload = self.video(upload)?;
+        let same = self.videos_of_blob(&blob).find(|video| {
+            (video.project, &video.filename) == (upload.project, &upload.filename)
+                && video.pack.is_none()
+                && video.is_only_in_archives()
+        });
+        let mut video = Video::clone(same?);
+        for node in nodes {
+            video.add_copy(*node);
+        }
+        let id = video.id;
+        self.put_video(context, video);
         Some(id)
     }
 

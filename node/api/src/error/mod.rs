@@ -454,7 +454,11 @@ impl Error {
     pub(super) fn is_original_unavailable(&self) -> bool {
         matches!(
             self.code,
-            "original_away" | "original_not_found" | "original_damaged" | "internal"
+            "original_away"
+                | "original_archived"
+                | "original_not_found"
+                | "original_damaged"
+                | "internal"
         )
     }
 

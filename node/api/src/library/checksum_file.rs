@@ -84,7 +84,7 @@ async fn of_frames(
     id: VideoId,
     algorithm: Algorithm,
 ) -> Result<(String, Vec<NewMhlEntry>), Error> {
-    let frames = Frames::of(api, id).await?;
+    let frames = Frames::readable(api, id).await?;
     let mut files = Vec::new();
     for frame in &frames.list.frames {
         if !frame.has_file() {

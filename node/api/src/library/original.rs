@@ -11,7 +11,9 @@ use axum::response::Response;
 use bytes::Bytes;
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Caller, Principal};
+use catalog::archive::Tier;
 use catalog::library::in_place::Loss;
+use catalog::library::video::Video;
 use futures::stream::BoxStream;
 use media::checksum::Algorithm;
 use node_storage::blob;
@@ -38,6 +40,7 @@ use crate::state::Api;
         (status = 200, content_type = "application/octet-stream"),
         (status = 206, content_type = "application/octet-stream"),
         (status = 404, body = Problem),
+        (status = 409, body = Problem, description = "The original is only in a cold archive"),
         (status = 416, body = Problem)))]
 pub(crate) async fn original(
     State(api): State<Api>,
@@ -113,6 +116,9 @@ pub(crate) async fn find(api: &Api, id: VideoId) -> Result<OpenOriginal, Error> 
             .video(id)
             .ok_or_else(|| Error::video_not_found(id))?;
         let hash = video.blob.ok_or_else(|| Error::original_not_found(id))?;
+        if video.is_cold() {
+            return Err(cold(video, video));
+        }
         Ok::<_, Error>((video.filename.clone(), hash, video.size_bytes))
     })?;
     let original = api.originals.open(hash, size_bytes).await;
@@ -127,6 +133,33 @@ pub(crate) async fn find(api: &Api, id: VideoId) -> Result<OpenOriginal, Error> 
         hash,
         size_bytes,
     })
+}
+
+/// The error for a request that needs `file` of `video`, which is only in a cold archive. Reading it
+/// would cost money or load a tape, so it is refused even during a restore.
+pub(crate) fn cold(video: &Video, file: &Video) -> Error {
+    let (name, id) = (&video.filename, video.id);
+    let restore = match video.slots.first().filter(|_| video.is_sidecar()) {
+        Some(slot) => format!("--card {}", slot.card),
+        None => id.to_string(),
+    };
+    let detail = if file.tier() == Tier::Restoring {
+        format!("The original of {name:?} is being restored from a cold archive. Try again later.")
+    } else {
+        format!(
+            "The original of {name:?} is in a cold archive. Restore it with `reelmesh originals restore {restore}`, then try again."
+        )
+    };
+    Error::conflict("original_archived", detail)
+}
+
+/// Fails if a file that the video is rendered from is only in a cold archive.
+pub(crate) fn check_not_cold(api: &Api, id: VideoId) -> Result<(), Error> {
+    let error = api.catalog.read(|catalog| {
+        let video = catalog.video(id)?;
+        Some(cold(video, catalog.cold_source(video)?))
+    });
+    error.map_or(Ok(()), Err)
 }
 
 /// The error for an original that is lost or was replaced, or whose nodes are all offline.

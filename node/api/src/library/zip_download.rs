@@ -250,7 +250,7 @@ async fn check(api: &Api, mut file: File) -> (File, Option<Error>) {
 
 /// Loads the frame list of a sequence, and checks that its first file can be read.
 async fn readable_frames(api: &Api, id: VideoId) -> Result<Frames, Error> {
-    let frames = Frames::of(api, id).await?;
+    let frames = Frames::readable(api, id).await?;
     let first = frames.files().next().copied().ok_or_else(|| {
         let name = &frames.list.pattern;
         Error::original_away(format!(

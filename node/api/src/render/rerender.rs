@@ -19,7 +19,7 @@ use protocol::http::problem::Problem;
 use protocol::id::VideoId;
 
 use crate::error::Error;
-use crate::library::video;
+use crate::library::{original, video};
 use crate::server::extract::{Id, Json};
 use crate::state::Api;
 
@@ -110,25 +110,28 @@ async fn all_renditions(api: &Api, caller: Caller, id: VideoId) -> Result<Render
 }
 
 /// Fails if no reachable node has an intact copy of the original or can read it from external
-/// storage.
+/// storage or an online archive.
 pub(super) fn check_original(api: &Api, id: VideoId) -> Result<(), Error> {
+    original::check_not_cold(api, id)?;
     let online = api.live.reachable();
     api.catalog.read(|catalog| {
         let video = catalog
             .video(id)
             .ok_or_else(|| Error::video_not_found(id))?;
         let is_away = |file: &&catalog::library::video::Video| {
-            let holders = catalog.holders(file).into_iter();
-            let mut intact = holders.filter(|node| !file.damaged_copies.contains(node));
-            !intact.any(|node| online.contains(&node))
+            !(catalog.intact_holders(file).iter()).any(|node| online.contains(node))
         };
         let away = catalog.sources(video).find(is_away);
         let footage = away.unwrap_or_else(|| catalog.footage(video));
         let name = &video.filename;
-        let mut holders = catalog.holders(footage);
-        holders.retain(|node| !footage.damaged_copies.contains(node));
+        let holders = catalog.intact_holders(footage);
         if holders.iter().any(|node| online.contains(node)) {
             return Ok(());
+        }
+        if footage.is_only_in_archives() {
+            return Err(Error::original_away(format!(
+                "{name:?} can't be rendered, because no online node can read its archive. Its renditions are unchanged. Run `reelmesh doctor` to find the cause."
+            )));
         }
         if !holders.is_empty() {
             return Err(Error::original_away(format!(

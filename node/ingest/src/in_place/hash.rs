@@ -202,7 +202,7 @@ impl Hasher {
 
     /// Pauses for [`IDLE`], or until a scan or a new job needs a hash.
     async fn wait_for_work(&self) {
-        let queued = || self.catalog.read(|all| all.count_of_jobs(Phase::Waiting));
+        let queued = || self.catalog.read(Catalog::count_of_queued_jobs);
         let (before, until) = (queued(), Instant::now() + IDLE);
         while Instant::now() < until {
             tokio::time::sleep(POLL_INTERVAL).await;

@@ -12,7 +12,7 @@ use catalog::sequence::pack::PackState;
 use catalog::sequence::{SequenceCommand, changed_ranges};
 use node_base::runtime::blocking;
 use node_storage::sequence::ListChange;
-use protocol::id::{BlobHash, VideoId};
+use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::sequence::list::FrameList;
 use protocol::sequence::name::Pattern;
 use protocol::sequence::pack::Index;
@@ -133,11 +133,12 @@ impl Service {
             let holdings = all.holdings();
             let lost = holdings.filter(|(it, _)| !it.intact.iter().any(|it| online.contains(it)));
             let is_mine = |video: &VideoId| {
-                let holders = listed(all, *video).map(|it| responsible(it, &online));
+                let holders = listed(all, *video).map(|it| reader(all, it, &online));
                 let holders: Option<Vec<_>> = holders.collect();
                 holders.is_some_and(|it| it.last() == Some(&me))
             };
-            let lost = lost.filter(|(it, _)| it.source == Source::Uploaded);
+            // Frame lists are never archived.
+            let lost = lost.filter(|(it, _)| it.source == Source::Uploaded && it.archives.is_empty());
             lost.flat_map(|(_, videos)| videos)
                 .copied()
                 .filter(is_mine)
@@ -159,9 +160,9 @@ impl Service {
             let sequence = all.video(video)?;
             // This node has just failed to read its own copy, if it has one.
             let is_lost = (sequence.intact_copies()).all(|it| it == me || !online.contains(&it));
-            // Wait for an offline pack, because the list would lose its frames.
+            // Wait for an offline or cold pack, because the list would lose its frames.
             let packs = listed(all, video)
-                .map(|it| responsible(it, &online).and_then(|_| PackFile::of(it)));
+                .map(|it| reader(all, it, &online).and_then(|_| PackFile::of(it)));
             let packs: Vec<_> = packs.collect::<Option<_>>().filter(|_| is_lost)?;
             Some((
                 sequence.blob,
@@ -207,6 +208,14 @@ impl Service {
     fn holds(&self, file: &Video) -> bool {
         file.intact_copies().any(|it| it == self.catalog().node())
     }
+}
+
+/// An online node that has `pack`, or can read it from an online archive.
+fn reader(catalog: &Catalog, pack: &Video, online: &BTreeSet<NodeId>) -> Option<NodeId> {
+    responsible(pack, online).or_else(|| {
+        let nodes = catalog.intact_holders(pack).into_iter();
+        nodes.filter(|node| online.contains(node)).min()
+    })
 }
 
 pub(super) fn pattern_of(catalog: &Catalog, video: VideoId) -> Option<Pattern> {

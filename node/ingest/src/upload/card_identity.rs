@@ -165,19 +165,23 @@ impl Matcher<'_> {
 
     /// Whether [`Self::destination`] needs the hash of `file`, because a recording of the same size
     /// is at its path and can't be read. Guessing would split a card whose original is lost.
+    /// Any archived file needs it too, so that the same content doesn't replace its record.
     pub(super) fn needs_hash(&self, location: &CardLocation, file: Incoming) -> bool {
-        if file.blob.is_some() || !is_recording(&location.path) {
+        if file.blob.is_some() {
             return false;
         }
-        let offline = offline_nodes(self.catalog);
+        let (offline, is_protected) = (offline_nodes(self.catalog), is_recording(&location.path));
         let occupants: Vec<(BlobHash, bool)> = self.catalog.read(|all| {
             let cards = std::iter::successors(Some(location.card), |card| Some(successor(*card)));
             (cards.map(|card| stored_id(all, card, self.project)))
                 .take_while(|card| all.card(*card).is_some())
                 .filter_map(|card| file_at(all, card, &location.path))
                 .filter(|video| video.size_bytes == file.size_bytes)
+                .filter(|video| is_protected || video.is_only_in_archives())
                 .filter_map(|video| {
-                    let is_gone = all.lacks_original(&video) || is_unreachable(&video, &offline);
+                    let is_gone = all.lacks_original(&video)
+                        || video.is_only_in_archives()
+                        || is_unreachable(&video, &offline);
                     Some((video.blob?, is_gone))
                 })
                 .collect()
@@ -237,12 +241,16 @@ impl Matcher<'_> {
             }
             // An unfinished upload can only be compared by its size.
             let Some(blob) = video.blob else { continue };
-            // If the original's node is down, only the size is compared. `destination` still
-            // prevents that original from being replaced.
-            if is_unreachable(&video, &offline) {
+            // If the original is cold or its node is down, only the size is compared. `destination`
+            // still prevents that original from being replaced.
+            if is_unreachable(&video, &offline) || video.is_cold() {
                 continue;
             }
             let sample = self.read(blob, sample_ranges(file.size_bytes)).await;
+            // The size alone doesn't show that an unreadable archive has this recording.
+            if sample.is_none() && video.is_only_in_archives() {
+                continue;
+            }
             if sample.is_some_and(|bytes| BlobHash::of(&bytes) != file.sample) {
                 return None;
             }

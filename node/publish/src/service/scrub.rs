@@ -143,13 +143,14 @@ impl Scrub {
 /// Whether `generation` is published and can be rendered again. Without an original, its remaining
 /// files are all that is left of the video. On-demand renders are checked when they are requested.
 fn is_replaceable(catalog: &Catalog, generation: &Generation) -> bool {
-    let has_copy = |file: &Video| {
-        let mut holders = catalog.holders(file).into_iter();
-        holders.any(|node| !file.damaged_copies.contains(&node))
+    let is_readable = |video: &Video| {
+        let mut files = catalog.sources(video);
+        files.all(|file| !catalog.intact_holders(file).is_empty())
+            && catalog.cold_source(video).is_none()
     };
     generation.stage == Stage::Published
         && !generation.is_on_demand()
-        && (catalog.video(generation.video)).is_some_and(|it| catalog.sources(it).all(has_copy))
+        && (catalog.video(generation.video)).is_some_and(|it| is_readable(it))
 }
 
 async fn is_missing(

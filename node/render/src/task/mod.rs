@@ -103,6 +103,8 @@ pub struct AttemptTask {
     pub workload: Option<Workload>,
     /// Whether it renders segments for a viewer, as opposed to a unit of the video itself.
     pub is_on_demand: bool,
+    /// Whether an original that it reads is only in archives.
+    pub is_archived: bool,
 }
 
 impl AttemptTask {
@@ -168,6 +170,7 @@ impl AttemptTask {
             // An on-demand render is too short to measure, and has only one rendition.
             workload: estimate::workload(catalog, job).filter(|_| !job.is_on_demand()),
             is_on_demand: job.is_on_demand(),
+            is_archived: catalog.inputs_of(job).any(Video::is_only_in_archives),
         })
     }
 
@@ -182,6 +185,10 @@ impl AttemptTask {
             Task::Audio(task) => {
                 let is_raw = matches!(task.probe.container.as_str(), "wav" | "aiff");
                 task.is_independent && (is_raw || task.probe.is_read_in_parts())
+            }
+            // In other containers, a subclip can fall back to a pipeline that doesn't wait for chunks.
+            Task::Clip(task) => {
+                self.is_archived && task.probe.has_sample_index() && task.probe.video.random_access
             }
             Task::StringoutPiece(task) => (task.probe.as_ref())
                 .is_some_and(|probe| probe.video.random_access && probe.is_read_in_parts()),
@@ -379,7 +386,10 @@ fn proxy(
 fn recording(catalog: &Catalog, video: &Video) -> Option<(Vec<BlobHash>, Recording)> {
     let pair = catalog.active_recording(video.id)?;
     let audio = catalog.video(pair.recording)?;
-    let readable = |file: &Video| file.blob.filter(|_| !catalog.holders(file).is_empty());
+    // If an archived file can't be read, the attempt ends and the job waits for it.
+    let readable = |file: &Video| {
+        (file.blob).filter(|_| file.is_only_in_archives() || !catalog.holders(file).is_empty())
+    };
     let files: Option<Vec<BlobHash>> = catalog.sources(audio).map(readable).collect();
     let recording = Recording {
         input: String::new(),

@@ -90,7 +90,7 @@ impl Object {
     }
 
     /// Records that the object doesn't match the original's hash.
-    pub(super) fn report_mismatch(&self) -> String {
+    pub(crate) fn report_mismatch(&self) -> String {
         if let Some(archived) = &self.archived {
             archived.suspect();
         }

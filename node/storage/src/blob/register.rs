@@ -67,7 +67,7 @@ pub async fn run(
 /// service adds and removes the copies that its jobs need.
 fn is_unavailable(holding: &Holding, is_reachable: &impl Fn(NodeId) -> bool) -> bool {
     holding.source == Source::Uploaded
-        && holding.archives.is_empty()
+        && (holding.tier != catalog::archive::Tier::Archived || holding.archives.is_empty())
         && !holding.intact.iter().any(|node| is_reachable(*node))
 }
 

@@ -56,7 +56,9 @@ pub fn recover_packs(catalog: &Handle, store: &Store) -> Result<(), Error> {
 /// The sequence and the hash of each pack that has no intact copy.
 fn lost_packs(catalog: &Catalog) -> Vec<(VideoId, BlobHash)> {
     let holdings = catalog.holdings();
-    let lost = holdings.filter(|(it, _)| it.source == Source::Uploaded && it.intact.is_empty());
+    let lost = holdings.filter(|(it, _)| {
+        it.source == Source::Uploaded && it.intact.is_empty() && it.archives.is_empty()
+    });
     let packs = lost.flat_map(|(_, ids)| ids).filter_map(|id| {
         let file = catalog.original(*id)?;
         Some((file.pack()?.sequence, file.blob?))

@@ -81,7 +81,18 @@ impl Reader {
         // This replica may not show a merged pack yet, or may have just lost its source.
         let holders = self.originals.holders(pack);
         let (_, holders) = holders.map_err(|error| Error::Unavailable(error.to_string()))?;
-        self.read_remote(extent, holders, Vec::new()).await
+        let remote = self.read_remote(extent, holders, Vec::new()).await;
+        let Some(object) = self.originals.store().object(&pack).filter(|_| remote.is_err()) else {
+            return remote;
+        };
+        let bytes = object.read(offset..offset.saturating_add(extent.length)).await;
+        let bytes = bytes.map_err(|error| Error::Unavailable(error.to_string()))?;
+        let verify = move || {
+            let is_intact = extent.hash.is_none_or(|it| it == BlobHash::of(&bytes));
+            is_intact.then_some(bytes)
+        };
+        let verified = blocking(verify).await;
+        verified.ok_or_else(|| Error::Unavailable(object.report_mismatch()))
     }
 
     async fn read_in_place(

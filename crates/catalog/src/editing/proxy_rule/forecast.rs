@@ -19,7 +19,7 @@ pub struct Forecast {
 
 impl Catalog {
     /// Estimates the output of a rule with `preset` for existing videos. Skips videos that already
-    /// have this proxy or that the preset does not suit.
+    /// have this proxy, that the preset does not suit, or that are only in a cold archive.
     ///
     /// # Errors
     /// The filter is invalid.
@@ -28,7 +28,8 @@ impl Catalog {
         rule: &RuleSelector<'_>,
         preset: &Preset,
     ) -> Result<Forecast, FilterError> {
-        let found = self.matching_rule(rule)?;
+        let mut found = self.matching_rule(rule)?;
+        self.remove_cold(&mut found);
         let mut all = Forecast::default();
         for id in self.index.videos.by_text.ids_in(&found) {
             let video = self.video(id);

@@ -23,7 +23,8 @@ use crate::context::Context;
 use crate::index::{Facet, Sort};
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
-use crate::render::job::{Job, Phase, State};
+use crate::library::video::Video;
+use crate::render::job::{Job, State};
 
 pub use filter::{FILTERS, FilterError, RuleSelector};
 pub use forecast::{Forecast, size_bytes};
@@ -145,7 +146,7 @@ impl Catalog {
     /// Returns the commands that apply rules to matching videos that have not been handled yet,
     /// oldest videos first. Returns only as many as fit into the job queue.
     pub fn due_rule_applications(&self) -> Vec<ApplyRule> {
-        let waiting = self.count_of_jobs(Phase::Waiting);
+        let waiting = self.count_of_queued_jobs();
         let mut free = usize::try_from(WAITING_MAX.saturating_sub(waiting)).unwrap_or_default();
         let mut due = Vec::new();
         for rule in self.rules().filter(|rule| rule.is_on) {
@@ -179,12 +180,28 @@ impl Catalog {
         if let Some(done) = index.with(&Facet::Rule(rule.id, rule.revision)) {
             found -= done;
         }
+        self.remove_cold(&mut found);
         if found.is_empty() {
             return (found, RoaringBitmap::new());
         }
         let guarded = self.with_guarded_proxies(rule).into_iter();
         let guarded = index.set_of(guarded.filter_map(|id| Some((self.video(id)?.created_at, id))));
         (&found - &guarded, found & guarded)
+    }
+
+    /// Removes the videos that are only in a cold archive, because a rule must not start a paid
+    /// restore. It handles them once they are restored.
+    fn remove_cold(&self, videos: &mut RoaringBitmap) {
+        if videos.is_empty() || self.archives().next().is_none() {
+            return;
+        }
+        let index = &self.index.videos.by_text;
+        if let Some(cold) = index.with(&Facet::Cold) {
+            *videos -= cold;
+        }
+        // The packs of a sequence are archived together, so the first one stands for all.
+        let is_cold = |it: &&Video| self.packs_of(it.id).next().is_some_and(Video::is_cold);
+        *videos -= index.set_of(self.sequences().filter(is_cold).map(|it| (it.created_at, it.id)));
     }
 
     pub(crate) fn change_rules(

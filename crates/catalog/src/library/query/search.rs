@@ -41,6 +41,7 @@ impl Catalog {
                 Facet::Rate(..)
                 | Facet::Holder(_)
                 | Facet::Holding(_)
+                | Facet::Cold
                 | Facet::Project(_)
                 | Facet::Hdr(_)
                 | Facet::Bits(_)

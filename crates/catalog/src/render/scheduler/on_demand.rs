@@ -234,6 +234,8 @@ pub fn on_demand_obstacle(
         && location.is_some_and(|location| location.missing.is_some())
     {
         "The original is missing from its external storage."
+    } else if catalog.cold_source(video).is_some() {
+        "The original is archived, and has to be restored first."
     } else if online_holders().next().is_none() {
         "No node that can read the original is online."
     } else if obstacles().any(|obstacle| obstacle.is_none()) {

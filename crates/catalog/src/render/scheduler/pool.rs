@@ -9,7 +9,7 @@ use super::obstacle::{Rules, standing_obstacle};
 use super::view::{View, WAITING_MAX, WaitingJob};
 use crate::Catalog;
 use crate::cluster::pool::Pool;
-use crate::render::job::{Class, Job, Phase, Work};
+use crate::render::job::{Class, Job, Work};
 
 /// Maximum number of queued jobs of one class that are examined for a pool, split between its
 /// projects. The queues of other projects are skipped and don't count.
@@ -54,7 +54,7 @@ impl Samples {
 /// jobs of a class in `view`.
 pub(super) fn hidden_jobs<'a>(catalog: &'a Catalog, view: &View, now: Timestamp) -> Vec<&'a Job> {
     let rules = Rules::new(view, now);
-    if !rules.has_receiver || catalog.count_of_jobs(Phase::Waiting) <= view.waiting.len() as u64 {
+    if !rules.has_receiver || catalog.count_of_queued_jobs() <= view.waiting.len() as u64 {
         return Vec::new();
     }
     let with_free_slot: BTreeSet<usize> = (view.nodes.values())

@@ -47,7 +47,11 @@ pub fn video_waiting_because(
         return Vec::new();
     };
     sentences.truncate(NODES_NAMED_MAX);
-    sentences.extend(queue_sentences(view, forecast, &jobs, now));
+    let parked = jobs.iter().find(|job| job.is_parked);
+    match parked.and_then(|job| catalog.parked_because(job, now)) {
+        Some(sentence) => sentences.push(sentence),
+        None => sentences.extend(queue_sentences(view, forecast, &jobs, now)),
+    }
     if let Some(generation) = video.building.and_then(|id| catalog.generation(id)) {
         let finished_at = jobs.iter().filter_map(|job| job.finished_at).max();
         let is_overdue = finished_at.is_none_or(|at| now.since(at) > PUBLISHED_WITHIN);

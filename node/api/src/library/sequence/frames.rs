@@ -21,7 +21,7 @@ use serde::Deserialize;
 
 use crate::access::audit_log;
 use crate::error::{Error, sentence};
-use crate::library::original::attachment;
+use crate::library::original::{attachment, check_not_cold};
 use crate::server::extract::{Id, Query};
 use crate::server::immutable::{self, Meta};
 use crate::state::Api;
@@ -110,7 +110,7 @@ pub(crate) async fn send(
     number: FrameNumber,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
-    let frames = Frames::of(api, video).await?;
+    let frames = Frames::readable(api, video).await?;
     let filename = frames.list.pattern.filename(number);
     let frame = frames.list.get(number).filter(|it| it.has_file());
     let frame = frame.ok_or_else(|| Error::frame_not_found(&filename))?;
@@ -156,6 +156,12 @@ impl Frames {
             list,
             reader,
         })
+    }
+
+    /// Like [`Self::of`], for a caller that reads the files. Fails if they are in a cold archive.
+    pub(crate) async fn readable(api: &Api, video: VideoId) -> Result<Self, Error> {
+        check_not_cold(api, video)?;
+        Self::of(api, video).await
     }
 
     /// The frames that have a file.

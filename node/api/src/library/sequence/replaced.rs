@@ -77,7 +77,7 @@ pub(crate) async fn download(
         let packs = packs.filter(|file| !catalog.lacks_original(file));
         packs.filter_map(StoredPack::listed).collect()
     });
-    let list = Frames::of(&api, video).await?.list;
+    let list = Frames::readable(&api, video).await?.list;
     let name = attachment(&format!("{}_replaced.tar", list.pattern.shot("frames")));
     let mut parts = replaced_frames(api.originals.clone(), list, packs).boxed();
     let first = parts.try_next().await;

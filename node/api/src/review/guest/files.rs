@@ -3,8 +3,8 @@
 use axum::extract::{Query, State};
 use axum::http::HeaderMap;
 use axum::response::Response;
-use catalog::Command;
 use catalog::access::audit_log::AuditCommand;
+use catalog::{Catalog, Command};
 use protocol::http::problem::Problem;
 use protocol::id::{ClipId, ProxyId, VideoId};
 use protocol::review_link::Download;
@@ -72,7 +72,15 @@ pub(super) async fn original(
     if is_sequence(&api, file) {
         return sent.map_err(super::sequence::without_details);
     }
-    sent
+    // Guests can't restore a file, and must not learn the names or paths of archives.
+    let is_archived = |all: &Catalog| all.video(file).is_some_and(|it| it.archival.is_some());
+    match sent {
+        Err(error) if error.is_original_unavailable() && api.catalog.read(is_archived) => {
+            let detail = "The original can't be downloaded at the moment. Ask the sender of this link to make it available.";
+            Err(Error::original_away(detail.to_owned()))
+        }
+        sent => sent,
+    }
 }
 
 /// Download an edit proxy
