@@ -35,6 +35,8 @@ pub(super) fn check(golden: &mut Golden) {
         Reason::ReplyExists(comment_id(1)),
         Reason::NotPlanned,
         Reason::InvalidAudioChoice,
+        Reason::NoArchive(name()),
+        Reason::OtherArchive(name()),
     ];
     let next = u8::try_from(samples.len()).expect("few");
     let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);

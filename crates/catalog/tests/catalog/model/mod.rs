@@ -15,6 +15,7 @@ use protocol::format_level::FormatLevel;
 
 use crate::golden::{name_of_command, samples};
 use check::{Broken, Sort};
+pub(crate) use pipeline::{frame_list, new_shot};
 use run::{Report, Run, Situation};
 pub(crate) use studio::{Proposer, Studio, actor};
 

@@ -64,7 +64,7 @@ impl Studio {
 
     fn assign_jobs(&mut self, is_match: impl Fn(&Job) -> bool) {
         let jobs = self.catalog.jobs();
-        let jobs = jobs.filter(|job| job.state == State::Waiting && is_match(job));
+        let jobs = jobs.filter(|job| job.state == State::Waiting && !job.is_parked && is_match(job));
         for job in jobs.map(|job| job.id).collect::<Vec<_>>() {
             let lease_until = self.now + Span::from_secs(60);
             self.attempt(Command::AssignJob(AssignJob::new(job, NODE, lease_until)));
@@ -108,7 +108,7 @@ pub(super) fn result_for(catalog: &Catalog, job: &Job) -> JobResult {
 }
 
 /// Opens the version `number` of a shot.
-pub(super) fn new_shot(name: &str, number: u64) -> OpenSequence {
+pub(crate) fn new_shot(name: &str, number: u64) -> OpenSequence {
     OpenSequence {
         video: video_id(number),
         pattern: pattern(&format!("{name}_v{number}")),
@@ -120,7 +120,7 @@ pub(super) fn new_shot(name: &str, number: u64) -> OpenSequence {
 }
 
 /// A new frame list for a shot, in which the last frames have changed.
-pub(super) fn frame_list(catalog: &Catalog, shot: VideoId, number: u64) -> Option<SetFrames> {
+pub(crate) fn frame_list(catalog: &Catalog, shot: VideoId, number: u64) -> Option<SetFrames> {
     let merged = catalog.packs_of(shot);
     let merged =
         merged.filter(|it| !it.merge_sources().is_empty() && catalog.can_replace_sources(it));

@@ -6,9 +6,12 @@ use catalog::access::api_token::AccessCommand;
 use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::{Actor, Caller, Principal};
 use catalog::access::users::{ChangeProject, CreateProject, UserCommand, account_of};
+use catalog::archive::{ArchiveCommand, Finding};
 use catalog::command::CreateClip;
 use catalog::editing::stringout::StringoutCommand;
 use catalog::editing::stringout::edit::{Edit, NewItem};
+use catalog::library::trash::TrashCommand;
+use catalog::render::job::State;
 use catalog::review::ReviewCommand;
 use catalog::review::review_link::{ShareCommand, ShareItem, ShareOptions};
 use catalog::sequence::SequenceCommand;
@@ -28,6 +31,7 @@ use testkit::{commands, samples};
 use super::generate::{Generator, days, new_marker, new_share};
 use super::pipeline::{NODE, new_shot};
 use super::rng::Rng;
+use crate::archive::{details, mount, report, request};
 use crate::golden::{name_of_command, samples};
 use crate::users::{create, member, project, user};
 
@@ -190,6 +194,9 @@ impl Studio {
             self.advance();
         }
         self.add_preconditions();
+        if self.catalog.level().manages_storage() {
+            self.fill_archives();
+        }
         self.accepted.clear();
     }
 
@@ -216,6 +223,29 @@ impl Studio {
             if let Some(command) = self.generator(by).like(sample.expect(kind)) {
                 self.apply(Some(by), command).expect(kind);
             }
+        }
+    }
+
+    /// Archives a video whose jobs are then parked, one that can be freed, and one that is deleted.
+    fn fill_archives(&mut self) {
+        for name in ["nas", "tape"] {
+            self.must(None, mount(name, Some(details(name))));
+        }
+        let [cold, verified, video] = [None; 3].map(|path| self.upload(1, path));
+        let mut cancel = |id| {
+            let job = self.catalog.jobs_of_video(id).find(|it| it.state == State::Waiting);
+            let job = job.expect("its pieces are queued").id;
+            self.must(None, Command::CancelJob { job });
+            self.must(None, request(id, "tape", true));
+            job
+        };
+        let [job, _] = [cold, verified].map(&mut cancel);
+        self.must(None, report(&self.catalog, Finding::Intact));
+        self.must(None, Command::Archive(ArchiveCommand::Free(vec![cold])));
+        self.must(None, Command::RetryJob { job });
+        self.must(None, request(video, "nas", false));
+        for command in [TrashCommand::Put { video }, TrashCommand::Delete { video }] {
+            self.must(Some(actor(MANAGER, 1)), Command::Trash(command));
         }
     }
 

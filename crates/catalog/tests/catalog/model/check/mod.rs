@@ -4,6 +4,7 @@
 //! own guards.
 
 mod access;
+mod archive;
 mod guests;
 mod trash;
 
@@ -39,6 +40,7 @@ pub(super) enum Broken {
     PurgedUnderLock,
     DeletedWithoutEntry,
     OriginalWithoutProject,
+    FreedWithoutArchives,
     // A request takes effect completely and once, or not at all.
     RefusalChangedSomething,
     TransactionDiffersFromParts,
@@ -111,6 +113,7 @@ impl Step<'_> {
             if !matches!(self.command, Some(Command::Transaction(_))) {
                 self.check_guest(&mut rules);
                 self.check_trash(&mut rules);
+                self.check_archives(&mut rules);
                 self.check_access(&mut rules);
             }
         }

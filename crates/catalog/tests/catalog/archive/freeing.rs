@@ -1,0 +1,166 @@
+//! When the nodes' copies are removed, and what permanent deletion does to an archive.
+
+use catalog::access::users::{ChangeProject, UserCommand};
+use catalog::archive::Refusal;
+use catalog::cluster::node::Node;
+use catalog::library::trash::TrashCommand;
+use catalog::placement::SiteRulesChange;
+use catalog::playback::DeliveryCommand;
+use protocol::id::ProjectId;
+use protocol::media::Lazy;
+
+use super::*;
+use crate::model::{Proposer, Studio, actor};
+use crate::users::{create, is_denied};
+
+#[test]
+fn an_original_leaves_the_nodes_once_it_is_verified_and_comes_back_on_request() {
+    let mut cluster = Cluster::with_video();
+    cluster.begin(1, "nas");
+    assert_eq!((cluster.wait(1), cluster.free()), (Some(Wait::Copying), Reply::Already));
+
+    cluster.report(Finding::Intact);
+    cluster.free();
+    let (catalog, video) = (cluster.catalog(), cluster.video(1));
+    assert!(video.copies.is_empty() && video.published.is_some());
+    assert_eq!((catalog.holders(video), cluster.safety(1)), (vec![NODE], SafetyState::Safe));
+    let warnings = catalog.removal(NODE, &|_| true).warnings;
+    assert!(warnings.iter().any(|it| it.contains("the archive nas")), "{warnings:?}");
+
+    cluster.send(ArchiveCommand::Restore(vec![video_id(1)]));
+    assert_eq!(cluster.video(1).tier(), Tier::Restoring);
+    cluster.add_copy(1);
+    assert_eq!((cluster.video(1).tier(), cluster.free()), (Tier::Nodes, Reply::Already));
+    assert_eq!(cluster.video(1).intact_archives(), ["nas"].into());
+}
+
+#[test]
+fn a_report_from_before_a_cancellation_is_ignored() {
+    let mut cluster = Cluster::with_video();
+    cluster.begin(1, "nas");
+    let stale = report(cluster.catalog(), Finding::Intact);
+    cluster.send(ArchiveCommand::Cancel(vec![video_id(1)]));
+    assert!(!cluster.video(1).leaves_nodes() && cluster.paths(1).is_empty());
+    assert_eq!(cluster.must(stale.clone()), Reply::Already);
+
+    cluster.begin(1, "nas");
+    assert_eq!((cluster.must(stale), cluster.free()), (Reply::Already, Reply::Already));
+}
+
+#[test]
+fn a_copy_that_was_verified_long_ago_is_verified_again_first() {
+    let mut cluster = Cluster::with_video();
+    cluster.begin(1, "nas");
+    cluster.report(Finding::Intact);
+    cluster.now = cluster.now + DAY + DAY;
+    cluster.free();
+    assert_eq!(cluster.wait(1), Some(Wait::Copying));
+
+    cluster.report(Finding::Damaged);
+    assert_eq!(cluster.free(), Reply::Already);
+    cluster.report(Finding::Intact);
+    cluster.free();
+    assert_eq!(cluster.video(1).tier(), Tier::Archived);
+}
+
+#[test]
+fn two_required_archives_must_both_have_the_original() {
+    let mut cluster = Cluster::with_video();
+    cluster.configure(|settings| settings.archive_copies = Some(2));
+    cluster.archive(1, "nas");
+    let (found, required) = (1, 2);
+    assert_eq!(cluster.wait(1), Some(Wait::Archives { found, required }));
+    // A backup of this state must not let the nodes delete their files.
+    let restored = cluster.catalog().clone().for_new_cluster();
+    assert_eq!(restored.video(video_id(1)).map(|it| it.tier()), Some(Tier::Nodes));
+
+    cluster.archive(1, "tape");
+    assert!(cluster.video(1).copies.is_empty() && !cluster.video(1).is_cold());
+}
+
+#[test]
+fn site_rules_apply_to_archives() {
+    let mut cluster = Cluster::with_video();
+    let site = "lyon".to_owned();
+    cluster.must(commands::announce(Node { site, ..node(2) }));
+    cluster.must(Command::Users(create(0, true)));
+    cluster.must(Command::Users(UserCommand::ChangeProject(ChangeProject {
+        project: ProjectId::LIBRARY,
+        sites: SiteRulesChange {
+            originals: Some(["here".to_owned()].into()),
+            excluded: Some(["lyon".to_owned()].into()),
+            renditions: None,
+        },
+        ..ChangeProject::default()
+    })));
+    for name in ["here", "lyon"] {
+        let site = Some(name.to_owned());
+        cluster.must(mount(name, Some(Details { site, ..details(name) })));
+    }
+    let (catalog, video) = (cluster.catalog(), cluster.video(1));
+    let refused = catalog.needs_archiving(video, None, catalog.archive("lyon").unwrap(), true);
+    assert_eq!(refused, Err(Refusal::ExcludedSite("lyon".to_owned())));
+
+    cluster.archive(1, "nas");
+    assert_eq!(cluster.wait(1), Some(Wait::Site("here".to_owned())));
+    cluster.archive(1, "here");
+    assert_eq!(cluster.video(1).tier(), Tier::Archived);
+}
+
+#[test]
+fn a_lazy_video_gets_all_its_renditions_first() {
+    let mut cluster = Cluster::new();
+    cluster.frames = 101;
+    cluster.configure(|settings| settings.ladder.lazy = Lazy::Always);
+    cluster.upload(1, "a.mov", None);
+    cluster.run_jobs();
+    cluster.archive(1, "tape");
+    assert_eq!(cluster.wait(1), Some(Wait::Jobs), "it isn't published yet");
+    cluster.render();
+    assert_eq!(cluster.wait(1), Some(Wait::Renditions(video_id(1))));
+
+    cluster.must(Command::Delivery(DeliveryCommand::RenderAllRenditions(video_id(1))));
+    assert_eq!(cluster.free(), Reply::Already);
+    cluster.render();
+    cluster.free();
+    assert!(cluster.video(1).is_cold());
+}
+
+#[test]
+fn permanent_deletion_reaches_an_archive_unless_it_is_retained() {
+    for is_retained in [false, true] {
+        let (mut cluster, video) = (Cluster::archived("nas"), video_id(1));
+        cluster.must(mount("nas", Some(Details { is_retained, ..details("nas") })));
+        cluster.must(Command::Trash(TrashCommand::Put { video }));
+        assert!(cluster.catalog().due_archive_folders().is_empty());
+
+        cluster.must(Command::Trash(TrashCommand::Delete { video }));
+        let due = cluster.catalog().due_archive_folders();
+        assert_eq!(due.len(), usize::from(!is_retained));
+        for folder in due {
+            cluster.send(ArchiveCommand::Deleted(folder, vec!["a.mov".to_owned()]));
+        }
+        assert!(cluster.catalog().due_archive_folders().is_empty());
+    }
+}
+
+#[test]
+fn only_a_manager_archives_and_a_lock_protects_the_archived_file() {
+    let mut studio = Studio::new(FormatLevel::FOURTH, Proposer::Current, 0);
+    studio.must(None, mount("nas", Some(details("nas"))));
+    let video = studio.upload(2, None);
+    let [reviewer, editor, manager] = [2, 3, 4].map(|user| Some(actor(user, 2)));
+    assert!(is_denied(&studio.apply(editor, request(video, "nas", true))));
+    studio.must(manager, request(video, "nas", true));
+
+    let intact = report(&studio.catalog, Finding::Intact);
+    assert!(is_denied(&studio.apply(manager, intact.clone())));
+    studio.must(None, intact);
+    let restore = Command::Archive(ArchiveCommand::Restore(vec![video]));
+    assert!(is_denied(&studio.apply(reviewer, restore.clone())));
+    studio.must(editor, restore);
+
+    drop(studio.apply(manager, Command::Trash(TrashCommand::Put { video })));
+    assert!(studio.apply(manager, Command::Trash(TrashCommand::Delete { video })).is_err());
+    assert!(studio.catalog.due_archive_folders().is_empty());
+}

@@ -1,0 +1,24 @@
+//! Archiving removes the nodes' copies of an original only when enough archives have verified it.
+
+use super::*;
+
+impl Step<'_> {
+    pub(super) fn check_archives(&self, rules: &mut Rules) {
+        if !matches!(self.command, Some(Command::Archive(_))) {
+            return;
+        }
+        let required = self.before.settings().archive_copies.unwrap_or(1);
+        for old in self.before.originals_after(None) {
+            let new = self.after.original(old.id);
+            if new.is_some_and(|new| new.copies == old.copies) {
+                continue;
+            }
+            let copies = old.archival.iter().flat_map(|it| &it.copies);
+            let is_recent = |at| self.after.at().since(at) <= Span::from_secs(86_400);
+            let verified = copies.filter(|it| it.is_intact() && it.checked_at.is_some_and(is_recent));
+            let archives: BTreeSet<&String> = verified.map(|it| &it.archive).collect();
+            let is_safe = old.leaves_nodes() && archives.len() as u64 >= u64::from(required);
+            rules.push((is_safe, Broken::FreedWithoutArchives));
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! Generates users' requests for archives, and nodes' reports, some of which are stale.
+
+use catalog::archive::{ArchiveCommand, Details, Finding, Report};
+
+use super::*;
+use crate::archive::details;
+
+impl<'a> Generator<'a> {
+    pub(super) fn archive(&mut self, command: &mut ArchiveCommand) -> Option<()> {
+        let (catalog, name) = (self.catalog, self.rng.pick(["nas", "tape"])?);
+        match command {
+            ArchiveCommand::Mount(it) => {
+                let details = Details {
+                    is_retained: self.rng.one_in(4),
+                    ..details(name)
+                };
+                (it.archive, it.node) = (name.to_owned(), self.member()?);
+                it.details = (!self.rng.one_in(4)).then_some(details);
+            }
+            ArchiveCommand::Archive(it) => {
+                it.files = self.videos()?.into_iter().map(|id| (id, None)).collect();
+                (it.archive, it.frees) = (name.to_owned(), !self.rng.one_in(3));
+            }
+            ArchiveCommand::Restore(ids) | ArchiveCommand::Cancel(ids) => {
+                *ids = vec![self.archived()?.id];
+            }
+            ArchiveCommand::Verify(ids, archive) => {
+                (*ids, *archive) = (vec![self.archived()?.id], self.rng.maybe(2, |_| name.to_owned()));
+            }
+            ArchiveCommand::Report(reports) => {
+                let file = self.archived()?;
+                let copy = self.rng.pick(&file.archival.as_deref()?.copies)?;
+                let finding = match self.rng.below(8) {
+                    0 => Finding::ReadyToFreeze,
+                    1 => Finding::Frozen,
+                    2 => Finding::Damaged,
+                    3 => Finding::Taken,
+                    _ => Finding::Intact,
+                };
+                *reports = vec![Report {
+                    video: file.id,
+                    epoch: copy.epoch - u64::from(self.rng.one_in(5)),
+                    finding,
+                }];
+            }
+            ArchiveCommand::FolderTaken(id, number) => {
+                *id = self.rng.pick(catalog.due_archive_folders())?;
+                *number = catalog.archive_folder(*id)?.number;
+            }
+            ArchiveCommand::Deleted(id, names) => {
+                *id = self.rng.pick(catalog.due_archive_folders())?;
+                *names = catalog.due_deletions(*id).map(|it| it.name.clone()).collect();
+            }
+            // These include the files and jobs that aren't ready.
+            ArchiveCommand::Free(ids) => {
+                let files = catalog.originals_after(None).filter(|it| it.archival.is_some());
+                *ids = files.map(|it| it.id).collect();
+            }
+            ArchiveCommand::Unpark(ids) => {
+                *ids = catalog.parked_jobs(None).map(|it| it.id).collect();
+            }
+        }
+        Some(())
+    }
+
+    fn archived(&mut self) -> Option<&'a Video> {
+        self.file(|it| it.archival.is_some())
+    }
+}
