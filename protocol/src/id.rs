@@ -128,6 +128,11 @@ uuid_id!(
     "rule id"
 );
 uuid_id!(
+    /// A storage policy, which archives originals automatically.
+    PolicyId,
+    "policy id"
+);
+uuid_id!(
     /// A bin: a named group of videos.
     BinId,
     "bin id"

@@ -194,6 +194,9 @@ async fn file(
     let Some(generation) = generation else {
         return preview_uploading::object(api, video_id, generation_id, name, kind, headers).await;
     };
+    if kind == Kind::Playlist {
+        api.transient.uses.add([video_id]);
+    }
     // A name with a hash is a rendered file, which is the most frequent request by far.
     if names::hash_in(name).is_none()
         && let Some(mut response) =

@@ -68,6 +68,10 @@ pub(crate) async fn serve(
             (read(api, key).await?, Kind::Image, REVALIDATE)
         }
     };
+    if kind == Kind::Playlist {
+        let sources = rendered.pieces.iter().map(|piece| piece.generation.video);
+        api.transient.uses.add(sources);
+    }
     let meta = Meta {
         size_bytes: bytes.len() as u64,
         content_type: names::content_type(name, kind),

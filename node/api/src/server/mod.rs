@@ -106,6 +106,7 @@ impl Server {
         let address = acceptor.address();
         acceptor.check_with(routes.clone());
         let visits = tokio::spawn(guest::write_visits(api.clone(), shutdown.clone()));
+        tokio::spawn(crate::storage::last_use::run(api.clone(), shutdown.clone()));
         let writer = tokio::spawn(events::run(api, shutdown.clone()));
         let socket = socket.map(|socket| {
             tokio::spawn(local_socket::serve(

@@ -108,6 +108,7 @@ async fn exactly_the_keyed_routes_read_the_key() {
 #[tokio::test]
 async fn every_retried_creation_returns_the_first_result() {
     let (node, video) = Node::studio().await;
+    storage::policies::mount(&node).await;
     let stroke = json!({"shape": "arrow", "points": [[0, 0], [1, 1]]});
     let cube = format!("LUT_3D_SIZE 2\n{}", "0.5 0.5 0.5\n".repeat(8));
     // Ordered so that each request can refer to an object that an earlier one created.
@@ -137,6 +138,10 @@ async fn every_retried_creation_returns_the_first_result() {
         (
             "/api/v1/upload-links",
             json!({"title": "Drone", "expires_at": "2999-01-01T00:00:00Z", "limit_bytes": 9}),
+        ),
+        (
+            "/api/v1/storage/policies",
+            json!({"name": "Backup", "archive": "nas", "keep_local": true}),
         ),
         ("/api/v1/stringouts", json!({"name": "Selects"})),
         ("/api/v1/luts", Value::String(cube)),

@@ -1,0 +1,104 @@
+//! Tests storage policies: permissions, validation, previews and the recording of use.
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::access::users::{ChangeProject, UserCommand};
+use catalog::archive::{ArchiveCommand, Details, Mount};
+use protocol::http::Page;
+use protocol::http::storage::policies::{PolicyPreview, StoragePolicy};
+use serde_json::json;
+
+use crate::storage::last_use;
+use crate::tests::access::users::test_project;
+use crate::tests::*;
+
+const POLICIES: &str = "/api/v1/storage/policies";
+const PREVIEW: &str = "/api/v1/storage/policies/preview";
+const COPY_ALL: &str = r#"{"name":"Backup","archive":"nas","keep_local":true}"#;
+
+/// Adds the archive `nas`.
+pub(in crate::tests) async fn mount(node: &Node) {
+    let mount = Command::Archive(ArchiveCommand::Mount(Mount {
+        archive: "nas".to_owned(),
+        node: node.catalog.node(),
+        details: Some(Details::default()),
+    }));
+    node.catalog.propose(Caller::Node, mount).await.unwrap();
+}
+
+#[tokio::test]
+async fn administrators_preview_create_change_and_delete_policies() {
+    let (node, video) = Node::studio().await;
+    let no_archive = node.by("admin", "POST", POLICIES, COPY_ALL).await;
+    assert_eq!(no_archive.status, StatusCode::NOT_FOUND);
+    mount(&node).await;
+    let refused = node.by("editor", "POST", POLICIES, COPY_ALL).await;
+    refused.check_problem(403, "forbidden");
+
+    let all: PolicyPreview = node.by("admin", "POST", PREVIEW, COPY_ALL).await.json();
+    assert_eq!((all.videos, all.files, all.first_videos[0].id), (1, 1, video));
+    let unused = r#"{"name":"Unused","archive":"nas","unused_for_ms":86400000}"#;
+    let none: PolicyPreview = node.by("admin", "POST", PREVIEW, unused).await.json();
+    assert_eq!((none.files, none.notes.len()), (0, 1));
+
+    let created: StoragePolicy = node.by("admin", "POST", POLICIES, COPY_ALL).await.json();
+    let again = node.by("admin", "POST", POLICIES, COPY_ALL).await;
+    again.check_problem(409, "policy_exists");
+    let one = format!("{POLICIES}/{}", created.id);
+    let mut body = json!({"name": "Backup", "archive": "nas", "older_than_ms": 0});
+    let widened = node.by("admin", "PUT", &one, &body.to_string()).await;
+    widened.check_problem(422, "policy_frees_everything");
+    body["everything"] = true.into();
+    let changed: StoragePolicy = node.by("admin", "PUT", &one, &body.to_string()).await.json();
+    assert!(changed.settings.everything && !changed.settings.keep_local);
+    let deleted = node.by("admin", "DELETE", &one, "").await;
+    assert_eq!(deleted.status, StatusCode::NO_CONTENT);
+    let gone = node.by("admin", "PUT", &one, COPY_ALL).await;
+    gone.check_problem(404, "policy_not_found");
+}
+
+#[tokio::test]
+async fn a_restricted_project_is_hidden_from_other_administrators() {
+    let (node, _) = Node::studio().await;
+    mount(&node).await;
+    let own = json!({"name": "Film", "archive": "nas", "project": test_project()}).to_string();
+    let created: StoragePolicy = node.by("admin", "POST", POLICIES, &own).await.json();
+    node.users(UserCommand::ChangeProject(ChangeProject {
+        project: test_project(),
+        is_sealed: Some(true),
+        ..Default::default()
+    }))
+    .await;
+    let page: Page<StoragePolicy> = node.by("admin", "GET", POLICIES, "").await.json();
+    assert_eq!(page.total, 0);
+    let one = format!("{POLICIES}/{}", created.id);
+    let deleted = node.by("admin", "DELETE", &one, "").await;
+    deleted.check_problem(404, "policy_not_found");
+    let hidden = node.by("admin", "POST", PREVIEW, &own).await;
+    hidden.check_problem(404, "project_not_found");
+    let all: PolicyPreview = node.by("admin", "POST", PREVIEW, COPY_ALL).await.json();
+    assert_eq!((all.files, all.notes.len()), (0, 1));
+}
+
+#[tokio::test]
+async fn use_is_recorded_once_a_day_while_an_archive_exists() {
+    for is_download in [false, true] {
+        let node = Node::new().await;
+        let (video, generation) = node.ready().await;
+        let path = if is_download {
+            format!("/api/v1/videos/{video}/original")
+        } else {
+            format!("/hls/{video}/{generation}/master.m3u8")
+        };
+        for (mounts, commands) in [(false, 0), (true, 1), (false, 0)] {
+            if mounts {
+                mount(&node).await;
+            }
+            let before = *node.catalog.changes().borrow();
+            assert_eq!(node.get(&path).await.status, StatusCode::OK);
+            assert_eq!(*node.catalog.changes().borrow(), before);
+            last_use::write(&node.api).await;
+            assert_eq!(*node.catalog.changes().borrow(), before + commands);
+        }
+    }
+}
