@@ -61,7 +61,7 @@ async fn administrators_preview_create_change_and_delete_policies() {
 async fn a_restricted_project_is_hidden_from_other_administrators() {
     let (node, _) = Node::studio().await;
     mount(&node).await;
-    let own = json!({"name": "Film", "archive": "nas", "project": test_project()}).to_string();
+    let own = json!({"name": "Own", "archive": "nas", "project": test_project()}).to_string();
     let created: StoragePolicy = node.by("admin", "POST", POLICIES, &own).await.json();
     node.users(UserCommand::ChangeProject(ChangeProject {
         project: test_project(),
