@@ -68,21 +68,28 @@ where
 {
     type Rejection = Error;
 
-    async fn from_request_parts(parts: &mut request::Parts, state: &S) -> Result<Self, Error> {
-        let Query(pairs) = Query::<Vec<(String, String)>>::from_request_parts(parts, state).await?;
+    async fn from_request_parts(parts: &mut request::Parts, _: &S) -> Result<Self, Error> {
+        Self::parse(parts.uri.query().unwrap_or_default())
+    }
+}
+
+impl<T: DeserializeOwned> FieldQuery<T> {
+    pub(crate) fn parse(query: &str) -> Result<Self, Error> {
+        let uri = |query: &str| {
+            let parsed = format!("/?{query}").parse::<Uri>();
+            parsed.map_err(|error| Error::bad_query(sentence(&error)))
+        };
+        let Query(pairs) = Query::<Vec<(String, String)>>::parse(&uri(query)?)?;
         let filters = pairs.iter().filter(|(key, _)| key == "field");
         let fields: Result<Vec<_>, _> = filters.map(|(_, text)| fields::parse(text)).collect();
         let fields = fields.map_err(|error| Error::bad_query(sentence(&error)))?;
         if fields.len() > FIELDS_PER_VIDEO_MAX {
             return Err(Error::bad_query(sentence(&fields::Error::Count)));
         }
-        let others: Vec<&str> = (parts.uri.query().unwrap_or_default().split('&'))
+        let others: Vec<&str> = (query.split('&'))
             .filter(|pair| !pair.starts_with("field="))
             .collect();
-        let uri = format!("/?{}", others.join("&")).parse::<Uri>();
-        let mut parts = parts.clone();
-        parts.uri = uri.map_err(|error| Error::bad_query(sentence(&error)))?;
-        let Query(rest) = Query::<T>::from_request_parts(&mut parts, state).await?;
+        let Query(rest) = Query::<T>::parse(&uri(&others.join("&"))?)?;
         Ok(Self { rest, fields })
     }
 }

@@ -82,6 +82,9 @@ pub(crate) struct List {
     /// Only videos whose original is `at_risk`, `unreachable` or `lost`; `unsafe` means any of them.
     /// `/originals/files` also lists sidecar files and the trash.
     original: Option<String>,
+    /// `true` for only the videos whose original is in an archive and no longer on the nodes,
+    /// `false` for only the others.
+    archived: Option<bool>,
     /// Only videos from this camera, by make and model as listed in `facets`.
     camera: Option<String>,
     /// Only videos from this reel.
@@ -140,9 +143,24 @@ pub(crate) async fn list(
     access: Access,
     query: FieldQuery<List>,
 ) -> Result<axum::Json<Page<Video>>, Error> {
-    let FieldQuery { rest: list, fields } = query;
-    if let Some(hash) = &list.blake3 {
+    if let Some(hash) = &query.rest.blake3 {
         return duplicates(&api, &access, hash).map(axum::Json);
+    }
+    let project = query.rest.project;
+    let mut query = self::query(&api, &access, query)?;
+    query.projects = api.catalog.read(|catalog| seen(catalog, &access, project));
+    Ok(axum::Json(page(&api, &query)))
+}
+
+/// Parses the parameters of a list. The caller must restrict `projects` to the visible ones.
+pub(crate) fn query(
+    api: &Api,
+    access: &Access,
+    parameters: FieldQuery<List>,
+) -> Result<VideoQuery, Error> {
+    let FieldQuery { rest: list, fields } = parameters;
+    if list.blake3.is_some() {
+        return Err(Error::bad_query("`blake3` can't be part of a search."));
     }
     let order = order(list.sort.as_deref())?;
     let limit = limit(list.limit)?;
@@ -151,7 +169,7 @@ pub(crate) async fn list(
         return Err(Error::bad_query("`rating` must be between 0 and 5."));
     }
     let states = list.original.as_deref().map(super::safety::states);
-    let query = VideoQuery {
+    Ok(VideoQuery {
         status: list.status.map(status),
         text,
         tags: tags(list.tags.as_deref())?,
@@ -165,6 +183,7 @@ pub(crate) async fn list(
             states,
             online: api.live.reachable(),
         }),
+        is_archived: list.archived,
         camera: list.camera,
         reel: list.reel,
         shot: list.shot,
@@ -177,12 +196,10 @@ pub(crate) async fn list(
         waits_for: list
             .waits_for
             .as_deref()
-            .map(|who| waits_for(&access, who))
+            .map(|who| waits_for(access, who))
             .transpose()?,
         is_newest: list.versions == Some(Versions::Newest),
-        projects: api
-            .catalog
-            .read(|catalog| seen(catalog, &access, list.project)),
+        projects: list.project.map(|project| [project].into()),
         order,
         after: list
             .cursor
@@ -191,8 +208,7 @@ pub(crate) async fn list(
             .transpose()?,
         offset: list.offset.unwrap_or_default(),
         limit,
-    };
-    Ok(axum::Json(page(&api, &query)))
+    })
 }
 
 /// Validates the `q` parameter.

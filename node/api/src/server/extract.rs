@@ -3,7 +3,7 @@
 use axum::extract::{
     FromRequest, FromRequestParts, Request, rejection::FormRejection, rejection::JsonRejection,
 };
-use axum::http::{HeaderMap, HeaderName, request};
+use axum::http::{HeaderMap, HeaderName, Uri, request};
 use serde::de::DeserializeOwned;
 
 use crate::error::Error;
@@ -45,7 +45,13 @@ where
     type Rejection = Error;
 
     async fn from_request_parts(parts: &mut request::Parts, _: &S) -> Result<Self, Error> {
-        axum::extract::Query::try_from_uri(&parts.uri)
+        Self::parse(&parts.uri)
+    }
+}
+
+impl<T: DeserializeOwned> Query<T> {
+    pub(crate) fn parse(uri: &Uri) -> Result<Self, Error> {
+        axum::extract::Query::try_from_uri(uri)
             .map(|axum::extract::Query(value)| Self(value))
             .map_err(|error| {
                 let text = error.body_text();

@@ -374,7 +374,7 @@ fn find<'a>(bins: &'a [Entry], name: &str) -> Result<&'a Entry, Error> {
 }
 
 /// The id of the one bin in `bins` that `name` refers to.
-pub(super) fn id_of(bins: &[Bin], name: &str) -> Result<protocol::id::BinId, Error> {
+pub(crate) fn id_of(bins: &[Bin], name: &str) -> Result<protocol::id::BinId, Error> {
     Ok(find(&with_paths(bins), name)?.bin.id)
 }
 

@@ -34,6 +34,9 @@ pub(crate) struct Filter {
         PossibleValue::new("unsafe"),
     ])]
     original: Option<String>,
+    /// Only videos whose original is in an archive and no longer on the nodes.
+    #[arg(long)]
+    archived: bool,
     /// Only videos with this tag. Repeat the option for several tags.
     #[arg(long, value_name = "TAG")]
     tag: Vec<String>,
@@ -130,6 +133,7 @@ impl Filter {
         }
         set("status", self.status.as_deref().map(api_value));
         set("original", self.original.as_deref().map(api_value));
+        set("archived", self.archived.then(|| "true".to_owned()));
         set("folder", self.folder.clone());
         set("camera", self.camera.clone());
         set("reel", self.reel.clone());
@@ -175,7 +179,8 @@ fn start_of(day: Date, later: i64) -> Result<String, Error> {
 }
 
 /// Query parameters that mean the same in the web UI's library URL and in the API.
-const SAME: [&str; 20] = [
+const SAME: [&str; 21] = [
+    "archived",
     "rating",
     "field",
     "original",

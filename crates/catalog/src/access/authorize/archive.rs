@@ -50,16 +50,17 @@ impl Catalog {
         let Some(first) = files.first() else {
             return Authorization::nothing();
         };
-        let subject = match (files.len(), projects.len()) {
-            (1, _) => return Authorization::on(first, act, action),
-            (all, 1) => format!("{} and {} more", first.filename, all - 1),
-            (all, _) => format!("{all} files"),
+        let of_several = |text: String| Authorization::in_project(first.project, act, action, &text);
+        let entry = match (files.len(), projects.len()) {
+            (1, _) => Authorization::on(first, act, action),
+            (all, 1) => of_several(format!("{} and {} more", first.filename, all - 1)),
+            (all, _) => of_several(format!("{all} files")),
         };
         let others = projects.iter().filter(|project| **project != first.project);
         Authorization {
             also: others.map(|project| (*project, action)).collect(),
-            needs: Requirement::In(act, projects),
-            ..Authorization::in_project(first.project, act, action, &subject)
+            needs: Requirement::OnOriginals(act, projects),
+            ..entry
         }
     }
 }

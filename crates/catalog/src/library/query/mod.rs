@@ -23,6 +23,7 @@ use roaring::{MultiOps, RoaringBitmap};
 use super::annotation::RATING_MAX;
 use super::video::{Status, Video};
 use crate::Catalog;
+use crate::archive::Tier;
 use crate::index::{Facet, Key, NameEntry, Sort, folded};
 use crate::limits::count;
 use crate::placement::SafetyFilter;
@@ -57,6 +58,8 @@ pub struct VideoQuery {
     pub site: Option<String>,
     /// Whether the original is safe.
     pub original: Option<SafetyFilter>,
+    /// Whether the original is only in archives.
+    pub is_archived: Option<bool>,
     /// Camera make and model.
     pub camera: Option<String>,
     pub reel: Option<String>,
@@ -256,6 +259,11 @@ impl Catalog {
         if let Some(filter) = &query.original {
             found &= self.with_safety(filter);
         }
+        match query.is_archived {
+            Some(true) => found &= self.only_in_archives(),
+            Some(false) => found -= self.only_in_archives(),
+            None => {}
+        }
         if let Some(projects) = &query.projects {
             found &= self.in_projects(projects);
         }
@@ -273,6 +281,18 @@ impl Catalog {
             found &= index.created_between(query.from, query.to);
         }
         found
+    }
+
+    fn only_in_archives(&self) -> RoaringBitmap {
+        let index = &self.index.videos.by_text;
+        let archived = index.facets().filter_map(|(facet, set)| match facet {
+            Facet::Holding(holding) if holding.tier != Tier::Nodes => Some(set),
+            _ => None,
+        });
+        // The frame list of an image sequence stays on the nodes, so its packs decide.
+        let sequences = (self.sequences())
+            .filter(|video| self.packs_of(video.id).any(|it| it.tier() != Tier::Nodes));
+        archived.union() | index.set_of(sequences.map(|video| (video.created_at, video.id)))
     }
 
     fn with_safety(&self, filter: &SafetyFilter) -> RoaringBitmap {
