@@ -35,6 +35,7 @@ pub(crate) fn card(
         safe_to_erase,
         shortfall: tally.shortfall.filter(|_| safe_to_erase),
         safety_detail,
+        archive: super::archive::of_card(catalog, permissions, card.id),
     };
     let files = catalog.files_of_card(card.id);
     for (_, file) in files.filter(|(_, file)| permissions.sees(file.project)) {

@@ -6,6 +6,7 @@
     clippy::iter_over_hash_type
 )]
 
+pub(crate) mod archive;
 mod card;
 pub(crate) mod clip;
 mod job;

@@ -17,6 +17,7 @@ use crate::http::library::original::OriginalSafety;
 use crate::http::library::sequence::Sequence;
 use crate::http::playback::audio_choice::AudioSelection;
 use crate::http::review::review_link::{Approval, Awaited};
+use crate::http::storage::originals::ArchivalSummary;
 use crate::id::{BinId, CardId, ClipId, GenerationId, MarkerId, ProjectId, UploadId, VideoId};
 use crate::media::{FrameRate, Resolution, VideoCodec};
 use crate::review_link::ReviewState;
@@ -173,6 +174,9 @@ pub struct Video {
     /// Whether the original is safe; `null` until the upload is complete.
     #[serde(default)]
     pub original: Option<OriginalSafety>,
+    /// The original's copies in archives; `null` if it has none.
+    #[serde(default)]
+    pub archive: Option<ArchivalSummary>,
     /// Whether it was uploaded while its site was disconnected, and is not in the catalogue yet.
     /// It is listed and played only at that site, and can't be edited.
     #[serde(default)]

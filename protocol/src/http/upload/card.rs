@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::http::library::original::CopyShortfall;
 use crate::http::library::video::VideoStatus;
+use crate::http::storage::originals::ArchivalSummary;
 use crate::id::{CardId, VideoId};
 use crate::time::Timestamp;
 
@@ -32,6 +33,9 @@ pub struct Card {
     /// Why it is or isn't safe to erase, in one or two full sentences.
     #[serde(default)]
     pub safety_detail: String,
+    /// Its files' copies in archives; `null` if they have none.
+    #[serde(default)]
+    pub archive: Option<ArchivalSummary>,
 }
 
 /// A camera card with its files, grouped by recording.

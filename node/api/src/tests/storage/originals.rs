@@ -1,0 +1,259 @@
+//! Tests of archiving and restoring originals. The tests propose what the nodes would.
+
+use catalog::Command;
+use catalog::access::caller::Caller;
+use catalog::access::users::{ChangeProject, UserCommand};
+use catalog::archive::{ArchiveCommand, Details, Finding, Mount, Report};
+use protocol::cluster::node_status::{ArchiveReport, StatusReport};
+use protocol::id::{BlobHash, NodeId};
+use serde_json::{Value, json};
+
+use crate::tests::access::users::test_project;
+use crate::tests::*;
+
+/// [`Node::studio`] with the archive `vault`.
+struct Studio {
+    node: Node,
+    video: VideoId,
+}
+
+impl Studio {
+    async fn new(is_cold: bool) -> Self {
+        let (node, video) = Node::studio().await;
+        let studio = Self { node, video };
+        let mount = Mount {
+            archive: "vault".to_owned(),
+            node: NodeId(1),
+            details: Some(Details {
+                id: "marker".to_owned(),
+                is_cold,
+                ..Details::default()
+            }),
+        };
+        studio.propose(ArchiveCommand::Mount(mount)).await;
+        studio
+    }
+
+    async fn propose(&self, command: ArchiveCommand) {
+        let proposal = (self.node.catalog).propose(Caller::Node, Command::Archive(command));
+        proposal.await.unwrap();
+    }
+
+    /// Posts `body` for the whole project, unless it has another selection.
+    async fn post(&self, role: &str, action: &str, mut body: Value) -> Answer {
+        if body["selection"].is_null() {
+            body["selection"] = json!({ "project": test_project() });
+        }
+        if action == "archive" {
+            body["archive"] = json!("vault");
+        }
+        let path = format!("/api/v1/originals/{action}");
+        self.node.by(role, "POST", &path, &body.to_string()).await
+    }
+
+    async fn succeed(&self, role: &str, action: &str, body: Value) -> Value {
+        let answer = self.post(role, action, body).await;
+        assert_eq!(answer.status, StatusCode::OK, "{:?}", answer.body);
+        answer.json()
+    }
+
+    async fn get(&self, role: &str, path: &str) -> Value {
+        self.node.succeed(role, "GET", path, json!({})).await
+    }
+
+    async fn check_state(&self, state: &str, is_working: bool) {
+        let status = self.succeed("manager", "status", json!({})).await;
+        assert_eq!(status[state], the_file(), "{status}");
+        assert_eq!(status["is_working"], is_working, "{status}");
+    }
+
+    async fn report(&self, finding: Finding) {
+        let video = self.video;
+        let epoch = self.node.catalog.read(|all| {
+            let mut copies = all.video(video).unwrap().archive_copies();
+            copies.next().unwrap().epoch
+        });
+        let report = Report {
+            video,
+            epoch,
+            finding,
+        };
+        self.propose(ArchiveCommand::Report(vec![report])).await;
+    }
+
+    async fn archive_and_free(&self) {
+        self.succeed("manager", "archive", json!({})).await;
+        self.report(Finding::Intact).await;
+        self.propose(ArchiveCommand::Free(vec![self.video])).await;
+    }
+
+    /// Gives the API a status report of the node, whose disk is full.
+    fn set_report(&mut self, problem: Option<&str>, transfers: Vec<(BlobHash, u64)>) {
+        let report = StatusReport {
+            disk_total_bytes: 1000,
+            archives: vec![ArchiveReport {
+                name: "vault".to_owned(),
+                problem: problem.map(str::to_owned),
+                transfers,
+            }],
+            ..StatusReport::empty(NodeId(1), node_base::runtime::now())
+        };
+        let node = &mut self.node;
+        node.api.live.vitals = watch::channel(Arc::new([(NodeId(1), report)].into())).1;
+        node.router = server::router(node.api.clone(), Router::new(), Router::new(), true);
+    }
+
+    fn audit_log_len(&self) -> usize {
+        self.node.catalog.read(Catalog::audit_log_len)
+    }
+}
+
+fn the_file() -> Value {
+    json!({ "files": 1, "bytes": ORIGINAL.len() })
+}
+
+#[tokio::test]
+async fn the_status_follows_a_file_into_the_archive_and_back() {
+    let mut studio = Studio::new(false).await;
+    studio.check_state("not_archived", false).await;
+    let change = studio.succeed("manager", "archive", json!({})).await;
+    assert_eq!(change["changed"], the_file());
+    studio.check_state("queued", true).await;
+    studio.set_report(Some("secret.mov failed"), vec![(BlobHash::of(ORIGINAL), 4)]);
+    studio.check_state("copying", true).await;
+    for (role, has_details) in [("admin", true), ("manager", false)] {
+        let status = studio.succeed(role, "status", json!({})).await;
+        assert_eq!(status["transferred_bytes"], 4);
+        let problem = status["problems"][0].as_str().unwrap();
+        assert_eq!(problem.contains("secret.mov"), has_details);
+    }
+    studio.set_report(None, Vec::new());
+    studio.report(Finding::Intact).await;
+    studio.check_state("waiting", true).await;
+    studio.propose(ArchiveCommand::Free(vec![studio.video])).await;
+    studio.check_state("archived", false).await;
+
+    let page = studio.get("viewer", "/videos?archived=true").await;
+    let summary = &page["items"][0]["archive"];
+    assert_eq!(summary["state"], "archived");
+    assert_eq!(summary["copies"][0]["state"], "online");
+    assert_eq!(studio.get("viewer", "/videos?archived=false").await["total"], 0);
+
+    let change = studio.succeed("editor", "restore", json!({})).await;
+    assert_eq!((&change["changed"], &change["has_room"]), (&the_file(), &json!(false)));
+    studio.check_state("restoring", true).await;
+    let status = studio.succeed("viewer", "status", json!({})).await;
+    assert!(status["problems"].to_string().contains("waiting for space"));
+    studio.succeed("manager", "cancel", json!({})).await;
+    studio.check_state("archived", false).await;
+    studio.propose(ArchiveCommand::Verify(vec![studio.video], None)).await;
+    studio.report(Finding::Damaged).await;
+    studio.check_state("damaged", false).await;
+    let change = studio.succeed("editor", "restore", json!({})).await;
+    assert_eq!(change["skipped"], the_file());
+}
+
+#[tokio::test]
+async fn a_dry_run_and_a_repeated_request_change_nothing() {
+    let studio = Studio::new(false).await;
+    let before = studio.audit_log_len();
+    let dry_run = json!({ "dry_run": true });
+    assert_eq!(studio.succeed("manager", "archive", dry_run).await["changed"], the_file());
+    assert_eq!(studio.audit_log_len(), before);
+    studio.check_state("not_archived", false).await;
+    let keep = json!({ "keep_local": true });
+    studio.succeed("manager", "archive", keep.clone()).await;
+    let before = studio.audit_log_len();
+    assert_eq!(studio.succeed("manager", "archive", keep).await["unchanged"], the_file());
+    assert_eq!(studio.audit_log_len(), before);
+    studio.report(Finding::Intact).await;
+    studio.check_state("copied", false).await;
+}
+
+#[tokio::test]
+async fn a_cold_restore_needs_a_manager_who_confirms_its_size() {
+    let studio = Studio::new(true).await;
+    studio.archive_and_free().await;
+    let up_to = |bytes: u64| json!({ "max_cold_bytes": bytes });
+    let refused = studio.post("editor", "restore", up_to(10)).await;
+    refused.check_problem(403, "forbidden");
+    for body in [json!({}), up_to(9)] {
+        let refused = studio.post("manager", "restore", body).await;
+        refused.check_problem(409, "cold_restore_unconfirmed");
+        assert!(refused.json::<Problem>().detail.ends_with(" 10."));
+    }
+    let planned = studio.succeed("manager", "restore", json!({ "dry_run": true }));
+    assert_eq!(planned.await["cold_bytes"], 10);
+    studio.check_state("archived", false).await;
+    studio.succeed("manager", "restore", up_to(10)).await;
+    studio.check_state("restoring", true).await;
+}
+
+#[tokio::test]
+async fn roles_and_restricted_projects_apply() {
+    let studio = Studio::new(false).await;
+    studio.archive_and_free().await;
+    for (role, action) in [("editor", "archive"), ("editor", "cancel"), ("reviewer", "restore")] {
+        let refused = studio.post(role, action, json!({})).await;
+        refused.check_problem(403, "forbidden");
+    }
+    let archives = async |role: &str| studio.get(role, "/originals/archives").await["items"].clone();
+    assert_eq!(archives("editor").await, json!([]));
+    let names_only = json!([{ "name": "vault", "is_cold": false, "is_available": true, "details": null }]);
+    assert_eq!(archives("manager").await, names_only);
+    assert_eq!(archives("admin").await[0]["details"]["stored"], the_file());
+
+    let sealed = ChangeProject {
+        project: test_project(),
+        is_sealed: Some(true),
+        ..ChangeProject::default()
+    };
+    studio.node.users(UserCommand::ChangeProject(sealed)).await;
+    assert_eq!(archives("admin").await[0]["details"]["stored"]["files"], 0);
+    for role in ["admin", "outsider"] {
+        let of_project = studio.post(role, "status", json!({})).await;
+        of_project.check_problem(404, "project_not_found");
+        let named = json!({ "selection": { "videos": [studio.video] } });
+        let of_video = studio.post(role, "restore", named).await;
+        of_video.check_problem(404, "video_not_found");
+        let search = json!({ "selection": { "search": "q=reel" } });
+        assert_eq!(studio.succeed(role, "status", search).await["archived"]["files"], 0);
+    }
+}
+
+#[tokio::test]
+async fn managers_can_archive_the_originals_of_an_archived_project() {
+    let studio = Studio::new(false).await;
+    let closed = ChangeProject {
+        project: test_project(),
+        is_closed: Some(true),
+        ..ChangeProject::default()
+    };
+    studio.node.users(UserCommand::ChangeProject(closed)).await;
+    studio.archive_and_free().await;
+    studio.check_state("archived", false).await;
+    let refused = studio.post("editor", "restore", json!({})).await;
+    refused.check_problem(404, "project_not_found");
+    studio.succeed("manager", "restore", json!({})).await;
+    studio.check_state("restoring", true).await;
+}
+
+#[tokio::test]
+async fn an_empty_selection_is_an_error() {
+    let studio = Studio::new(false).await;
+    let searches = ["", "sort=filename", "q=+%20"].map(|text| json!({ "search": text }));
+    for selection in searches.into_iter().chain([json!({})]) {
+        let refused = studio.post("admin", "archive", json!({ "selection": selection }));
+        refused.await.check_problem(422, "bad_selection");
+    }
+    let search = json!({ "selection": { "search": "q=reel" } });
+    assert_eq!(studio.succeed("admin", "archive", search).await["changed"], the_file());
+}
+
+#[tokio::test]
+async fn archiving_needs_format_level_4() {
+    let node = Node::at_second_level().await;
+    let body = r#"{"selection":{"search":"q=reel"},"archive":"vault"}"#;
+    let refused = node.json(Method::POST, "/api/v1/originals/archive", body);
+    refused.await.check_problem(409, "format_level_too_low");
+}
