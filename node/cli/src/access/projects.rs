@@ -85,12 +85,18 @@ enum Projects {
         project: String,
     },
     /// Archive a project, which hides its videos from all users.
+    ///
+    /// This moves no files and frees no space. To move its originals to an archive, run
+    /// `reelmesh originals archive --project NAME`.
     #[command(alias = "close", after_help = examples!("projects archive Documentary"))]
     Archive {
         /// Name or ID of the project.
         project: String,
     },
-    /// Restore an archived project.
+    /// Show an archived project again.
+    ///
+    /// This moves no files. To bring its originals back from an archive, run
+    /// `reelmesh originals restore --project NAME`.
     #[command(alias = "open", after_help = examples!("projects unarchive Documentary"))]
     Unarchive {
         /// Name or ID of the project.

@@ -13,6 +13,7 @@ use crate::client::Client;
 use crate::editing::{proxy, subclip};
 use crate::playback::audio_tracks;
 use crate::render::jobs;
+use crate::storage::originals::archive_facts;
 use crate::{Error, Shared, position, table};
 
 /// Number of queued jobs that a terminal lists.
@@ -301,6 +302,7 @@ fn safety(video: &Video) -> Vec<(&'static str, String)> {
         let parts: Vec<&str> = parts.into_iter().flatten().collect();
         facts.push(("copy", table::printable(&parts.join(", "))));
     }
+    facts.extend(video.archive.iter().flat_map(archive_facts));
     facts
 }
 

@@ -16,6 +16,7 @@ use crate::client::Client;
 use crate::client::matching::{Accept, resolve};
 use crate::output::{self, Folder, Part};
 use crate::progress::{Bars, Progress};
+use crate::storage::originals::archive_facts;
 use crate::{Error, Kind, Shared, examples, table};
 use media::checksum::mhl::{self, MhlEntry, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
@@ -273,6 +274,9 @@ fn show(shared: &Shared, card: &CardContents) {
     );
     if table::is_terminal() && !card.card.safety_detail.is_empty() {
         println!("{}", erase_advice(&card.card));
+    }
+    for (name, text) in card.card.archive.iter().flat_map(archive_facts) {
+        println!("{name:<12} {text}");
     }
     table::print_released(["ID", "SIZE", "PATH"], &rows);
 }

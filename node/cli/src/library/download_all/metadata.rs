@@ -13,7 +13,8 @@ use crate::client::Client;
 
 /// Fields of a video that describe the state of the cluster. They are left out, so that the file
 /// changes only if the video does.
-const TRANSIENT: [&str; 13] = [
+const TRANSIENT: [&str; 14] = [
+    "archive",
     "at_work",
     "copies",
     "direct_hls_url",
