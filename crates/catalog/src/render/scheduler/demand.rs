@@ -3,13 +3,13 @@
 //! Pools are judged separately: a job that two pools can run counts towards both. On-demand renders
 //! don't count, because they finish before a new worker could start.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::cluster::node_status::StatusReport;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
-use super::obstacle::{Rules, standing_obstacle};
+use super::obstacle::{Rules, disk_obstacle, standing_obstacle};
 use super::pool::{self, Samples};
 use super::view::{NodeView, View};
 use crate::Catalog;
@@ -24,7 +24,8 @@ const ASSUMED_SLOTS: u64 = 5;
 pub struct Demand {
     /// Queued jobs that the pool is allowed to run.
     pub jobs_queued: u32,
-    /// Busy workers, plus those that the queue could keep busy.
+    /// Busy workers, plus those that the queue could keep busy. Workers with a full disk are added,
+    /// so that others are started beside them.
     pub workers_wanted: u32,
 }
 
@@ -36,6 +37,8 @@ struct Backlog {
     startable: u64,
     /// The renders among `allowed`.
     renders: u64,
+    /// The pool's workers that have disk space for none of the startable jobs.
+    full: BTreeSet<NodeId>,
 }
 
 /// The demand of every pool, by name.
@@ -62,7 +65,8 @@ pub fn of_pools(
         let backlog = Backlog::of(catalog, rules, &mut samples, position, pool);
         // Permanent nodes are the only ones that can take the renders that this pool can't.
         let spare = permanent_slots.saturating_sub(renders.saturating_sub(backlog.renders));
-        let needed = workers_for(rules, position, backlog.startable.saturating_sub(spare));
+        let jobs = backlog.startable.saturating_sub(spare);
+        let needed = workers_for(rules, position, jobs, &backlog.full);
         let demand = Demand {
             jobs_queued: narrow(backlog.allowed),
             workers_wanted: narrow(needed).min(pool.workers_max.unwrap_or(u32::MAX)),
@@ -80,19 +84,26 @@ impl Backlog {
         position: usize,
         pool: &Pool,
     ) -> Self {
-        let mut backlog = Self::default();
+        let nodes = &rules.view.nodes;
+        let workers = nodes.values().filter(|node| node.pool == Some(position));
+        let mut backlog = Self {
+            full: workers.map(|node| node.id).collect(),
+            ..Self::default()
+        };
         for class in [Class::Interactive, Class::Audio, Class::Bulk] {
             for queue in pool::queues(catalog, pool, class) {
-                let (mut allowed, mut startable) = (0, 0);
+                let (mut allowed, mut startable) = (0_u64, 0_u64);
                 for job in &queue.head {
                     let like = samples.like(catalog, job, rules.now);
                     allowed += u64::from(like.pools.contains(&position));
                     // Light jobs don't justify a machine if a node with the original can run them.
-                    startable += u64::from(
-                        job.not_before <= rules.now
-                            && rules.pool_obstacle(position, like).is_none()
-                            && (class == Class::Bulk || !rules.holder_can_run(like)),
-                    );
+                    if job.not_before <= rules.now
+                        && rules.pool_obstacle(position, like).is_none()
+                        && (class == Class::Bulk || !rules.holder_can_run(like))
+                    {
+                        startable += 1;
+                        (backlog.full).retain(|id| disk_obstacle(&nodes[id], 0, like).is_some());
+                    }
                 }
                 // The rest of a very long queue is assumed to resemble its head.
                 let scaled =
@@ -109,10 +120,12 @@ impl Backlog {
 }
 
 /// The number of workers that a pool needs to start `jobs` in addition to its running ones.
-fn workers_for(rules: Rules<'_>, pool: usize, jobs: u64) -> u64 {
+fn workers_for(rules: Rules<'_>, pool: usize, jobs: u64, full: &BTreeSet<NodeId>) -> u64 {
     let workers = || (rules.view.nodes.values()).filter(|node| node.pool == Some(pool));
     let busy = || workers().filter(|node| node.load.total() + node.load.gpu > 0);
-    let free: u64 = busy().map(|node| free_slots(node, rules.now)).sum();
+    let is_full = |node: &&NodeView| full.contains(&node.id);
+    let usable = busy().filter(|node| !is_full(node));
+    let free: u64 = usable.map(|node| free_slots(node, rules.now)).sum();
     // A worker has no slots until it has announced itself.
     let announced = || workers().filter(|node| node.slots > 0);
     let slots: u64 = announced()
@@ -120,7 +133,10 @@ fn workers_for(rules: Rules<'_>, pool: usize, jobs: u64) -> u64 {
         .sum();
     let slots_each = slots.checked_div(announced().count() as u64);
     let more = (jobs.saturating_sub(free)).div_ceil(slots_each.unwrap_or(ASSUMED_SLOTS));
-    let needed = busy().count() as u64 + more;
+    let idle_and_full = workers().filter(is_full).count() - busy().filter(is_full).count();
+    // Limited, because the new workers may be too small for the jobs as well.
+    let replaced = (idle_and_full as u64).min(more);
+    let needed = busy().count() as u64 + more + replaced;
     if rules.view.pools_without_token.contains(&pool) {
         return needed.min(workers().count() as u64);
     }

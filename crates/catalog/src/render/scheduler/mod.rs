@@ -27,6 +27,7 @@ mod pool;
 mod publishing;
 pub mod reason;
 pub mod retry;
+pub mod space;
 mod speed;
 mod stall;
 mod transfer;

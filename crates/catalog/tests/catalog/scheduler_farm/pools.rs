@@ -10,7 +10,7 @@ use catalog::render::job::Class;
 use catalog::render::priority::{PriorityCommand, SetPriority};
 use catalog::render::scheduler::view::{NodeView, WaitingJob};
 use catalog::render::scheduler::{
-    Decision, Forecast, History, View, demand, plan, playlist_writer, video_waiting_because,
+    Decision, Forecast, History, View, demand, plan, playlist_writer, space, video_waiting_because,
 };
 use catalog::snapshot::Record;
 use catalog::{Catalog, Command, Reply};
@@ -280,6 +280,23 @@ fn demand_follows_the_queue_the_slots_and_the_limit() {
 
     let small = cluster(2, 50);
     assert_eq!(workers(&small), 0);
+}
+
+#[test]
+fn a_worker_with_a_full_disk_is_replaced_and_its_jobs_wait_for_space() {
+    let mut world = cluster(0, 20_001);
+    add_worker(&mut world, 1000);
+    let state = |reports: &Reports| {
+        let demand = demand::of_pools(&world.catalog, reports, at_ms(0))["night"];
+        let view = View::of(&world.catalog, reports, at_ms(0));
+        (demand.workers_wanted, space::bytes_waiting(&view, at_ms(0)) > 0)
+    };
+    let mut reports = reports(&world);
+    assert_eq!(state(&reports), (1, false));
+    for report in reports.values_mut().filter(|it| it.node.is_pool_worker()) {
+        report.disk_free_bytes = 0;
+    }
+    assert_eq!(state(&reports), (2, true));
 }
 
 #[test]
