@@ -82,7 +82,8 @@ pub fn removed_rules(agreed: &Shared, file: &Shared) -> Shared {
 /// are kept.
 pub async fn with_removed_rules(data_dir: &Path, file: &Shared) -> Shared {
     // An API client can also send individual settings, which says nothing about the rules.
-    if !shared::KEYS.iter().all(|key| file.contains_key(*key)) {
+    let is_sent = |key: &&str| *key == shared::ARCHIVE_COPIES || file.contains_key(*key);
+    if !shared::KEYS.iter().all(is_sent) {
         return file.clone();
     }
     let bytes = tokio::fs::read(data_dir.join(RECORD)).await;

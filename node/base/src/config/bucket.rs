@@ -70,20 +70,30 @@ impl Bucket {
         }
     }
 
-    pub(super) fn check(&self) -> Result<(), Error> {
+    pub(super) fn is_url(url: &str) -> bool {
         let schemes = ["s3://", "gs://", "az://"];
-        if !schemes.iter().any(|scheme| self.url.starts_with(scheme)) {
+        schemes.iter().any(|scheme| url.starts_with(scheme))
+    }
+
+    pub(super) fn check(&self) -> Result<(), Error> {
+        if !Self::is_url(&self.url) {
             return Err(Error::invalid(
                 "in_place.bucket.url",
                 "this is not a bucket URL; use s3://BUCKET/FOLDER, gs://BUCKET/FOLDER or az://CONTAINER/FOLDER, or set `path` instead for a mounted folder",
             ));
         }
+        self.check_as("in_place.bucket")
+    }
+
+    /// Checks the keys of the connection, and names them as those of `section` in errors.
+    pub(super) fn check_as(&self, section: &str) -> Result<(), Error> {
         self.store().check().map_err(|error| match error {
             Error::Invalid { key, problem } => {
                 // Rename the keys, but not the manual page.
                 let here = |text: &str| {
-                    text.replace("origin.", "in_place.bucket.")
-                        .replace("/in_place.bucket.md", "/origin.md")
+                    text.replace("origin.", &format!("{section}."))
+                        .replace(&format!("/{section}.md"), "/origin.md")
+                        .replace("file:// origin", "folder")
                 };
                 Error::invalid(here(&key), here(&problem))
             }

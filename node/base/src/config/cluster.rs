@@ -11,6 +11,10 @@ pub struct Cluster {
     pub name: String,
     /// Number of machines that store each original, if there are enough.
     pub copies: u32,
+    /// Number of archives that must have an original before the nodes' copies are removed. The
+    /// default is not serialised, because older nodes reject the key.
+    #[serde(skip_serializing_if = "is_one")]
+    pub archive_copies: u32,
     /// How long all nodes must run a new version before the format level is raised, after which
     /// older versions cannot read the data. Zero: never raise it automatically.
     pub raise_level_after: Span,
@@ -23,6 +27,7 @@ impl Default for Cluster {
         Self {
             name: "reelmesh".to_owned(),
             copies: 2,
+            archive_copies: 1,
             raise_level_after: Span::from_millis(3_600_000),
             restart_after_upgrade: true,
         }
@@ -36,12 +41,20 @@ impl Cluster {
     }
 
     pub(super) fn check(&self) -> Result<(), Error> {
-        if !(1..=16).contains(&self.copies) {
-            return Err(Error::invalid(
-                "cluster.copies",
-                format!("{} is not between 1 and 16", self.copies),
-            ));
+        for (key, copies) in [
+            ("cluster.copies", self.copies),
+            ("cluster.archive_copies", self.archive_copies),
+        ] {
+            if !(1..=16).contains(&copies) {
+                let problem = format!("{copies} is not between 1 and 16");
+                return Err(Error::invalid(key, problem));
+            }
         }
         Ok(())
     }
+}
+
+#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+const fn is_one(number: &u32) -> bool {
+    *number == 1
 }

@@ -4,6 +4,7 @@
 //! `cluster.toml` at the top of the repository lists all keys with their defaults.
 
 mod address;
+mod archive;
 mod auth;
 mod backup;
 mod bucket;
@@ -37,6 +38,7 @@ use protocol::name::folded;
 use serde::{Deserialize, Serialize};
 
 pub use address::PublicUrl;
+pub use archive::Archive;
 pub use auth::Auth;
 pub use backup::Backup;
 pub use bucket::Bucket;
@@ -101,6 +103,9 @@ pub struct Config {
     /// External storage with in-place media. Not serialised if empty, like `watches`.
     #[serde(rename = "in_place", skip_serializing_if = "Vec::is_empty")]
     pub in_place: Vec<InPlace>,
+    /// Storage for originals outside the nodes. Not serialised if empty, like `watches`.
+    #[serde(rename = "archive", skip_serializing_if = "Vec::is_empty")]
+    pub archives: Vec<Archive>,
     /// Rules that create edit proxies automatically.
     #[serde(rename = "rule", skip_serializing_if = "Vec::is_empty")]
     pub rules: Vec<Rule>,
@@ -126,6 +131,7 @@ impl Default for Config {
             watches: Vec::new(),
             delivery_folders: Vec::new(),
             in_place: Vec::new(),
+            archives: Vec::new(),
             rules: Vec::new(),
         }
     }
@@ -278,6 +284,7 @@ impl Config {
             self.check_cluster()?;
         }
         self.origin.check()?;
+        archive::check(self)?;
         self.render.check()?;
         self.ingest.check()?;
         self.delivery.check()?;

@@ -124,7 +124,9 @@ pub(super) fn refuse_secrets(file: &toml::Table) -> Result<(), Error> {
     let in_place = file.get("in_place").and_then(toml::Value::as_array);
     let buckets = in_place.into_iter().flatten();
     let buckets = buckets.filter_map(|section| Some(("in_place.bucket", section.get("bucket")?)));
-    let mut stores = origin.into_iter().chain(buckets);
+    let archives = file.get("archive").and_then(toml::Value::as_array);
+    let archives = archives.into_iter().flatten().map(|it| ("archive", it));
+    let mut stores = origin.into_iter().chain(buckets).chain(archives);
     let found = stores.find_map(|(section, store)| {
         let store = store.as_table()?;
         let (key, variables) = SECRETS.iter().find(|(key, _)| store.contains_key(*key))?;

@@ -17,7 +17,8 @@ use super::{ByteSize, Cluster, Config, Delivery, Error, Limits, Render, Span};
 pub type Shared = BTreeMap<String, Value>;
 
 /// All cluster-wide keys except the presets, rules and sites.
-pub const KEYS: [&str; 18] = [
+pub const KEYS: [&str; 19] = [
+    ARCHIVE_COPIES,
     "cluster.copies",
     "delivery.base_url",
     "delivery.private",
@@ -38,6 +39,8 @@ pub const KEYS: [&str; 18] = [
     "render.segment",
 ];
 
+/// Its value is null for the default, which older nodes accept. Older clients don't send it.
+pub const ARCHIVE_COPIES: &str = "cluster.archive_copies";
 const PRESETS: &str = "render.presets.";
 /// Key prefix of rules. Unlike other settings, a rule can be absent.
 pub const RULES: &str = "rule.";
@@ -57,6 +60,7 @@ impl Config {
             upload_max_bytes: self.limits.upload_size.as_bytes(),
             filename_max_chars: self.limits.filename_chars,
             copies: self.cluster.copies,
+            archive_copies: Some(self.cluster.archive_copies).filter(|copies| *copies != 1),
             delivery_base_url: self.delivery.base_url.clone(),
             delivery_private: self.delivery.private,
             // Store the default as `None`, because nodes at the first format level don't know this
@@ -102,6 +106,9 @@ pub fn change(settings: &Settings, changes: &Shared) -> Result<(Settings, Vec<Pr
             let sections = sections.unwrap_or_default();
             site::check(&sections)?;
             sites = site::to_catalog(&sections);
+        } else if key == ARCHIVE_COPIES {
+            let copies = if value.is_null() { json!(1) } else { value.clone() };
+            file["cluster"]["archive_copies"] = copies;
         } else if let Some(name) = key.strip_prefix(PRESETS) {
             let mut preset = value.clone();
             if let Some(preset) = preset.as_object_mut() {
@@ -204,6 +211,7 @@ fn sections(settings: &Settings) -> Config {
     Config {
         cluster: Cluster {
             copies: settings.copies,
+            archive_copies: settings.archive_copies.unwrap_or(1),
             ..Cluster::default()
         },
         render: Render {
@@ -256,6 +264,7 @@ mod tests {
     const OTHER: &str = r#"
         [cluster]
         copies = 3
+        archive_copies = 2
         [render]
         ladder = [{ height = 360, video_kbps = 800 }]
         segment = "4s"
@@ -303,6 +312,8 @@ mod tests {
             ..file.settings()
         };
         assert_eq!(settings, expected);
+        assert_eq!(default[ARCHIVE_COPIES], Value::Null);
+        assert_eq!(change(&settings, &default).unwrap().0.archive_copies, None);
     }
 
     #[test]

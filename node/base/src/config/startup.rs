@@ -80,6 +80,7 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
         watches,
         delivery_folders,
         in_place,
+        archives: _,
         sites: _,
         rules: _,
     } = config;
@@ -108,7 +109,10 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
     let others = (nodes.iter()).filter(|it| it.name != node.name && it.has_catalogue());
     let others = others.filter(|_| node.has_catalogue());
     let urls: BTreeMap<_, _> = others.map(|it| (&it.name, it.page_url())).collect();
+    let archives = config.archives_on(node);
+    let archives = archives.iter().map(|it| (it, it.is_remote_from(node)));
     let lists = [
+        ("[[archive]]", json!(archives.collect::<Vec<_>>())),
         ("[[watch]]", json!(watches)),
         ("[[in_place]]", json!((own_in_place, storage_names))),
         ("[[deliver]]", json!(deliveries)),
@@ -192,5 +196,7 @@ mod tests {
             "slots = 1\n[render]\nkeep_location = true\n[[watch]]\nnode = \"b\"\npath = \"/in\"";
         let one = restart("[[watch]] and node.slots", "b");
         assert_eq!(file(own).restarts(&started), [one]);
+        let archive = "[render]\nkeep_location = true\n[[archive]]\nnode = \"a\"\nurl = \"/nas\"";
+        assert_eq!(file(archive).restarts(&started), [restart("[[archive]]", "a")]);
     }
 }

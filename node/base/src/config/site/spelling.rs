@@ -9,9 +9,11 @@ pub(in crate::config) fn check(config: &Config) -> Result<(), Error> {
     let sites = config.sites.iter();
     let folders = config.delivery_folders.iter();
     let in_place = config.in_place.iter();
+    let archives = config.archives.iter();
     let names = sites
         .map(|site| ("site.name", &site.name))
         .chain(folders.filter_map(|one| Some(("deliver.site", one.site.as_ref()?))))
+        .chain(archives.filter_map(|one| Some(("archive.site", one.site.as_ref()?))))
         .chain(in_place.filter_map(|one| Some(("in_place.site", one.site.as_ref()?))));
     for (key, name) in names {
         let is_known = config.nodes.iter().any(|node| node.site == *name);
