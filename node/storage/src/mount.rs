@@ -203,6 +203,11 @@ impl<T: Send + 'static> Guarded<T> {
     pub(crate) fn get_mut(&mut self) -> &mut T {
         self.value.as_mut().expect("only `drop` takes the value")
     }
+
+    /// Call it only on the mount's threads.
+    pub(crate) fn into_inner(mut self) -> T {
+        self.value.take().expect("only `drop` takes the value")
+    }
 }
 
 impl<T: Send + 'static> Drop for Guarded<T> {

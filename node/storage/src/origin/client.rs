@@ -21,6 +21,7 @@ use object_store::client::{
     HttpResponseBody, HttpService,
 };
 use object_store::{ClientConfigKey, ClientOptions};
+use reqwest::header::{HeaderValue, IF_NONE_MATCH};
 use tokio::time::Sleep;
 
 use super::Error;
@@ -40,6 +41,12 @@ const SLOWEST_BYTES: usize = 16 << 10;
 
 /// The kernel closes a connection on which no data was acknowledged for this long.
 const DEAD_AFTER: Duration = Duration::from_secs(30);
+
+tokio::task_local! {
+    /// Makes the completion of an S3 multipart upload fail if the object exists. `object_store` has
+    /// no option for that, and passes no extensions to that request.
+    pub(super) static CREATES_ONLY: bool;
+}
 
 /// Creates clients for one store.
 #[derive(Debug, Clone)]
@@ -157,8 +164,14 @@ impl Client {
         let mut request = reqwest::Request::new(parts.method, url);
         *request.headers_mut() = parts.headers;
         let size = body.content_length();
-        // The parts of a multipart upload have no class, so they count as proxies.
-        let class = parts.extensions.get().copied().unwrap_or(Class::Proxy);
+        // The task can also fetch credentials, so look for the upload's ID.
+        let has_upload = (parts.uri.query()).is_some_and(|query| query.contains("uploadId="));
+        if has_upload && CREATES_ONLY.try_with(|it| *it).unwrap_or(false) {
+            let any = HeaderValue::from_static("*");
+            request.headers_mut().insert(IF_NONE_MATCH, any);
+        }
+        let class: Option<Class> = parts.extensions.get().copied();
+        let class = class.unwrap_or_else(|| self.link.default_class());
         let moved = SentCounter::default();
         let body = if let Some(bytes) = body.as_bytes() {
             bytes.clone().into()

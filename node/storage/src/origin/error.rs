@@ -40,18 +40,31 @@ pub enum Error {
     },
     /// The store failed. Its message (`said`) and the suggested fix (`remedy`) are shown to users and
     /// contain no secrets. The source error may contain secrets.
-    #[error("cannot {action} {key} in the origin: {said}{}", hint(*remedy))]
+    #[error(
+        "cannot {action} {key} in the {}: {said}{}",
+        place(*is_archive),
+        hint(*remedy, *is_archive)
+    )]
     Store {
         action: &'static str,
         key: String,
         said: String,
         remedy: Option<&'static str>,
         class: Class,
+        is_archive: bool,
     },
 }
 
-fn hint(remedy: Option<&'static str>) -> String {
-    remedy.map_or(String::new(), |remedy| format!("; {remedy}"))
+const fn place(is_archive: bool) -> &'static str {
+    if is_archive { "archive" } else { "origin" }
+}
+
+fn hint(remedy: Option<&'static str>, is_archive: bool) -> String {
+    match remedy {
+        Some(remedy) if is_archive => format!("; {}", explain::for_archive(remedy)),
+        Some(remedy) => format!("; {remedy}"),
+        None => String::new(),
+    }
 }
 
 impl Error {
@@ -62,7 +75,12 @@ impl Error {
     /// The store's error without the object's key, for messages that already name the object.
     pub fn reason(&self) -> String {
         match self {
-            Self::Store { said, remedy, .. } => format!("{said}{}", hint(*remedy)),
+            Self::Store {
+                said,
+                remedy,
+                is_archive,
+                ..
+            } => format!("{said}{}", hint(*remedy, *is_archive)),
             other => other.to_string(),
         }
     }
@@ -107,15 +125,25 @@ impl Error {
                 said,
                 remedy: Some(explain::NO_CREDENTIALS),
                 class,
+                is_archive,
             } => Self::Store {
                 action,
                 key,
                 said: format!("{said}; {why}"),
                 remedy: None,
                 class,
+                is_archive,
             },
             error => error,
         }
+    }
+
+    /// Words the error for an archive instead of the origin.
+    pub(super) fn in_archive(mut self) -> Self {
+        if let Self::Store { is_archive, .. } = &mut self {
+            *is_archive = true;
+        }
+        self
     }
 
     pub(super) fn of(action: &'static str, key: &str) -> impl FnOnce(object_store::Error) -> Self {
@@ -140,6 +168,7 @@ impl Error {
                 said: explained.said,
                 remedy: explained.remedy,
                 class: explained.class,
+                is_archive: false,
             }
         }
     }

@@ -146,7 +146,7 @@ const KNOWN: [(&[&str], Class, &str); 19] = [
         FULL,
     ),
     (
-        &[" is not responding"],
+        &[" is not responding", " does not exist or is not mounted"],
         Class::Away,
         "check the mount and its file server",
     ),
@@ -233,6 +233,19 @@ pub(super) fn explain(chain: &[String]) -> Explanation {
     }
 }
 
+/// Rewords a remedy for an archive, which has only the origin's keys for the connection.
+pub(super) fn for_archive(remedy: &str) -> String {
+    let keys = ["url", "endpoint", "region", "ca_file"];
+    let renamed = keys.iter().fold(remedy.to_owned(), |text, key| {
+        text.replace(&format!("origin.{key}"), &format!("archive.{key}"))
+    });
+    // Keep only the diagnosis if the advice doesn't apply.
+    match renamed.split_once([':', ';']) {
+        Some((diagnosis, advice)) if advice.contains("origin") => diagnosis.to_owned(),
+        _ => renamed,
+    }
+}
+
 /// The address of the cloud metadata service, if the request went there.
 fn metadata(text: &str) -> &str {
     KNOWN[2]
@@ -249,7 +262,7 @@ fn status(text: &str) -> Option<u16> {
     rest.get(..3)?.parse().ok()
 }
 
-fn element<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+pub(super) fn element<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     let (_, rest) = text.split_once(&format!("<{name}>"))?;
     let (inside, _) = rest.split_once(&format!("</{name}>"))?;
     Some(inside.trim()).filter(|inside| !inside.is_empty())
@@ -337,6 +350,13 @@ mod tests {
         assert!(page.said.contains("proxy") && page.class == Class::Away);
         let none = explained("Error performing PUT http://169.254.169.254/latest/api/token");
         assert!(none.remedy.unwrap().contains("no credentials"), "{none:?}");
+    }
+
+    #[test]
+    fn no_remedy_for_an_archive_mentions_the_origin() {
+        for (.., remedy) in KNOWN {
+            assert!(!for_archive(remedy).contains("origin"), "{remedy}");
+        }
     }
 
     #[test]

@@ -11,7 +11,8 @@ use std::time::Duration;
 use axum::Router;
 use axum::body::Body;
 use axum::extract::{Request, State};
-use axum::http::{Method, StatusCode, header};
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use futures::StreamExt as _;
 use node_base::config;
@@ -20,6 +21,9 @@ use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
 use super::Origin;
+
+const CLASS: &str = "x-amz-storage-class";
+const TAG: [(header::HeaderName, &str); 1] = [(header::ETAG, "\"tag\"")];
 
 /// How the store behaves.
 #[derive(Debug, Clone, Default)]
@@ -40,10 +44,28 @@ pub struct Behaviour {
 
 #[derive(Debug, Default)]
 struct Contents {
-    objects: BTreeMap<String, Vec<u8>>,
+    objects: BTreeMap<String, Object>,
+    uploads: BTreeMap<String, Upload>,
+    fails_next_copy: bool,
+    hides_from_head: bool,
     versions: Vec<String>,
     /// Method, path and query of each request.
     requests: Vec<String>,
+}
+
+#[derive(Debug, Default)]
+struct Object {
+    bytes: Vec<u8>,
+    class: Option<String>,
+    /// Whether its restore is still in progress; `None` if none was requested.
+    is_restoring: Option<bool>,
+}
+
+/// A multipart upload.
+#[derive(Debug, Default)]
+struct Upload {
+    class: Option<String>,
+    parts: BTreeMap<u32, Vec<u8>>,
 }
 
 /// The server; it stops with the runtime of its test.
@@ -60,8 +82,9 @@ impl FakeStore {
         listener.set_nonblocking(true).unwrap();
         let listener = tokio::net::TcpListener::from_std(listener).unwrap();
         let archived = behaviour.archived.iter();
+        let frozen = || Object::new(vec![0; 8], Some("GLACIER".to_owned()));
         let contents = Contents {
-            objects: archived.map(|key| (key.clone(), vec![0; 8])).collect(),
+            objects: archived.map(|key| (key.clone(), frozen())).collect(),
             ..Contents::default()
         };
         let store = Self {
@@ -107,6 +130,50 @@ impl FakeStore {
             retries: 0,
             ..config::Origin::default()
         }
+    }
+
+    /// An `[[archive]]` section for this store, with conditional puts.
+    pub fn archive(&self, storage_class: &str) -> config::Archive {
+        config::Archive {
+            name: "vault".to_owned(),
+            url: "s3://films".to_owned(),
+            provider: config::Provider::Minio,
+            endpoint: format!("http://{}", self.address),
+            storage_class: storage_class.to_owned(),
+            ..config::Archive::default()
+        }
+    }
+
+    /// The storage class of an object; `None` for the standard class.
+    pub fn class(&self, key: &str) -> Option<String> {
+        self.contents.lock().unwrap().objects[key].class.clone()
+    }
+
+    /// Changes the class of an object, like a lifecycle rule.
+    pub fn set_class(&self, key: &str, class: &str) {
+        let mut contents = self.contents.lock().unwrap();
+        contents.objects.get_mut(key).unwrap().class = Some(class.to_owned());
+    }
+
+    pub fn complete_restores(&self) {
+        for object in self.contents.lock().unwrap().objects.values_mut() {
+            object.is_restoring = object.is_restoring.and(Some(false));
+        }
+    }
+
+    /// Makes the next server-side copy answer with status 200 and an error.
+    pub fn fail_next_copy(&self) {
+        self.contents.lock().unwrap().fails_next_copy = true;
+    }
+
+    /// Answers every `HEAD` with 404, as if the object were written just afterwards.
+    pub fn hide_from_head(&self) {
+        self.contents.lock().unwrap().hides_from_head = true;
+    }
+
+    /// The number of multipart uploads that were neither completed nor aborted.
+    pub fn open_uploads(&self) -> usize {
+        self.contents.lock().unwrap().uploads.len()
     }
 
     pub fn origin(section: &config::Origin) -> Origin {
@@ -169,10 +236,133 @@ async fn answer(State(store): State<FakeStore>, request: Request) -> Response {
     if store.behaviour.silent {
         std::future::pending::<()>().await;
     }
-    let path = parts.uri.path().trim_start_matches("/films");
-    let key = path.trim_start_matches('/').to_owned();
-    let query = parts.uri.query().unwrap_or_default();
-    store.serve(&parts.method, key, query, bytes)
+    store.serve(&parts, bytes)
+}
+
+fn key_of(path: &str) -> String {
+    let path = path.trim_start_matches('/').trim_start_matches("films");
+    let key = percent_encoding::percent_decode_str(path.trim_start_matches('/'));
+    key.decode_utf8_lossy().into_owned()
+}
+
+fn parameter(request: &Parts, name: &str) -> Option<String> {
+    let pairs = request.uri.query()?.split('&');
+    let mut pairs = pairs.map(|pair| pair.split_once('=').unwrap_or((pair, "")));
+    let value = percent_encoding::percent_decode_str(pairs.find(|(key, _)| *key == name)?.1);
+    Some(value.decode_utf8_lossy().into_owned())
+}
+
+fn header_of(request: &Parts, name: &str) -> Option<String> {
+    Some(request.headers.get(name)?.to_str().ok()?.to_owned())
+}
+
+/// Parses a header such as `bytes=0-9`, for an object of `length` bytes.
+fn range_of(request: &Parts, name: &str, length: usize) -> Option<std::ops::Range<usize>> {
+    let value = header_of(request, name)?;
+    let (first, last) = value.strip_prefix("bytes=")?.split_once('-')?;
+    let end = last.parse().map_or(length, |last: usize| length.min(last + 1));
+    Some(end.min(first.parse().ok()?)..end)
+}
+
+fn error(status: StatusCode, code: &str) -> Response {
+    (status, format!("<Error><Code>{code}</Code></Error>")).into_response()
+}
+
+impl Object {
+    fn new(bytes: Vec<u8>, class: Option<String>) -> Self {
+        Self {
+            bytes,
+            class,
+            is_restoring: None,
+        }
+    }
+
+    fn is_cold(&self) -> bool {
+        config::Archive::COLD_CLASSES.contains(&self.class.as_deref().unwrap_or_default())
+    }
+
+    fn is_frozen(&self) -> bool {
+        self.is_cold() && self.is_restoring != Some(false)
+    }
+
+    fn read(&self, request: &Parts) -> Response {
+        if request.method == Method::GET && self.is_frozen() {
+            return error(StatusCode::FORBIDDEN, "InvalidObjectState");
+        }
+        let length = self.bytes.len();
+        let mut response = match range_of(request, "range", length) {
+            Some(range) => {
+                let text = format!("bytes {}-{}/{length}", range.start, range.end.max(1) - 1);
+                let (headers, bytes) = ([(header::CONTENT_RANGE, text)], &self.bytes[range]);
+                (StatusCode::PARTIAL_CONTENT, TAG, headers, bytes.to_vec()).into_response()
+            }
+            None => (TAG, self.bytes.clone()).into_response(),
+        };
+        let restore = (self.is_restoring).map(|it| format!("ongoing-request=\"{it}\""));
+        for (name, value) in [
+            ("last-modified", Some("Thu, 01 Jan 2026 00:00:00 GMT")),
+            (CLASS, self.class.as_deref()),
+            ("x-amz-restore", restore.as_deref()),
+        ] {
+            if let Some(value) = value {
+                (response.headers_mut()).insert(name, HeaderValue::from_str(value).unwrap());
+            }
+        }
+        response
+    }
+
+    fn restore(&mut self) -> Response {
+        match self.is_restoring {
+            _ if !self.is_cold() => error(StatusCode::FORBIDDEN, "InvalidObjectState"),
+            Some(true) => error(StatusCode::CONFLICT, "RestoreAlreadyInProgress"),
+            Some(false) => StatusCode::OK.into_response(),
+            None => {
+                self.is_restoring = Some(true);
+                StatusCode::ACCEPTED.into_response()
+            }
+        }
+    }
+}
+
+impl Contents {
+    /// Writes or copies an object or a part, or completes or aborts a multipart upload.
+    fn write(&mut self, request: &Parts, key: String, mut bytes: Vec<u8>) -> Response {
+        if request.headers.contains_key(header::IF_NONE_MATCH) && self.objects.contains_key(&key) {
+            return error(StatusCode::PRECONDITION_FAILED, "PreconditionFailed");
+        }
+        if let Some(source) = header_of(request, "x-amz-copy-source") {
+            let source = match self.objects.get(&key_of(&source)) {
+                None => return error(StatusCode::NOT_FOUND, "NoSuchKey"),
+                Some(it) if it.is_frozen() => return error(StatusCode::FORBIDDEN, "InvalidObjectState"),
+                Some(it) => &it.bytes,
+            };
+            let range = range_of(request, "x-amz-copy-source-range", source.len());
+            bytes = source[range.unwrap_or(0..source.len())].to_vec();
+            if std::mem::take(&mut self.fails_next_copy) {
+                return error(StatusCode::OK, "InternalError");
+            }
+        }
+        let done = (TAG, "<Result><ETag>tag</ETag></Result>").into_response();
+        let Some(id) = parameter(request, "uploadId") else {
+            (self.objects).insert(key, Object::new(bytes, header_of(request, CLASS)));
+            return done;
+        };
+        if request.method == Method::DELETE {
+            self.uploads.remove(&id);
+            return StatusCode::NO_CONTENT.into_response();
+        }
+        let Some(mut upload) = self.uploads.remove(&id) else {
+            return error(StatusCode::NOT_FOUND, "NoSuchUpload");
+        };
+        if let Some(number) = parameter(request, "partNumber") {
+            upload.parts.insert(number.parse().unwrap(), bytes);
+            self.uploads.insert(id, upload);
+        } else {
+            let parts: Vec<Vec<u8>> = upload.parts.into_values().collect();
+            (self.objects).insert(key, Object::new(parts.concat(), upload.class));
+        }
+        done
+    }
 }
 
 impl FakeStore {
@@ -190,16 +380,17 @@ impl FakeStore {
         Some(bytes)
     }
 
-    fn serve(&self, method: &Method, key: String, query: &str, bytes: Vec<u8>) -> Response {
-        let asks = |name: &str| {
-            let mut pairs = query.split('&');
-            pairs.any(|pair| pair.split('=').next() == Some(name))
-        };
+    fn serve(&self, request: &Parts, bytes: Vec<u8>) -> Response {
+        let key = key_of(request.uri.path());
+        let asks = |name: &str| parameter(request, name).is_some();
         let mut contents = self.contents.lock().unwrap();
-        match method.as_str() {
-            "PUT" => {
-                contents.objects.insert(key, bytes);
-                ([(header::ETAG, "\"tag\"")], "").into_response()
+        match request.method.as_str() {
+            method if method == "PUT" || asks("uploadId") => contents.write(request, key, bytes),
+            "POST" if asks("uploads") => {
+                let id = uuid::Uuid::now_v7().to_string();
+                let text = format!("<Result><UploadId>{id}</UploadId></Result>");
+                contents.uploads.entry(id).or_default().class = header_of(request, CLASS);
+                text.into_response()
             }
             "DELETE" => {
                 if contents.objects.remove(&key).is_some() && self.behaviour.keeps_versions {
@@ -223,43 +414,21 @@ impl FakeStore {
                 }
                 (answer + "</DeleteResult>").into_response()
             }
-            "GET" if asks("uploads") => self.uploads(query).into_response(),
+            "GET" if asks("uploads") => self.uploads(request).into_response(),
             "GET" if asks("versions") => versions(&contents).into_response(),
-            "GET" if asks("list-type") => list(&contents, query).into_response(),
-            "GET" if self.is_archived(&key) => {
-                let text = "<Error><Code>InvalidObjectState</Code></Error>";
-                (StatusCode::FORBIDDEN, text).into_response()
-            }
-            _ => {
-                let Some(bytes) = contents.objects.get(&key) else {
-                    let text = "<Error><Code>NoSuchKey</Code></Error>";
-                    return (StatusCode::NOT_FOUND, text).into_response();
-                };
-                let headers = [
-                    (header::ETAG, "\"tag\""),
-                    (header::LAST_MODIFIED, "Thu, 01 Jan 2026 00:00:00 GMT"),
-                ];
-                (headers, bytes.clone()).into_response()
-            }
+            "GET" if asks("list-type") => list(&contents, request).into_response(),
+            "HEAD" if contents.hides_from_head => StatusCode::NOT_FOUND.into_response(),
+            _ => match contents.objects.get_mut(&key) {
+                Some(object) if asks("restore") => object.restore(),
+                Some(object) => object.read(request),
+                None => error(StatusCode::NOT_FOUND, "NoSuchKey"),
+            },
         }
     }
 
-    fn is_archived(&self, encoded_key: &str) -> bool {
-        let key = percent_encoding::percent_decode_str(encoded_key).decode_utf8_lossy();
-        self.behaviour.archived.contains(&key.into_owned())
-    }
-
     /// A page of `ListMultipartUploads`: sorted by key, starting after the marker.
-    fn uploads(&self, query: &str) -> String {
-        let value = |name: &str| {
-            let mut pairs = query.split('&').filter_map(|pair| pair.split_once('='));
-            let found = pairs.find(|(key, _)| *key == name)?.1;
-            Some(
-                percent_encoding::percent_decode_str(found)
-                    .decode_utf8_lossy()
-                    .into_owned(),
-            )
-        };
+    fn uploads(&self, request: &Parts) -> String {
+        let value = |name: &str| parameter(request, name);
         let max = value("max-uploads").and_then(|max| max.parse().ok());
         let max: usize = max.unwrap_or(1000).min(1000);
         let after = value("key-marker").unwrap_or_default();
@@ -288,19 +457,15 @@ fn versions(contents: &Contents) -> String {
     text + "</ListVersionsResult>"
 }
 
-fn list(contents: &Contents, query: &str) -> String {
-    let prefix = query
-        .split('&')
-        .find_map(|pair| pair.strip_prefix("prefix="));
-    let prefix = percent_encoding::percent_decode_str(prefix.unwrap_or_default());
-    let prefix = prefix.decode_utf8_lossy().into_owned();
+fn list(contents: &Contents, request: &Parts) -> String {
+    let prefix = parameter(request, "prefix").unwrap_or_default();
     let mut text = String::from("<ListBucketResult><IsTruncated>false</IsTruncated>");
-    for (key, bytes) in contents
+    for (key, object) in contents
         .objects
         .iter()
         .filter(|(key, _)| key.starts_with(&prefix))
     {
-        write!(text, "<Contents><Key>{key}</Key><LastModified>2026-01-01T00:00:00.000Z</LastModified><ETag>\"tag\"</ETag><Size>{}</Size></Contents>", bytes.len()).unwrap();
+        write!(text, "<Contents><Key>{key}</Key><LastModified>2026-01-01T00:00:00.000Z</LastModified><ETag>\"tag\"</ETag><Size>{}</Size></Contents>", object.bytes.len()).unwrap();
     }
     text + "</ListBucketResult>"
 }

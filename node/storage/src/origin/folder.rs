@@ -45,8 +45,9 @@ const DELETES_AT_ONCE: usize = 8;
 
 #[derive(Debug, Clone)]
 pub(super) struct FolderStore {
-    mount: Mount,
+    pub(super) mount: Mount,
     local: Arc<OnceLock<LocalFileSystem>>,
+    is_archive: bool,
 }
 
 impl FolderStore {
@@ -55,6 +56,7 @@ impl FolderStore {
         let store = Self {
             mount,
             local: Arc::default(),
+            is_archive: false,
         };
         let opening = store.clone();
         let open = move || opening.local().map(drop);
@@ -67,15 +69,22 @@ impl FolderStore {
         }
     }
 
+    /// A store whose calls fail while the folder is missing, instead of creating it.
+    pub(super) fn for_archive(mount: Mount) -> Self {
+        Self {
+            mount,
+            local: Arc::default(),
+            is_archive: true,
+        }
+    }
+
     /// Opens the folder on first use. Blocks.
     fn local(&self) -> io::Result<&LocalFileSystem> {
         if let Some(local) = self.local.get() {
             return Ok(local);
         }
         std::fs::create_dir_all(self.mount.path())?;
-        let local = LocalFileSystem::new_with_prefix(self.mount.path());
-        let local = local.map_err(io::Error::other)?;
-        let local = local.with_fsync(true).with_automatic_cleanup(true);
+        let local = existing(self.mount.path())?;
         Ok(self.local.get_or_init(|| local))
     }
 
@@ -84,9 +93,24 @@ impl FolderStore {
         work: impl FnOnce(&LocalFileSystem) -> Result<T> + Send + 'static,
     ) -> Result<T> {
         let store = self.clone();
-        let work = move || work(store.local().map_err(generic)?);
+        let work = move || {
+            if store.is_archive {
+                return work(&existing(store.mount.path()).map_err(generic)?);
+            }
+            work(store.local().map_err(generic)?)
+        };
         self.mount.run(TIMEOUT, work).await.map_err(generic)?
     }
+}
+
+/// Opens a folder that must exist. Blocks.
+pub(super) fn existing(path: &std::path::Path) -> io::Result<LocalFileSystem> {
+    if !path.try_exists()? {
+        let text = format!("{} does not exist or is not mounted", path.display());
+        return Err(io::Error::other(text));
+    }
+    let local = LocalFileSystem::new_with_prefix(path).map_err(io::Error::other)?;
+    Ok(local.with_fsync(true).with_automatic_cleanup(true))
 }
 
 impl fmt::Display for FolderStore {

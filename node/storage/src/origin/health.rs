@@ -107,6 +107,7 @@ impl Origin {
                 said: "a test write timed out".to_owned(),
                 remedy: None,
                 class: Class::Away,
+                is_archive: false,
             })
         })
     }

@@ -90,6 +90,9 @@ impl Origin {
                         )));
                         return;
                     }
+                    Err(error) if origin.inner.archive.is_some() => {
+                        yield Err(Error::of("list", &prefix)(error).in_archive());
+                    }
                     Err(error) => yield Err(Error::of("list", &prefix)(error)),
                 }
             }
@@ -160,6 +163,7 @@ impl Origin {
             said,
             remedy: None,
             class: Class::Other,
+            is_archive: self.inner.archive.is_some(),
         }
     }
 }

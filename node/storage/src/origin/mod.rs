@@ -4,6 +4,7 @@
 //! try again later, or report the failure.
 
 mod adopt;
+mod archive;
 pub mod check;
 mod client;
 mod concurrency;
@@ -20,6 +21,7 @@ mod ownership;
 mod pacing;
 mod read;
 mod unfinished;
+mod upload;
 mod write;
 
 use std::path::Path as FilePath;
@@ -97,6 +99,8 @@ struct Inner {
     memory: mark::MarkCache,
     ownership: Mutex<Ownership>,
     health: health::Health,
+    /// Set if this is the store of an archive.
+    archive: Option<config::Archive>,
 }
 
 impl std::fmt::Debug for Inner {
@@ -139,6 +143,7 @@ impl Origin {
             part_bytes,
             section.requests_at_once as usize,
             mark::MarkCache::open(data_dir.join("origin.json")),
+            None,
         ))
     }
 
@@ -164,7 +169,7 @@ impl Origin {
             link: pacing::SharedLink::default(),
         };
         let memory = mark::MarkCache::default();
-        Self::new(opened, "memory".to_owned(), 8 << 20, 16, memory)
+        Self::new(opened, "memory".to_owned(), 8 << 20, 16, memory, None)
     }
 
     fn new(
@@ -173,6 +178,7 @@ impl Origin {
         part_bytes: u64,
         requests_at_once: usize,
         memory: mark::MarkCache,
+        archive: Option<config::Archive>,
     ) -> Self {
         Self {
             is_urgent: false,
@@ -201,6 +207,7 @@ impl Origin {
                 memory,
                 ownership: Mutex::default(),
                 health: health::Health::default(),
+                archive,
             }),
         }
     }
@@ -321,6 +328,9 @@ impl Origin {
             Some(why) => error.without_credentials(why),
             None => error,
         });
+        if self.inner.archive.is_some() {
+            return done.map_err(Error::in_archive);
+        }
         let trouble = match &done {
             Err(error) if error.is_outage() => Some(error.to_string()),
             // Any response shows that the store is available.

@@ -90,12 +90,32 @@ pub(super) fn open(
     data_dir: &FilePath,
     environment: Environment<'_>,
 ) -> Result<Opened, Error> {
+    open_as(section, Some(data_dir), environment)
+}
+
+/// Opens the store of an archive.
+pub(super) fn archive(
+    section: &config::Origin,
+    environment: Environment<'_>,
+) -> Result<Opened, Error> {
+    open_as(section, None, environment)
+}
+
+/// `data_dir` is `None` for an archive.
+fn open_as(
+    section: &config::Origin,
+    data_dir: Option<&FilePath>,
+    environment: Environment<'_>,
+) -> Result<Opened, Error> {
     let described = section.store().map_err(|error| Error::Described {
         text: error.to_string(),
     })?;
     match described {
-        config::Store::Folder(path) => folder(&data_dir.join(path)),
-        config::Store::S3(s3) => bucket(section, &s3, environment),
+        config::Store::Folder(path) => Ok(folder(match data_dir {
+            Some(data_dir) => FolderStore::open(Mount::new(data_dir.join(path)))?,
+            None => FolderStore::for_archive(Mount::new(path)),
+        })),
+        config::Store::S3(s3) => bucket(section, &s3, environment, data_dir.is_none()),
         config::Store::Gcs {
             bucket,
             prefix,
@@ -109,10 +129,9 @@ pub(super) fn open(
     }
 }
 
-fn folder(path: &FilePath) -> Result<Opened, Error> {
-    let mount = Mount::new(path);
-    let store = FolderStore::open(mount.clone())?;
-    Ok(Opened {
+fn folder(store: FolderStore) -> Opened {
+    let mount = store.mount.clone();
+    Opened {
         store: Arc::new(store),
         // A folder needs no prefix.
         prefix: Path::default(),
@@ -126,7 +145,7 @@ fn folder(path: &FilePath) -> Result<Opened, Error> {
         link: SharedLink::default(),
         provider: None,
         unused_credentials: None,
-    })
+    }
 }
 
 /// Creates an S3 client for `s3`.
@@ -197,9 +216,12 @@ fn bucket(
     section: &config::Origin,
     s3: &config::S3,
     environment: Environment<'_>,
+    is_archive: bool,
 ) -> Result<Opened, Error> {
     let connector = Connector::new(section)?;
     let builder = s3_builder(section, s3, &connector, environment)?;
+    // An archive's files are read back, so hashing them for the signature would only cost time.
+    let builder = builder.with_unsigned_payload(is_archive);
     let built = |builder: AmazonS3Builder| builder.build().map_err(Error::of("open", &section.url));
     let store = Arc::new(built(builder.clone())?);
     // Shares the credentials, so that they are fetched only once.

@@ -30,16 +30,38 @@ const FLUSH_BYTES_MAX: u64 = 8 << 20;
 
 /// The link of an origin, which its HTTP clients share. It is set after they are created.
 #[derive(Debug, Clone, Default)]
-pub(super) struct SharedLink(Arc<OnceLock<Link>>);
+pub(super) struct SharedLink(Arc<OnceLock<Route>>);
+
+#[derive(Debug)]
+enum Route {
+    /// The site's settings say whether the traffic crosses the link.
+    Origin(Link),
+    RemoteArchive(Link),
+}
 
 impl SharedLink {
     pub(super) fn set(&self, link: Link) {
-        self.0.get_or_init(|| link);
+        self.0.get_or_init(|| Route::Origin(link));
+    }
+
+    pub(super) fn set_for_archive(&self, link: Link) {
+        self.0.get_or_init(|| Route::RemoteArchive(link));
+    }
+
+    /// The class of a request that names none, such as a part of a multipart upload.
+    pub(super) fn default_class(&self) -> Class {
+        match self.0.get() {
+            Some(Route::RemoteArchive(_)) => Class::Original,
+            _ => Class::Proxy,
+        }
     }
 
     /// The link, if the origin's traffic crosses it.
     pub(super) fn remote(&self) -> Option<&Link> {
-        self.0.get().filter(|link| link.origin_is_remote())
+        match self.0.get()? {
+            Route::Origin(link) => link.origin_is_remote().then_some(link),
+            Route::RemoteArchive(link) => Some(link),
+        }
     }
 
     pub(super) fn limit(&self) -> Option<u64> {

@@ -9,7 +9,7 @@ use object_store::signer::{Method, SignedUrlOptions};
 use serde::Deserialize;
 
 use super::listing::exact_path;
-use super::{Change, Class, Error, Origin, SIGNED_FOR, folder};
+use super::{Change, Class, Error, Origin, SIGNED_FOR, archive, folder};
 
 /// Page size, the largest that S3 allows.
 const LIST_MAX: usize = 1000;
@@ -51,7 +51,12 @@ impl Origin {
         let inner = &self.inner;
         if let Some(mount) = &inner.folder {
             let path = mount.path().to_owned();
-            let found = mount.run(folder::LONG_TIMEOUT, move || temporary_files(&path));
+            // An archive is large, and can contain other files with such names.
+            let start = match inner.archive {
+                Some(_) => path.join(archive::STAGING_FOLDER),
+                None => path.clone(),
+            };
+            let found = mount.run(folder::LONG_TIMEOUT, move || temporary_files(&path, start));
             let found = found.await.map_err(folder::generic);
             let found = found.map_err(Error::of("list", "unfinished uploads"))?;
             return Ok(UnfinishedList::Found(found));
@@ -74,6 +79,7 @@ impl Origin {
                     "allow the key to list the bucket's multipart uploads, or add a lifecycle rule that aborts them after a few days",
                 ),
                 class: Class::Other,
+                is_archive: inner.archive.is_some(),
             })?;
             let (page, next) = parse(&body);
             found.extend(
@@ -220,10 +226,11 @@ fn parse(xml: &str) -> (Vec<Unfinished>, Option<(String, String)>) {
     (found.collect(), next)
 }
 
-/// Finds the temporary files, named `NAME#NUMBER`, that interrupted puts leave in a folder.
-fn temporary_files(folder: &std::path::Path) -> Vec<Unfinished> {
+/// Finds the temporary files, named `NAME#NUMBER`, that interrupted puts leave in a folder,
+/// below `start`.
+fn temporary_files(folder: &std::path::Path, start: std::path::PathBuf) -> Vec<Unfinished> {
     let mut found = Vec::new();
-    let mut folders = vec![folder.to_owned()];
+    let mut folders = vec![start];
     while let Some(next) = folders.pop() {
         let Ok(entries) = std::fs::read_dir(&next) else {
             continue;

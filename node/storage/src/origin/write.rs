@@ -15,19 +15,18 @@ use bytes::Bytes;
 use futures::stream::{self, StreamExt as _};
 use object_store::path::Path;
 use object_store::{
-    Attribute, Attributes, ObjectStore, ObjectStoreExt as _, PutMode, PutMultipartOptions,
-    PutOptions, PutPayload, UpdateVersion, WriteMultipart,
+    Attribute, Attributes, ObjectStore, ObjectStoreExt as _, PutMode, PutOptions, PutPayload,
+    UpdateVersion,
 };
 use tokio::io::AsyncReadExt as _;
+use tokio_util::io::ReaderStream;
 use tracing::info;
 
+use super::upload::Source;
 use super::{Change, Error, ObjectInfo, Origin, adopt, folder};
 
-/// Number of parts of one object that are uploaded concurrently.
-const PARTS_AT_ONCE: usize = 4;
-
-/// Maximum number of parts per object, slightly below the stores' limit.
-const PARTS_MAX: u64 = 9_000;
+/// Bytes that are read from a file at once.
+const READ_BYTES: usize = 1 << 20;
 
 /// HTTP headers of an object, for clients that read the store directly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -82,7 +81,8 @@ impl Origin {
             (true, Some(standing)) => PutMode::Update(standing.version),
             (true, None) => PutMode::Create,
         };
-        self.put_if(key, bytes, headers, mode).await
+        let attributes = self.attributes(Some(headers));
+        self.put_if(key, bytes.into(), attributes, mode).await
     }
 
     /// Writes the object only if it does not exist, and returns whether it was written. This is
@@ -92,7 +92,8 @@ impl Origin {
     /// The store fails.
     pub async fn create(&self, key: &str, bytes: Bytes, headers: Headers) -> Result<bool, Error> {
         if self.is_folder() {
-            let created = self.put_if(key, bytes.clone(), headers, PutMode::Create);
+            let attributes = self.attributes(Some(headers));
+            let created = self.put_if(key, bytes.clone().into(), attributes, PutMode::Create);
             match created.await {
                 // The file system may not support hard links.
                 Err(error) if !error.is_outage() => {}
@@ -103,19 +104,18 @@ impl Origin {
     }
 
     /// Returns false if the condition of `mode` is not met.
-    async fn put_if(
+    pub(super) async fn put_if(
         &self,
         key: &str,
-        bytes: Bytes,
-        headers: Headers,
+        payload: PutPayload,
+        attributes: Attributes,
         mode: PutMode,
     ) -> Result<bool, Error> {
         let path = self.path(key)?;
-        let options = self.put_options(Some(headers), mode);
-        let size_bytes = bytes.len();
+        let options = self.put_options(attributes, mode);
+        let size_bytes = payload.content_length();
         let written = self.write_request(Change::Write, "write", key, || async {
             self.acquire_write(size_bytes).await;
-            let payload = PutPayload::from_bytes(bytes);
             match self.inner.store.put_opts(&path, payload, options).await {
                 Ok(_) => Ok(true),
                 Err(
@@ -141,7 +141,7 @@ impl Origin {
                 .put_paced(mount, key, &bytes[..], bytes.len() as u64)
                 .await;
         }
-        let options = self.put_options(headers, PutMode::Overwrite);
+        let options = self.put_options(self.attributes(headers), PutMode::Overwrite);
         let size_bytes = bytes.len();
         let put = self.write_request(Change::Write, "write", key, || async {
             self.acquire_write(size_bytes).await;
@@ -155,10 +155,10 @@ impl Origin {
         })
     }
 
-    fn put_options(&self, headers: Option<Headers>, mode: PutMode) -> PutOptions {
+    fn put_options(&self, attributes: Attributes, mode: PutMode) -> PutOptions {
         let mut options = PutOptions {
             mode,
-            attributes: self.attributes(headers),
+            attributes,
             ..PutOptions::default()
         };
         // The HTTP client reads the class from the request.
@@ -187,7 +187,6 @@ impl Origin {
         source: &FilePath,
         headers: Headers,
     ) -> Result<PutReceipt, Error> {
-        let path = self.path(key)?;
         let unreadable = |error| Error::File {
             path: source.to_owned(),
             source: error,
@@ -202,46 +201,9 @@ impl Origin {
             file.read_to_end(&mut bytes).await.map_err(unreadable)?;
             return self.put_with(key, bytes.into(), headers).await;
         }
-        let part_bytes = self.inner.part_bytes.max(size_bytes / PARTS_MAX + 1);
-        let options = PutMultipartOptions {
-            attributes: self.attributes(Some(headers)),
-            ..PutMultipartOptions::default()
-        };
-        let begun = self.write_request(Change::Write, "start the multipart upload of", key, || {
-            self.inner.store.put_multipart_opts(&path, options)
-        });
-        let part_bytes = usize::try_from(part_bytes).unwrap_or(usize::MAX);
-        let mut writer = WriteMultipart::new_with_chunk_size(begun.await?, part_bytes);
-        // One permit for the whole object: the number of its concurrent parts is limited
-        // separately.
-        let _permit = self.write_permit(Change::Write).await?;
-        let began = Instant::now();
-        let mut buffer = vec![0; 1 << 20];
-        let written = loop {
-            match file.read(&mut buffer).await {
-                Ok(0) => break Ok(()),
-                Ok(length) => {
-                    // Limits the parts in memory.
-                    if let Err(error) = writer.wait_for_capacity(PARTS_AT_ONCE).await {
-                        break Err(Error::of("write a part of", key)(error));
-                    }
-                    self.acquire_write(length).await;
-                    writer.write(&buffer[..length]);
-                }
-                Err(error) => break Err(unreadable(error)),
-            }
-        };
-        if let Err(error) = written {
-            // The partial upload is useless. Ignore a failure to abort it, because the first error
-            // is more informative.
-            drop(writer.abort().await);
-            self.record_failed_write(&error, part_bytes);
-            return self.record("write", began, Err(error));
-        }
-        let finished = writer.finish().await;
-        let finished = finished.map_err(Error::of("complete the multipart upload of", key));
-        let finished = finished.inspect_err(|error| self.record_failed_write(error, part_bytes));
-        let finished = self.record("write", began, finished)?;
+        let source = Source::new(ReaderStream::with_capacity(file, READ_BYTES).boxed(), size_bytes);
+        let finished = self.put_parts(key, source, self.attributes(Some(headers)), true);
+        let finished = Box::pin(finished).await?.expect("it replaces any object");
         Ok(PutReceipt {
             version: finished.into(),
         })

@@ -3,6 +3,7 @@
 //! Each run writes to its own folder below `check/` and deletes it afterwards. The sweep removes
 //! objects left by an interrupted run.
 
+mod archive;
 mod browser;
 mod operations;
 mod report;
@@ -15,6 +16,7 @@ use node_base::config;
 use protocol::id::ClusterId;
 use uuid::Uuid;
 
+pub use self::archive::archives;
 use self::report::Finding;
 pub use self::report::{Outcome, Report, Step};
 use super::{Environment, Headers, Origin};

@@ -122,6 +122,7 @@ impl From<Error> for Finding {
                 said,
                 remedy,
                 class,
+                ..
             } => Self {
                 outcome: Outcome::Failed,
                 text: format!("cannot {action} {key}: {said}"),

@@ -1,0 +1,116 @@
+//! Opens the store of an archive, and writes large files to it.
+
+mod glacier;
+mod staging;
+#[cfg(test)]
+mod tests;
+
+use std::io;
+
+use bytes::Bytes;
+use futures::stream::BoxStream;
+use node_base::config;
+use object_store::{Attribute, Attributes, PutMode};
+use protocol::time::Timestamp;
+pub(super) use staging::STAGING_FOLDER;
+
+use super::upload::Source;
+use super::{Environment, Error, Origin, UnfinishedList, mark, open};
+use crate::bandwidth::{Class, Link};
+
+const DAY_MS: i64 = 86_400_000;
+
+impl Origin {
+    /// Opens the store of an archive. Sends no request, and never creates its folder. `link` is
+    /// the site's link if the archive's traffic crosses it.
+    ///
+    /// # Errors
+    /// The section is invalid, or the credentials or the CA certificate cannot be read.
+    pub fn for_archive(
+        section: &config::Archive,
+        link: Option<Link>,
+        environment: Environment<'_>,
+    ) -> Result<Self, Error> {
+        let bucket = section.bucket();
+        let store = bucket.store();
+        let opened = open::archive(&store, &bucket.environment(environment));
+        let opened = opened.map_err(|error| match error {
+            Error::Described { text } => Error::Described {
+                text: text.replace("origin.", "archive."),
+            },
+            error => error.in_archive(),
+        })?;
+        if let Some(link) = link {
+            opened.link.set_for_archive(link);
+        }
+        let origin = Self::new(
+            opened,
+            section.url.clone(),
+            store.part_size.as_bytes(),
+            store.requests_at_once as usize,
+            mark::MarkCache::default(),
+            Some(section.clone()),
+        );
+        Ok(origin.as_class(Class::Original))
+    }
+
+    /// Writes a file in constant memory; durable once this returns. Nothing appears at `key` unless
+    /// `source` ends without an error after exactly `size_bytes`.
+    ///
+    /// Returns false if the key exists and `replaces` is false. That check is atomic with S3's
+    /// conditional puts and on most file systems; otherwise it comes just before the commit.
+    ///
+    /// # Errors
+    /// The source or the store fails.
+    pub async fn put_stream(
+        &self,
+        key: &str,
+        size_bytes: u64,
+        source: BoxStream<'_, io::Result<Bytes>>,
+        replaces: bool,
+    ) -> Result<bool, Error> {
+        let mut source = Source::new(source, size_bytes);
+        if let Some(mount) = &self.inner.folder {
+            return self.put_staged(mount, key, source, replaces).await;
+        }
+        let attributes = self.online_class();
+        if size_bytes > self.inner.part_bytes {
+            let written = Box::pin(self.put_parts(key, source, attributes, replaces));
+            return Ok(written.await?.is_some());
+        }
+        let payload = source.read(size_bytes).await?;
+        source.finish().await?;
+        let mode = match (replaces, self.inner.conditional_put) {
+            (false, true) => PutMode::Create,
+            (false, false) if self.head(key).await?.is_some() => return Ok(false),
+            _ => PutMode::Overwrite,
+        };
+        self.put_if(key, payload, attributes, mode).await
+    }
+
+    /// A cold class is left to [`Self::freeze`], so that the file can be read back first.
+    fn online_class(&self) -> Attributes {
+        let class = self.inner.archive.iter().map(|it| it.storage_class.clone());
+        let class = class.filter(|class| !class.is_empty() && !self.freezes());
+        class.map(|it| (Attribute::StorageClass, it)).collect()
+    }
+
+    /// Removes the staged files and multipart uploads that crashes left in an archive.
+    ///
+    /// # Errors
+    /// The store fails.
+    pub async fn remove_abandoned_uploads(&self, now: Timestamp) -> Result<(), Error> {
+        let UnfinishedList::Found(found) = self.unfinished().await? else {
+            return Ok(());
+        };
+        // Other nodes may be writing. A folder tells when they last did, a bucket when they began.
+        let days = if self.is_folder() { 1 } else { 7 };
+        let before_ms = now.as_millis() - days * DAY_MS;
+        for upload in found {
+            if upload.begun_ms.is_some_and(|at| at < before_ms) {
+                self.abort(&upload).await?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,135 @@
+//! Writes a file to a folder: first into a staging folder, then with a rename to its name.
+//!
+//! The folder can be on LTFS, SMB or exFAT, so the file is written in order, and needs no hard link.
+
+use std::fs::{File, Permissions};
+use std::io::{self, ErrorKind, Write as _};
+use std::num::NonZeroU64;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::Path;
+use std::time::Instant;
+
+use object_store::PutPayload;
+use rustix::fs::{Advice, fadvise};
+use tempfile::NamedTempFile;
+
+use crate::mount::Mount;
+use crate::origin::folder::{self, LONG_TIMEOUT, TIMEOUT};
+use crate::origin::upload::Source;
+use crate::origin::{Change, Error, Origin};
+
+pub(in crate::origin) const STAGING_FOLDER: &str = ".reelmesh/incoming";
+
+/// Bytes that are written at once, while the next ones are read.
+const STEP_BYTES: u64 = 4 << 20;
+
+impl Origin {
+    /// [`Self::put_stream`] for a folder.
+    pub(super) async fn put_staged(
+        &self,
+        mount: &Mount,
+        key: &str,
+        source: Source<'_>,
+        replaces: bool,
+    ) -> Result<bool, Error> {
+        let location = self.path(key)?;
+        let _permit = self.write_permit(Change::Write).await?;
+        let began = Instant::now();
+        let written = write(mount, location, source, replaces).await;
+        self.record("write", began, written)
+    }
+
+    /// Drops the cached pages of a file in a folder, so that the next read comes from the storage.
+    pub async fn drop_cached(&self, key: &str) {
+        let (Some(mount), Ok(location)) = (&self.inner.folder, self.path(key)) else {
+            return;
+        };
+        let path = mount.path().join(location.as_ref());
+        let advise = move || {
+            if let Ok(file) = File::open(path) {
+                let _ = fadvise(&file, 0, None, Advice::DontNeed);
+            }
+        };
+        // The read that follows reports any problem with the mount.
+        drop(mount.run(TIMEOUT, advise).await);
+    }
+}
+
+async fn write(
+    mount: &Mount,
+    location: object_store::path::Path,
+    mut source: Source<'_>,
+    replaces: bool,
+) -> Result<bool, Error> {
+    let (key, own) = (location.to_string(), mount.clone());
+    let begin = run(mount, &key, move || {
+        let target = folder::existing(own.path())?.path_to_filesystem(&location);
+        let target = target.map_err(io::Error::other)?;
+        Ok((own.guard(create(own.path())?), target))
+    });
+    let (mut staged, target) = begin.await?;
+    let (mut step, mut offset) = (source.read(STEP_BYTES).await?, 0);
+    while step.content_length() > 0 {
+        let length = step.content_length() as u64;
+        let appended = run(mount, &key, move || {
+            append(staged.get_mut().as_file(), &step, offset).map(|()| staged)
+        });
+        (staged, step) = tokio::try_join!(appended, source.read(STEP_BYTES))?;
+        offset += length;
+    }
+    let sync = move || durable::sync_file(staged.get_mut().as_file()).map(|()| staged);
+    let synced = run(mount, &key, sync).await?;
+    source.finish().await?;
+    let rename = move || commit(synced.into_inner(), &target, replaces);
+    run(mount, &key, rename).await
+}
+
+/// The time limit is long, because any call can have to wait for a tape to wind.
+async fn run<T: Send + 'static>(
+    mount: &Mount,
+    key: &str,
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> Result<T, Error> {
+    let done = mount.run(LONG_TIMEOUT, work).await.and_then(|done| done);
+    done.map_err(|error| Error::of("write", key)(folder::generic(error)))
+}
+
+/// Creates a staged file, which is deleted when it is dropped.
+fn create(root: &Path) -> io::Result<NamedTempFile> {
+    let folder = root.join(STAGING_FOLDER);
+    durable::create_dir_all(&folder, 0o777)?;
+    tempfile::Builder::new()
+        .prefix("upload-")
+        .rand_bytes(16)
+        // Listings leave out such names, and `Origin::unfinished` finds them.
+        .suffix("#1")
+        .permissions(Permissions::from_mode(0o666))
+        .tempfile_in(folder)
+}
+
+fn append(mut file: &File, step: &PutPayload, offset: u64) -> io::Result<()> {
+    step.iter().try_for_each(|bytes| file.write_all(bytes))?;
+    // This starts the writeback, so that the storage works while the next step is read.
+    let length = NonZeroU64::new(step.content_length() as u64);
+    let _ = fadvise(file, offset, length, Advice::DontNeed);
+    Ok(())
+}
+
+/// Renames a synced file. Returns false if `target` exists and `replaces` is false.
+fn commit(staged: NamedTempFile, target: &Path, replaces: bool) -> io::Result<bool> {
+    // This closes the file. Some SMB servers can't rename an open one.
+    let staged = staged.into_temp_path();
+    // If the folder was unmounted meanwhile, nothing must be created in its place.
+    staged.symlink_metadata()?;
+    durable::create_dir_all(target.parent().unwrap_or(target), 0o777)?;
+    if replaces {
+        staged.persist(target)?;
+    } else if let Err(failed) = staged.persist_noclobber(target) {
+        if failed.error.kind() == ErrorKind::AlreadyExists || target.try_exists()? {
+            return Ok(false);
+        }
+        // The file system has neither `RENAME_NOREPLACE` nor hard links.
+        failed.path.persist(target)?;
+    }
+    durable::sync_parent(target).map(|()| true)
+}

@@ -1,0 +1,169 @@
+//! Tests of writing to archives in a folder and in a simulated S3, and of cold storage.
+
+use futures::stream::{self, StreamExt as _};
+use node_base::runtime::now;
+use protocol::time::Span;
+
+use super::*;
+use crate::origin::fake_store::{Behaviour, FakeStore, keys};
+
+const KEY: &str = "Küste 4/A+B 100%.mov";
+
+/// Opens an archive whose parts have 4 bytes.
+fn open_small(section: &config::Archive) -> Origin {
+    let mut origin = Origin::for_archive(section, None, &keys).unwrap();
+    let inner = std::sync::Arc::get_mut(&mut origin.inner).unwrap();
+    inner.part_bytes = 4;
+    origin
+}
+
+fn in_folder(path: &std::path::Path) -> Origin {
+    open_small(&config::Archive {
+        url: path.display().to_string(),
+        ..config::Archive::default()
+    })
+}
+
+fn bytes(text: &'static str) -> BoxStream<'static, io::Result<Bytes>> {
+    let chunks = text.as_bytes().chunks(3).map(Bytes::from_static).map(Ok);
+    stream::iter(chunks).boxed()
+}
+
+async fn put(origin: &Origin, text: &'static str, replaces: bool) -> Result<bool, Error> {
+    (origin.put_stream(KEY, text.len() as u64, bytes(text), replaces)).await
+}
+
+#[tokio::test]
+async fn only_a_complete_stream_is_committed_and_nothing_is_overwritten() {
+    let (dir, store) = (tempfile::tempdir().unwrap(), FakeStore::start(Behaviour::default()));
+    let unconditional = config::Archive {
+        provider: config::Provider::Other,
+        ..store.archive("")
+    };
+    let buckets = [store.archive(""), unconditional].map(|section| open_small(&section));
+    for origin in buckets.into_iter().chain([in_folder(dir.path())]) {
+        for text in ["", "one", "several parts"] {
+            let size = text.len() as u64;
+            let failure = stream::iter([Err(io::Error::other("wrong hash"))]);
+            for (size, source) in [
+                (size, bytes(text).chain(failure).boxed()),
+                (size, bytes(text).chain(bytes("!")).boxed()),
+                (size + 1, bytes(text)),
+            ] {
+                origin.put_stream(KEY, size, source, true).await.unwrap_err();
+                assert_eq!(origin.size(KEY).await.unwrap(), None);
+            }
+            assert!(put(&origin, text, false).await.unwrap());
+            assert!(!put(&origin, "two", false).await.unwrap());
+            assert!(!put(&origin, "other parts", false).await.unwrap());
+            origin.drop_cached(KEY).await;
+            assert_eq!(origin.get(KEY, 99).await.unwrap(), text);
+            assert!(put(&origin, "replacement", true).await.unwrap());
+            assert_eq!(origin.get(KEY, 99).await.unwrap(), "replacement");
+            origin.delete(KEY).await.unwrap();
+        }
+    }
+    assert_eq!(store.open_uploads(), 0);
+}
+
+#[tokio::test]
+async fn the_completion_of_an_upload_is_conditional() {
+    let store = FakeStore::start(Behaviour::default());
+    store.hide_from_head();
+    let origin = open_small(&store.archive(""));
+    assert!(put(&origin, "the first", false).await.unwrap());
+    assert!(!put(&origin, "the second", false).await.unwrap());
+    assert_eq!(origin.get(KEY, 99).await.unwrap(), "the first");
+}
+
+#[tokio::test]
+async fn a_dropped_upload_is_aborted() {
+    let store = FakeStore::start(Behaviour::default());
+    let origin = open_small(&store.archive(""));
+    let stop = tokio_util::sync::CancellationToken::new();
+    let end = stream::once(async {
+        stop.cancel();
+        std::future::pending().await
+    });
+    let put = origin.put_stream(KEY, 8, bytes("12345678").chain(end).boxed(), false);
+    assert!(stop.run_until_cancelled(put).await.is_none());
+    while store.open_uploads() > 0 {
+        tokio::task::yield_now().await;
+    }
+    assert!(store.keys().is_empty());
+}
+
+#[tokio::test]
+async fn a_missing_folder_is_an_outage_and_is_never_created() {
+    let dir = tempfile::tempdir().unwrap();
+    let path = dir.path().join("nas");
+    let origin = in_folder(&path);
+    for _ in 0..2 {
+        let error = put(&origin, "one", false).await.unwrap_err();
+        assert!(error.is_outage() && !error.to_string().contains("origin"), "{error}");
+        assert!(origin.put("a", Bytes::new()).await.unwrap_err().is_outage());
+        assert!(origin.size(KEY).await.unwrap_err().is_outage());
+        assert!(!path.exists());
+        std::fs::create_dir(&path).unwrap();
+        assert!(put(&origin, "one", false).await.unwrap());
+        assert_eq!(std::fs::read(path.join(KEY)).unwrap(), b"one");
+        std::fs::remove_dir_all(&path).unwrap();
+    }
+}
+
+#[tokio::test]
+async fn only_old_staged_files_are_removed() {
+    let dir = tempfile::tempdir().unwrap();
+    let staged = dir.path().join(STAGING_FOLDER).join("upload-a#1");
+    let other = dir.path().join("take#1");
+    std::fs::create_dir_all(staged.parent().unwrap()).unwrap();
+    for path in [&staged, &other] {
+        std::fs::write(path, "half").unwrap();
+    }
+    let origin = in_folder(dir.path());
+    for (hours, stays) in [(1, true), (25, false)] {
+        let at = now() + Span::from_secs(hours * 3600);
+        origin.remove_abandoned_uploads(at).await.unwrap();
+        assert_eq!((staged.exists(), other.exists()), (stays, true));
+    }
+}
+
+#[tokio::test]
+async fn a_frozen_file_can_be_read_once_it_is_restored() {
+    for whole_bytes_max in [99, 10] {
+        let store = FakeStore::start(Behaviour::default());
+        let origin = open_small(&store.archive("DEEP_ARCHIVE"));
+        put(&origin, "several parts", false).await.unwrap();
+        assert!(origin.freezes() && store.class(KEY).is_none());
+        store.fail_next_copy();
+        origin.change_class(KEY, whole_bytes_max).await.unwrap_err();
+        assert_eq!((store.class(KEY), store.open_uploads()), (None, 0));
+        for _ in 0..2 {
+            origin.change_class(KEY, whole_bytes_max).await.unwrap();
+        }
+        assert_eq!(store.class(KEY).unwrap(), "DEEP_ARCHIVE");
+        for _ in 0..2 {
+            let error = origin.get(KEY, 99).await.unwrap_err();
+            assert!(error.is_archived() && !error.is_outage(), "{error}");
+            origin.thaw(KEY).await.unwrap();
+        }
+        store.complete_restores();
+        origin.thaw(KEY).await.unwrap();
+        assert_eq!(origin.get(KEY, 99).await.unwrap(), "several parts");
+    }
+}
+
+#[tokio::test]
+async fn an_online_class_is_set_at_once_and_a_lifecycle_rule_is_undone() {
+    let store = FakeStore::start(Behaviour::default());
+    let origin = open_small(&store.archive("STANDARD_IA"));
+    for text in ["one", "several parts"] {
+        put(&origin, text, true).await.unwrap();
+        assert!(!origin.freezes() && store.class(KEY).unwrap() == "STANDARD_IA");
+    }
+    store.set_class(KEY, "GLACIER");
+    assert!(origin.get(KEY, 99).await.unwrap_err().is_archived());
+    origin.thaw(KEY).await.unwrap();
+    store.complete_restores();
+    assert_eq!(origin.get(KEY, 99).await.unwrap(), "several parts");
+}
