@@ -2,6 +2,7 @@
 //! services.
 
 mod announce;
+mod archives;
 pub(crate) mod binary_upgrade;
 mod contacts;
 pub(crate) mod data_folder;

@@ -121,6 +121,9 @@ pub(crate) async fn examine(
     for gpu in gpus {
         timed("gpu", Instant::now(), gpu);
     }
+    for step in check::archives(config, node, environment).await {
+        tell(step);
+    }
     let page = "https://player.example";
     let report = check_origin(config, &node.data_dir, environment, page).await;
     for mut step in report.steps {

@@ -10,6 +10,7 @@ use node_base::authority::Identity;
 use node_base::config::{self, Config};
 use node_base::runtime::{Reading, now};
 use node_cluster::node_status::{self, sample::Share};
+use node_storage::archive::Archives;
 use node_storage::bandwidth::Link;
 use node_storage::blob;
 use node_storage::edge::{self, Edge};
@@ -24,7 +25,7 @@ use crate::app::data_folder::DataFolder;
 use crate::app::identity::{mark_log_created, raft_options};
 use crate::app::net::Net;
 use crate::app::services::Services;
-use crate::app::{binary_upgrade, contacts, environment, slots};
+use crate::app::{archives, binary_upgrade, contacts, environment, slots};
 
 /// The configuration and handles that services share.
 pub(crate) struct Core {
@@ -42,6 +43,8 @@ pub(crate) struct Core {
     pub(crate) originals: blob::Fetcher,
     pub(crate) link: Link,
     pub(crate) origin: Origin,
+    /// Empty on a worker.
+    pub(crate) archives: Archives,
     pub(crate) edge: Edge,
     pub(crate) renditions: Renditions,
     pub(crate) statuses: node_status::Handle,
@@ -80,6 +83,8 @@ pub(crate) async fn start(
     )
     .context("cannot open the folder of originals")?
     .with_link(link.clone());
+    let archives = archives::open(&config, &node, &catalog, &link)?;
+    originals.store().read_archives(archives.clone());
     let origin = Origin::from_section(&config.origin, &data_dir, &environment)
         .context("cannot open the origin")?
         .unverified()
@@ -115,6 +120,7 @@ pub(crate) async fn start(
     let renditions = open_renditions(&data_dir, &catalog, &identity, &net, &link, &statuses)?;
     let edge = edge.with_renditions(renditions.clone());
     status_service.report_settings(config.fingerprints(&node.name).unwrap_or_default());
+    status_service.report_archives(archives::reports(&config, archives.clone()));
     let render_status = status_service.rendering();
     services.add("node status", |stop| status_service.run(stop));
     services.add("binary upgrade", |stop| {
@@ -138,6 +144,7 @@ pub(crate) async fn start(
         originals,
         link,
         origin,
+        archives,
         edge,
         renditions,
         statuses,

@@ -3,10 +3,12 @@
 use std::time::SystemTime;
 
 use node_base::runtime::now;
+use node_storage::archive;
 use node_storage::blob;
 use node_storage::empty_trash;
 
 use super::core::Core;
+use crate::app::archives;
 use crate::app::identity;
 use crate::app::services::Services;
 
@@ -71,6 +73,16 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
     });
     services.add_on_replica("audit originals", |stop| {
         blob::replicate::audit::run(catalog.clone(), blobs.clone(), stop)
+    });
+    let archiving = archive::Options {
+        archives: core.archives.clone(),
+        cluster: core.identity.cluster(),
+        fetcher: originals.clone(),
+        statuses: statuses.watch(),
+    };
+    services.add_on_replica("archives", |stop| Box::pin(archive::run(archiving, stop)));
+    services.add_on_replica("clean archives", |stop| {
+        archives::clean(core.archives.clone(), stop)
     });
     services.add_on_replica("trash", |stop| empty_trash::run(catalog.clone(), stop));
     services.add("trim cache", |stop| core.edge.clone().trim_disk(stop));
