@@ -1,5 +1,5 @@
-// Writes the Prometheus rules and the Grafana dashboard in `monitoring`. The alerts are in alerts.json, from which the
-// web page takes its advice too.
+// Writes the Prometheus rules and the Grafana dashboard in `monitoring`. The alerts are in alerts.json, which the nodes
+// read too.
 //
 //   node scripts/monitoring.mjs [--check]
 //
@@ -10,8 +10,14 @@ import { fileURLToPath } from "node:url";
 
 const folder = new URL("../monitoring/", import.meta.url);
 
-/** By name: `expr`, `for`, `severity`, `summary` (what is wrong) and `advice` (what to do). */
+/** By name; node/api/src/cluster/alerts/definition.rs describes the fields. */
 export const alerts = JSON.parse(readFileSync(new URL("alerts.json", folder), "utf8"));
+
+// The nodes check the conditions, except those that Prometheus has to see for itself.
+for (const [name, alert] of Object.entries(alerts)) {
+  const gauge = `reelmesh_alert{name="${name}"}`;
+  alert.expr ??= alert.summary.includes("$labels.instance") ? `${gauge} > 0` : `max by (job, subject) (${gauge}) > 0`;
+}
 
 /** The rules as YAML. */
 export const rulesFile = (alerts) => {

@@ -32,9 +32,6 @@ const complain = (text) => {
 /** Series of one sample a minute. A number stays; a text is in the notation of promtool. */
 const A = 'job="reelmesh", instance="a"';
 const B = 'job="reelmesh", instance="b"';
-const DAY = 86_400;
-const requests = (status) =>
-  `http_server_request_duration_seconds_count{${A}, route="/", status_class="${status}"}`;
 
 /** For each alert, series with which it fires, and series with which it is silent, after `minutes`. */
 const CASES = {
@@ -54,78 +51,6 @@ const CASES = {
       [`reelmesh_raft_is_leader{${B}}`]: 1,
     },
   },
-  ReelmeshMajorityAtRisk: {
-    minutes: 10,
-    // Five voters; the second node hears of no other.
-    fires: {
-      [`reelmesh_raft_voters{${A}, state="up"}`]: 3,
-      [`reelmesh_raft_voters{${A}, state="away"}`]: 2,
-      [`reelmesh_raft_voters{${B}, state="up"}`]: 1,
-      [`reelmesh_raft_voters{${B}, state="away"}`]: 4,
-    },
-    silent: {
-      [`reelmesh_raft_voters{${A}, state="up"}`]: 4,
-      [`reelmesh_raft_voters{${A}, state="away"}`]: 1,
-    },
-  },
-  ReelmeshNotReady: {
-    minutes: 10,
-    fires: { [`reelmesh_ready{${A}}`]: 0, [`reelmesh_ready{${B}}`]: 1 },
-    silent: { [`reelmesh_ready{${A}}`]: 1, [`reelmesh_ready{${B}}`]: 1 },
-  },
-  ReelmeshReplicationLag: {
-    minutes: 10,
-    fires: {
-      [`reelmesh_raft_applied_index{${A}}`]: 9000,
-      [`reelmesh_raft_applied_index{${B}}`]: 3000,
-    },
-    silent: {
-      [`reelmesh_raft_applied_index{${A}}`]: 9000,
-      [`reelmesh_raft_applied_index{${B}}`]: 8900,
-    },
-  },
-  ReelmeshUpgradeUnfinished: {
-    minutes: 1500,
-    fires: {
-      [`reelmesh_build_info{${A}, version="0.2.0"}`]: 1,
-      [`reelmesh_build_info{${B}, version="0.3.0"}`]: 1,
-    },
-    // All nodes run the new version, but the cluster stays at its old level.
-    firesToo: { [`reelmesh_program_level{${A}}`]: 3, [`reelmesh_cluster_level{${A}}`]: 2 },
-    silent: {
-      [`reelmesh_build_info{${A}, version="0.3.0"}`]: 1,
-      [`reelmesh_build_info{${B}, version="0.3.0"}`]: 1,
-      [`reelmesh_program_level{${A}}`]: 3,
-      [`reelmesh_cluster_level{${A}}`]: 3,
-    },
-  },
-  ReelmeshDiskNearlyFull: {
-    minutes: 10,
-    fires: {
-      [`reelmesh_node_disk_free_bytes{${A}}`]: 40,
-      [`reelmesh_node_disk_total_bytes{${A}}`]: 1000,
-    },
-    silent: {
-      [`reelmesh_node_disk_free_bytes{${A}}`]: 60,
-      [`reelmesh_node_disk_total_bytes{${A}}`]: 1000,
-    },
-  },
-  ReelmeshDiskFullSoon: {
-    minutes: 420,
-    fires: {
-      [`reelmesh_node_disk_free_bytes{${A}}`]: "3000-3x420",
-      [`reelmesh_node_disk_total_bytes{${A}}`]: 10_000,
-    },
-    silent: {
-      [`reelmesh_node_disk_free_bytes{${A}}`]: 3000,
-      [`reelmesh_node_disk_total_bytes{${A}}`]: 10_000,
-    },
-  },
-  ReelmeshOriginDown: {
-    minutes: 10,
-    fires: { [`reelmesh_origin_up{${A}}`]: 0 },
-    silent: { [`reelmesh_origin_up{${A}}`]: 1 },
-  },
   ReelmeshWorkerCannotPublish: {
     minutes: 10,
     // Every voter reports the worker, which causes one alert.
@@ -136,101 +61,15 @@ const CASES = {
     // The worker is switched off after three minutes.
     silent: { [`reelmesh_worker_publish_problem{${A}, worker="w"}`]: "1x3 0x7" },
   },
-  ReelmeshPublishingStalled: {
-    minutes: 35,
-    // A node that has published nothing since its start does not have the counter yet.
-    fires: { [`reelmesh_publish_waiting_units{${A}}`]: 3 },
-    silent: {
-      [`reelmesh_publish_waiting_units{${A}}`]: 3,
-      [`reelmesh_published_bytes_total{${A}}`]: "0+1000x35",
-    },
-  },
-  ReelmeshJobsWaiting: {
-    minutes: 20,
-    fires: {
-      [`reelmesh_jobs{${A}, state="waiting"}`]: 4,
-      [`reelmesh_jobs{${A}, state="running"}`]: 0,
-    },
-    // The job runs on a worker, which is not scraped.
-    silent: {
-      [`reelmesh_jobs{${A}, state="waiting"}`]: 4,
-      [`reelmesh_jobs{${A}, state="running"}`]: 1,
-      [`reelmesh_worker_slots_busy{${A}}`]: 0,
-    },
-  },
-  ReelmeshJobsFail: {
-    minutes: 60,
-    fires: { [`reelmesh_jobs{${A}, state="failed"}`]: "0x30 8x30" },
-    // The second node joins, and then has the old failures too.
-    silent: {
-      [`reelmesh_jobs{${A}, state="failed"}`]: 100,
-      [`reelmesh_jobs{${B}, state="failed"}`]: "0x30 100x30",
-    },
-  },
-  ReelmeshOriginalDamaged: {
-    minutes: 20,
-    fires: { [`reelmesh_originals_damaged{${A}}`]: 1 },
-    silent: { [`reelmesh_originals_damaged{${A}}`]: "1x5 0x15" },
-  },
-  ReelmeshOriginalsUnderReplicated: {
-    minutes: 150,
-    fires: { [`reelmesh_originals_under_replicated{${A}}`]: 3 },
-    silent: { [`reelmesh_originals_under_replicated{${A}}`]: "3x60 0x90" },
-  },
-  ReelmeshOriginalsUnreachable: {
-    minutes: 20,
-    fires: { [`reelmesh_originals_unreachable{${A}}`]: 2 },
-    silent: { [`reelmesh_originals_unreachable{${A}}`]: "2x5 0x15" },
-  },
-  ReelmeshOriginalsLost: {
-    minutes: 20,
-    fires: { [`reelmesh_originals_lost{${A}}`]: 2 },
-    silent: { [`reelmesh_originals_lost{${A}}`]: "2x5 0x15" },
-  },
-  ReelmeshDisconnected: {
-    minutes: 10,
-    fires: { [`reelmesh_disconnected{${A}}`]: 1 },
-    silent: { [`reelmesh_disconnected{${A}}`]: "1x2 0x8" },
-  },
-  ReelmeshUploadsNotSynced: {
-    minutes: 40,
-    fires: { [`reelmesh_uploads_waiting_to_sync{${A}}`]: 2, [`reelmesh_disconnected{${A}}`]: 0 },
-    silent: { [`reelmesh_uploads_waiting_to_sync{${A}}`]: 2, [`reelmesh_disconnected{${A}}`]: 1 },
-  },
-  ReelmeshUploadsHeld: {
-    minutes: 70,
-    fires: { [`reelmesh_uploads_held{${A}}`]: 1 },
-    silent: { [`reelmesh_uploads_held{${A}}`]: "1x30 0x40" },
-  },
-  ReelmeshSiteLinkStalled: {
-    minutes: 70,
-    fires: { [`reelmesh_site_link_backlog_bytes{${A},direction="in"}`]: 9, [`reelmesh_site_link_bytes_per_second{${A},direction="in"}`]: 0 },
-    silent: { [`reelmesh_site_link_backlog_bytes{${A},direction="in"}`]: 9, [`reelmesh_site_link_bytes_per_second{${A},direction="in"}`]: 5 },
-  },
-  ReelmeshBackupOld: {
-    minutes: 3000,
-    // A node says 0 after its restart, also if it made the last backup.
-    fires: {
-      [`reelmesh_backup_timestamp_seconds{${A}}`]: 0,
-      [`reelmesh_backup_timestamp_seconds{${B}}`]: 600,
-    },
-    silent: { [`reelmesh_backup_timestamp_seconds{${A}}`]: `0x1399 ${DAY}x100 0x1500` },
-  },
-  ReelmeshHttpErrors: {
-    minutes: 30,
-    fires: { [requests("2xx")]: "0+90x30", [requests("5xx")]: "0+10x30" },
-    silent: { [requests("2xx")]: "0+999x30", [requests("5xx")]: "0+1x30" },
-  },
-  ReelmeshCertificateExpires: {
-    minutes: 90,
-    fires: {
-      [`reelmesh_certificate_not_after_timestamp_seconds{${A}}`]: 3 * DAY,
-    },
-    silent: {
-      [`reelmesh_certificate_not_after_timestamp_seconds{${A}}`]: 30 * DAY,
-    },
-  },
 };
+
+// The nodes check the other conditions themselves.
+for (const [name, alert] of Object.entries(alerts)) {
+  if (!alert.expr.includes("reelmesh_alert")) continue;
+  const minutes = Number.parseInt(alert.for, 10) * { m: 1, h: 60, d: 1440 }[alert.for.at(-1)] + 1;
+  const series = `reelmesh_alert{${A}, name="${name}", subject="a"}`;
+  CASES[name] = { minutes, fires: { [series]: 3 }, silent: { [series]: 0 } };
+}
 
 /** Runs `promtool` and complains with its output if it fails. */
 const promtool = (what, args, input) => {

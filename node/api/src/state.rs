@@ -26,6 +26,7 @@ use quick_cache::sync::Cache;
 use tokio::sync::{Semaphore, watch};
 
 use super::events;
+use crate::cluster::alerts::Monitor;
 use crate::cluster::membership::Membership;
 use crate::cluster::node_urls::Pages;
 use crate::cluster::origin_sweep::SweepSettings;
@@ -122,6 +123,14 @@ pub(super) struct LiveStats {
     pub(super) so_far: rendering::Table,
 }
 
+impl LiveStats {
+    /// A node's free disk space above its reserve; `None` if it is offline.
+    pub(super) fn room_bytes(&self, node: NodeId) -> Option<u64> {
+        let room_bytes = self.vitals.get(&node).and_then(StatusReport::room_bytes);
+        (self.reachable.contains(&node)).then(|| room_bytes.unwrap_or(u64::MAX))
+    }
+}
+
 /// Playlists by file name.
 pub(super) type PlaylistTexts = BTreeMap<String, Bytes>;
 
@@ -201,6 +210,7 @@ pub struct Transient {
     pub(super) on_demand: Arc<on_demand::State>,
     pub(super) timelines: Arc<timeline::Indexes>,
     pub(super) mp4_layouts: Arc<mp4::Layouts>,
+    pub(super) alerts: Arc<std::sync::Mutex<Monitor>>,
 }
 
 impl Default for Transient {
@@ -215,6 +225,7 @@ impl Default for Transient {
             on_demand: Arc::default(),
             timelines: Arc::new(Cache::new(TIMELINES_MAX)),
             mp4_layouts: Arc::default(),
+            alerts: Arc::default(),
         }
     }
 }

@@ -20,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use super::certificate_check::{Complaint, Validity};
-use node_telemetry::metrics;
+use node_telemetry::{metrics, readings};
 
 /// ALPN name of HTTP/3.
 pub const HTTP3: &[u8] = b"h3";
@@ -135,6 +135,7 @@ impl Certificate {
                 warnings.send_replace(sentences.chain(unfit.take()).collect());
                 if let Some(validity) = self.validity() {
                     metrics::certificate(validity.until);
+                    readings::update(|it| it.certificate = Some((validity.from, validity.until)));
                 }
                 tokio::time::sleep(POLL_INTERVAL).await;
                 let modified = self.inner.modified();

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use catalog::access::caller::Caller;
 use catalog::notify::NotifyCommand;
+use catalog::notify::alert::AlertCommand;
 use catalog::playback::Secret;
 use catalog::{Catalog, Command};
 use coordinator::raft::Handle;
@@ -52,6 +53,8 @@ pub struct Service {
     mailer: Option<Mailer>,
     /// Users whose email was rejected, and when to retry.
     refused: BTreeMap<UserId, Timestamp>,
+    /// When to retry the email about alerts, if it was rejected.
+    alerts_again_at: Timestamp,
     warnings: watch::Sender<Vec<String>>,
 }
 
@@ -79,6 +82,7 @@ impl Service {
             catalog,
             mailer,
             refused: BTreeMap::new(),
+            alerts_again_at: Timestamp::default(),
             warnings: watch::Sender::new(Vec::new()),
         }
     }
@@ -116,6 +120,7 @@ impl Service {
         let Some(mailer) = self.mailer.clone() else {
             return Ok(());
         };
+        self.send_alerts(&mailer, now).await?;
         self.refused.retain(|_, again_at| *again_at > now);
         for outgoing in due(&self.catalog, &mailer, now) {
             let Outgoing {
@@ -130,14 +135,7 @@ impl Service {
             if let Some(letter) = letter {
                 match mailer.send(letter).await {
                     Ok(()) => {}
-                    Err(Error::Unavailable(error)) => {
-                        let reason = format!("{error:#}");
-                        self.warnings.send_replace(vec![format!(
-                            "Email can't be sent: {}. Emails stay queued; check [mail] in cluster.toml and run `reelmesh doctor`.",
-                            reason.trim_end_matches('.')
-                        )]);
-                        return Err(error);
-                    }
+                    Err(Error::Unavailable(error)) => return Err(self.unavailable(error)),
                     Err(error) if now < due + GIVEN_UP_AFTER => {
                         warn!(person = %user, %error, "cannot send an email, will retry");
                         self.refused.insert(user, now + REFUSED_PAUSE);
@@ -150,6 +148,42 @@ impl Service {
         }
         self.warnings.send_replace(Vec::new());
         Ok(())
+    }
+
+    /// Emails the queued starts and ends of alerts. It is retried only if no recipient got it.
+    async fn send_alerts(&mut self, mailer: &Mailer, now: Timestamp) -> anyhow::Result<()> {
+        let changes = self.catalog.read(|it| it.unmailed_alerts().to_vec());
+        let Some(last) = changes.last().filter(|_| self.alerts_again_at <= now) else {
+            return Ok(());
+        };
+        let recipients = mailer.alert_recipients();
+        let mut is_done = recipients.is_empty() || now >= last.at + GIVEN_UP_AFTER;
+        for to in recipients {
+            let Some(letter) = mail_template::alerts(to, &changes, mailer.page()) else {
+                continue;
+            };
+            match mailer.send(letter).await {
+                Ok(()) => is_done = true,
+                Err(Error::Unavailable(error)) => return Err(self.unavailable(error)),
+                Err(error) => warn!(%error, "cannot send an email about alerts"),
+            }
+        }
+        if !is_done {
+            self.alerts_again_at = now + REFUSED_PAUSE;
+            return Ok(());
+        }
+        let mailed = AlertCommand::Mailed { last: last.id };
+        self.propose(NotifyCommand::Alert(mailed)).await
+    }
+
+    /// Reports in `/readyz` that the mail server is unavailable, and returns `error`.
+    fn unavailable(&self, error: anyhow::Error) -> anyhow::Error {
+        let reason = format!("{error:#}");
+        self.warnings.send_replace(vec![format!(
+            "Email can't be sent: {}. Emails stay queued; check [mail] in cluster.toml and run `reelmesh doctor`.",
+            reason.trim_end_matches('.')
+        )]);
+        error
     }
 
     async fn propose(&self, command: NotifyCommand) -> anyhow::Result<()> {

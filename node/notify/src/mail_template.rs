@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use catalog::Catalog;
 use catalog::access::users::Permission;
+use catalog::notify::alert::AlertChange;
 use catalog::notify::mail::{Notice, NoticeSubject};
 use lettre::Address;
 use protocol::id::UserId;
@@ -18,7 +19,7 @@ use protocol::role::Concern;
 
 use super::mailer::Email;
 use super::unsubscribe;
-use super::webhook_payload::escaped;
+use super::webhook_payload::{alert_sentences, escaped};
 
 /// Comments are truncated to this many characters. The web UI shows the full text.
 const TEXT_MAX_CHARS: usize = 500;
@@ -69,6 +70,30 @@ pub(super) fn about(
             "{htmls}<p><small><a href=\"{stop}\">Unsubscribe</a> · <a href=\"{settings}\">Notification settings</a></small></p>"
         )),
         stop: Some(stop),
+    })
+}
+
+/// Builds the email about `changes`; `None` if there are none.
+pub(super) fn alerts(to: Address, changes: &[AlertChange], page: &str) -> Option<Email> {
+    let (last, others) = changes.split_last()?;
+    let state = if last.has_ended { "Resolved" } else { "Alert" };
+    let subject = match others.len() {
+        0 => format!("{state}: {}", last.alert.summary),
+        more => format!("{state}: {} (and {more} more)", last.alert.summary),
+    };
+    let describe = |it: &AlertChange| alert_sentences(&it.alert, it.has_ended);
+    let texts: Vec<String> = changes.iter().map(describe).collect();
+    let text = format!(
+        "{}\n\n-- \nThis address is in mail.alerts_to in the cluster.toml of {page}\n",
+        texts.join("\n\n")
+    );
+    Some(Email {
+        to,
+        id: last.id.to_string(),
+        subject,
+        html: html(&escaped(&text).replace('\n', "<br>")),
+        text,
+        stop: None,
     })
 }
 

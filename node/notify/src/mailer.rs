@@ -93,6 +93,11 @@ impl Mailer {
         self.settings.digest_hour
     }
 
+    pub(crate) fn alert_recipients(&self) -> Vec<Address> {
+        let recipients = self.settings.alerts_to.iter();
+        recipients.filter_map(|to| to.parse().ok()).collect()
+    }
+
     /// URL of the web UI.
     pub fn page(&self) -> &str {
         self.page.as_str()

@@ -17,11 +17,12 @@ use catalog::Catalog;
 use catalog::legacy::wording::reword;
 use catalog::notify::event::{Event, EventDetail};
 use catalog::playback::Secret;
+use protocol::cluster::alert::Alert;
 use protocol::fields::Fields;
 use protocol::id::{MarkerId, MessageId, ProjectId, ShareId, VideoId};
 use protocol::review_link::Decision;
 use protocol::time::Timestamp;
-use protocol::webhook::{EventKind, Format};
+use protocol::webhook::Format;
 use ring::hmac;
 use serde::Serialize;
 
@@ -32,7 +33,7 @@ const TEAMS_MAX_CHARS: usize = 4_000;
 #[derive(Debug, Serialize)]
 struct Body<'a> {
     #[serde(rename = "type")]
-    kind: EventKind,
+    kind: &'static str,
     timestamp: Timestamp,
     data: Data<'a>,
 }
@@ -44,7 +45,10 @@ struct Data<'a> {
     video: Option<VideoId>,
     #[serde(skip_serializing_if = "Option::is_none")]
     filename: Option<&'a str>,
-    project: Project<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    project: Option<Project<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    alert: Option<&'a Alert>,
     /// Names of the bins that the video is in.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     bins: Vec<&'a str>,
@@ -95,7 +99,7 @@ pub(super) fn body(
     let data = data(catalog, event, page);
     match format {
         Format::Standard => serde_json::to_string(&Body {
-            kind: event.what.kind(),
+            kind: event.what.name(),
             timestamp: event.at,
             data,
         }),
@@ -122,10 +126,10 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
     let mut data = Data {
         video: event.video,
         filename: event.video.map(|_| event.subject.as_str()),
-        project: Project {
+        project: Some(Project {
             id: event.project,
             name: project.map_or("Library", |project| project.name.as_str()),
-        },
+        }),
         bins: bins.map(|bin| bin.name.as_str()).collect(),
         fields: (video.map(|video| &video.fields)).filter(|fields| !fields.is_empty()),
         version,
@@ -148,6 +152,7 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
                 (first.zip(data.frame)).map(|(first, frame)| first.saturating_add_unsigned(frame));
             data.text = Some(text.into());
         }
+        EventDetail::Alert { alert, .. } => (data.project, data.alert) = (None, Some(&**alert)),
         EventDetail::ApprovalSet { decision } => data.approval = Some(*decision),
         EventDetail::ShareOpened { share } => {
             data.share = Some(*share);
@@ -227,10 +232,19 @@ fn sentence(event: &Event, subject: &str, escaped: fn(&str) -> String) -> String
         },
         EventDetail::VersionAdded => format!("{subject} was added as a new version."),
         EventDetail::ShareOpened { .. } => format!("{author} opened the review link {subject}."),
+        EventDetail::Alert { alert, has_ended } => escaped(&alert_sentences(alert, *has_ended)),
         EventDetail::Test => {
             "This is a test message from Reelmesh. Your webhook is working.".to_owned()
         }
     }
+}
+
+/// Describes the start or the end of an alert.
+pub(super) fn alert_sentences(alert: &Alert, has_ended: bool) -> String {
+    if has_ended {
+        return format!("Resolved: {}", alert.summary);
+    }
+    format!("Alert ({}): {} {}", alert.severity, alert.summary, alert.advice)
 }
 
 /// Escapes text for Slack and HTML. Otherwise `<!channel>` would notify the whole channel.
@@ -300,6 +314,22 @@ mod tests {
         let url = format!("https://reels.example/videos/{}", VideoId::LEAST);
         assert_eq!(data["url"], url.as_str());
         assert!(data.get("verdict").is_none());
+    }
+
+    #[test]
+    fn an_alert_has_its_own_type_and_no_project() {
+        let alert = Box::new(Alert {
+            summary: "Node <a> is full.".to_owned(),
+            ..Alert::default()
+        });
+        let has_ended = true;
+        let ended = EventDetail::Alert { alert, has_ended };
+        let body = written(ended.clone(), Format::Standard);
+        assert_eq!(body["type"], "alert.ended");
+        assert_eq!(body["data"]["alert"]["summary"], "Node <a> is full.");
+        assert!(body["data"].get("project").is_none());
+        let slack = written(ended, Format::Slack);
+        assert_eq!(slack["text"], "Resolved: Node &lt;a&gt; is full.");
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! Pure: nodes, membership and cluster-wide settings.
 
+pub mod alert;
 pub mod alpn;
 pub mod bandwidth;
 pub mod ca;

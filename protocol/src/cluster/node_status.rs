@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::Record;
+use crate::cluster::alert::Condition;
 use crate::cluster::throughput::Throughput;
 use crate::gpu::GpuStatus;
 use crate::id::{BlobHash, NodeId};
@@ -68,6 +69,9 @@ pub struct StatusReport {
     /// The archives that it is configured for.
     #[since(4)]
     pub archives: Vec<ArchiveReport>,
+    /// The conditions of alerts that only this node can check.
+    #[since(4)]
+    pub conditions: Vec<Condition>,
 }
 
 /// One node's work on one archive.
@@ -102,6 +106,12 @@ pub struct SiteTraffic {
 }
 
 impl StatusReport {
+    /// The free disk space above the reserve; `None` if the disk wasn't measured.
+    pub fn room_bytes(&self) -> Option<u64> {
+        let room_bytes = self.disk_free_bytes.saturating_sub(self.disk_reserve_bytes);
+        (self.disk_total_bytes > 0).then_some(room_bytes)
+    }
+
     /// A report with all values zero or empty.
     pub fn empty(node: NodeId, at: Timestamp) -> Self {
         Self {

@@ -15,6 +15,9 @@ pub struct Webhook {
     pub id: WebhookId,
     pub url: String,
     pub kinds: Vec<EventKind>,
+    /// Whether it receives `alert.started` and `alert.ended`.
+    #[serde(default)]
+    pub alerts: bool,
     /// `null` means all projects except restricted ones.
     pub project: Option<ProjectId>,
     pub format: Format,
@@ -65,7 +68,7 @@ impl WebhookOff {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct NewWebhook {
     pub url: String,
-    /// The event types to send. Defaults to all.
+    /// The event types to send. Defaults to all, or to none if `alerts` is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kinds: Option<Vec<EventKind>>,
     /// If left out, the webhook covers all projects except restricted ones. Only administrators can
@@ -74,6 +77,9 @@ pub struct NewWebhook {
     pub project: Option<ProjectId>,
     #[serde(default)]
     pub format: Format,
+    /// Whether to send `alert.started` and `alert.ended`. Only for a webhook without a project.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub alerts: bool,
 }
 
 /// Redacted, because some webhook URLs contain a secret.
@@ -97,6 +103,9 @@ pub struct WebhookChange {
     /// Enables or disables the webhook. A re-enabled webhook receives only new events.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub is_on: Option<bool>,
+    /// Whether to send `alert.started` and `alert.ended`. Only for a webhook without a project.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub alerts: Option<bool>,
 }
 
 /// Redacted like [`NewWebhook`].
@@ -131,9 +140,12 @@ pub struct WebhookDelivery {
     /// The message's `webhook-id`, which stays the same on retries.
     pub id: MessageId,
     pub kind: EventKind,
+    /// The message's `type`. It equals `kind`, except that `kind` is `webhook.test` for alerts.
+    #[serde(default)]
+    pub event: Option<String>,
     /// When the event occurred.
     pub at: Timestamp,
-    /// File name of the video, or title of the review link.
+    /// File name of the video, title of the review link, or summary of the alert.
     pub subject: String,
     pub video: Option<VideoId>,
     pub state: WebhookDeliveryState,

@@ -305,6 +305,17 @@ fn reports(golden: &mut Golden) {
         ..vitals.clone()
     };
     golden.check("vitals_busy", &busy);
+    let condition = protocol::cluster::alert::Condition {
+        name: "ReelmeshOriginDown".to_owned(),
+        subject: "a".to_owned(),
+        value: 1,
+        cause: Some("it is full".to_owned()),
+    };
+    let troubled = StatusReport {
+        conditions: vec![condition],
+        ..vitals.clone()
+    };
+    golden.check("vitals_conditions", &troubled);
     let gpu = GpuStatus {
         id: "nvidia0".to_owned(),
         name: "GPU".to_owned(),

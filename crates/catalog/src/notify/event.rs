@@ -1,6 +1,7 @@
 //! Pure: the events that are sent to webhooks.
 
 use protocol::Record;
+use protocol::cluster::alert::Alert;
 use protocol::id::{MarkerId, ProjectId, ShareId, VideoId};
 use protocol::review_link::Decision;
 use protocol::time::Timestamp;
@@ -41,9 +42,21 @@ pub enum EventDetail {
     VersionAdded = 5,
     ShareOpened { share: ShareId } = 6,
     Test = 7,
+    #[since(4)]
+    Alert { alert: Box<Alert>, has_ended: bool } = 8,
 }
 
 impl EventDetail {
+    /// The `type` of its message.
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::Alert { has_ended, .. } if *has_ended => "alert.ended",
+            Self::Alert { .. } => "alert.started",
+            _ => self.kind().as_str(),
+        }
+    }
+
+    /// Alerts have no kind of their own, because released clients fail on an unknown one.
     pub const fn kind(&self) -> EventKind {
         match self {
             Self::VideoReady => EventKind::VideoReady,
@@ -53,7 +66,7 @@ impl EventDetail {
             Self::ApprovalSet { .. } => EventKind::ApprovalSet,
             Self::VersionAdded => EventKind::VersionAdded,
             Self::ShareOpened { .. } => EventKind::ShareOpened,
-            Self::Test => EventKind::Test,
+            Self::Test | Self::Alert { .. } => EventKind::Test,
         }
     }
 
@@ -66,7 +79,8 @@ impl EventDetail {
             | Self::ApprovalSet { .. }
             | Self::VersionAdded
             | Self::ShareOpened { .. }
-            | Self::Test => {}
+            | Self::Test
+            | Self::Alert { .. } => {}
         }
     }
 }

@@ -17,7 +17,7 @@ use crate::outcome::{Effect, Rejection, Reply};
 use crate::playback::Secret;
 
 /// Maximum number of notifications in one email. Beyond it, the oldest are dropped.
-const NOTICES_MAX: usize = 100;
+pub(super) const NOTICES_MAX: usize = 100;
 /// Notifications within this time of the first one are batched into the same email.
 const BATCH_WINDOW: Span = Span::from_secs(600);
 const HOUR_MS: i64 = 3_600_000;
@@ -111,6 +111,7 @@ impl Catalog {
         mail.is_on = is_on;
         mail.key.get_or_insert(key);
         mail.notices.clear();
+        self.notify.alerts.unmailed.clear();
         Reply::Done
     }
 
@@ -160,6 +161,7 @@ impl Catalog {
     /// cluster that the backup came from.
     pub(crate) fn drop_notices(&mut self) {
         self.notify.mail.notices.clear();
+        self.notify.alerts.unmailed.clear();
     }
 
     /// Notifies the users affected by a comment, reply or approval. Their permission to see it is

@@ -1,5 +1,6 @@
 //! Pure: notifications by webhook and email, and their queues.
 
+pub mod alert;
 pub mod event;
 pub mod mail;
 mod mention;
@@ -9,6 +10,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use protocol::Record;
+use protocol::cluster::alert::Alert;
 use protocol::id::{MessageId, UserId, WebhookId};
 use protocol::role::MailChoice;
 
@@ -16,6 +18,7 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::outcome::{Rejection, Reply};
 use crate::playback::Secret;
+use alert::{AlertChange, AlertCommand, AlertTables};
 use mail::{MailTables, Notice};
 use webhook::{Answered, ChangeWebhook, CreateWebhook, Delivery, Webhook};
 
@@ -58,6 +61,8 @@ pub enum NotifyCommand {
         user: UserId,
         last: MessageId,
     } = 9,
+    #[since(4)]
+    Alert(AlertCommand) = 10,
 }
 
 /// A record of a snapshot. Append only.
@@ -77,6 +82,10 @@ pub enum NotifyRecord {
         choice: MailChoice,
     } = 3,
     Notice(Box<Notice>) = 4,
+    #[since(4)]
+    Alert(Box<Alert>) = 5,
+    #[since(4)]
+    AlertChange(Box<AlertChange>) = 6,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -85,6 +94,7 @@ pub(super) struct NotifyTables {
     /// The messages of each webhook, in sending order.
     deliveries: BTreeMap<WebhookId, VecDeque<Arc<Delivery>>>,
     mail: MailTables,
+    alerts: AlertTables,
 }
 
 impl NotifyTables {
@@ -96,6 +106,7 @@ impl NotifyTables {
             .map(|webhook| NotifyRecord::Webhook(Box::new(webhook)))
             .chain(deliveries)
             .chain(self.mail.records())
+            .chain(self.alerts.records())
     }
 
     pub(super) fn load(&mut self, record: NotifyRecord) {
@@ -118,6 +129,8 @@ impl NotifyTables {
                 let of_user = self.mail.notices.entry(notice.user).or_default();
                 of_user.push(Arc::from(notice));
             }
+            NotifyRecord::Alert(alert) => self.alerts.insert(*alert),
+            NotifyRecord::AlertChange(change) => self.alerts.unmailed.push(*change),
         }
     }
 }
@@ -143,6 +156,7 @@ impl Catalog {
             NotifyCommand::SetMail { is_on, key } => Ok(self.set_mail(is_on, key)),
             NotifyCommand::ChooseMail { user, choice } => self.choose_mail(user, choice),
             NotifyCommand::Mailed { user, last } => Ok(self.mailed(user, last)),
+            NotifyCommand::Alert(command) => Ok(self.change_alert(context, command)),
         }
     }
 }

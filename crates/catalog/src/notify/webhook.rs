@@ -75,6 +75,9 @@ pub struct Webhook {
     pub failing: Option<Failing>,
     /// Number of messages dropped because the queue was full or the webhook was disabled.
     pub dropped: u64,
+    /// Whether it receives the starts and ends of alerts.
+    #[since(4)]
+    pub alerts: bool,
 }
 
 /// Why a webhook is disabled. Append only.
@@ -145,6 +148,8 @@ pub struct CreateWebhook {
     pub project: Option<ProjectId>,
     pub format: Format,
     pub secret: Secret,
+    #[since(4)]
+    pub alerts: bool,
 }
 
 /// Changes a webhook. Fields that are `None` stay unchanged.
@@ -155,6 +160,8 @@ pub struct ChangeWebhook {
     pub kinds: Option<BTreeSet<EventKind>>,
     pub format: Option<Format>,
     pub is_on: Option<bool>,
+    #[since(4)]
+    pub alerts: Option<bool>,
 }
 
 /// Records a receiver's response to a message.
@@ -181,7 +188,7 @@ impl Webhook {
         if !is_web || self.url.host().is_empty() {
             return Err(refused("the webhook's address", "not one of the web"));
         }
-        if self.kinds.is_empty() || self.kinds.contains(&EventKind::Test) {
+        if (self.kinds.is_empty() && !self.alerts) || self.kinds.contains(&EventKind::Test) {
             return Err(refused("the list of events", "empty or unknown"));
         }
         Ok(())
@@ -258,6 +265,7 @@ impl Catalog {
             off: None,
             failing: None,
             dropped: 0,
+            alerts: command.alerts,
         };
         webhook.check()?;
         self.put_webhook(context, webhook);
@@ -274,6 +282,7 @@ impl Catalog {
         webhook.url = command.url.unwrap_or(webhook.url);
         webhook.kinds = command.kinds.unwrap_or(webhook.kinds);
         webhook.format = command.format.unwrap_or(webhook.format);
+        webhook.alerts = command.alerts.unwrap_or(webhook.alerts);
         webhook.check()?;
         match command.is_on {
             Some(true) => webhook.off = None,
@@ -423,6 +432,9 @@ impl Catalog {
         let project = self.project(event.project);
         let is_sealed = project.is_some_and(|project| project.is_sealed);
         let is_subscribed = |webhook: &&Webhook| {
+            if matches!(event.what, EventDetail::Alert { .. }) {
+                return webhook.alerts && webhook.project.is_none() && webhook.off.is_none();
+            }
             let of_project = match webhook.project {
                 Some(project) => project == event.project,
                 None => !is_sealed,

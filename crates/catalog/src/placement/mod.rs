@@ -5,6 +5,7 @@ mod policy;
 mod repair;
 mod safety;
 mod site_rules;
+mod space;
 
 pub use copies::{DAMAGED_PER_COMMAND, MarkDamaged, RetireCopy};
 pub use policy::{Policy, Presence};

@@ -35,6 +35,7 @@ fn create(number: u64, of: Option<u64>) -> Command {
         project: of.map(project),
         format: Format::Standard,
         secret: catalog::playback::Secret([7; 32]),
+        alerts: false,
     })))
 }
 
@@ -49,6 +50,7 @@ fn turn(number: u64, is_on: bool) -> Command {
         kinds: None,
         format: None,
         is_on: Some(is_on),
+        alerts: None,
     })))
 }
 

@@ -83,7 +83,7 @@ pub(crate) fn starting() -> Response {
 }
 
 /// Reasons why this node is not ready, as full sentences; empty if it is ready.
-fn reasons(api: &Api) -> Vec<String> {
+pub(super) fn reasons(api: &Api) -> Vec<String> {
     reasons_unless(api, false)
 }
 
@@ -172,7 +172,7 @@ fn nodes_without_marker(api: &Api) -> Vec<String> {
 }
 
 /// Why the origin can't be used, according to the last request or to the periodic checks.
-fn origin_problem(api: &Api) -> Option<String> {
+pub(super) fn origin_problem(api: &Api) -> Option<String> {
     let origin = api.edge.origin();
     let trouble = origin.trouble().borrow().clone();
     (origin.doubt())

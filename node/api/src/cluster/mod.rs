@@ -1,5 +1,6 @@
 //! Nodes, membership and cluster-wide settings.
 
+pub mod alerts;
 pub(crate) mod backup;
 pub(crate) mod ca;
 pub(crate) mod connection;

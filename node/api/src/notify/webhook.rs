@@ -16,7 +16,7 @@ use protocol::http::webhook::{
     NewWebhook, Webhook, WebhookChange, WebhookDelivery, WebhookDeliveryState, WebhookOff,
     WebhookSecret,
 };
-use protocol::id::{MessageId, WebhookId};
+use protocol::id::{MessageId, ProjectId, WebhookId};
 use protocol::webhook::EventKind;
 
 use crate::access::permissions::Access;
@@ -33,6 +33,7 @@ fn shown(catalog: &Catalog, webhook: &Known) -> Webhook {
         id: webhook.id,
         url: webhook.url.0.clone(),
         kinds: webhook.kinds.iter().copied().collect(),
+        alerts: webhook.alerts,
         project: webhook.project,
         format: webhook.format,
         created_at: webhook.created_at,
@@ -59,6 +60,7 @@ fn delivery(delivery: &Delivery) -> WebhookDelivery {
     WebhookDelivery {
         id: delivery.message,
         kind: delivery.event.what.kind(),
+        event: Some(delivery.event.what.name().to_owned()),
         at: delivery.event.at,
         subject: delivery.event.subject.clone(),
         video: delivery.event.video,
@@ -89,6 +91,15 @@ fn read_webhook<T>(
             .map(|webhook| read_webhook(catalog, webhook))
     });
     found.ok_or_else(|| Error::webhook_not_found(id))
+}
+
+/// Alerts concern the whole cluster, so a project's managers can't subscribe to them.
+fn check_alerts(alerts: bool, project: Option<ProjectId>) -> Result<(), Error> {
+    if alerts && project.is_some() {
+        let detail = "A project's webhook can't receive alerts. An administrator can create one without a project.";
+        return Err(Error::not_allowed(detail));
+    }
+    Ok(())
 }
 
 async fn propose(api: &Api, caller: Caller, command: NotifyCommand) -> Result<(), Error> {
@@ -144,9 +155,11 @@ pub(crate) async fn create(
     if let Some(project) = new.project.filter(|project| !access.0.sees(*project)) {
         return Err(Error::project_not_found(project));
     }
+    check_alerts(new.alerts, new.project)?;
     let webhook = WebhookId::from_uuid(new_id());
     let secret = new_secret()?;
-    let kinds = new.kinds.unwrap_or_else(|| EventKind::ALL.into());
+    let all = (!new.alerts).then(|| EventKind::ALL.to_vec());
+    let kinds = new.kinds.or(all).unwrap_or_default();
     let create = NotifyCommand::CreateWebhook(Box::new(CreateWebhook {
         webhook,
         url: TargetUrl(new.url.trim().to_owned()),
@@ -154,6 +167,7 @@ pub(crate) async fn create(
         project: new.project,
         format: new.format,
         secret,
+        alerts: new.alerts,
     }));
     propose(&api, caller, create).await?;
     let made = with_secret(&api, &access, webhook, secret)?;
@@ -183,7 +197,7 @@ fn with_secret(
 /// Update, enable or disable a webhook
 #[utoipa::path(patch, path = "/api/v1/webhooks/{id}", tag = "webhooks",
     params(("id" = WebhookId, Path)), request_body = WebhookChange,
-    responses((status = 200, body = Webhook), (status = 404, body = Problem), (status = 422, body = Problem)))]
+    responses((status = 200, body = Webhook), (status = 403, body = Problem), (status = 404, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn change(
     State(api): State<Api>,
     caller: Caller,
@@ -191,13 +205,15 @@ pub(crate) async fn change(
     Id(webhook): Id<WebhookId>,
     Json(change): Json<WebhookChange>,
 ) -> Result<axum::Json<Webhook>, Error> {
-    read_webhook(&api, &access, webhook, |_, _| ())?;
+    let project = read_webhook(&api, &access, webhook, |_, webhook| webhook.project)?;
+    check_alerts(change.alerts == Some(true), project)?;
     let change = NotifyCommand::ChangeWebhook(Box::new(ChangeWebhook {
         webhook,
         url: change.url.map(|url| TargetUrl(url.trim().to_owned())),
         kinds: change.kinds.map(|kinds| kinds.into_iter().collect()),
         format: change.format,
         is_on: change.is_on,
+        alerts: change.alerts,
     }));
     propose(&api, caller, change).await?;
     read_webhook(&api, &access, webhook, shown).map(axum::Json)

@@ -23,7 +23,7 @@ use crate::access::permissions::Access;
 use crate::error::Error;
 use crate::library::video;
 use crate::server::extract::{Id, Json, Query};
-use crate::state::Api;
+use crate::state::{Api, LiveStats};
 use crate::view;
 
 /// Maximum length of a card's key in bytes.
@@ -53,6 +53,7 @@ pub(crate) async fn list(
         .transpose()?;
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
+    let live = api.live.snapshot();
     Ok(axum::Json(api.catalog.read(|catalog| {
         let mut cards = catalog.newest_cards(usize::MAX);
         if !access.0.sees_all() {
@@ -64,6 +65,7 @@ pub(crate) async fn list(
         Page {
             items: (shown.iter())
                 .map(|card| view::card(catalog, &access.0, card, &is_online))
+                .map(|card| explain_space(&live, catalog, card))
                 .collect(),
             next_cursor: (shown.last().filter(|_| rest.len() > limit))
                 .map(|card| card.id.to_string()),
@@ -83,12 +85,26 @@ pub(crate) async fn one(
 ) -> Result<axum::Json<CardContents>, Error> {
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
+    let live = api.live.snapshot();
     api.catalog.read(|catalog| {
         let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
-        Ok(axum::Json(view::contents(
-            catalog, &access.0, card, &is_online,
-        )))
+        let mut contents = view::contents(catalog, &access.0, card, &is_online);
+        contents.card = explain_space(&live, catalog, contents.card);
+        Ok(axum::Json(contents))
     })
+}
+
+/// Adds to a card's safety text that its copies are waiting for disk space, if they are.
+fn explain_space(live: &LiveStats, catalog: &Catalog, mut card: Card) -> Card {
+    if card.safe_to_erase {
+        return card;
+    }
+    let mut files = catalog.files_of_card(card.id);
+    let room = |node| live.room_bytes(node);
+    if let Some(why) = files.find_map(|(_, file)| catalog.waiting_for_space(file, &room)) {
+        card.safety_detail = format!("{} {why}", card.safety_detail);
+    }
+    card
 }
 
 /// Assign an existing video to a card

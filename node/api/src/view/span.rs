@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 
 use catalog::Catalog;
+use catalog::archive::Tier;
 use catalog::library::video::Video;
 use protocol::http::library::original::{OriginalSafety, SafetyState};
 use protocol::http::library::video::VideoPart;
 use protocol::id::{NodeId, VideoId};
 use protocol::upload::card::Recording;
+
+use crate::state::LiveStats;
 
 /// The video that `file` is a part of, unless it is in the trash or in another project.
 pub(super) fn owner<'a>(catalog: &'a Catalog, file: &Video) -> Option<&'a Video> {
@@ -30,8 +33,9 @@ pub(super) fn parts(catalog: &Catalog, video: &Video) -> Vec<VideoPart> {
 pub(super) fn safety(
     catalog: &Catalog,
     video: &Video,
-    is_online: &impl Fn(NodeId) -> bool,
+    figures: &LiveStats,
 ) -> Option<OriginalSafety> {
+    let is_online = &|node: NodeId| figures.reachable.contains(&node);
     let danger = |safety: &OriginalSafety| match safety.state {
         SafetyState::Safe | SafetyState::External => 0,
         SafetyState::AtRisk => 1,
@@ -48,6 +52,13 @@ pub(super) fn safety(
                 part.filename, safety.detail
             );
             worst = OriginalSafety { detail, ..safety };
+        }
+    }
+    if worst.state == SafetyState::AtRisk || video.tier() == Tier::Restoring {
+        let room = |node: NodeId| figures.room_bytes(node);
+        let mut files = catalog.sources(video);
+        if let Some(why) = files.find_map(|file| catalog.waiting_for_space(file, &room)) {
+            worst.detail = format!("{} {why}", worst.detail);
         }
     }
     Some(worst)

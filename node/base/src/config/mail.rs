@@ -20,6 +20,9 @@ pub struct Mail {
     pub tls: MailTls,
     /// Hour at which daily digests are sent, in UTC.
     pub digest_hour: u8,
+    /// Recipients of alerts. Not serialised if empty, because older versions reject the key.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub alerts_to: Vec<String>,
     /// Replaces the password. Not serialised if unset, because older versions reject the key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub oauth: Option<MailOauth>,
@@ -117,6 +120,7 @@ impl Default for Mail {
             password_file: String::new(),
             tls: MailTls::default(),
             digest_hour: 6,
+            alerts_to: Vec::new(),
             oauth: None,
         }
     }
@@ -138,6 +142,11 @@ impl Mail {
                 "mail.digest_hour",
                 "must be between 0 and 23",
             ));
+        }
+        let mut recipients = self.alerts_to.iter();
+        if let Some(to) = recipients.find(|to| to.parse::<lettre::Address>().is_err()) {
+            let problem = format!("{to:?} is not an email address");
+            return Err(Error::invalid("mail.alerts_to", problem));
         }
         if self.server.is_empty() {
             return Ok(());

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use protocol::cluster::alert::Alert;
 use protocol::http::Page;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::pool::Pool;
@@ -73,20 +74,68 @@ pub(crate) async fn rejection(client: &Client) -> Option<String> {
 
 /// Runs all checks. `nodes` is the list from the same `client`.
 pub async fn all(client: &Client, nodes: &[Node]) -> Result<Vec<Finding>, Error> {
+    let mut alerts = server_alerts(client).await?;
+    // `doctor` has its own step for each node.
+    if let Some(alerts) = &mut alerts {
+        alerts.retain(|alert| alert.name != "ReelmeshNodeDown");
+    }
+    with_alerts(client, nodes, alerts.as_deref()).await
+}
+
+/// The server's alerts; `None` if it is too old to have any, or the account is no administrator's.
+pub(super) async fn server_alerts(client: &Client) -> Result<Option<Vec<Alert>>, Error> {
+    match client.fetch::<Page<Alert>>("/alerts", &[]).await {
+        Err(error) if matches!(error.kind(), Kind::NotFound | Kind::Refused) => Ok(None),
+        page => page.map(|page| Some(page.items)),
+    }
+}
+
+/// Like [`all`]. Without the server's `alerts`, it checks originals and disks itself.
+pub(super) async fn with_alerts(
+    client: &Client,
+    nodes: &[Node],
+    alerts: Option<&[Alert]>,
+) -> Result<Vec<Finding>, Error> {
     let mut findings = unreachable_sites(nodes);
     let summary: Option<SafetySummary> = optional(client, "/originals").await?;
-    findings.extend(originals(summary.unwrap_or_default()));
+    let mut held = 0;
+    if let Some(alerts) = alerts {
+        findings.extend(alerts.iter().filter_map(|alert| of_alert(alert, nodes)));
+    } else {
+        findings.extend(originals(summary.unwrap_or_default()));
+        findings.extend(nodes.iter().filter_map(low_disk));
+        let trash: Option<Page<TrashedVideo>> = optional(client, "/trash").await?;
+        let trash = trash.into_iter().flat_map(|page| page.items);
+        held = trash.filter(|video| video.held_because.is_some()).count();
+    }
     findings.extend(summary.and_then(too_few_nodes));
     findings.extend(pool_tokens(&pools::all(client).await?));
     let connection: Option<Connection> = optional(client, "/connection").await?;
     let waiting = connection.map_or(0, |connection| connection.waiting_to_sync);
-    let trash: Option<Page<TrashedVideo>> = optional(client, "/trash").await?;
-    let trash = trash.into_iter().flat_map(|page| page.items);
-    let held = trash.filter(|video| video.held_because.is_some()).count();
     findings.extend(uploads(waiting, held as u64));
-    findings.extend(nodes.iter().filter_map(low_disk));
     findings.extend(voter_layout(nodes));
     Ok(findings)
+}
+
+/// Returns `None` if `/readyz` already reports the problem. Alerts are warnings, so that another
+/// node's problem doesn't fail `doctor`.
+fn of_alert(alert: &Alert, nodes: &[Node]) -> Option<Finding> {
+    let is_own = (nodes.iter()).any(|node| node.name == alert.subject && node.watches.is_some());
+    let check = match alert.name.strip_prefix("Reelmesh").unwrap_or_default() {
+        "NoLeader" => return None,
+        "NotReady" | "Disconnected" | "OriginDown" | "OriginalDamaged" | "CertificateExpires"
+            if is_own =>
+        {
+            return None;
+        }
+        name if name.starts_with("Originals") => "originals",
+        name if name.starts_with("Uploads") => "uploads",
+        name if name.starts_with("Disk") => "disk",
+        _ => "alerts",
+    };
+    let text = alert.summary.trim_end_matches('.').to_owned();
+    let hint = alert.advice.trim_end_matches('.');
+    Some(Finding::new(check, Severity::Warning, text, hint))
 }
 
 /// Fetches from a route that older nodes don't have.

@@ -77,13 +77,17 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
     let mut advice = Vec::new();
     if !all_alerts.iter().any(|it| findings::is_rejection(it)) {
         let problems: Vec<_>;
-        (advice, problems) = (findings::all(&client, &nodes).await?.into_iter())
+        let of_server = findings::server_alerts(&client).await?;
+        let found = findings::with_alerts(&client, &nodes, of_server.as_deref()).await?;
+        (advice, problems) = (found.into_iter())
             .partition(|finding| finding.severity == Severity::Advice);
         all_alerts.extend(problems.iter().map(Finding::sentences));
-        all_alerts.extend(offline_alerts(&nodes));
+        if of_server.is_none() {
+            all_alerts.extend(offline_alerts(&nodes));
+            all_alerts.extend(publish_alerts(&nodes));
+        }
         all_alerts.extend(paused_alert(&nodes, &pools));
         all_alerts.extend(gpu_alerts(&nodes));
-        all_alerts.extend(publish_alerts(&nodes));
     }
     let status = Status {
         server: client.shown().to_owned(),

@@ -51,6 +51,9 @@ enum Webhooks {
         /// Format payloads as Adaptive Cards, for a Microsoft Teams workflow.
         #[arg(long, conflicts_with = "slack")]
         teams: bool,
+        /// Send the starts and ends of alerts, and no other events unless --events is given.
+        #[arg(long, conflicts_with = "project")]
+        alerts: bool,
     },
     /// Change a webhook's URL or events.
     #[command(after_help = examples!("webhooks set hooks.example --events comment.created"))]
@@ -62,6 +65,12 @@ enum Webhooks {
         url: Option<String>,
         #[command(flatten)]
         kinds: Kinds,
+        /// Also send the starts and ends of alerts.
+        #[arg(long)]
+        alerts: bool,
+        /// Stop sending alerts.
+        #[arg(long, conflicts_with = "alerts")]
+        no_alerts: bool,
     },
     /// Enable a webhook. It receives only new events.
     #[command(alias = "on", after_help = examples!("webhooks enable hooks.example"))]
@@ -165,6 +174,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             kinds,
             slack,
             teams,
+            alerts,
         } => {
             let project = match project {
                 Some(name) => Some(find_project(&client, &name).await?.id),
@@ -181,6 +191,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 } else {
                     Format::Standard
                 },
+                alerts,
             };
             let made: WebhookSecret = client.post_json("/webhooks", &new).await?;
             warn_if_blocked(shared, &new.url);
@@ -191,11 +202,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             webhook,
             url,
             kinds,
+            alerts,
+            no_alerts,
         } => {
-            let kinds = kinds.chosen();
             let change = WebhookChange {
                 url,
-                kinds,
+                kinds: kinds.chosen(),
+                alerts: (alerts || no_alerts).then_some(alerts),
                 ..WebhookChange::default()
             };
             set(shared, &client, &webhook, change, "Updated").await
@@ -289,6 +302,7 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
     let webhook = find(client, name).await?;
     let events: Vec<&str> = (webhook.kinds.iter().copied())
         .map(EventKind::as_str)
+        .chain(webhook.alerts.then_some("alerts"))
         .collect();
     let fields = [
         ("url", webhook.url.clone()),
@@ -365,7 +379,7 @@ async fn log(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> 
         [
             one.id.to_string(),
             table::time(one.at),
-            one.kind.as_str().to_owned(),
+            one.event.as_deref().unwrap_or(one.kind.as_str()).to_owned(),
             match one.state.as_str() {
                 "waiting" => table::term("queued", "waiting").to_owned(),
                 state => state.to_owned(),

@@ -26,6 +26,7 @@ use links::Links;
 pub use links::Speeds;
 use node_base::config::{Work, Zone};
 use node_base::runtime::{Reading, blocking, now};
+use protocol::cluster::alert::Condition;
 use protocol::cluster::node_status::{
     Fingerprints, Hold, PauseReason, SiteTraffic, StatusReport, VitalsReply, WrongPasswords,
 };
@@ -120,6 +121,8 @@ pub struct Rendering {
     pub gpu_load: watch::Sender<BTreeMap<String, u16>>,
     /// Set while the node must hand back its jobs and accept no more. A change is reported at once.
     pub hold: watch::Sender<Option<Hold>>,
+    /// Set by the service that checks alerts.
+    pub conditions: watch::Sender<Vec<Condition>>,
 }
 
 /// Background task that samples and reports.
@@ -365,6 +368,7 @@ impl Service {
         vitals.hold = *self.rendering.hold.borrow();
         vitals.is_cpu_busy = *self.rendering.is_cpu_busy.borrow();
         vitals.started_with.clone_from(&self.started_with);
+        (vitals.conditions).clone_from(&self.rendering.conditions.borrow());
         let pending = options.catalog.pending().own_items();
         let uploads = pending.iter().filter(|item| item.as_file().is_some());
         vitals.site_traffic = SiteTraffic {

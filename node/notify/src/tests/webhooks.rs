@@ -109,6 +109,7 @@ async fn catalog_with_message(url: String) -> Handle {
         project: None,
         format: Format::Standard,
         secret: Secret([7; 32]),
+        alerts: false,
     }));
     propose(&catalog, create).await;
     propose(&catalog, NotifyCommand::Test { webhook }).await;

@@ -93,6 +93,10 @@ pub(crate) fn start(
     let (certificate, certificate_warnings) = watch::channel(Vec::new());
     let mut api = state(core, handles, certificate_warnings)?;
     api.warnings.push(start_ca(core, services)?);
+    services.add_on_replica("alerts", |stop| {
+        let conditions = core.render_status.conditions.clone();
+        node_api::cluster::alerts::run(api.clone(), conditions, stop)
+    });
     let routes = if core.node.has_catalogue() {
         let loopback = acceptor.address().ip().is_loopback();
         node_api::router(

@@ -1,6 +1,7 @@
 //! Samples of webhooks and their messages.
 
 use catalog::Command;
+use catalog::notify::alert::{AlertChange, AlertCommand};
 use catalog::notify::event::{Event, EventDetail};
 use catalog::notify::mail::{Notice, NoticeSubject};
 use catalog::notify::webhook::{
@@ -10,6 +11,7 @@ use catalog::notify::webhook::{
 use catalog::notify::{NotifyCommand, NotifyRecord};
 use catalog::playback::Secret;
 use catalog::snapshot::Record;
+use protocol::cluster::alert::Alert;
 use protocol::id::{MessageId, ShareId, WebhookId};
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};
@@ -30,6 +32,35 @@ fn url() -> TargetUrl {
     TargetUrl("https://hooks.example/a?b=名".to_owned())
 }
 
+fn alert() -> Box<Alert> {
+    Box::new(Alert {
+        name: "ReelmeshDiskLow".to_owned(),
+        subject: "a".to_owned(),
+        severity: "warning".to_owned(),
+        summary: "Low.".to_owned(),
+        advice: "Add a disk.".to_owned(),
+        since: at_ms(1),
+    })
+}
+
+fn alert_records(webhook: Webhook) -> [(&'static str, NotifyRecord); 3] {
+    let change = AlertChange {
+        id: message_id(),
+        at: at_ms(2),
+        alert: *alert(),
+        has_ended: true,
+    };
+    let webhook = Webhook {
+        alerts: true,
+        ..webhook
+    };
+    [
+        ("alert", NotifyRecord::Alert(alert())),
+        ("alert_change", NotifyRecord::AlertChange(Box::new(change))),
+        ("webhook_alerts", NotifyRecord::Webhook(Box::new(webhook))),
+    ]
+}
+
 pub(super) fn commands() -> Vec<Command> {
     let (webhook, message) = (webhook_id(), message_id());
     let commands = [
@@ -40,6 +71,7 @@ pub(super) fn commands() -> Vec<Command> {
             project: Some(project_id()),
             format: Format::Slack,
             secret: Secret([7; 32]),
+            alerts: false,
         })),
         NotifyCommand::ChangeWebhook(Box::new(ChangeWebhook {
             webhook,
@@ -47,6 +79,7 @@ pub(super) fn commands() -> Vec<Command> {
             kinds: Some([EventKind::VideoReady].into()),
             format: None,
             is_on: Some(false),
+            alerts: None,
         })),
         NotifyCommand::DeleteWebhook { webhook },
         NotifyCommand::ReplaceSecret {
@@ -72,6 +105,12 @@ pub(super) fn commands() -> Vec<Command> {
             user: user_id(),
             last: message,
         },
+        NotifyCommand::Alert(AlertCommand::Start(alert())),
+        NotifyCommand::Alert(AlertCommand::End {
+            name: alert().name,
+            subject: alert().subject,
+        }),
+        NotifyCommand::Alert(AlertCommand::Mailed { last: message }),
     ];
     commands.into_iter().map(Command::Notify).collect()
 }
@@ -105,6 +144,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
             tries: 300,
         }),
         dropped: 3,
+        alerts: false,
     };
     let delivery = |what| {
         let delivery = Delivery {
@@ -129,7 +169,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     let decision = Decision::Approved;
     let why = text.clone();
     let records = [
-        ("webhook", NotifyRecord::Webhook(Box::new(webhook))),
+        ("webhook", NotifyRecord::Webhook(Box::new(webhook.clone()))),
         ("told_ready", delivery(EventDetail::VideoReady)),
         ("told_failed", delivery(EventDetail::VideoFailed { why })),
         (
@@ -183,6 +223,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     ];
     records
         .into_iter()
+        .chain(alert_records(webhook))
         .map(|(name, record)| (name, Record::Notify(record)))
         .collect()
 }

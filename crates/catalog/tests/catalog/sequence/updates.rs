@@ -302,6 +302,7 @@ fn webhooks_hear_only_once_that_a_sequence_is_ready() {
         project: None,
         format: Format::Standard,
         secret: Secret([7; 32]),
+        alerts: false,
     }));
     shot.must(Command::Notify(create));
     shot.write(1001..=1048);

@@ -3,9 +3,12 @@
 mod server;
 
 use catalog::access::users::{ChangeUser, UserCommand};
+use catalog::notify::NotifyCommand;
+use catalog::notify::alert::AlertCommand;
 use node_base::config::{Mail, MailTls, PublicUrl};
 use node_notify::Mailer;
 use node_notify::mail::Service;
+use protocol::cluster::alert::Alert;
 use protocol::http::access::users::{Invitation, Me};
 use protocol::role::MailChoice;
 use protocol::time::{Span, Timestamp};
@@ -32,6 +35,7 @@ fn mailer(port: u16, password: &str) -> Mailer {
         from: "Reels <reels@studio.example>".to_owned(),
         user: USER.to_owned(),
         tls: MailTls::None,
+        alerts_to: vec!["ops@studio.example".to_owned()],
         ..Mail::default()
     };
     let page = PublicUrl::try_from("https://reels.example".to_owned()).unwrap();
@@ -110,6 +114,33 @@ async fn permissions_are_checked_when_an_email_is_sent() {
     let mails = studio.sent_at(DUE).await;
     let to: Vec<&str> = mails.iter().map(|mail| mail.to.as_str()).collect();
     assert_eq!(to, ["manager@studio.example"]);
+}
+
+#[tokio::test]
+async fn an_alert_is_sent_once_to_the_addresses_and_webhooks_that_opt_in() {
+    let mut studio = Studio::new().await;
+    for alerts in [false, true] {
+        let hook = serde_json::json!({ "url": "https://a.example", "alerts": alerts }).to_string();
+        let created = studio.node.by("admin", "POST", "/api/v1/webhooks", &hook).await;
+        assert_eq!(created.status, StatusCode::CREATED);
+    }
+    let start = AlertCommand::Start(Box::new(Alert::default()));
+    let (name, subject) = (String::new(), String::new());
+    let end = AlertCommand::End { name, subject };
+    for (change, mails) in [(&start, 1), (&start, 0), (&end, 1), (&end, 0)] {
+        let command = catalog::Command::Notify(NotifyCommand::Alert(change.clone()));
+        let caller = catalog::access::caller::Caller::Node;
+        studio.node.catalog.propose(caller, command).await.unwrap();
+        assert_eq!(studio.sent_at(DUE).await.len(), mails);
+    }
+    studio.node.catalog.read(|catalog| {
+        for webhook in catalog.webhooks() {
+            let messages = catalog.deliveries(webhook.id);
+            let types: Vec<&str> = messages.map(|it| it.event.what.name()).collect();
+            let expected = webhook.alerts.then_some("alert.started alert.ended");
+            assert_eq!(types.join(" "), expected.unwrap_or_default());
+        }
+    });
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ use catalog::access::users::{
     SetPassword, SignIn, SsoSignIn, UserCommand,
 };
 use catalog::notify::NotifyCommand;
+use catalog::notify::alert::AlertCommand;
 use catalog::notify::webhook::TargetUrl;
 use catalog::upload::link::UploadLinkCommand;
 use protocol::id::{UploadLinkId, WebhookId};
@@ -163,7 +164,10 @@ impl Generator<'_> {
             NotifyCommand::ChooseMail { user, .. } | NotifyCommand::Mailed { user, .. } => {
                 *user = self.rng.user();
             }
-            NotifyCommand::SetMail { .. } => {}
+            NotifyCommand::Alert(AlertCommand::Mailed { last }) => {
+                *last = self.catalog.unmailed_alerts().first()?.id;
+            }
+            NotifyCommand::SetMail { .. } | NotifyCommand::Alert(_) => {}
         }
         Some(())
     }

@@ -102,6 +102,7 @@ impl Source {
             )
             | Command::Share(ShareCommand::Visited { .. } | ShareCommand::Lead(_))
             | Command::Stringout(StringoutCommand::Advance(_) | StringoutCommand::Prune(_))
+            | Command::Notify(NotifyCommand::Alert(_))
             | Command::SyncedAudio(AudioSyncCommand::Found(_)) => Self::NodeOnly,
             Command::Cluster(
                 ClusterCommand::AdmitNode(_)

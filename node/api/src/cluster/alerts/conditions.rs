@@ -1,0 +1,214 @@
+//! Pure: the conditions of alerts that follow from the catalogue and the status reports.
+
+#![deny(
+    clippy::disallowed_methods,
+    clippy::disallowed_types,
+    clippy::iter_over_hash_type
+)]
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::Catalog;
+use catalog::archive::Tier;
+use catalog::render::job::Phase;
+use protocol::cluster::alert::Condition;
+use protocol::cluster::node_status::StatusReport;
+use protocol::format_level::FormatLevel;
+use protocol::http::cluster::node::Node;
+use protocol::id::NodeId;
+use protocol::time::Timestamp;
+
+use crate::state::LiveStats;
+
+const TERABYTE: u64 = 1_000_000_000_000;
+/// A node with less room above its reserve can't take a typical file.
+const FULL_BELOW_BYTES: u64 = 100_000_000;
+const LAG_ENTRIES: u64 = 5000;
+/// The number of parked jobs that are inspected.
+const PARKED_JOBS_MAX: usize = 1000;
+
+/// The conditions that hold.
+#[derive(Debug, Default)]
+pub(super) struct Found(pub(super) Vec<Condition>);
+
+impl Found {
+    /// Adds a condition if `value` isn't 0.
+    pub(super) fn add(&mut self, name: &str, subject: &str, value: impl Into<u64>) {
+        let value = value.into();
+        self.0.extend((value > 0).then(|| Condition {
+            name: name.to_owned(),
+            subject: subject.to_owned(),
+            value,
+            cause: None,
+        }));
+    }
+
+    pub(super) fn add_because(&mut self, name: &str, subject: &str, cause: Option<String>) {
+        self.0.push(Condition {
+            name: name.to_owned(),
+            subject: subject.to_owned(),
+            value: 1,
+            cause,
+        });
+    }
+}
+
+/// One node's view of the cluster.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Cluster<'a> {
+    pub(super) catalog: &'a Catalog,
+    /// Includes pool workers.
+    pub(super) nodes: &'a [Node],
+    pub(super) live: &'a LiveStats,
+    pub(super) me: NodeId,
+    /// This node's own conditions, which are newer than its report.
+    pub(super) own: &'a [Condition],
+    pub(super) now: Timestamp,
+}
+
+impl Cluster<'_> {
+    pub(super) fn check(self, found: &mut Found) {
+        self.check_members(found);
+        self.check_library(found);
+        self.check_archives(found);
+        let mut has_backup = false;
+        for node in self.nodes.iter().filter(|node| node.state == "up") {
+            let report = self.live.vitals.get(&node.id);
+            if let Some(report) = report {
+                check_report(found, node, report);
+            }
+            let reported: &[Condition] = report.map_or(&[], |report| &report.conditions);
+            let own = if node.id == self.me { self.own } else { reported };
+            // One node's backup is enough.
+            let is_backup = |it: &Condition| it.name == "ReelmeshBackupOld";
+            has_backup |= node.role != "worker" && !own.iter().any(is_backup);
+            let own = own.iter().filter(|it| !is_backup(it));
+            found.0.extend(own.map(|it| Condition {
+                subject: node.name.clone(),
+                ..it.clone()
+            }));
+        }
+        found.add("ReelmeshBackupOld", "", !has_backup);
+    }
+
+    fn check_members(self, found: &mut Found) {
+        // Workers are often switched off, which is not a problem.
+        let members = || self.nodes.iter().filter(|node| node.role != "worker");
+        for node in members() {
+            found.add("ReelmeshNodeDown", &node.name, node.state != "up");
+            if node.state == "up" && node.lag > LAG_ENTRIES {
+                found.add("ReelmeshReplicationLag", &node.name, node.lag);
+            }
+        }
+        let has_leader = members().any(|node| node.leader && node.state == "up");
+        found.add("ReelmeshNoLeader", "", !has_leader);
+        let voters = members().filter(|node| node.member == "voter");
+        let all = voters.clone().count();
+        let up = voters.filter(|node| node.state == "up").count();
+        found.add("ReelmeshMajorityAtRisk", "", up < all && up == all / 2 + 1);
+        let versions: BTreeSet<&String> = members().map(|node| &node.version).collect();
+        let is_upgrading = versions.len() > 1 || self.catalog.level() != FormatLevel::NEWEST;
+        found.add("ReelmeshUpgradeUnfinished", "", is_upgrading);
+    }
+
+    fn check_library(self, found: &mut Found) {
+        let Self { catalog, live, .. } = self;
+        let originals = catalog.safety_summary(|_| true, |node| live.reachable.contains(&node));
+        let not_safe = originals.at_risk + originals.unreachable + originals.lost;
+        found.add("ReelmeshOriginalsUnderReplicated", "", not_safe);
+        found.add("ReelmeshOriginalsUnreachable", "", originals.unreachable);
+        found.add("ReelmeshOriginalsLost", "", originals.lost);
+        let held = catalog.held_uploads().count() as u64;
+        found.add("ReelmeshUploadsHeld", "", held);
+        if catalog.count_of_jobs(Phase::Running) == 0 {
+            found.add("ReelmeshJobsWaiting", "", catalog.count_of_queued_jobs());
+        }
+        let (copies, restores) = catalog.bytes_waiting_for_space(&|node| live.room_bytes(node));
+        found.add("ReelmeshWaitingForSpace", "copies", copies);
+        found.add("ReelmeshWaitingForSpace", "restores", restores);
+    }
+
+    fn check_archives(self, found: &mut Found) {
+        let Self { catalog, live, .. } = self;
+        let mut problems = BTreeMap::<&str, Vec<(&Node, &String)>>::new();
+        problems.extend(catalog.archives().map(|it| (it.name.as_str(), Vec::new())));
+        for node in self.nodes.iter().filter(|node| node.state == "up") {
+            let report = live.vitals.get(&node.id);
+            for archive in report.into_iter().flat_map(|report| &report.archives) {
+                let known = problems.entry(archive.name.as_str()).or_default();
+                known.extend(archive.problem.as_ref().map(|problem| (node, problem)));
+            }
+        }
+        for (name, problems) in problems {
+            let archive = catalog.archive(name);
+            let can_use = |id: &NodeId| archive.is_some_and(|it| it.nodes.contains(id));
+            if live.reachable.iter().any(can_use) {
+                // The problem isn't quoted, because it can name the files of a restricted project.
+                if let Some((node, _)) = problems.iter().find(|(node, _)| can_use(&node.id)) {
+                    let cause = format!("node {} reports errors", node.name);
+                    found.add_because("ReelmeshArchiveFailing", name, Some(cause));
+                }
+                continue;
+            }
+            let is_configured = !problems.is_empty() || archive.is_some_and(|it| it.is_used);
+            let is_cold = archive.is_some_and(|it| it.details.is_cold);
+            if (is_configured && !is_cold) || has_work(catalog, name) {
+                let cause = problems.first().map(|(_, problem)| String::clone(problem));
+                found.add_because("ReelmeshArchiveUnavailable", name, cause);
+            }
+        }
+        let mut blocked = BTreeMap::<&str, u64>::new();
+        for job in catalog.parked_jobs(None).take(PARKED_JOBS_MAX) {
+            if let Some((archive, _)) = catalog.restore_over_limit(job, self.now) {
+                *blocked.entry(archive.name.as_str()).or_default() += 1;
+            }
+        }
+        for (name, jobs) in blocked {
+            found.add("ReelmeshRestoreNeeded", name, jobs);
+        }
+    }
+}
+
+/// Whether files are waiting to be written to an archive, or to be restored from it.
+fn has_work(catalog: &Catalog, name: &str) -> bool {
+    let due = catalog.due_archive_folders().into_iter();
+    let mut folders = due.filter_map(|id| catalog.archive_folder(id));
+    folders.any(|folder| folder.archive == name)
+        || catalog.holdings().any(|(holding, _)| {
+            holding.tier == Tier::Restoring && holding.archives.iter().any(|it| it == name)
+        })
+}
+
+/// Checks the report of an online node.
+fn check_report(found: &mut Found, node: &Node, report: &StatusReport) {
+    let (name, is_worker) = (node.name.as_str(), node.role == "worker");
+    if is_worker && report.publish_problem.is_some() {
+        let cause = report.publish_problem.clone();
+        found.add_because("ReelmeshWorkerCannotPublish", name, cause);
+    }
+    let traffic = &report.site_traffic;
+    let has_backlog = traffic.originals_to_receive_bytes > 0 || traffic.renditions_to_receive_bytes > 0;
+    let is_stalled = !is_worker && has_backlog && traffic.received_bytes_per_s == 0;
+    found.add("ReelmeshSiteLinkStalled", name, is_stalled);
+    let Some(room_bytes) = report.room_bytes() else {
+        return;
+    };
+    let (free_bytes, total_bytes) = (report.disk_free_bytes, report.disk_total_bytes);
+    let is_tight = room_bytes <= report.disk_reserve_bytes;
+    if is_worker {
+        if is_tight {
+            found.add("ReelmeshWorkerDiskFull", name, free_bytes.max(1));
+        }
+        return;
+    }
+    for (alert, below_bytes) in [
+        ("ReelmeshDiskLow", (total_bytes / 10).min(2 * TERABYTE)),
+        ("ReelmeshDiskNearlyFull", (total_bytes / 20).min(TERABYTE)),
+    ] {
+        if is_tight || free_bytes < below_bytes {
+            found.add(alert, name, free_bytes.max(1));
+        }
+    }
+    let is_full = is_tight && room_bytes < FULL_BELOW_BYTES;
+    found.add("ReelmeshDiskFull", name, is_full);
+}

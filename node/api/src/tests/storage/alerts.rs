@@ -1,0 +1,100 @@
+//! Tests the alerts about disk space, archives and other nodes, and who can see them.
+
+use axum::Router;
+use catalog::Command;
+use catalog::access::caller::Caller;
+use protocol::cluster::alert::{Alert, Condition};
+use protocol::cluster::node_status::{ArchiveReport, StatusReport};
+use protocol::http::Page;
+use protocol::http::library::video::Video;
+use protocol::id::NodeId;
+use tokio::sync::watch;
+
+use crate::tests::Node;
+
+const GB: u64 = 1_000_000_000;
+
+/// Adds a second voter that sends `report`, and returns the summaries of the alerts about `subject`.
+async fn alerts(node: &mut Node, report: StatusReport, subject: &str) -> Vec<String> {
+    let other = catalog::cluster::node::Node {
+        name: "beta".to_owned(),
+        version: node.catalog.read(|it| it.node(NodeId(1)).unwrap().version.clone()),
+        ..testkit::cluster::voter(NodeId(2))
+    };
+    let announce = Command::AnnounceNode {
+        node: Box::new(other),
+    };
+    node.catalog.propose(Caller::Node, announce).await.unwrap();
+    node.api.live.vitals = watch::channel(std::sync::Arc::new([(NodeId(2), report)].into())).1;
+    node.router = crate::server::router(node.api.clone(), Router::new(), Router::new(), true);
+    let page: Page<Alert> = node.get("/api/v1/alerts").await.json();
+    let about = page.items.into_iter().filter(|it| it.subject == subject);
+    about.map(|it| it.summary).collect()
+}
+
+fn disk(free_gb: u64, total_gb: u64) -> StatusReport {
+    StatusReport {
+        disk_free_bytes: free_gb * GB,
+        disk_total_bytes: total_gb * GB,
+        disk_reserve_bytes: GB,
+        ..StatusReport::empty(NodeId(2), node_base::runtime::now())
+    }
+}
+
+#[tokio::test]
+async fn a_filling_disk_raises_one_alert_at_a_time() {
+    let mut node = Node::new().await;
+    for (report, expected) in [
+        (disk(42, 252), None),
+        (disk(3000, 100_000), None),
+        (disk(1500, 100_000), Some("low on disk space, with 1.5 TB left")),
+        (disk(10, 252), Some("only 10.0 GB")),
+        (disk(1, 8), Some("refuses uploads")),
+    ] {
+        let found = alerts(&mut node, report, "beta").await;
+        assert_eq!(found.len(), usize::from(expected.is_some()), "{found:?}");
+        assert!(expected.is_none_or(|text| found[0].contains(text)), "{found:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_copy_says_that_it_is_waiting_for_space() {
+    let mut node = Node::new().await;
+    let (video, _) = node.ready().await;
+    assert!(alerts(&mut node, disk(42, 252), "copies").await.is_empty());
+    let found = alerts(&mut node, disk(1, 252), "copies").await;
+    assert_eq!(found, ["0.1 MB of copies are waiting for disk space."]);
+    let video: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
+    let detail = video.original.unwrap().detail;
+    assert!(detail.ends_with("waiting for disk space on beta."), "{detail}");
+}
+
+#[tokio::test]
+async fn the_certificate_and_the_archive_of_another_node_raise_alerts() {
+    let mut node = Node::new().await;
+    let mut report = disk(42, 252);
+    report.conditions.push(Condition {
+        name: "ReelmeshCertificateExpires".to_owned(),
+        ..Condition::default()
+    });
+    report.archives.push(ArchiveReport {
+        name: "nas".to_owned(),
+        problem: Some("it is not mounted".to_owned()),
+        ..ArchiveReport::default()
+    });
+    let found = alerts(&mut node, report.clone(), "beta").await;
+    assert!(found[0].starts_with("The TLS certificate on beta expires"));
+    let found = alerts(&mut node, report, "nas").await;
+    assert_eq!(found, ["No online node can use the archive nas: it is not mounted."]);
+}
+
+#[tokio::test]
+async fn only_administrators_get_alerts() {
+    let (node, _) = Node::studio().await;
+    let list = node.by("manager", "GET", "/api/v1/alerts", "").await;
+    assert_eq!(list.status, 403);
+    let project = crate::tests::access::users::test_project();
+    let hook = serde_json::json!({ "url": "https://a.example", "alerts": true, "project": project });
+    let create = node.by("manager", "POST", "/api/v1/webhooks", &hook.to_string()).await;
+    assert_eq!(create.status, 403);
+}

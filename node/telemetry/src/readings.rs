@@ -1,0 +1,29 @@
+//! The metrics that this process reads back to check its own alerts.
+
+use std::sync::{Mutex, PoisonError};
+
+use protocol::time::Timestamp;
+
+/// Counters start with the process.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Readings {
+    pub responses: u64,
+    pub server_errors: u64,
+    pub units_published: u64,
+    pub units_to_publish: usize,
+    pub backed_up_at: Option<Timestamp>,
+    /// The start and the end of the public certificate's validity.
+    pub certificate: Option<(Timestamp, Timestamp)>,
+}
+
+static READINGS: Mutex<Option<Readings>> = Mutex::new(None);
+
+pub fn current() -> Readings {
+    let readings = READINGS.lock().unwrap_or_else(PoisonError::into_inner);
+    readings.unwrap_or_default()
+}
+
+pub fn update(change: impl FnOnce(&mut Readings)) {
+    let mut readings = READINGS.lock().unwrap_or_else(PoisonError::into_inner);
+    change(readings.get_or_insert_default());
+}
