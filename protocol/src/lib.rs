@@ -37,6 +37,7 @@ pub mod job;
 pub mod worker;
 
 pub mod api_token;
+pub mod archive_index;
 pub mod blob;
 pub mod chunk_hashes;
 pub mod codec;

@@ -21,6 +21,7 @@ use crate::access::api_token::AccessCommand;
 use crate::access::audit_log::AuditCommand;
 use crate::access::users::UserCommand;
 use crate::archive::ArchiveCommand;
+use crate::archive::policy::PolicyCommand;
 use crate::cluster::format_level::RaiseLevel;
 use crate::cluster::membership::ClusterCommand;
 use crate::cluster::node::Node;
@@ -199,6 +200,12 @@ pub enum Command {
     /// Archives, and the copies of originals in them.
     #[since(4)]
     Archive(ArchiveCommand) = 50,
+    /// Adds the day's sample to the history of used space.
+    #[since(4)]
+    RecordUsage(crate::usage::Sample) = 51,
+    /// Storage policies, and the last use of videos.
+    #[since(4)]
+    Policy(PolicyCommand) = 52,
 }
 
 /// The whole file is verified and stored in the blob store of `node`.

@@ -42,6 +42,7 @@ pub mod render;
 pub mod sequence;
 mod shared;
 mod tables;
+pub mod usage;
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -132,6 +133,7 @@ pub struct Catalog {
     /// Folders on external storage.
     in_place: Shared<InPlaceTables>,
     archive: Shared<ArchiveTables>,
+    usage_samples: Shared<usage::Samples>,
     synced_audio: Shared<AudioSyncTables>,
     colour_transforms: ColourTransformTable,
     sequence_defaults: DefaultsTable,
@@ -303,6 +305,8 @@ impl Catalog {
             Command::Transaction(command) => self.change_transactions(context, command),
             Command::Expect(expected) => self.check_expectation(&expected),
             Command::Archive(command) => self.change_archives(context, command),
+            Command::Policy(command) => self.change_policies(context, command),
+            Command::RecordUsage(sample) => Ok(self.record_usage(sample)),
         }
     }
 

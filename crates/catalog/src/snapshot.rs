@@ -48,6 +48,7 @@ use crate::transaction::Chunk;
 use crate::upload::card::Card;
 use crate::upload::offline::Receipt;
 use crate::upload::quota::Charge;
+use crate::usage::Sample;
 
 /// One record of a snapshot, encoded at the catalogue's format level. Append only; a new variant
 /// needs `#[since]`.
@@ -122,6 +123,8 @@ pub enum Record {
     Staged(Timestamp, Chunk) = 38,
     #[since(4)]
     Archive(ArchiveRecord) = 39,
+    #[since(4)]
+    UsageSample(Sample) = 40,
 }
 
 impl Catalog {
@@ -182,6 +185,7 @@ impl Catalog {
                 .map(|(project, defaults)| Record::SequenceDefaults(project, defaults)),
         )
         .chain(self.ca.record())
+        .chain(self.usage_history().cloned().map(Record::UsageSample))
         .chain(self.archive.records().map(Record::Archive))
         .chain(
             self.staged_chunks()
@@ -288,6 +292,7 @@ impl Catalog {
             }
             Record::Archive(record) => self.archive.load(record),
             Record::Ca(state) => *self.ca = state,
+            Record::UsageSample(sample) => self.load_usage_sample(sample),
             Record::Staged(at, chunk) => self.load_chunk(at, chunk),
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));

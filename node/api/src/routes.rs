@@ -22,7 +22,7 @@ use crate::access::{
     users,
 };
 use crate::cluster::{
-    backup, ca, connection, format_level, health, membership, metrics, node, origin_sweep, pool,
+    alerts, backup, ca, connection, format_level, health, membership, metrics, node, origin_sweep, pool,
     sites,
 };
 use crate::editing::timeline_import::one_step;
@@ -40,6 +40,10 @@ use crate::playback::{grants, hls, mp4, steering};
 use crate::render::{audio_choice, job, rerender};
 use crate::review::{comment, drawing, guest, inbox, review_link, version};
 use crate::server::{idempotency_header, middleware};
+use crate::storage::import;
+use crate::storage::{archives, originals, status as originals_status};
+use crate::storage::usage;
+use crate::storage::policies;
 use crate::upload::{card, card_match, link as upload_link, quic, tus};
 
 /// The path of the API. The annotations of its handlers include it.
@@ -97,6 +101,7 @@ fn api() -> Vec<Route> {
     let groups = [
         videos(),
         sequences(),
+        archiving(),
         stringouts(),
         imports(),
         proxies(),
@@ -106,6 +111,7 @@ fn api() -> Vec<Route> {
         webhooks(),
         operations(),
         pools(),
+        storage_policies(),
         api_pages(),
     ];
     groups.into_iter().flatten().collect()
@@ -173,6 +179,19 @@ fn sequences() -> Vec<Route> {
     ]
 }
 
+/// Archiving and restoring originals.
+#[rustfmt::skip]
+fn archiving() -> Vec<Route> {
+    const REMAINDER: Idempotency = Ignored("a repeated request only does what remains");
+    vec![
+        route!(archives::list, CheckedByHandler, Safe),
+        route!(originals::archive, CheckedByHandler, REMAINDER),
+        route!(originals::restore, CheckedByHandler, REMAINDER),
+        route!(originals::cancel, CheckedByHandler, REMAINDER),
+        route!(originals_status::status, CheckedByHandler, Safe),
+    ]
+}
+
 /// String-outs.
 #[rustfmt::skip]
 fn stringouts() -> Vec<Route> {
@@ -229,6 +248,17 @@ fn proxies() -> Vec<Route> {
         route!(proxy_rule::estimate, CheckedByHandler, Safe),
         route!(proxy_rule::change, CheckedByHandler, Keyed),
         route!(proxy_rule::remove, CheckedByHandler, Keyed),
+    ]
+}
+
+#[rustfmt::skip]
+fn storage_policies() -> Vec<Route> {
+    vec![
+        route!(policies::list, Admin, Safe),
+        route!(policies::create, Admin, Keyed),
+        route!(policies::preview, Admin, Safe),
+        route!(policies::replace, Admin, Keyed),
+        route!(policies::remove, Admin, Keyed),
     ]
 }
 
@@ -369,6 +399,8 @@ fn operations() -> Vec<Route> {
         route!(connection::connection, Account, Safe),
         route!(connection::ping, Public("pages time it at nodes where they are not signed in"), Safe),
         route!(sites::list_sites, Account, Safe),
+        route!(usage::storage_report, CheckedByHandler, Safe),
+        route!(alerts::list, Admin, Safe),
         route!(node::list, Account, Safe),
         route!(node::one, Account, Safe),
         route!(membership::remove, Admin, Keyed),
@@ -383,6 +415,7 @@ fn operations() -> Vec<Route> {
         route!(format_level::raise_level, Machine, REPEATABLE),
         route!(membership::restart, Admin, Ignored("each request restarts the node")),
         route!(backup::backup, Machine, Safe),
+        route!(import::import_archive, Admin, Steps("files that the library has are skipped")),
         route!(origin_sweep::progress, Machine, Safe),
         route!(origin_sweep::begin, Machine, Ignored("each request starts a sweep")),
     ]

@@ -33,6 +33,7 @@ use crate::cluster::origin_sweep::SweepSettings;
 use crate::playback::offline::Location;
 use crate::playback::{grants, mp4, on_demand, timeline};
 use crate::review::guest;
+use crate::storage::last_use::Uses;
 use crate::ui::WebUi;
 
 /// Limits concurrent playlist builds from manifests, each of which may read megabytes.
@@ -201,6 +202,7 @@ pub struct Api {
 pub struct Transient {
     pub(super) events: events::Handle,
     pub(super) visits: guest::Visits,
+    pub(super) uses: Uses,
     pub(super) guest_changes: guest::ChangeLimiter,
     /// Limits concurrent playlist builds from manifests.
     pub(super) manifest_readers: Arc<Semaphore>,
@@ -218,6 +220,7 @@ impl Default for Transient {
         Self {
             events: events::Handle::new(),
             visits: guest::Visits::default(),
+            uses: Uses::default(),
             guest_changes: guest::ChangeLimiter::default(),
             manifest_readers: Arc::new(Semaphore::new(MANIFEST_READERS_MAX)),
             hint_times: grants::HintTimes::default(),

@@ -6,9 +6,10 @@ use clap::Subcommand;
 
 use crate::editing::timeline_import;
 use crate::output::interruptible;
+use storage::usage;
 use crate::{
     Error, Shared, access, block_on, cluster, editing, examples, library, notify, playback, render,
-    review, upload,
+    review, storage, upload,
 };
 
 /// Other words that users try for the standard verbs.
@@ -33,6 +34,11 @@ pub(crate) enum Command {
     /// Manage camera cards and other uploaded folders.
     #[command(alias = "card", after_help = examples!("cards ls", "cards download A001 -o /mnt/raid/A001"))]
     Cards(upload::cards::Args),
+    /// Move originals to archives, restore them and verify them.
+    ///
+    /// These commands move files. `reelmesh projects archive` only hides a project.
+    #[command(subcommand, after_help = examples!("originals archive --project Documentary --to glacier --wait", "originals restore interview.mov"))]
+    Originals(storage::originals::Action),
     /// Manage tags on videos.
     #[command(alias = "tag", after_help = examples!("tags add interview.mov selects"))]
     Tags(library::tags::Args),
@@ -123,6 +129,9 @@ pub(crate) enum Command {
     /// Show each site's link, traffic and backlog.
     #[command(alias = "site", after_help = examples!("sites ls"))]
     Sites(cluster::sites::Args),
+    /// Show what uses the space and when the nodes will be full, and manage storage policies.
+    #[command(after_help = examples!("storage", "storage --json", "storage policies ls"))]
+    Storage(usage::Args),
     /// Manage worker pools, and show how many workers they need.
     #[command(alias = "pool", after_help = examples!("pools ls", "pools demand night"))]
     Pools(cluster::pools::Args),
@@ -219,6 +228,7 @@ impl Command {
             Self::Sequences(args) => block_on(library::sequence::run(shared, args)),
             Self::Trash(args) => block_on(library::trash::run(shared, args)),
             Self::Cards(args) => block_on(interruptible(upload::cards::run(shared, args))),
+            Self::Originals(action) => block_on(storage::originals::run(shared, action)),
             Self::Tags(args) => block_on(library::tags::run(shared, args)),
             Self::Fields(args) => block_on(library::fields::run(shared, args)),
             Self::Bins(args) => block_on(library::bins::run(shared, args)),
@@ -247,6 +257,7 @@ impl Command {
             Self::Jobs(args) => block_on(render::jobs::run(shared, args)),
             Self::Nodes(args) => block_on(cluster::nodes::run(shared, args)),
             Self::Sites(args) => block_on(cluster::sites::run(shared, args)),
+            Self::Storage(args) => block_on(usage::run(shared, args)),
             Self::Pools(args) => block_on(cluster::pools::run(shared, args)),
             Self::SigningKeys(action) => block_on(playback::signing_keys::run(shared, action)),
             Self::Address(args) => cluster::address::run(shared, &args).map(|()| ExitCode::SUCCESS),

@@ -9,6 +9,7 @@ pub mod mount;
 pub mod offline;
 pub mod origin;
 pub mod playlists;
+pub mod policies;
 pub mod renditions;
 pub mod sequence;
 pub mod usage_history;

@@ -12,6 +12,7 @@ use metrics::{
     Counter, Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram,
 };
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
+use protocol::cluster::alert::Condition;
 use protocol::cluster::node_status::StatusReport;
 use protocol::format_level::FormatLevel;
 use protocol::http::cluster::node::Node;
@@ -20,6 +21,9 @@ use protocol::http::library::original::SafetySummary;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
+use crate::readings;
+
+pub const ALERT: &str = "reelmesh_alert";
 pub const BACKUP_FAILURE_TIME: &str = "reelmesh_backup_failure_timestamp_seconds";
 pub const BACKUP_TIME: &str = "reelmesh_backup_timestamp_seconds";
 pub const BUILD_INFO: &str = "reelmesh_build_info";
@@ -124,6 +128,7 @@ pub fn backup_failed(at: Timestamp) {
 /// Records that this node wrote a scheduled backup, or that one was downloaded completely from it.
 pub fn backed_up(at: Timestamp) {
     gauge!(BACKUP_TIME).set(seconds(at));
+    readings::update(|it| it.backed_up_at = Some(at));
 }
 
 /// Records when the certificate for browsers expires.
@@ -186,6 +191,10 @@ pub fn install() -> Result<PrometheusHandle, BuildError> {
 
 #[expect(clippy::too_many_lines, reason = "a single list of all metrics")]
 fn describe() {
+    describe_gauge!(
+        ALERT,
+        "The count or size in the summary of the named alert, and at least 1, while its condition holds; otherwise 0."
+    );
     describe_gauge!(
         BACKUP_FAILURE_TIME,
         Unit::Seconds,
@@ -414,11 +423,13 @@ fn describe() {
 /// Records a unit of `size_bytes` written to the origin.
 pub fn published(size_bytes: u64, took: Duration) {
     counter!(PUBLISHED_BYTES).increment(size_bytes);
+    readings::update(|it| it.units_published += 1);
     histogram!(PUBLISH_DURATION).record(took);
 }
 
 /// Records how many units of this node wait to be published.
 pub fn publish_waiting(units: usize) {
+    readings::update(|it| it.units_to_publish = units);
     gauge!(PUBLISH_WAITING).set(u32::try_from(units).unwrap_or(u32::MAX));
 }
 
@@ -451,6 +462,12 @@ pub fn uploaded(size_bytes: u64) {
 
 /// Records the response to an HTTP request. `route` is the pattern, not the path.
 pub fn http_answered(route: &str, method: &'static str, status: u16, took: Duration) {
+    if route != "/readyz" {
+        readings::update(|it| {
+            it.responses += 1;
+            it.server_errors += u64::from(status >= 500);
+        });
+    }
     let class = match status / 100 {
         1 => "1xx",
         2 => "2xx",
@@ -537,6 +554,21 @@ pub fn farm(pools: &[Pool], nodes: &[Node]) {
         gauge!(metric, label => name).set(0);
     }
     *previous = current;
+}
+
+/// Records the conditions of alerts that hold now, and resets those that held before.
+pub fn alerts(before: &[Condition], now: &[Condition]) {
+    let set = |it: &Condition, value: u64| {
+        gauge!(ALERT, "name" => it.name.clone(), "subject" => it.subject.clone()).set(float(value));
+    };
+    for old in before {
+        if !(now.iter()).any(|it| it.name == old.name && it.subject == old.subject) {
+            set(old, 0);
+        }
+    }
+    for condition in now {
+        set(condition, condition.value.max(1));
+    }
 }
 
 pub fn originals_damaged(count: usize) {

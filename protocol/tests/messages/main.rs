@@ -305,6 +305,15 @@ fn reports(golden: &mut Golden) {
         ..vitals.clone()
     };
     golden.check("vitals_busy", &busy);
+    let archiving = StatusReport {
+        archives: vec![protocol::cluster::node_status::ArchiveReport {
+            name: "tape".to_owned(),
+            problem: Some("it is full".to_owned()),
+            transfers: vec![(hash(), 1 << 33)],
+        }],
+        ..vitals.clone()
+    };
+    golden.check("vitals_archiving", &archiving);
     let condition = protocol::cluster::alert::Condition {
         name: "ReelmeshOriginDown".to_owned(),
         subject: "a".to_owned(),

@@ -3,6 +3,7 @@
 use protocol::Record;
 use protocol::id::{CardId, JobId, NodeId, VideoId};
 
+use super::import::ImportFiles;
 use super::index::ArchiveIndex;
 use super::{    Archival, Archive, ArchiveCopy, Details, FolderId, Local, Report};
 use crate::Catalog;
@@ -42,6 +43,8 @@ pub enum ArchiveCommand {
     Free(Vec<VideoId>) = 8,
     /// Restores the cold originals that a parked job needs, or resumes it if it needs none.
     Unpark(Vec<JobId>) = 9,
+    /// Adds files that an index in the archive lists to the library.
+    Import(Box<ImportFiles>) = 10,
 }
 
 /// Reports whether a node can access an archive.
@@ -85,6 +88,7 @@ impl Catalog {
         command: ArchiveCommand,
     ) -> Result<Reply, Rejection> {
         match command {
+            ArchiveCommand::Import(request) => self.import_from_archive(context, &request),
             ArchiveCommand::Mount(mount) => self.mount_archive(context, mount),
             ArchiveCommand::Archive(request) => {
                 let archive = self.archive_or_refuse(&request.archive)?.clone();
@@ -214,11 +218,15 @@ impl Catalog {
             return Ok(Reply::Already);
         }
         archive.name.clone_from(&name);
+        if self.archive.archives.is_empty() {
+            self.archive.use_recorded_since = Some(context.at);
+        }
         if before.as_ref() == Some(&archive) {
             return Ok(Reply::Already);
         }
         let mut folders = self.archive.folders.values();
-        if archive.nodes.is_empty() && !folders.any(|folder| folder.archive == name) {
+        let has_policy = self.storage_policies().any(|it| it.archive == name);
+        if archive.nodes.is_empty() && !has_policy && !folders.any(|folder| folder.archive == name) {
             self.archive.archives.remove(&name);
         } else {
             self.archive.archives.insert(name, archive);
@@ -279,7 +287,9 @@ impl Catalog {
 
     fn cancel(&mut self, context: &mut Context, id: VideoId) -> bool {
         let is_on_nodes = self.original(id).is_some_and(|it| !it.copies.is_empty());
+        let at = context.at;
         self.change_archival(context, id, |_, archival| {
+            let before = archival.clone();
             for copy in &mut archival.copies {
                 copy.is_due &= copy.verified_at.is_some();
             }
@@ -287,6 +297,9 @@ impl Catalog {
                 archival.local = Local::Keep;
             } else if !is_on_nodes && archival.is_restoring {
                 (archival.local, archival.is_restoring) = (Local::Free, false);
+            }
+            if *archival != before && !before.is_restoring {
+                archival.restored_at = Some(at);
             }
         })
     }

@@ -69,11 +69,11 @@ impl Folder {
         }
     }
 
-    fn path_key(&self) -> (String, String) {
+    pub(super) fn path_key(&self) -> (String, String) {
         (self.archive.clone(), folded(&self.path()))
     }
 
-    fn owner_key(&self) -> (String, ProjectId, Owner) {
+    pub(super) fn owner_key(&self) -> (String, ProjectId, Owner) {
         (self.archive.clone(), self.project, self.owner.clone())
     }
 }
@@ -293,7 +293,7 @@ impl Catalog {
 }
 
 /// `object_store` takes a name that ends with `#` and digits for one of its temporary files.
-fn storable(path: String) -> String {
+pub(super) fn storable(path: String) -> String {
     match path.trim_end_matches(|it: char| it.is_ascii_digit()).strip_suffix('#') {
         Some(start) => format!("{start}_{}", &path[start.len() + 1..]),
         None => path,

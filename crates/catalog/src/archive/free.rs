@@ -11,6 +11,7 @@ use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::render::job::Phase;
+use crate::sequence::pack::PackState;
 
 /// A copy that was checked longer ago than this is checked again before the nodes' copies go.
 const FRESH_FOR: Span = Span::from_secs(24 * 3600);
@@ -68,12 +69,16 @@ impl Catalog {
         if file.is_sidecar() && !self.places(file, None).iter().all(has_copy) {
             return Some(Wait::OtherCard);
         }
-        if self.has_unfinished_jobs(file) {
+        // Only a node with its own copy adds a pack to the frame list.
+        let is_unlisted = file.is_pack_in(&PackState::Pending) || !file.merge_sources().is_empty();
+        if is_unlisted || self.has_unfinished_jobs(file) {
             return Some(Wait::Jobs);
         }
         let is_lazy = |video: &&Video| {
-            let published = video.published.and_then(|id| self.generation(id));
-            published.is_some_and(|generation| generation.is_lazy)
+            // A generation's jobs finish before it is published.
+            let building = video.building.filter(|_| video.failure.is_none());
+            let mut generations = video.published.into_iter().chain(building);
+            generations.any(|id| self.generation(id).is_some_and(|it| it.is_lazy))
         };
         let lazy = self.videos_reading(file).find(is_lazy)?;
         Some(match (&lazy.failure, lazy.building) {
@@ -101,7 +106,7 @@ impl Catalog {
         })
     }
 
-    pub(crate) fn is_at_site(&self, archive: &str, site: &str) -> bool {
+    pub fn is_at_site(&self, archive: &str, site: &str) -> bool {
         (self.archive(archive)).is_some_and(|it| it.details.site.as_deref() == Some(site))
     }
 

@@ -7,7 +7,9 @@
 mod command;
 mod folder;
 mod free;
+pub mod import;
 pub(crate) mod index;
+pub mod policy;
 mod report;
 mod restore;
 mod selection;
@@ -18,6 +20,7 @@ use std::sync::Arc;
 use imbl::{OrdMap, OrdSet};
 use protocol::Record;
 use protocol::id::{NodeId, ProjectId};
+use protocol::id::PolicyId;
 use protocol::name::numbered;
 use protocol::time::Timestamp;
 
@@ -66,7 +69,7 @@ pub struct Archival {
     pub local: Local,
     /// Whether a restore was requested, and no node has a copy yet.
     pub is_restoring: bool,
-    /// When a user last restored it.
+    /// When a user last restored it, or cancelled archiving it. Storage policies respect that.
     pub restored_at: Option<Timestamp>,
 }
 
@@ -135,6 +138,8 @@ pub enum ArchiveRecord {
     Archive(Archive) = 1,
     Folder(Folder) = 2,
     Deletion(Deletion) = 3,
+    Policy(policy::Policy) = 4,
+    UseRecordedSince(Timestamp) = 5,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -143,6 +148,9 @@ pub(crate) struct ArchiveTables {
     counter: u64,
     archives: BTreeMap<String, Archive>,
     folders: OrdMap<FolderId, Arc<Folder>>,
+    policies: BTreeMap<PolicyId, policy::Policy>,
+    /// When the first archive was configured.
+    use_recorded_since: Option<Timestamp>,
     /// By folder and case-folded name.
     deletions: OrdMap<(FolderId, String), Deletion>,
     /// Derived: the folders that accept new files.
@@ -160,6 +168,8 @@ impl ArchiveTables {
         (counter.into_iter())
             .chain(self.archives.values().cloned().map(ArchiveRecord::Archive))
             .chain(folders.map(ArchiveRecord::Folder))
+            .chain(self.policies.values().cloned().map(ArchiveRecord::Policy))
+            .chain(self.use_recorded_since.map(ArchiveRecord::UseRecordedSince))
             .chain(self.deletions.values().cloned().map(ArchiveRecord::Deletion))
     }
 
@@ -170,6 +180,10 @@ impl ArchiveTables {
                 self.archives.insert(archive.name.clone(), archive);
             }
             ArchiveRecord::Folder(folder) => self.put_folder(folder),
+            ArchiveRecord::Policy(policy) => {
+                self.policies.insert(policy.id, policy);
+            }
+            ArchiveRecord::UseRecordedSince(at) => self.use_recorded_since = Some(at),
             ArchiveRecord::Deletion(deletion) => self.put_deletion(deletion),
         }
     }
@@ -224,6 +238,11 @@ impl Video {
         (self.archival.as_deref()).is_some_and(|it| it.local != Local::Keep)
     }
 
+    /// Whether an archive has it intact, and no node does.
+    pub fn is_only_in_archives(&self) -> bool {
+        self.archive_copies().any(ArchiveCopy::is_intact) && self.intact_copies().next().is_none()
+    }
+
     /// Whether it must be restored before anything can read it.
     pub fn is_cold(&self) -> bool {
         let has = |state| self.archive_copies().any(|copy| copy.state == state);
@@ -267,6 +286,28 @@ impl Catalog {
         let mut nodes = self.holders(video);
         self.add_archive_readers(&mut nodes, video, CopyState::Cold);
         nodes
+    }
+
+    /// The nodes that can read an undamaged original now. A node whose own copy is damaged counts
+    /// if it can read an online archive.
+    pub fn intact_holders(&self, video: &Video) -> Vec<NodeId> {
+        let mut nodes = self.holders(video);
+        nodes.retain(|node| !video.damaged_copies.contains(node));
+        self.add_archive_readers(&mut nodes, video, CopyState::Online);
+        nodes
+    }
+
+    /// Like [`Self::intact_holders`], plus the nodes through which it is being restored.
+    pub fn intact_suppliers(&self, video: &Video) -> Vec<NodeId> {
+        let mut nodes = self.intact_holders(video);
+        self.add_archive_readers(&mut nodes, video, CopyState::Cold);
+        nodes
+    }
+
+    /// A file that `video` is rendered from, and that is only in a cold archive.
+    pub fn cold_source<'a>(&'a self, video: &'a Video) -> Option<&'a Video> {
+        let mut files = self.sources(video).chain(self.packs_of(video.id));
+        files.find(|file| file.is_cold())
     }
 
     /// Adds the nodes that can read a copy in `state`.

@@ -19,7 +19,7 @@ use crate::render::job::{Job, Phase, State};
 /// The period of the limit for automatic restores.
 const DAY: Span = Span::from_secs(24 * 3600);
 /// How long the nodes keep an original that was restored for a job.
-const KEPT_FOR: Span = Span::from_secs(7 * 24 * 3600);
+pub(super) const KEPT_FOR: Span = Span::from_secs(7 * 24 * 3600);
 
 impl Archive {
     /// The bytes that jobs have had restored in the current period.
@@ -136,10 +136,7 @@ impl Catalog {
     fn unreadable_inputs<'a>(&'a self, job: &Job) -> impl Iterator<Item = &'a Video> + use<'a> {
         let inputs = self.inputs_of(job).chain(self.recording_files_of(job));
         let files = inputs.flat_map(|file| self.packs_of(file.id).chain([file]));
-        files.filter(|file| {
-            let is_intact = |node| !file.damaged_copies.contains(node);
-            !file.intact_archives().is_empty() && !self.holders(file).iter().any(is_intact)
-        })
+        files.filter(|it| !it.intact_archives().is_empty() && self.intact_holders(it).is_empty())
     }
 
     fn inputs_to_recall<'a>(&'a self, job: &Job) -> impl Iterator<Item = &'a Video> + use<'a> {

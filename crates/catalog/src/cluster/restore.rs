@@ -2,7 +2,7 @@
 
 use super::pool::PoolRecord;
 use crate::access::users::UserRecord;
-use crate::archive::ArchiveRecord;
+use crate::archive::{ArchiveRecord, Local};
 use crate::library::in_place::InPlaceTables;
 use crate::playback::DeliveryCommand;
 use crate::render::generation::{Stage, UnitState};
@@ -97,6 +97,12 @@ impl Record {
             // again.
             | Self::Users(UserRecord::Credential(_)) => return None,
             Self::Video(mut video) => {
+                // Otherwise it would count as freed, and the nodes would delete their files.
+                if let Some(archival) = video.archival.as_deref_mut()
+                    && !video.copies.is_empty()
+                {
+                    archival.local = Local::Keep;
+                }
                 video.copies.clear();
                 video.damaged_copies.clear();
                 Self::Video(video)

@@ -96,6 +96,9 @@ pub struct Video {
     /// Set once it has been sent to an archive.
     #[since(4)]
     pub archival: Option<Box<Archival>>,
+    /// When it was last played or downloaded, to within a day. Set only while an archive exists.
+    #[since(4)]
+    pub used_at: Option<Timestamp>,
 }
 
 /// The kinds of file that have a [`Video`] record, and so share its originals, copies and trash.

@@ -210,7 +210,7 @@ impl Catalog {
     }
 
     /// Closes the upload of `video`, and queues its probe.
-    fn store_original(
+    pub(crate) fn store_original(
         &mut self,
         context: &mut Context,
         mut video: Video,

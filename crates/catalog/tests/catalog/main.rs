@@ -1,5 +1,7 @@
 //! Tests the public behaviour of the catalogue and the scheduler.
 
+mod archive;
+mod archive_import;
 mod audio_sync;
 mod camera_raw;
 mod failures;
@@ -16,6 +18,7 @@ mod offline;
 mod on_demand;
 mod placement;
 mod placement_model;
+mod policies;
 mod pool;
 mod proxy;
 mod replay;

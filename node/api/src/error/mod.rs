@@ -196,6 +196,11 @@ impl Error {
         Self::new(StatusCode::NOT_FOUND, "rule_not_found", detail)
     }
 
+    pub(super) fn policy_not_found(id: impl std::fmt::Display) -> Self {
+        let detail = format!("Storage policy {id} was not found.");
+        Self::new(StatusCode::NOT_FOUND, "policy_not_found", detail)
+    }
+
     pub(super) fn preset_not_found(name: &str) -> Self {
         let name: String = name.chars().take(40).collect();
         let detail = format!(

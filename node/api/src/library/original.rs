@@ -71,6 +71,7 @@ pub(crate) fn needs_entry(api: &Api, who: Principal, video: VideoId, headers: &H
 
 /// Responds with the original, or with the range that `headers` request.
 pub(crate) async fn send(api: &Api, id: VideoId, headers: &HeaderMap) -> Result<Response, Error> {
+    api.transient.uses.add([id]);
     if is_sequence(api, id) {
         return Box::pin(zip_download::of_sequence(api, id)).await;
     }

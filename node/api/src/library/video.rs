@@ -114,9 +114,9 @@ pub(crate) struct List {
     /// Only videos in this project.
     #[param(value_type = Option<String>)]
     project: Option<ProjectId>,
-    /// `created_at`, `filename`, `duration`, `timecode` or `recorded_at`, with a leading `-` for
-    /// descending order; the default is `-created_at`. A video without a recording time sorts by
-    /// the time when it was added, and one without a timecode starts at 00:00:00:00.
+    /// `created_at`, `filename`, `duration`, `size`, `timecode` or `recorded_at`, with a leading
+    /// `-` for descending order; the default is `-created_at`. A video without a recording time
+    /// sorts by the time when it was added, and one without a timecode starts at 00:00:00:00.
     sort: Option<String>,
     /// Page size, 1 to 200; the default is 50.
     limit: Option<usize>,
@@ -488,12 +488,14 @@ fn order(sort: Option<&str>) -> Result<VideoOrder, Error> {
         Some("-filename") => Ok(VideoOrder::FilenameDescending),
         Some("duration") => Ok(VideoOrder::Length),
         Some("-duration") => Ok(VideoOrder::LengthDescending),
+        Some("size") => Ok(VideoOrder::Size),
+        Some("-size") => Ok(VideoOrder::SizeDescending),
         Some("timecode") => Ok(VideoOrder::Timecode),
         Some("-timecode") => Ok(VideoOrder::TimecodeDescending),
         Some("recorded_at") => Ok(VideoOrder::Shot),
         Some("-recorded_at") => Ok(VideoOrder::ShotDescending),
         Some(_) => Err(Error::bad_query(
-            "`sort` must be created_at, filename, duration, timecode or recorded_at, with a leading - for descending order.",
+            "`sort` must be created_at, filename, duration, size, timecode or recorded_at, with a leading - for descending order.",
         )),
     }
 }

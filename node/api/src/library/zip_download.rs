@@ -391,6 +391,11 @@ async fn answer(
     missing: &[(String, Error)],
 ) -> Result<Response, Error> {
     files.extend(missing_list(missing, api.catalog.time_of_day()));
+    for file in &files {
+        if let Content::Original(video) | Content::Sequence(video, _) = file.content {
+            api.transient.uses.add([video]);
+        }
+    }
     if caller.by().is_some() {
         let originals = files.iter().filter_map(|file| match file.content {
             Content::Original(video) | Content::Sequence(video, _) => {

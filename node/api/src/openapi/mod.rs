@@ -24,6 +24,7 @@ use super::routes;
         (name = "proxies", description = "Edit proxies"),
         (name = "presets", description = "Edit proxy presets and LUTs"),
         (name = "rules", description = "Rules that create edit proxies automatically"),
+        (name = "policies", description = "Storage policies, which archive originals automatically"),
         (name = "review", description = "Tags, bins, comments and replies"),
         (name = "versions", description = "Versions and approvals"),
         (name = "sound", description = "Audio sync"),

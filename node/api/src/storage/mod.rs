@@ -1,2 +1,10 @@
 //! Archives, storage policies, verification and the storage report.
 
+pub(crate) mod archives;
+pub(crate) mod originals;
+pub(crate) mod selection;
+pub(crate) mod status;
+pub(crate) mod usage;
+pub(crate) mod last_use;
+pub(crate) mod policies;
+pub(crate) mod import;

@@ -161,7 +161,7 @@ pub(crate) fn video(
         bins: video.labels.bins.iter().copied().collect(),
         open_markers: catalog.count_of_open_markers(video.id),
         copies: copies(catalog, figures, video),
-        original: span::safety(catalog, video, &|node| figures.reachable.contains(&node)),
+        original: span::safety(catalog, video, figures),
         archive: super::archive::of_video(catalog, video),
         waiting_to_sync: catalog.is_waiting_to_sync(video.id),
         at_work: at_work(catalog, video),

@@ -237,6 +237,17 @@ impl Client {
         self.send_json(Method::POST, path, body).await
     }
 
+    /// Like [`Self::post_json`], with a long timeout.
+    pub(crate) async fn post_and_wait<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+    ) -> Result<T, Error> {
+        let mut request = self.mutating_request(Method::POST, path, Some(json(body)));
+        request.timeout = Some(DOWNLOAD_MAX);
+        self.parse(&self.exchange(&request).await?)
+    }
+
     /// Sends `body` and parses the response.
     pub(crate) async fn send_json<T: DeserializeOwned>(
         &self,

@@ -53,7 +53,7 @@ enum Action {
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     if let Some(Action::Policies(args)) = args.action {
-        return policies::run(*args, &client, shared.json).await;
+        return policies::run(shared, *args).await;
     }
     let report: StorageReport = client.fetch("/storage", &[]).await?;
     if shared.json {

@@ -3,6 +3,7 @@
 //! Each node reports to the leader every two seconds and receives the reports that it needs in
 //! return. Reports do not go through the Raft log: a lost report is replaced by the next one.
 
+mod archive_reports;
 mod availability;
 mod gpu_load;
 mod links;
@@ -28,7 +29,7 @@ use node_base::config::{Work, Zone};
 use node_base::runtime::{Reading, blocking, now};
 use protocol::cluster::alert::Condition;
 use protocol::cluster::node_status::{
-    Fingerprints, Hold, PauseReason, SiteTraffic, StatusReport, VitalsReply, WrongPasswords,
+    ArchiveReport, Fingerprints, Hold, PauseReason, SiteTraffic, StatusReport, VitalsReply, WrongPasswords,
 };
 use protocol::cluster::throughput::Throughput;
 use protocol::gpu::{GpuState, GpuStatus};
@@ -134,6 +135,7 @@ pub struct Service {
     rendering: Rendering,
     resting: IdleTime,
     started_with: Option<Fingerprints>,
+    archives: Reading<Vec<ArchiveReport>>,
     began: Timestamp,
 }
 
@@ -269,6 +271,7 @@ impl Service {
             rendering: Rendering::default(),
             resting,
             started_with: None,
+            archives: Reading::new(Vec::new),
             began: now(),
         };
         Ok((service, handle))
@@ -277,6 +280,11 @@ impl Service {
     /// Adds the settings with which this node was started to its reports.
     pub fn report_settings(&mut self, started_with: Fingerprints) {
         self.started_with = Some(started_with);
+    }
+
+    /// Adds this node's work on its archives to its reports.
+    pub fn report_archives(&mut self, archives: Reading<Vec<ArchiveReport>>) {
+        self.archives = archives;
     }
 
     /// The handle to give to the renderer.
@@ -368,6 +376,7 @@ impl Service {
         vitals.hold = *self.rendering.hold.borrow();
         vitals.is_cpu_busy = *self.rendering.is_cpu_busy.borrow();
         vitals.started_with.clone_from(&self.started_with);
+        vitals.archives = archive_reports::fit(self.archives.read());
         (vitals.conditions).clone_from(&self.rendering.conditions.borrow());
         let pending = options.catalog.pending().own_items();
         let uploads = pending.iter().filter(|item| item.as_file().is_some());

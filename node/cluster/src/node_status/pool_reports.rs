@@ -19,6 +19,7 @@ pub(super) fn restrict(report: &mut StatusReport) {
         report.wrong_passwords = Vec::new();
         report.publish_problem = None;
         report.started_with = None;
+        report.archives = Vec::new();
         report.conditions = Vec::new();
     }
 }

@@ -85,6 +85,12 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
         archives::clean(core.archives.clone(), stop)
     });
     services.add_on_replica("trash", |stop| empty_trash::run(catalog.clone(), stop));
+    services.add_on_replica("storage history", |stop| {
+        node_storage::usage_history::run(catalog.clone(), statuses.watch(), stop)
+    });
+    services.add_on_replica("storage policies", |stop| {
+        node_storage::policies::run(catalog.clone(), stop)
+    });
     services.add("trim cache", |stop| core.edge.clone().trim_disk(stop));
     Ok(())
 }

@@ -74,6 +74,7 @@ pub(super) async fn run(
         cluster.propose(ArchiveCommand::FolderTaken(folder.id, folder.number)).await?;
         return Ok(failures);
     }
+    manifest::make_way(store, &batch.description).await?;
     let outcomes = join_all(batch.tasks.iter().map(|task| process(cluster, target, task))).await;
     let (mut findings, mut verified) = (Vec::new(), Vec::new());
     for (task, outcome) in batch.tasks.iter().zip(outcomes) {

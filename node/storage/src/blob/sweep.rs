@@ -48,7 +48,9 @@ fn local_status(
         if is_freed(video) {
             return catalog.has_unfinished_jobs(video);
         }
-        let mut holders = catalog.holders(video).into_iter();
+        // An archive doesn't replace a file that the nodes are meant to keep.
+        let is_own = |node: &NodeId| video.in_place.is_some() || video.copies.contains(node);
+        let mut holders = catalog.holders(video).into_iter().filter(is_own);
         !holders.any(|node| is_reachable(node) && !video.damaged_copies.contains(&node))
             || video.copies.contains(&me)
             || !matches!(video.status, Status::Ready | Status::Failed | Status::Kept)

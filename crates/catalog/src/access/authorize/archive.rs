@@ -33,6 +33,9 @@ impl Catalog {
             }
             ArchiveCommand::Cancel(ids) => self.on_originals(ids, Manage, Action::OriginalCancel),
             ArchiveCommand::Verify(ids, _) => self.on_originals(ids, Manage, Action::OriginalVerify),
+            ArchiveCommand::Import(request) => {
+                Authorization::admin(Action::OriginalImport, request.archive.clone())
+            }
             ArchiveCommand::Mount(_)
             | ArchiveCommand::Report(_)
             | ArchiveCommand::FolderTaken(..)

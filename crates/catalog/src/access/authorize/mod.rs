@@ -2,6 +2,7 @@
 
 mod accounts;
 mod archive;
+mod policy;
 pub(crate) mod safeguard;
 mod sequence;
 mod stringout;
@@ -70,6 +71,8 @@ enum Requirement {
     /// The caller must be this user or an administrator.
     Own(UserId),
     In(Permission, BTreeSet<ProjectId>),
+    /// Like `In`, but the managers of a closed project qualify too.
+    OnOriginals(Permission, BTreeSet<ProjectId>),
     /// Two permissions in one project.
     InEach([Permission; 2], ProjectId),
     /// The caller must be the author of the comment or reply, or have permission to moderate.
@@ -193,6 +196,9 @@ impl Catalog {
             Requirement::In(act, projects) => {
                 (projects.iter()).all(|project| self.permits(&permissions, *act, *project))
             }
+            Requirement::OnOriginals(act, projects) => projects.iter().all(|project| {
+                self.permits(&permissions, *act, *project) || self.manages(&permissions, *project)
+            }),
             Requirement::InEach(acts, project) => {
                 (acts.iter()).all(|act| self.permits(&permissions, *act, *project))
             }
@@ -249,6 +255,7 @@ impl Catalog {
                 | Requirement::Parts
                 | Requirement::Own(_)
                 | Requirement::In(..)
+                | Requirement::OnOriginals(..)
                 | Requirement::InEach(..)
                 | Requirement::ManagerOf(_)
                 | Requirement::Held(_)
@@ -353,6 +360,7 @@ impl Catalog {
             Command::Cluster(command) => on_cluster(self, command),
             Command::Pool(command) => self.on_pool(command),
             Command::Archive(command) => self.on_archive(command),
+            Command::Policy(command) => self.on_policy(by, command),
             Command::Sequence(command) => self.on_sequence(by, command),
             Command::ChangeFields(change) => self.on_fields(change),
             Command::Stringout(command) => self.on_stringout(by, command),
@@ -363,6 +371,7 @@ impl Catalog {
             | Command::DuplicateJob(_)
             | Command::Offline(_)
             | Command::ClipMetadata(_)
+            | Command::RecordUsage(_)
             | Command::RenewLease(_)
             | Command::FinishJob(_)
             | Command::FailJob(_)
@@ -810,6 +819,7 @@ impl Catalog {
             | NotifyCommand::SetMail { .. }
             | NotifyCommand::ChooseMail { .. }
             | NotifyCommand::Mailed { .. } => Authorization::needing(Requirement::Admin),
+            NotifyCommand::Alert(_) => Authorization::needing(Requirement::Node),
         }
     }
 

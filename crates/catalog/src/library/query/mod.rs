@@ -107,10 +107,13 @@ pub enum VideoOrder {
     /// By [`Video::shot_at`].
     Shot,
     ShotDescending,
+    /// By [`Video::media_bytes`].
+    Size,
+    SizeDescending,
 }
 
 impl VideoOrder {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 12] = [
         Self::CreatedAt,
         Self::CreatedAtDescending,
         Self::Filename,
@@ -121,6 +124,8 @@ impl VideoOrder {
         Self::TimecodeDescending,
         Self::Shot,
         Self::ShotDescending,
+        Self::Size,
+        Self::SizeDescending,
     ];
 
     const fn sort(self) -> Sort {
@@ -130,6 +135,7 @@ impl VideoOrder {
             Self::Length | Self::LengthDescending => Sort::Length,
             Self::Timecode | Self::TimecodeDescending => Sort::Timecode,
             Self::Shot | Self::ShotDescending => Sort::Shot,
+            Self::Size | Self::SizeDescending => Sort::Size,
         }
     }
 
@@ -141,6 +147,7 @@ impl VideoOrder {
                 | Self::LengthDescending
                 | Self::TimecodeDescending
                 | Self::ShotDescending
+                | Self::SizeDescending
         )
     }
 }
@@ -148,7 +155,7 @@ impl VideoOrder {
 /// Position in a list: sort key and id of an item; opaque to clients.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct VideoCursor {
-    /// Time or duration in milliseconds, or the folded name.
+    /// Time or duration in milliseconds, size in bytes, or the folded name.
     pub key: String,
     pub id: VideoId,
 }
@@ -204,6 +211,7 @@ impl Catalog {
             Sort::Name => Some(Key::Name(&after.key, after.id)),
             Sort::Timecode => (after.key.parse().ok()).map(|start| Key::Timecode(start, after.id)),
             Sort::Shot => time_key(after).map(|(at, id)| Key::Shot(at, id)),
+            Sort::Size => (after.key.parse().ok()).map(|size| Key::Size(size, after.id)),
         });
         // Fetch one extra item to find out whether there is another page.
         let most = query.limit.clamp(1, PAGE_MAX) + 1;
@@ -433,6 +441,7 @@ impl Catalog {
                 Sort::Name => entry.name.to_string(),
                 Sort::Timecode => entry.timecode_ms.to_string(),
                 Sort::Shot => entry.shot_at.as_millis().to_string(),
+                Sort::Size => entry.size_bytes.to_string(),
             },
             id: entry.id,
         });

@@ -19,6 +19,7 @@ pub(super) const fn name_of(command: &ArchiveCommand) -> &'static str {
         ArchiveCommand::Deleted(..) => "archive_deleted",
         ArchiveCommand::Free(_) => "archive_free",
         ArchiveCommand::Unpark(_) => "archive_unpark",
+        ArchiveCommand::Import(_) => "archive_import",
     }
 }
 
@@ -65,6 +66,7 @@ pub(super) fn commands() -> Vec<Command> {
         ArchiveCommand::Deleted(300, vec!["CLIP/名.MP4".to_owned()]),
         ArchiveCommand::Free(vec![video]),
         ArchiveCommand::Unpark(vec![job_id()]),
+        ArchiveCommand::Import(Box::new(crate::archive_import::card())),
     ];
     commands.map(Command::Archive).into()
 }

@@ -36,6 +36,7 @@ use catalog::library::tags::{Labels, SetLabels};
 use catalog::library::trash::TrashCommand;
 use catalog::library::video::{Status, Video};
 use catalog::notify::NotifyCommand;
+use catalog::notify::alert::AlertCommand;
 use catalog::playback::{AddKey, DeliveryCommand, PieceRequest, RequestUnit, Secret, SigningKey};
 use catalog::render::generation::{Generation, Stage, UnitState};
 use catalog::render::job::{Job, Kind, State, Work};
@@ -74,6 +75,7 @@ use testkit::world::{
     upload_id, video_id,
 };
 
+mod archive;
 mod audio_sync;
 mod ca;
 mod colour_transforms;
@@ -81,6 +83,7 @@ mod in_place;
 mod offline;
 mod on_demand;
 mod placement;
+mod policies;
 mod pools;
 mod rejections;
 mod reviews;
@@ -90,6 +93,7 @@ mod sequence;
 mod stringouts;
 mod transactions;
 mod upload_links;
+mod usage;
 mod webhooks;
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/catalog/golden");
@@ -194,7 +198,9 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         Command::Stringout(command) => stringouts::name_of(command),
         Command::Transaction(command) => transactions::name_of(command),
         Command::Expect(_) => "expect",
+        Command::RecordUsage(_) => "record_usage",
         Command::Pool(command) => pools::name_of(command),
+        Command::Archive(command) => archive::name_of(command),
         Command::RenewLease(_) => "renew_lease",
         Command::FinishJob(FinishJob {
             result: JobResult::Probe(_),
@@ -275,6 +281,7 @@ pub(crate) fn name_of_command(command: &Command) -> &'static str {
         },
         Command::Notify(command) => name_of_notify_command(command),
         Command::Rule(command) => rules::name_of(command),
+        Command::Policy(command) => policies::name_of(command),
         Command::InPlace(command) => in_place::name_of(command),
         Command::SyncedAudio(command) => audio_sync::name_of(command),
         Command::SetColourTransform(_) => "set_look",
@@ -379,10 +386,13 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
         NotifyCommand::SetMail { .. } => "mail_set",
         NotifyCommand::ChooseMail { .. } => "mail_choose",
         NotifyCommand::Mailed { .. } => "mail_sent",
+        NotifyCommand::Alert(AlertCommand::Start(_)) => "alert_start",
+        NotifyCommand::Alert(AlertCommand::End { .. }) => "alert_end",
+        NotifyCommand::Alert(AlertCommand::Mailed { .. }) => "alert_mailed",
     }
 }
 
-const COMMANDS: usize = 189;
+const COMMANDS: usize = 204;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)
@@ -1302,11 +1312,14 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(upload_links::commands());
     commands.extend(pools::commands());
     commands.extend(ca::commands());
+    commands.extend(archive::commands());
     commands.extend(on_demand::commands());
     commands.push(offline::command());
     commands.extend(sequence::commands());
     commands.extend(stringouts::commands());
     commands.extend(transactions::commands());
+    commands.extend(policies::commands());
+    commands.push(Command::RecordUsage(usage::sample()));
     let changes = [("artist", None), ("shot", Some("sh010"))];
     commands.push(crate::fields::change(1, &changes));
     commands
@@ -1358,10 +1371,13 @@ fn stored_bytes_never_change() {
         .chain(upload_links::records())
         .chain(pools::records())
         .chain(ca::records())
+        .chain(archive::records())
         .chain(offline::records())
         .chain(sequence::records())
         .chain(stringouts::records())
         .chain(transactions::records())
+        .chain(policies::records())
+        .chain([("usage_sample", Record::UsageSample(usage::sample()))])
         .chain(on_demand::records());
     for (name, record) in records.chain(extra_records()) {
         golden.check(&format!("record_{name}"), &record);

@@ -111,6 +111,7 @@ pub(crate) async fn send(
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
     let frames = Frames::readable(api, video).await?;
+    api.transient.uses.add([video]);
     let filename = frames.list.pattern.filename(number);
     let frame = frames.list.get(number).filter(|it| it.has_file());
     let frame = frame.ok_or_else(|| Error::frame_not_found(&filename))?;

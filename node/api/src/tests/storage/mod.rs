@@ -1,2 +1,6 @@
 //! Tests of archives, storage policies, verification and the storage report.
 
+mod originals;
+mod usage;
+pub(super) mod policies;
+mod alerts;

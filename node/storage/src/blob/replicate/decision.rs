@@ -120,8 +120,8 @@ pub(super) fn decide(catalog: &Catalog, view: &View, video: &Video) -> Decision 
     if policy.copies == 0 {
         return Decision::default();
     }
-    let mut sources = catalog.suppliers(video);
-    sources.retain(|node| view.reachable.contains(node) && !holding.damaged.contains(node));
+    let mut sources = catalog.intact_suppliers(video);
+    sources.retain(|node| view.reachable.contains(node));
     let original = Original {
         catalog,
         view,

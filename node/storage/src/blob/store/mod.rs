@@ -144,6 +144,11 @@ impl Store {
         drop(self.in_place.set((in_place, mounts)));
     }
 
+    /// The archives of this node; `None` in tests without any.
+    pub fn configured_archives(&self) -> Option<&Archives> {
+        self.archives.get()
+    }
+
     /// Lets the store also read originals from archives. Call it once, when the node starts.
     pub fn read_archives(&self, archives: Archives) {
         self.archives.get_or_init(|| archives);

@@ -56,6 +56,13 @@ impl<'a> Generator<'a> {
                 let files = catalog.originals_after(None).filter(|it| it.archival.is_some());
                 *ids = files.map(|it| it.id).collect();
             }
+            ArchiveCommand::Import(it) => {
+                let number = self.rng.pick(900..1000)?;
+                let mut file = crate::archive_import::file(number, &format!("{number}.mov"));
+                file.card_path = None;
+                (it.archive, it.files) = (name.to_owned(), vec![file]);
+                it.folder.project = protocol::id::ProjectId::LIBRARY;
+            }
             ArchiveCommand::Unpark(ids) => {
                 *ids = catalog.parked_jobs(None).map(|it| it.id).collect();
             }

@@ -3,8 +3,10 @@
 //! The matches are exhaustive, so a new command doesn't compile until it is generated here.
 
 mod accounts;
+mod archive;
 mod library;
 mod nodes;
+mod policies;
 
 use std::collections::BTreeSet;
 
@@ -67,6 +69,9 @@ impl<'a> Generator<'a> {
             Command::SetSettings { settings } => {
                 settings.clone_from(self.catalog.settings());
                 settings.copies = self.rng.pick(1..3)?;
+                if self.catalog.level().manages_storage() {
+                    settings.archive_copies = self.rng.maybe(3, |_| 2);
+                }
                 settings.trash_kept_for = Some(days(1 + self.rng.below(40)));
             }
             Command::OpenUpload(open) => *open = self.any_upload(),
@@ -153,6 +158,7 @@ impl<'a> Generator<'a> {
             }
             Command::Offline(_) => *command = self.offline_upload()?,
             Command::Access(it) => self.access(it)?,
+            Command::Archive(it) => self.archive(it)?,
             Command::Card(it) => self.card(it)?,
             Command::Cluster(it) => self.cluster(it)?,
             Command::Delivery(it) => self.delivery(it)?,
@@ -164,6 +170,7 @@ impl<'a> Generator<'a> {
             Command::Proxy(it) => self.proxy(it)?,
             Command::Review(it) => *it = self.review(it)?,
             Command::Rule(it) => self.rule(it)?,
+            Command::Policy(it) => *command = self.storage_policy(it)?,
             Command::Sequence(it) => self.sequence(it)?,
             Command::Share(it) => self.share(it)?,
             Command::Stringout(it) => self.stringout(it)?,
@@ -176,6 +183,7 @@ impl<'a> Generator<'a> {
                 | TransactionCommand::Discard(_),
             )
             | Command::AuditCommand(AuditCommand::Backup | AuditCommand::Keys)
+            | Command::RecordUsage(_)
             | Command::RaiseLevel(_) => {}
         }
         Some(())

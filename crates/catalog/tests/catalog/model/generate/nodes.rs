@@ -1,6 +1,8 @@
 //! Generates the commands for nodes, pools, storage and ingest, most of which nodes propose.
 
 use catalog::access::users::UserCommand;
+use catalog::archive::policy::PolicyCommand;
+use catalog::archive::ArchiveCommand;
 use catalog::cluster::ca::CaCommand;
 use catalog::cluster::membership::ClusterCommand;
 use catalog::cluster::pool::{ChangePool, PoolCommand};
@@ -58,9 +60,19 @@ impl Source {
             | Command::ForgetGeneration { .. }
             | Command::Offline(_)
             | Command::ClipMetadata(_)
+            | Command::Policy(PolicyCommand::Apply(..) | PolicyCommand::Used(_))
+            | Command::RecordUsage(_)
             | Command::InPlace(_)
             | Command::RaiseLevel(_)
             | Command::AuditCommand(AuditCommand::Archived { .. })
+            | Command::Archive(
+                ArchiveCommand::Mount(_)
+                | ArchiveCommand::Report(_)
+                | ArchiveCommand::FolderTaken(..)
+                | ArchiveCommand::Deleted(..)
+                | ArchiveCommand::Free(_)
+                | ArchiveCommand::Unpark(_),
+            )
             | Command::Card(CardCommand::Rename(..))
             | Command::Cluster(
                 ClusterCommand::HoldsCaKey(_)
