@@ -23,6 +23,7 @@ use super::upload::Upload;
 use crate::access::account::Account;
 use crate::access::audit_log::Entry;
 use crate::access::users::{Moved, UserRecord};
+use crate::archive::ArchiveRecord;
 use crate::cluster::ca::CaState;
 use crate::cluster::membership::Token;
 use crate::cluster::node::Node;
@@ -47,6 +48,7 @@ use crate::transaction::Chunk;
 use crate::upload::card::Card;
 use crate::upload::offline::Receipt;
 use crate::upload::quota::Charge;
+use crate::usage::Sample;
 
 /// One record of a snapshot, encoded at the catalogue's format level. Append only; a new variant
 /// needs `#[since]`.
@@ -119,6 +121,10 @@ pub enum Record {
     /// A chunk of a transaction, and when it was staged.
     #[since(4)]
     Staged(Timestamp, Chunk) = 38,
+    #[since(4)]
+    Archive(ArchiveRecord) = 39,
+    #[since(4)]
+    UsageSample(Sample) = 40,
 }
 
 impl Catalog {
@@ -179,6 +185,8 @@ impl Catalog {
                 .map(|(project, defaults)| Record::SequenceDefaults(project, defaults)),
         )
         .chain(self.ca.record())
+        .chain(self.usage_history().cloned().map(Record::UsageSample))
+        .chain(self.archive.records().map(Record::Archive))
         .chain(
             self.staged_chunks()
                 .map(|(at, chunk)| Record::Staged(at, chunk)),
@@ -282,7 +290,9 @@ impl Catalog {
             Record::Stringout(stringout) => {
                 self.stringouts.insert(stringout.id, Arc::new(stringout));
             }
+            Record::Archive(record) => self.archive.load(record),
             Record::Ca(state) => *self.ca = state,
+            Record::UsageSample(sample) => self.load_usage_sample(sample),
             Record::Staged(at, chunk) => self.load_chunk(at, chunk),
             Record::Card(card) => {
                 self.cards.insert(card.id, Arc::new(card));

@@ -26,12 +26,14 @@ use quick_cache::sync::Cache;
 use tokio::sync::{Semaphore, watch};
 
 use super::events;
+use crate::cluster::alerts::Monitor;
 use crate::cluster::membership::Membership;
 use crate::cluster::node_urls::Pages;
 use crate::cluster::origin_sweep::SweepSettings;
 use crate::playback::offline::Location;
 use crate::playback::{grants, mp4, on_demand, timeline};
 use crate::review::guest;
+use crate::storage::last_use::Uses;
 use crate::ui::WebUi;
 
 /// Limits concurrent playlist builds from manifests, each of which may read megabytes.
@@ -122,6 +124,14 @@ pub(super) struct LiveStats {
     pub(super) so_far: rendering::Table,
 }
 
+impl LiveStats {
+    /// A node's free disk space above its reserve; `None` if it is offline.
+    pub(super) fn room_bytes(&self, node: NodeId) -> Option<u64> {
+        let room_bytes = self.vitals.get(&node).and_then(StatusReport::room_bytes);
+        (self.reachable.contains(&node)).then(|| room_bytes.unwrap_or(u64::MAX))
+    }
+}
+
 /// Playlists by file name.
 pub(super) type PlaylistTexts = BTreeMap<String, Bytes>;
 
@@ -192,6 +202,7 @@ pub struct Api {
 pub struct Transient {
     pub(super) events: events::Handle,
     pub(super) visits: guest::Visits,
+    pub(super) uses: Uses,
     pub(super) guest_changes: guest::ChangeLimiter,
     /// Limits concurrent playlist builds from manifests.
     pub(super) manifest_readers: Arc<Semaphore>,
@@ -201,6 +212,7 @@ pub struct Transient {
     pub(super) on_demand: Arc<on_demand::State>,
     pub(super) timelines: Arc<timeline::Indexes>,
     pub(super) mp4_layouts: Arc<mp4::Layouts>,
+    pub(super) alerts: Arc<std::sync::Mutex<Monitor>>,
 }
 
 impl Default for Transient {
@@ -208,6 +220,7 @@ impl Default for Transient {
         Self {
             events: events::Handle::new(),
             visits: guest::Visits::default(),
+            uses: Uses::default(),
             guest_changes: guest::ChangeLimiter::default(),
             manifest_readers: Arc::new(Semaphore::new(MANIFEST_READERS_MAX)),
             hint_times: grants::HintTimes::default(),
@@ -215,6 +228,7 @@ impl Default for Transient {
             on_demand: Arc::default(),
             timelines: Arc::new(Cache::new(TIMELINES_MAX)),
             mp4_layouts: Arc::default(),
+            alerts: Arc::default(),
         }
     }
 }

@@ -1,5 +1,6 @@
 //! A node's media storage: originals, the origin and the caches, and transfers between sites.
 
+pub mod archive;
 pub mod bandwidth;
 pub mod blob;
 pub mod edge;
@@ -8,5 +9,7 @@ pub mod mount;
 pub mod offline;
 pub mod origin;
 pub mod playlists;
+pub mod policies;
 pub mod renditions;
 pub mod sequence;
+pub mod usage_history;

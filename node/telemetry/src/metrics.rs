@@ -7,17 +7,23 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use catalog::render::job::Work;
+use catalog::usage::Usage;
 use metrics::{
     Counter, Unit, counter, describe_counter, describe_gauge, describe_histogram, gauge, histogram,
 };
 use metrics_exporter_prometheus::{BuildError, Matcher, PrometheusBuilder, PrometheusHandle};
+use protocol::cluster::alert::Condition;
 use protocol::cluster::node_status::StatusReport;
 use protocol::format_level::FormatLevel;
 use protocol::http::cluster::node::Node;
 use protocol::http::cluster::pool::Pool;
 use protocol::http::library::original::SafetySummary;
+use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
+use crate::readings;
+
+pub const ALERT: &str = "reelmesh_alert";
 pub const BACKUP_FAILURE_TIME: &str = "reelmesh_backup_failure_timestamp_seconds";
 pub const BACKUP_TIME: &str = "reelmesh_backup_timestamp_seconds";
 pub const BUILD_INFO: &str = "reelmesh_build_info";
@@ -33,6 +39,7 @@ pub const NODE_CPU: &str = "reelmesh_node_cpu_ratio";
 pub const NODE_DISK_FREE: &str = "reelmesh_node_disk_free_bytes";
 pub const NODE_DISK_TOTAL: &str = "reelmesh_node_disk_total_bytes";
 pub const NODE_MEMORY_USED: &str = "reelmesh_node_memory_used_bytes";
+pub const NODE_STORED: &str = "reelmesh_node_stored_bytes";
 pub const ON_DEMAND_SEGMENTS: &str = "reelmesh_on_demand_segments_total";
 pub const ON_DEMAND_WAIT: &str = "reelmesh_on_demand_wait_seconds";
 pub const ORIGIN_FAILURES: &str = "reelmesh_origin_failures_total";
@@ -59,6 +66,8 @@ pub const RAFT_VOTERS: &str = "reelmesh_raft_voters";
 pub const READY: &str = "reelmesh_ready";
 pub const SITE_BACKLOG: &str = "reelmesh_site_link_backlog_bytes";
 pub const SITE_TRAFFIC: &str = "reelmesh_site_link_bytes_per_second";
+pub const STORED: &str = "reelmesh_stored_bytes";
+pub const STORED_IN_ARCHIVE: &str = "reelmesh_archive_stored_bytes";
 pub const UPLOADS_HELD: &str = "reelmesh_uploads_held";
 pub const UPLOADS_PENDING: &str = "reelmesh_uploads_waiting_to_sync";
 pub const UPLOADED_BYTES: &str = "reelmesh_upload_bytes_total";
@@ -119,6 +128,7 @@ pub fn backup_failed(at: Timestamp) {
 /// Records that this node wrote a scheduled backup, or that one was downloaded completely from it.
 pub fn backed_up(at: Timestamp) {
     gauge!(BACKUP_TIME).set(seconds(at));
+    readings::update(|it| it.backed_up_at = Some(at));
 }
 
 /// Records when the certificate for browsers expires.
@@ -181,6 +191,10 @@ pub fn install() -> Result<PrometheusHandle, BuildError> {
 
 #[expect(clippy::too_many_lines, reason = "a single list of all metrics")]
 fn describe() {
+    describe_gauge!(
+        ALERT,
+        "The count or size in the summary of the named alert, and at least 1, while its condition holds; otherwise 0."
+    );
     describe_gauge!(
         BACKUP_FAILURE_TIME,
         Unit::Seconds,
@@ -359,6 +373,21 @@ fn describe() {
         UPLOADS_OPEN,
         "Uploads that have been started but not completed."
     );
+    describe_gauge!(
+        STORED,
+        Unit::Bytes,
+        "Space that the whole cluster uses, by kind. Every copy of an original counts."
+    );
+    describe_gauge!(
+        NODE_STORED,
+        Unit::Bytes,
+        "Space that this node uses, by kind: originals, trash or cache."
+    );
+    describe_gauge!(
+        STORED_IN_ARCHIVE,
+        Unit::Bytes,
+        "Size of the verified originals in the named archive."
+    );
     describe_gauge!(VIDEOS, "Videos in the catalogue, by status.");
     describe_gauge!(
         WORKER_SLOTS,
@@ -394,11 +423,13 @@ fn describe() {
 /// Records a unit of `size_bytes` written to the origin.
 pub fn published(size_bytes: u64, took: Duration) {
     counter!(PUBLISHED_BYTES).increment(size_bytes);
+    readings::update(|it| it.units_published += 1);
     histogram!(PUBLISH_DURATION).record(took);
 }
 
 /// Records how many units of this node wait to be published.
 pub fn publish_waiting(units: usize) {
+    readings::update(|it| it.units_to_publish = units);
     gauge!(PUBLISH_WAITING).set(u32::try_from(units).unwrap_or(u32::MAX));
 }
 
@@ -431,6 +462,12 @@ pub fn uploaded(size_bytes: u64) {
 
 /// Records the response to an HTTP request. `route` is the pattern, not the path.
 pub fn http_answered(route: &str, method: &'static str, status: u16, took: Duration) {
+    if route != "/readyz" {
+        readings::update(|it| {
+            it.responses += 1;
+            it.server_errors += u64::from(status >= 500);
+        });
+    }
     let class = match status / 100 {
         1 => "1xx",
         2 => "2xx",
@@ -473,6 +510,20 @@ pub fn counted(counts: &Counts) {
     gauge!(ORIGINALS_LOST).set(float(lost));
 }
 
+/// Records the space that the cluster, `node` and each archive use.
+pub fn storage(usage: &Usage, node: NodeId) {
+    for (kind, bytes) in usage.total.by_kind() {
+        gauge!(STORED, "kind" => kind).set(float(bytes));
+    }
+    let own = usage.nodes.get(&node).copied().unwrap_or_default();
+    gauge!(NODE_STORED, "kind" => "originals").set(float(own.originals_bytes));
+    gauge!(NODE_STORED, "kind" => "trash").set(float(own.trash_bytes));
+    gauge!(NODE_STORED, "kind" => "cache").set(float(own.cache_bytes));
+    for (name, (_, bytes)) in &usage.archives {
+        gauge!(STORED_IN_ARCHIVE, "archive" => name.clone()).set(float(*bytes));
+    }
+}
+
 pub fn disconnected(is_disconnected: bool) {
     gauge!(DISCONNECTED).set(u32::from(is_disconnected));
 }
@@ -503,6 +554,21 @@ pub fn farm(pools: &[Pool], nodes: &[Node]) {
         gauge!(metric, label => name).set(0);
     }
     *previous = current;
+}
+
+/// Records the conditions of alerts that hold now, and resets those that held before.
+pub fn alerts(before: &[Condition], now: &[Condition]) {
+    let set = |it: &Condition, value: u64| {
+        gauge!(ALERT, "name" => it.name.clone(), "subject" => it.subject.clone()).set(float(value));
+    };
+    for old in before {
+        if !(now.iter()).any(|it| it.name == old.name && it.subject == old.subject) {
+            set(old, 0);
+        }
+    }
+    for condition in now {
+        set(condition, condition.value.max(1));
+    }
 }
 
 pub fn originals_damaged(count: usize) {

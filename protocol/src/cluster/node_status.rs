@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::Record;
+use crate::cluster::alert::Condition;
 use crate::cluster::throughput::Throughput;
 use crate::gpu::GpuStatus;
-use crate::id::NodeId;
+use crate::id::{BlobHash, NodeId};
 use crate::time::Timestamp;
 
 /// Status report of one node.
@@ -65,6 +66,22 @@ pub struct StatusReport {
     /// The settings with which it was started; `None` on a pool worker and in older versions.
     #[since(4)]
     pub started_with: Option<Fingerprints>,
+    /// The archives that it is configured for.
+    #[since(4)]
+    pub archives: Vec<ArchiveReport>,
+    /// The conditions of alerts that only this node can check.
+    #[since(4)]
+    pub conditions: Vec<Condition>,
+}
+
+/// One node's work on one archive.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
+pub struct ArchiveReport {
+    pub name: String,
+    /// Why the node can't use it, or why its last attempt failed, as a clause.
+    pub problem: Option<String>,
+    /// The originals that it is archiving, verifying or restoring, each with the bytes that are done.
+    pub transfers: Vec<(BlobHash, u64)>,
 }
 
 /// Short hashes of the settings that a node reads only when it starts, by key. Keys that have their
@@ -89,6 +106,12 @@ pub struct SiteTraffic {
 }
 
 impl StatusReport {
+    /// The free disk space above the reserve; `None` if the disk wasn't measured.
+    pub fn room_bytes(&self) -> Option<u64> {
+        let room_bytes = self.disk_free_bytes.saturating_sub(self.disk_reserve_bytes);
+        (self.disk_total_bytes > 0).then_some(room_bytes)
+    }
+
     /// A report with all values zero or empty.
     pub fn empty(node: NodeId, at: Timestamp) -> Self {
         Self {

@@ -2,6 +2,7 @@
 
 use super::pool::PoolRecord;
 use crate::access::users::UserRecord;
+use crate::archive::{ArchiveRecord, Local};
 use crate::library::in_place::InPlaceTables;
 use crate::playback::DeliveryCommand;
 use crate::render::generation::{Stage, UnitState};
@@ -96,9 +97,19 @@ impl Record {
             // again.
             | Self::Users(UserRecord::Credential(_)) => return None,
             Self::Video(mut video) => {
+                // Otherwise it would count as freed, and the nodes would delete their files.
+                if let Some(archival) = video.archival.as_deref_mut()
+                    && !video.copies.is_empty()
+                {
+                    archival.local = Local::Keep;
+                }
                 video.copies.clear();
                 video.damaged_copies.clear();
                 Self::Video(video)
+            }
+            Self::Archive(ArchiveRecord::Archive(mut archive)) => {
+                archive.nodes.clear();
+                Self::Archive(ArchiveRecord::Archive(archive))
             }
             Self::InPlace(record) => {
                 Self::InPlace(InPlaceTables::without_nodes(record))
@@ -107,6 +118,10 @@ impl Record {
             Self::Pool(PoolRecord::Pool(mut pool)) => {
                 pool.tokens.clear();
                 Self::Pool(PoolRecord::Pool(pool))
+            }
+            Self::UsageSample(mut sample) => {
+                sample.nodes.clear();
+                Self::UsageSample(sample)
             }
             Self::Generation(mut generation) => {
                 generation.rendered_offline_on = None;

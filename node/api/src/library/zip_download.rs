@@ -16,7 +16,8 @@ use catalog::access::audit_log::AuditCommand;
 use catalog::access::caller::Caller;
 use catalog::access::users::Permission;
 use futures::stream::{self, BoxStream, Stream, StreamExt as _, TryStreamExt as _};
-use media::archive::paths::{RequestedPath, paths, portable_name};
+use media::archive::paths::{RequestedPath, paths};
+use protocol::name::portable_name;
 use media::archive::zip::{self, Entry};
 use media::hls::names;
 use node_base::runtime::blocking;
@@ -249,7 +250,7 @@ async fn check(api: &Api, mut file: File) -> (File, Option<Error>) {
 
 /// Loads the frame list of a sequence, and checks that its first file can be read.
 async fn readable_frames(api: &Api, id: VideoId) -> Result<Frames, Error> {
-    let frames = Frames::of(api, id).await?;
+    let frames = Frames::readable(api, id).await?;
     let first = frames.files().next().copied().ok_or_else(|| {
         let name = &frames.list.pattern;
         Error::original_away(format!(
@@ -390,6 +391,11 @@ async fn answer(
     missing: &[(String, Error)],
 ) -> Result<Response, Error> {
     files.extend(missing_list(missing, api.catalog.time_of_day()));
+    for file in &files {
+        if let Content::Original(video) | Content::Sequence(video, _) = file.content {
+            api.transient.uses.add([video]);
+        }
+    }
     if caller.by().is_some() {
         let originals = files.iter().filter_map(|file| match file.content {
             Content::Original(video) | Content::Sequence(video, _) => {

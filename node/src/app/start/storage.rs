@@ -3,10 +3,12 @@
 use std::time::SystemTime;
 
 use node_base::runtime::now;
+use node_storage::archive;
 use node_storage::blob;
 use node_storage::empty_trash;
 
 use super::core::Core;
+use crate::app::archives;
 use crate::app::identity;
 use crate::app::services::Services;
 
@@ -52,6 +54,9 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
             stop,
         )
     });
+    services.add_on_replica("free archived originals", |stop| {
+        blob::sweep::free_archived(catalog.clone(), blobs.clone(), stop)
+    });
     let replication = blob::replicate::Options {
         catalog: catalog.clone(),
         fetcher: originals.clone(),
@@ -69,7 +74,23 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
     services.add_on_replica("audit originals", |stop| {
         blob::replicate::audit::run(catalog.clone(), blobs.clone(), stop)
     });
+    let archiving = archive::Options {
+        archives: core.archives.clone(),
+        cluster: core.identity.cluster(),
+        fetcher: originals.clone(),
+        statuses: statuses.watch(),
+    };
+    services.add_on_replica("archives", |stop| Box::pin(archive::run(archiving, stop)));
+    services.add_on_replica("clean archives", |stop| {
+        archives::clean(core.archives.clone(), stop)
+    });
     services.add_on_replica("trash", |stop| empty_trash::run(catalog.clone(), stop));
+    services.add_on_replica("storage history", |stop| {
+        node_storage::usage_history::run(catalog.clone(), statuses.watch(), stop)
+    });
+    services.add_on_replica("storage policies", |stop| {
+        node_storage::policies::run(catalog.clone(), stop)
+    });
     services.add("trim cache", |stop| core.edge.clone().trim_disk(stop));
     Ok(())
 }

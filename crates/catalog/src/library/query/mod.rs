@@ -23,6 +23,7 @@ use roaring::{MultiOps, RoaringBitmap};
 use super::annotation::RATING_MAX;
 use super::video::{Status, Video};
 use crate::Catalog;
+use crate::archive::Tier;
 use crate::index::{Facet, Key, NameEntry, Sort, folded};
 use crate::limits::count;
 use crate::placement::SafetyFilter;
@@ -57,6 +58,8 @@ pub struct VideoQuery {
     pub site: Option<String>,
     /// Whether the original is safe.
     pub original: Option<SafetyFilter>,
+    /// Whether the original is only in archives.
+    pub is_archived: Option<bool>,
     /// Camera make and model.
     pub camera: Option<String>,
     pub reel: Option<String>,
@@ -104,10 +107,13 @@ pub enum VideoOrder {
     /// By [`Video::shot_at`].
     Shot,
     ShotDescending,
+    /// By [`Video::media_bytes`].
+    Size,
+    SizeDescending,
 }
 
 impl VideoOrder {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 12] = [
         Self::CreatedAt,
         Self::CreatedAtDescending,
         Self::Filename,
@@ -118,6 +124,8 @@ impl VideoOrder {
         Self::TimecodeDescending,
         Self::Shot,
         Self::ShotDescending,
+        Self::Size,
+        Self::SizeDescending,
     ];
 
     const fn sort(self) -> Sort {
@@ -127,6 +135,7 @@ impl VideoOrder {
             Self::Length | Self::LengthDescending => Sort::Length,
             Self::Timecode | Self::TimecodeDescending => Sort::Timecode,
             Self::Shot | Self::ShotDescending => Sort::Shot,
+            Self::Size | Self::SizeDescending => Sort::Size,
         }
     }
 
@@ -138,6 +147,7 @@ impl VideoOrder {
                 | Self::LengthDescending
                 | Self::TimecodeDescending
                 | Self::ShotDescending
+                | Self::SizeDescending
         )
     }
 }
@@ -145,7 +155,7 @@ impl VideoOrder {
 /// Position in a list: sort key and id of an item; opaque to clients.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct VideoCursor {
-    /// Time or duration in milliseconds, or the folded name.
+    /// Time or duration in milliseconds, size in bytes, or the folded name.
     pub key: String,
     pub id: VideoId,
 }
@@ -201,6 +211,7 @@ impl Catalog {
             Sort::Name => Some(Key::Name(&after.key, after.id)),
             Sort::Timecode => (after.key.parse().ok()).map(|start| Key::Timecode(start, after.id)),
             Sort::Shot => time_key(after).map(|(at, id)| Key::Shot(at, id)),
+            Sort::Size => (after.key.parse().ok()).map(|size| Key::Size(size, after.id)),
         });
         // Fetch one extra item to find out whether there is another page.
         let most = query.limit.clamp(1, PAGE_MAX) + 1;
@@ -256,6 +267,11 @@ impl Catalog {
         if let Some(filter) = &query.original {
             found &= self.with_safety(filter);
         }
+        match query.is_archived {
+            Some(true) => found &= self.only_in_archives(),
+            Some(false) => found -= self.only_in_archives(),
+            None => {}
+        }
         if let Some(projects) = &query.projects {
             found &= self.in_projects(projects);
         }
@@ -273,6 +289,18 @@ impl Catalog {
             found &= index.created_between(query.from, query.to);
         }
         found
+    }
+
+    fn only_in_archives(&self) -> RoaringBitmap {
+        let index = &self.index.videos.by_text;
+        let archived = index.facets().filter_map(|(facet, set)| match facet {
+            Facet::Holding(holding) if holding.tier != Tier::Nodes => Some(set),
+            _ => None,
+        });
+        // The frame list of an image sequence stays on the nodes, so its packs decide.
+        let sequences = (self.sequences())
+            .filter(|video| self.packs_of(video.id).any(|it| it.tier() != Tier::Nodes));
+        archived.union() | index.set_of(sequences.map(|video| (video.created_at, video.id)))
     }
 
     fn with_safety(&self, filter: &SafetyFilter) -> RoaringBitmap {
@@ -413,6 +441,7 @@ impl Catalog {
                 Sort::Name => entry.name.to_string(),
                 Sort::Timecode => entry.timecode_ms.to_string(),
                 Sort::Shot => entry.shot_at.as_millis().to_string(),
+                Sort::Size => entry.size_bytes.to_string(),
             },
             id: entry.id,
         });
