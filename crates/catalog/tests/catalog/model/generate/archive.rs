@@ -61,7 +61,7 @@ impl<'a> Generator<'a> {
                 let mut file = crate::archive_import::file(number, &format!("{number}.mov"));
                 file.card_path = None;
                 (it.archive, it.files) = (name.to_owned(), vec![file]);
-                it.folder.project = protocol::id::ProjectId::LIBRARY;
+                it.folder.project = ProjectId::LIBRARY;
             }
             ArchiveCommand::Unpark(ids) => {
                 *ids = catalog.parked_jobs(None).map(|it| it.id).collect();
