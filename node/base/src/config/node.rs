@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::{Error, address};
+use super::{ByteSize, Error, address};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -27,6 +27,8 @@ pub struct Node {
     pub catalogue: Catalogue,
     /// Folder for all data of this node.
     pub data_dir: PathBuf,
+    /// The most that this node's originals can use. `None`: the whole disk.
+    pub capacity: Option<ByteSize>,
     pub slots: Slots,
     /// PEM file with the certificate chain for browsers and players. Empty: no TLS and no HTTP/3.
     pub certificate: PathBuf,
@@ -49,6 +51,7 @@ impl Default for Node {
             role: Role::Voter,
             catalogue: Catalogue::All,
             data_dir: PathBuf::from("data"),
+            capacity: None,
             slots: Slots::Auto,
             certificate: PathBuf::new(),
             private_key: PathBuf::new(),

@@ -261,13 +261,16 @@ impl Handle {
             sequence: begin.sequence,
         };
         // A file made of parts reuses the disk space of those parts.
-        if !matches!(meta.shape, Shape::Joined { .. }) {
-            self.check_space(size_bytes)?;
-        }
+        let is_joined = matches!(meta.shape, Shape::Joined { .. });
+        let claim = (!is_joined).then(|| self.claim_space(size_bytes));
+        let claim = claim.transpose()?;
         // Spawn a task: the client may disconnect halfway, and an upload that is on disk by then
         // must still be registered.
         let handle = self.clone();
-        let task = tokio::spawn(async move { handle.make(caller, meta, layout).await });
+        let task = tokio::spawn(async move {
+            let _claim = claim;
+            handle.make(caller, meta, layout).await
+        });
         task.await.unwrap_or(Err(Error::ShuttingDown))
     }
 

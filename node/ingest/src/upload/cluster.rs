@@ -56,7 +56,7 @@ impl Handle {
     pub fn outlook(&self, size_bytes: u64) -> Result<NodeUploadStatus, Error> {
         let inner = self.inner();
         let me = inner.catalogue.node();
-        let space = inner.blobs.space()?;
+        let free_bytes = self.free_bytes()?;
         let uploads = self.progress().borrow().len();
         let statuses = inner
             .peers
@@ -79,7 +79,7 @@ impl Handle {
             NodeUploadStatus {
                 node: node.map(|node| node.name.clone()).unwrap_or_default(),
                 site: node.map(|node| node.site.clone()).unwrap_or_default(),
-                free_bytes: space.free_bytes.saturating_sub(inner.options.reserve_bytes),
+                free_bytes,
                 uploads: u32::try_from(uploads).unwrap_or(u32::MAX),
                 cpu_permille: load.unwrap_or(0),
                 is_closed: node.is_some_and(|node| node.draining || node.role == Role::Worker),

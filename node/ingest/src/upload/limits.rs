@@ -9,7 +9,9 @@ use catalog::access::users::Permissions;
 use catalog::cluster::node::{Node, Role};
 use node_base::runtime::now;
 use node_cluster::node_status;
+use node_storage::blob::store::Claim;
 use protocol::api_token::Secret;
+use protocol::cluster::node_status::Capacity;
 use protocol::id::{BlobHash, ProjectId};
 use protocol::time::Span;
 use tokio::sync::watch;
@@ -59,17 +61,32 @@ impl Handle {
         }
     }
 
-    /// Bytes on this disk that are still available for uploads.
+    /// Bytes that are still available for uploads, on the disk and within the node's capacity.
     pub(super) fn free_bytes(&self) -> Result<u64, Error> {
+        let capacity = self.inner().blobs.capacity();
+        let limit_bytes = capacity.map_or(u64::MAX, Capacity::free_bytes);
+        Ok(self.disk_free_bytes()?.min(limit_bytes))
+    }
+
+    fn disk_free_bytes(&self) -> Result<u64, Error> {
         let space = self.inner().blobs.space()?;
         let reserve_bytes = self.inner().options.reserve_bytes;
         Ok(space.free_bytes.saturating_sub(reserve_bytes))
     }
 
     pub(super) fn check_space(&self, size_bytes: u64) -> Result<(), Error> {
-        let free_bytes = self.free_bytes()?;
+        self.claim_space(size_bytes).map(drop)
+    }
+
+    /// Like [`Self::check_space`], and holds the space until the catalogue has the upload.
+    pub(super) fn claim_space(&self, size_bytes: u64) -> Result<Claim, Error> {
+        let free_bytes = self.disk_free_bytes()?;
         if size_bytes <= free_bytes {
-            return Ok(());
+            let claim = self.inner().blobs.claim(size_bytes);
+            return claim.map_err(|reason| Error::AtCapacity {
+                reason,
+                elsewhere: self.elsewhere(size_bytes).map(|node| node.name),
+            });
         }
         Err(Error::NoSpace {
             size_bytes,

@@ -89,6 +89,11 @@ pub enum Error {
         /// Name of a node with enough free space.
         elsewhere: Option<String>,
     },
+    #[error("{reason}{}", room(elsewhere.as_deref()))]
+    AtCapacity {
+        reason: node_storage::blob::store::AtCapacity,
+        elsewhere: Option<String>,
+    },
     #[error("this node is draining and isn't accepting new uploads{}", instead(elsewhere.as_deref()))]
     Draining {
         /// Name of a node that accepts the upload.
@@ -190,9 +195,10 @@ impl Error {
             Self::NotFound(_) => ErrorCode::UploadNotFound,
             Self::Empty => ErrorCode::EmptyFile,
             Self::TooLarge { .. } | Self::TooMuch { .. } => ErrorCode::TooLarge,
-            Self::NoSpace { .. } | Self::DiskFull | Self::Spool(spool::Error::NoSpace { .. }) => {
-                ErrorCode::NoSpace
-            }
+            Self::NoSpace { .. }
+            | Self::AtCapacity { .. }
+            | Self::DiskFull
+            | Self::Spool(spool::Error::NoSpace { .. }) => ErrorCode::NoSpace,
             Self::Name(_) | Self::Path(_) => ErrorCode::InvalidName,
             Self::Superseded => ErrorCode::Superseded,
             Self::ChunkMismatch { .. } => ErrorCode::ChunkMismatch,

@@ -120,7 +120,10 @@ impl World {
     fn forget_chunk_hashes(&self) {
         let beside = self.fetcher.store().root().with_file_name("chunk-hashes");
         for entry in fs::read_dir(beside).unwrap() {
-            fs::remove_file(entry.unwrap().path()).unwrap();
+            let path = entry.unwrap().path();
+            if path.is_file() {
+                fs::remove_file(path).unwrap();
+            }
         }
         self.fetcher.store().forget_lists();
     }

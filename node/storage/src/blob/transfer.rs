@@ -17,6 +17,7 @@ use catalog::cluster::node::Node;
 use coordinator::raft;
 use futures::future::{BoxFuture, FutureExt, Shared};
 use node_base::runtime::blocking;
+use node_cluster::rpc;
 use protocol::blob::PART_BYTES;
 use protocol::cluster::alpn::peer_name;
 use protocol::id::{BlobHash, ClusterId, NodeId};
@@ -104,6 +105,7 @@ struct Inner {
     speeds: LinkSpeeds,
     link: OnceLock<Link>,
     list_peers: OnceLock<ListPeers>,
+    check_peers: OnceLock<rpc::Client>,
     connections: Mutex<BTreeMap<NodeId, Arc<Peer>>>,
     /// When the last attempt to connect to a node failed.
     failed_at: Mutex<BTreeMap<NodeId, Instant>>,
@@ -185,6 +187,7 @@ impl Fetcher {
                 speeds: LinkSpeeds::default(),
                 link: OnceLock::new(),
                 list_peers: OnceLock::new(),
+                check_peers: OnceLock::new(),
                 connections: Mutex::default(),
                 failed_at: Mutex::default(),
                 in_progress: Mutex::default(),
@@ -228,6 +231,15 @@ impl Fetcher {
 
     pub(crate) fn list_peers(&self) -> Option<&ListPeers> {
         self.inner.list_peers.get()
+    }
+
+    /// Lets this fetcher and its clones ask other nodes to check their copies. Call it once.
+    pub fn check_copies_with(&self, client: rpc::Client) {
+        self.inner.check_peers.get_or_init(|| client);
+    }
+
+    pub(super) fn check_peers(&self) -> Option<&rpc::Client> {
+        self.inner.check_peers.get()
     }
 
     pub(super) fn partials(&self) -> &Partials {
@@ -320,6 +332,7 @@ impl Fetcher {
             return Ok(());
         }
         self.check_space(size_bytes)?;
+        let _claim = (self.inner.store.claim(size_bytes)).map_err(store::Error::from)?;
         let address =
             (self.inner.catalog).read(|catalog| Some(catalog.node(node)?.address.clone()));
         let address = address.filter(|address| !address.is_empty());

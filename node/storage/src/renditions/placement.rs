@@ -57,7 +57,8 @@ impl Rule {
         };
         let has_room = |id: &NodeId| {
             reports.get(id).is_none_or(|report| {
-                let room_bytes = room_bytes(report.disk_free_bytes, report.disk_reserve_bytes);
+                let free_bytes = report.free_for_renders_bytes();
+                let room_bytes = room_bytes(free_bytes, report.disk_reserve_bytes);
                 report.disk_total_bytes == 0 || room_bytes >= ROOM_MIN_BYTES
             })
         };

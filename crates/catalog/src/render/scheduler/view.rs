@@ -379,7 +379,7 @@ impl NodeView {
             seen_at: report.map(|report| report.at.min(now)),
             disk_free_bytes: report
                 .filter(|report| report.disk_total_bytes > 0)
-                .map(|report| report.disk_free_bytes),
+                .map(StatusReport::free_for_renders_bytes),
             disk_reserve_bytes: report.map_or(0, |report| report.disk_reserve_bytes),
             link_bytes_per_s: known(link, LINK_BYTES_PER_S),
             links: (report.into_iter().flat_map(|report| &report.links))

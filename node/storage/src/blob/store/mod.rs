@@ -6,6 +6,9 @@
 //! Each original has a label file next to it. The chunk hashes of the originals and the list of
 //! damaged ones are stored beside the folder.
 
+mod capacity;
+mod verified;
+
 use std::collections::BTreeSet;
 use std::fs::{self, File, Permissions};
 use std::io;
@@ -35,6 +38,7 @@ use super::labels::named_folder::{self, Method};
 use crate::archive::Archives;
 use crate::mount::Mount;
 use crate::origin::Origin;
+pub use capacity::{AtCapacity, Claim};
 
 /// Bytes read at once when a file is verified: enough for BLAKE3 to use wide instructions.
 const READ_BYTES: usize = 256 << 10;
@@ -59,6 +63,8 @@ pub enum Error {
     },
     #[error("the file with hash {0} is not stored on this node")]
     NotFound(BlobHash),
+    #[error(transparent)]
+    AtCapacity(#[from] AtCapacity),
 }
 
 impl Error {
@@ -90,6 +96,8 @@ pub struct Store {
     frame_lists: FrameLists,
     /// Locates in-place media on external storage. Unset until the catalogue is open.
     in_place: Arc<OnceLock<(InPlace, Vec<Mount>)>>,
+    /// Unset on nodes without a capacity.
+    limit: Arc<OnceLock<capacity::Limit>>,
     /// Unset on nodes without archives.
     archives: Arc<OnceLock<Archives>>,
     /// Unset on workers without a replica, which write no labels.
@@ -130,6 +138,7 @@ impl Store {
             damage,
             frame_lists: FrameLists::default(),
             in_place: Arc::default(),
+            limit: Arc::default(),
             archives: Arc::default(),
             labelling: Arc::default(),
             unlabelled: Arc::default(),
@@ -181,7 +190,7 @@ impl Store {
         drop(file);
         durable::create_dir_all(folder, 0o777).map_err(Error::io("cannot create", folder))?;
         let mut entrance = self.entrance();
-        match rename_new(from, &to) {
+        match self.counting(hash, || rename_new(from, &to)) {
             Ok(()) => {}
             Err(Errno::EXIST) => {
                 let found_bytes = fs::metadata(&to)
@@ -202,7 +211,8 @@ impl Store {
                 if is_intact && self.renew(hash).is_ok() {
                     fs::remove_file(from).map_err(Error::io("cannot remove", from))?;
                 } else {
-                    fs::rename(from, &to).map_err(Error::io("cannot store", from))?;
+                    let replaced = self.counting(hash, || fs::rename(from, &to));
+                    replaced.map_err(Error::io("cannot store", from))?;
                 }
             }
             Err(errno) => return Err(Error::io("cannot store", from)(errno.into())),
@@ -214,6 +224,7 @@ impl Store {
             sync_dir(parent)?;
         }
         self.damage.record(hash, false);
+        self.record_verified(hash);
         if let Some(labelling) = self.labelling.get() {
             let mut adopted = labelling.adopted.lock().expect("no holder panics");
             adopted.push(*hash);
@@ -357,7 +368,7 @@ impl Store {
             file.set_len(layout.size_bytes())?;
             file.sync_all()
         };
-        let written = write();
+        let written = self.counting(hash, write);
         set_mode(0o444).and(written).map_err(failed)
     }
 
@@ -498,6 +509,9 @@ impl Store {
         match hasher.finish() {
             Some((found, chunks)) if found == *hash => {
                 self.keep_chunk_hashes(hash, size_bytes, chunks);
+                if self.stores(hash) {
+                    self.record_verified(hash);
+                }
                 Ok(true)
             }
             _ => Ok(false),
@@ -512,6 +526,7 @@ impl Store {
     pub fn remove(&self, hash: &BlobHash) -> Result<(), Error> {
         let path = self.path(hash);
         self.lists.remove(hash);
+        self.forget_verified(hash);
         self.frame_lists.forget(hash);
         self.unlabelled().remove(hash);
         self.damage.record(hash, false);
@@ -521,7 +536,7 @@ impl Store {
         {
             return Err(Error::io("cannot remove the label of", &path)(error));
         }
-        match fs::remove_file(&path) {
+        match self.counting(hash, || fs::remove_file(&path)) {
             Ok(()) => sync_dir(path.parent().expect("a blob is in a subfolder")),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             Err(error) => Err(Error::io("cannot remove", &path)(error)),

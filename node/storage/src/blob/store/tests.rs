@@ -116,3 +116,36 @@ fn free_space_is_reported() {
     let space = Fixture::new().store.space().unwrap();
     assert!(space.free_bytes > 0 && space.free_bytes <= space.total_bytes);
 }
+
+#[tokio::test]
+async fn files_uploads_and_claims_count_towards_the_capacity() {
+    use protocol::id::NodeId;
+
+    use crate::blob::fixture;
+
+    let (f, me) = (Fixture::new(), NodeId(1));
+    let adopt = |bytes: &[u8]| {
+        let (path, hash) = f.file("from", bytes);
+        f.store.adopt(&path, &hash).unwrap();
+        hash
+    };
+    let old = adopt(b"four");
+    let catalog = coordinator::raft::Handle::in_memory(me);
+    f.store.limit(10, catalog.clone()).unwrap();
+    adopt(b"12");
+    adopt(b"12");
+    let (_, [open, _]) = fixture::upload(1, old, 1, me);
+    fixture::propose(&catalog, open).await;
+    let claim = f.store.claim(3).unwrap();
+    let refused = f.store.claim(1).unwrap_err().to_string();
+    assert!(refused.contains("only 0 bytes of this node's capacity of 10B"));
+
+    let mut report = testkit::cluster::status_report(me, catalog.now());
+    report.limit_to(f.store.capacity().unwrap());
+    assert_eq!(report.disk_free_bytes, report.disk_reserve_bytes);
+    assert_eq!(report.free_for_renders_bytes(), 50 << 30);
+
+    drop(claim);
+    f.store.remove(&old).unwrap();
+    assert_eq!(f.store.capacity().unwrap().free_bytes(), 7);
+}
