@@ -43,6 +43,9 @@ pub struct Policy {
     /// Whether existing copies stay where they are, even if they share a site. They do below format
     /// level 3, where a surplus copy can't be removed and a site's bandwidth can't be limited.
     pub keeps_holders: bool,
+    /// How full the nodes are that should get fewer copies. It is part of a node's view, so it is
+    /// empty in `apply`.
+    pub fill_percent: BTreeMap<NodeId, u64>,
 }
 
 impl Presence {
@@ -123,6 +126,31 @@ impl Policy {
         self.allows_removal(node, &keepers).then_some(keepers)
     }
 
+    /// A holder and a node that can take over its copy, among the pairs that pass `is_useful`.
+    ///
+    /// The holder is the one that [`Self::keepers`] lets go once the other node has its copy.
+    /// Nodes with the same view find the same pair, so only one of them makes a copy.
+    pub fn replacement(
+        &self,
+        seed: &[u8],
+        holders: &[NodeId],
+        presence: &impl Fn(NodeId) -> Presence,
+        is_useful: impl Fn(NodeId, NodeId) -> bool,
+    ) -> Option<(NodeId, NodeId)> {
+        if !self.is_settled(holders) || !holders.iter().all(|node| presence(*node).responds()) {
+            return None;
+        }
+        let mut others: Vec<NodeId> = self.nodes.keys().copied().collect();
+        others.retain(|node| !holders.contains(node) && presence(*node) == Presence::Ready);
+        others.sort_by_cached_key(|node| rendezvous_hash(seed, *node));
+        others.into_iter().find_map(|to| {
+            let all: Vec<NodeId> = holders.iter().copied().chain([to]).collect();
+            let keepers = self.choose(seed, &all, |node| all.contains(&node));
+            let from = *holders.iter().find(|node| !keepers.contains(*node))?;
+            (is_useful(from, to) && self.allows_removal(from, &keepers)).then_some((from, to))
+        })
+    }
+
     /// Whether intact copies on `keepers` make the one on `node` unnecessary.
     pub fn allows_removal(&self, node: NodeId, keepers: &BTreeSet<NodeId>) -> bool {
         // A drain can be undone, so it doesn't lower the number of copies that must remain.
@@ -151,7 +179,8 @@ impl Policy {
     }
 
     /// Selects the best candidates: first one at each required site, then at sites without a copy.
-    /// Among equals, a holder is preferred, so that no copy moves without a reason.
+    /// Among equals, a holder is preferred, so that no copy moves without a reason, and then the
+    /// emptier node.
     fn choose(
         &self,
         seed: &[u8],
@@ -162,7 +191,8 @@ impl Policy {
             .filter(|(node, _)| is_candidate(**node))
             .collect();
         candidates.sort_by_cached_key(|(node, _)| {
-            (!holders.contains(node), rendezvous_hash(seed, **node))
+            let fill = self.fill_percent.get(*node).copied();
+            (!holders.contains(node), fill, rendezvous_hash(seed, **node))
         });
         let mut covered = BTreeSet::new();
         let mut ranked = Vec::with_capacity(candidates.len());

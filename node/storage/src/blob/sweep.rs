@@ -85,35 +85,44 @@ pub async fn free_archived(catalog: Handle, blobs: Store, shutdown: Cancellation
                     Err(RecvError::Closed) => std::future::pending().await,
                 }
             }
-            if catalog.linearize().await.is_ok() {
-                let (catalog, blobs) = (catalog.clone(), blobs.clone());
-                let remove = move |hash: &BlobHash| remove_if_freed(&catalog, &blobs, hash);
-                blocking(move || changed.iter().for_each(remove)).await;
-            }
+            remove_now(&catalog, &blobs, changed, BTreeSet::new()).await;
         }
     };
     shutdown.run_until_cancelled(work).await;
 }
 
-/// Deletes an original that only archived videos use. Blocks.
-fn remove_if_freed(catalog: &Handle, blobs: &Store, hash: &BlobHash) {
+/// Deletes originals that were just archived or retired, without a grace period. `keepers` have
+/// just verified their copies. The regular sweep gets the files that may still be needed.
+pub(super) async fn remove_now(
+    catalog: &Handle,
+    blobs: &Store,
+    hashes: BTreeSet<BlobHash>,
+    keepers: BTreeSet<NodeId>,
+) {
+    if catalog.linearize().await.is_ok() {
+        let (catalog, blobs) = (catalog.clone(), blobs.clone());
+        let remove = move |hash: &BlobHash| remove_if_unused(&catalog, &blobs, hash, &keepers);
+        blocking(move || hashes.iter().for_each(remove)).await;
+    }
+}
+
+fn remove_if_unused(catalog: &Handle, blobs: &Store, hash: &BlobHash, keepers: &BTreeSet<NodeId>) {
     let _closed = blobs.entrance();
-    // An upload stores its file before it records the hash. There is no grace period here, so any
-    // upload of the same size leaves the file to the regular sweep.
-    let is_unused = |all: &Catalog| {
-        let mut videos = all.originals_of_blob(hash).peekable();
-        let size_bytes = videos.peek().map(|video| video.size_bytes);
-        let mut uploads = all.uploads().filter_map(|upload| all.video(upload.video));
-        size_bytes.is_some()
-            && videos.all(|video| is_freed(video) && !all.has_unfinished_jobs(video))
-            && !uploads.any(|video| Some(video.size_bytes) == size_bytes)
+    // An upload stores its file before it records the hash, so any upload of the same size may be
+    // this file. Check that first: an upload that completes meanwhile then has its video.
+    let is_busy = |all: &Catalog| {
+        all.originals_of_blob(hash).any(|video| {
+            let mut uploads = all.uploads().filter_map(|upload| all.video(upload.video));
+            all.has_unfinished_jobs(video) || uploads.any(|it| it.size_bytes == video.size_bytes)
+        })
     };
     if blobs.stores(hash)
-        && !catalog.pending().holds_blob(hash)
-        && catalog.read(is_unused)
+        && !blobs.frame_lists().is_in_use(hash)
+        && !catalog.read(is_busy)
+        && status_with_pending(catalog, hash, &|it| keepers.contains(&it)) == LocalStatus::Remove
         && let Err(error) = blobs.remove(hash)
     {
-        warn!(blob = %hash, %error, "cannot delete an archived original from this node");
+        warn!(blob = %hash, %error, "cannot delete an original that this node no longer needs");
     }
 }
 
@@ -219,6 +228,31 @@ mod tests {
         );
         catalog.pending().remove(id).await.unwrap();
         assert_eq!(status(1), LocalStatus::Unknown);
+    }
+
+    #[tokio::test]
+    async fn a_retired_file_is_deleted_at_once_unless_it_may_be_an_upload() {
+        let (keeper, me, dir) = (NodeId(1), NodeId(2), tempfile::tempdir().unwrap());
+        let catalog = Handle::in_memory(me);
+        let blobs = Store::open(dir.path().join("blobs")).unwrap();
+        let (from, hash) = (dir.path().join("from"), BlobHash::of(b"a"));
+        let (video, commands) = fixture::upload(1, hash, 1, keeper);
+        for command in commands {
+            fixture::propose(&catalog, command).await;
+        }
+        let job = catalog.read(|all| all.jobs_of_video(video).next().unwrap().id);
+        fixture::propose(&catalog, Command::CancelJob { job }).await;
+        let (_, [open, _]) = fixture::upload(2, hash, 1, me);
+        for upload in [None, Some(open)] {
+            let is_kept = upload.is_some();
+            if let Some(open) = upload {
+                fixture::propose(&catalog, open).await;
+            }
+            std::fs::write(&from, b"a").unwrap();
+            blobs.adopt(&from, &hash).unwrap();
+            remove_now(&catalog, &blobs, [hash].into(), [keeper].into()).await;
+            assert_eq!(blobs.stores(&hash), is_kept);
+        }
     }
 
     #[test]

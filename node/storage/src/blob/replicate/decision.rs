@@ -15,6 +15,7 @@ use catalog::render::job::Phase;
 use protocol::id::NodeId;
 use protocol::time::{Span, Timestamp};
 
+use super::balance;
 use crate::bandwidth::limit_at;
 use node_cluster::node_status::Table;
 
@@ -46,6 +47,8 @@ pub(super) struct View {
 pub(super) enum Work {
     /// Makes a copy; `is_remote` if it has to come from another site.
     Fetch { is_remote: bool },
+    /// Makes a copy that lets a fuller node retire its own.
+    Rebalance,
     /// Removes this node's copy once `keepers` have verified theirs.
     Retire { keepers: BTreeSet<NodeId> },
 }
@@ -115,7 +118,7 @@ pub(super) fn decide(catalog: &Catalog, view: &View, video: &Video) -> Decision 
     let Some(holding) = Holding::of(video).filter(|_| !video.is_unread()) else {
         return Decision::default();
     };
-    let policy = catalog.policy(&holding);
+    let policy = balance::policy(catalog, view, &holding);
     // In-place media that needs no copy is copied only for renders, by its own service.
     if policy.copies == 0 {
         return Decision::default();

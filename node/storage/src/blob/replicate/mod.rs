@@ -2,9 +2,11 @@
 //!
 //! Every node applies the rule to the catalogue, and adds or removes only its own copies, so no
 //! coordinator is needed. A copy is recorded after its hash was computed from this node's disk. Its
-//! record is removed after other nodes have verified theirs, and the sweep then deletes the file.
+//! record is removed after other nodes have verified theirs, and the file is then deleted.
 
 pub mod audit;
+mod balance;
+pub mod check;
 mod decision;
 #[cfg(test)]
 mod tests;
@@ -26,12 +28,12 @@ use node_base::runtime::{blocking, now};
 use protocol::id::{NodeId, VideoId};
 use protocol::time::Timestamp;
 use tokio::sync::broadcast::error::TryRecvError;
-use tokio::sync::watch;
+use tokio::sync::{RwLock, watch};
 use tokio::time::MissedTickBehavior;
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info};
 
-use super::Fetcher;
+use super::{Fetcher, sweep};
 use crate::bandwidth::{Link, Queue};
 use decision::{View, Work};
 use node_cluster::node_status::{Table, is_online};
@@ -80,6 +82,9 @@ impl Options {
         tokio::time::sleep(START_AFTER).await;
         let mut effects = self.catalog.effects();
         let mut tracker = Tracker::default();
+        // Shared while a copy is recorded, and exclusive while a retired file is deleted. Several
+        // videos can have the same file.
+        let recording = RwLock::new(());
         let mut running = FuturesUnordered::new();
         let mut polls = tokio::time::interval(POLL_EVERY);
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -109,7 +114,7 @@ impl Options {
             if self.catalog.has_majority() && self.catalog.has_caught_up() {
                 let tasks = self.catalog.read(|catalog| tracker.start(catalog, &view));
                 for task in tasks {
-                    running.push(Box::pin(self.perform(task)));
+                    running.push(Box::pin(self.perform(task, &recording)));
                 }
             }
         }
@@ -131,10 +136,10 @@ impl Options {
     }
 
     /// Runs a task, and returns its video and whether it succeeded.
-    async fn perform(&self, task: Task) -> (VideoId, bool) {
+    async fn perform(&self, task: Task, recording: &RwLock<()>) -> (VideoId, bool) {
         let result = match &task.work {
-            Work::Fetch { .. } => self.add_copy(&task).await,
-            Work::Retire { keepers } => self.retire_copy(&task, keepers).await,
+            Work::Fetch { .. } | Work::Rebalance => self.add_copy(&task, recording).await,
+            Work::Retire { keepers } => self.retire_copy(&task, keepers, recording).await,
         };
         if let Err(error) = &result {
             debug!(video = %task.video, work = ?task.work, %error, "replication will be retried");
@@ -142,19 +147,27 @@ impl Options {
         (task.video, result.is_ok())
     }
 
-    async fn add_copy(&self, task: &Task) -> anyhow::Result<()> {
+    async fn add_copy(&self, task: &Task, recording: &RwLock<()>) -> anyhow::Result<()> {
         let (video, blob, node) = (task.video, task.blob, self.catalog.node());
         // The file may be left from a job or an earlier copy. If it is damaged, `keep` repairs it.
         let store = self.fetcher.store().clone();
-        let is_unusable = move || store.stores(&blob) && !verify::verify(&store, &blob);
-        let was_unusable = blocking(is_unusable).await;
+        let size_bytes = task.size_bytes;
+        let prepare = move || {
+            if store.stores(&blob) {
+                return Ok((!verify::verify(&store, &blob), None));
+            }
+            store.claim(size_bytes).map(|claim| (false, Some(claim)))
+        };
+        let (was_unusable, claim) = blocking(prepare).await?;
         self.fetcher.keep(blob).await?;
+        drop(claim);
         if was_unusable {
             // `keep` doesn't replace a file that can't be opened.
             let store = self.fetcher.store().clone();
             let is_intact = blocking(move || verify::verify(&store, &blob)).await;
             ensure!(is_intact, "the file on this node's disk can't be verified");
         }
+        let _recording = recording.read().await;
         // Reset the file's age, so that the sweep can't delete it before the copy is recorded.
         let store = self.fetcher.store().clone();
         blocking(move || {
@@ -168,7 +181,12 @@ impl Options {
         Ok(())
     }
 
-    async fn retire_copy(&self, task: &Task, keepers: &BTreeSet<NodeId>) -> anyhow::Result<()> {
+    async fn retire_copy(
+        &self,
+        task: &Task,
+        keepers: &BTreeSet<NodeId>,
+        recording: &RwLock<()>,
+    ) -> anyhow::Result<()> {
         let (video, blob) = (task.video, task.blob);
         let requests = (keepers.iter())
             .map(|keeper| verify::request(&self.verifier, *keeper, blob, task.size_bytes));
@@ -183,6 +201,9 @@ impl Options {
         let command = Command::Cluster(retire);
         self.catalog.propose(Caller::Node, command).await?;
         info!(%video, %blob, ?keepers, "removed a surplus copy of an original");
+        let _exclusive = recording.write().await;
+        let store = self.fetcher.store();
+        sweep::remove_now(&self.catalog, store, [blob].into(), keepers.clone()).await;
         Ok(())
     }
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use catalog::cluster::node::Node;
 use node_base::authority::Identity;
 use protocol::cluster::alpn::VERIFY;
+use protocol::cluster::node_status::Capacity;
 use protocol::format_level::FormatLevel;
 use protocol::id::BlobHash;
 use testkit::cluster::{status_report, voter};
@@ -25,6 +26,8 @@ struct Cluster {
     /// The nodes that stopped reporting at time 0.
     offline: Vec<u64>,
     full: Vec<u64>,
+    /// The capacities that the next poll sees.
+    capacities: BTreeMap<u64, Capacity>,
 }
 
 impl Cluster {
@@ -38,6 +41,7 @@ impl Cluster {
             trackers: BTreeMap::new(),
             offline: Vec::new(),
             full: Vec::new(),
+            capacities: BTreeMap::new(),
         };
         for (id, site) in (1..).zip(sites) {
             let node = Node {
@@ -82,6 +86,9 @@ impl Cluster {
             if self.full.contains(&id.0) {
                 report.disk_free_bytes = 0;
             }
+            if let Some(capacity) = self.capacities.get(&id.0) {
+                report.limit_to(*capacity);
+            }
             (id, report)
         });
         let reports: Table = Arc::new(reports.collect());
@@ -100,6 +107,109 @@ impl Cluster {
 
     fn started(&mut self, me: u64, secs: i64) -> Vec<VideoId> {
         self.poll(me, secs).iter().map(|task| task.video).collect()
+    }
+
+    /// Nodes 1 and 2 have the only two copies of each file, and no job reads them.
+    fn with_files(sites: &[&str], sizes: impl Iterator<Item = u64>) -> Self {
+        let mut cluster = Self::at_level(FormatLevel::NEWEST, sites);
+        for (number, size_bytes) in (0..).zip(sizes) {
+            let video = cluster.upload(number, size_bytes, &[1, 2]);
+            let job = cluster.world.catalog.jobs_of_video(video).next().unwrap().id;
+            cluster.apply(Command::CancelJob { job });
+        }
+        cluster
+    }
+
+    /// Each node's recorded copies, as the use of a capacity of `size_bytes`.
+    fn recorded(&self, size_bytes: u64) -> BTreeMap<u64, Capacity> {
+        let catalog = &self.world.catalog;
+        let capacity = |node: NodeId| {
+            let own = (catalog.holdings_with_sizes()).filter(|it| it.0.intact.contains(&node));
+            let used_bytes = own.map(|(_, _, bytes)| bytes).sum();
+            Capacity {
+                size_bytes,
+                used_bytes,
+            }
+        };
+        (catalog.nodes().map(|it| (it.id.0, capacity(it.id)))).collect()
+    }
+
+    fn finish(&mut self, me: u64, task: Task, secs: i64) {
+        let (video, blob, node) = (task.video, task.blob, NodeId(me));
+        let command = match task.work {
+            Work::Retire { keepers } => ClusterCommand::RetireCopy(RetireCopy {
+                video,
+                blob,
+                node,
+                keepers,
+            }),
+            _ => ClusterCommand::AddCopy(AddCopy { video, blob, node }),
+        };
+        let outcome = self.world.apply(at_ms(0), Command::Cluster(command));
+        let tracker = self.trackers.get_mut(&me).unwrap();
+        tracker.finished(video, outcome.reply.is_ok(), at_ms(secs * 1000));
+    }
+}
+
+/// The nodes see reports of different ages, and tasks take different times.
+#[test]
+fn copies_move_to_empty_nodes_until_the_full_ones_are_relieved() {
+    let layouts: [&[&str]; 3] = [&["a"; 3], &["a"; 5], &["a", "b", "a", "b"]];
+    for (seed, sites) in (0..9_u64).zip(layouts.into_iter().cycle()) {
+        let mut draws = (seed << 32..).map(|it| BlobHash::of(&it.to_be_bytes()).as_bytes()[0]);
+        let mut below = |bound: u8| draws.next().unwrap() % bound;
+        let sizes: Vec<u64> = (0..24).map(|_| u64::from(2 + below(3)) << 20).collect();
+        let total_bytes: u64 = sizes.iter().sum();
+        let mut cluster = Cluster::with_files(sites, sizes.into_iter());
+        let mut history = vec![cluster.recorded(total_bytes); 4];
+        let mut running: Vec<(u64, Task)> = Vec::new();
+        for secs in (0..360).step_by(3) {
+            for me in 1..=sites.len() as u64 {
+                cluster.capacities = history[history.len() - 1 - usize::from(below(4))].clone();
+                for task in cluster.poll(me, secs) {
+                    assert!(me > 2 || matches!(task.work, Work::Retire { .. }), "{seed}");
+                    running.push((me, task));
+                }
+            }
+            for (me, task) in running.extract_if(.., |_| below(3) > 0) {
+                cluster.finish(me, task, secs);
+                let mut holdings = cluster.world.catalog.holdings();
+                assert!(holdings.all(|(it, _)| it.intact.len() >= 2), "{seed}");
+            }
+            history.push(cluster.recorded(total_bytes));
+        }
+        let end = cluster.recorded(total_bytes);
+        let used_bytes: u64 = end.values().map(|it| it.used_bytes).sum();
+        assert!(running.is_empty() && used_bytes == 2 * total_bytes, "{seed}");
+        for donor in [1, 2] {
+            let percent = end[&donor].used_bytes * 100 / total_bytes;
+            assert!((40..=75).contains(&percent), "{seed}: {percent}");
+        }
+        cluster.capacities = end;
+        let new = cluster.upload(99, 1 << 20, &[3]);
+        let nodes = 1..=sites.len() as u64;
+        let fetching = nodes.filter(|me| cluster.started(*me, 400).contains(&new));
+        assert_eq!(fetching.count(), 1, "{seed}");
+    }
+}
+
+#[test]
+fn nothing_moves_unless_a_node_is_nearly_full_and_another_is_much_emptier() {
+    for (fills, moves) in [([84, 84, 0], false), ([99, 99, 90], false), ([85, 0, 0], true)] {
+        let mut cluster = Cluster::with_files(&["berlin"; 3], [1].into_iter());
+        for (node, used_bytes) in (1..).zip(fills) {
+            let capacity = Capacity {
+                size_bytes: 100,
+                used_bytes,
+            };
+            cluster.capacities.insert(node, capacity);
+        }
+        // A missing copy goes first, and to the emptier node.
+        let missing = cluster.upload(9, 1, &[2]);
+        assert_eq!(cluster.started(3, 0), [missing]);
+        cluster.copy(missing, 3);
+        (cluster.trackers.get_mut(&3).unwrap()).finished(missing, true, at_ms(0));
+        assert_eq!(!cluster.started(3, 3).is_empty(), moves, "{fills:?}");
     }
 }
 

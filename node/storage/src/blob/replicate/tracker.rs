@@ -17,6 +17,7 @@ use catalog::placement::{Holding, Policy, Presence, Source};
 use protocol::id::{BlobHash, NodeId, VideoId};
 use protocol::time::{Span, Timestamp};
 
+use super::balance::{self, Balancer};
 use super::decision::{Start, View, Work, decide};
 
 /// Minimum interval between two surveys.
@@ -27,6 +28,8 @@ const SKIPS_MAX: u32 = 99;
 const BATCH: usize = 1_000;
 /// Originals above this size have their own lanes, so that they don't hold up small ones.
 const LARGE_BYTES: u64 = 64 << 20;
+/// Number of copies that are taken over from fuller nodes at once.
+const MOVES_AT_ONCE: usize = 2;
 /// Backoff after the first failure, and its upper bound.
 const BACKOFF: Span = Span::from_secs(5);
 const BACKOFF_MAX: Span = Span::from_secs(300);
@@ -48,6 +51,8 @@ enum Lane {
     RemoteSmall,
     RemoteLarge,
     Retire,
+    /// The balancer has its queue.
+    Rebalance,
 }
 
 /// A position in the queues: the lane, the number of available copies and the video.
@@ -73,6 +78,7 @@ pub(super) struct Tracker {
     inspected: Option<(Timestamp, BTreeSet<NodeId>)>,
     /// For each node, its number of copies and when it last made progress.
     progress: BTreeMap<NodeId, (usize, Timestamp)>,
+    balancer: Balancer,
     bytes_in: u64,
     bytes_out: u64,
 }
@@ -119,6 +125,7 @@ impl Lane {
             (Work::Fetch { is_remote: true }, false) => Self::RemoteSmall,
             (Work::Fetch { is_remote: true }, true) => Self::RemoteLarge,
             (Work::Retire { .. }, _) => Self::Retire,
+            (Work::Rebalance, _) => Self::Rebalance,
         }
     }
 }
@@ -201,11 +208,40 @@ impl Tracker {
                 }
             }
         }
+        self.rebalance(catalog, view, &mut tasks);
         tasks
     }
 
+    /// Takes over copies from fuller nodes, unless this node is fetching missing ones.
+    fn rebalance(&mut self, catalog: &Catalog, view: &View, tasks: &mut Vec<Task>) {
+        if self.running.values().any(|lane| *lane < Lane::Retire) {
+            return;
+        }
+        let lanes = self.running.values();
+        let mut moves = lanes.filter(|lane| **lane == Lane::Rebalance).count();
+        if moves == 0 {
+            self.balancer.plan(catalog, view);
+        }
+        while moves < MOVES_AT_ONCE
+            && let Some(video) = self.balancer.take(catalog)
+        {
+            if let Some(blob) = video.blob.filter(|_| !self.running.contains_key(&video.id)) {
+                moves += 1;
+                self.running.insert(video.id, Lane::Rebalance);
+                tasks.push(Task {
+                    video: video.id,
+                    blob,
+                    size_bytes: video.size_bytes,
+                    work: Work::Rebalance,
+                });
+            }
+        }
+    }
+
     pub(super) fn finished(&mut self, video: VideoId, is_done: bool, now: Timestamp) {
-        self.running.remove(&video);
+        if self.running.remove(&video) == Some(Lane::Rebalance) {
+            self.balancer.finished(is_done, now);
+        }
         let Some(entry) = self.entries.get_mut(&video) else {
             return;
         };
@@ -332,7 +368,7 @@ fn unsettled<'a>(catalog: &'a Catalog, view: &View) -> Vec<(Unsettled, &'a BTree
             let inputs = Unsettled {
                 holding: holding.clone(),
                 videos: videos.len(),
-                policy,
+                policy: balance::policy(catalog, view, holding),
                 presences,
             };
             found.push((inputs, videos));
