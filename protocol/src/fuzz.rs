@@ -202,6 +202,8 @@ proptest! {
         // The request and the response of `VERIFY`.
         check_round_trip::<BlobHash>(&bytes);
         check_round_trip::<bool>(&bytes);
+        check_round_trip::<crate::cluster::check::Request>(&bytes);
+        check_round_trip::<crate::cluster::check::Response>(&bytes);
     }
 
     #[test]

@@ -12,7 +12,7 @@ use node_ingest::upload;
 use node_storage::bandwidth::Link;
 use node_storage::blob;
 use node_storage::origin::Origin;
-use protocol::cluster::alpn::{BANDWIDTH, CA, OFFLINE, Protocol, RENDITION, VERIFY};
+use protocol::cluster::alpn::{BANDWIDTH, CA, CHECK, OFFLINE, Protocol, RENDITION, VERIFY};
 use protocol::http::upload::quic::Quic;
 use transport::Threads;
 
@@ -51,7 +51,7 @@ impl Net {
         let address = node.quic;
         let protocols = [
             UPLOAD, RAFT, BLOB, VITALS, JOIN, SPOOL, LOG, RESULT, BANDWIDTH, RENDITION, VERIFY,
-            OFFLINE, CA,
+            OFFLINE, CA, CHECK,
         ]
         .map(Protocol::names);
         let mut tls = identity
@@ -209,15 +209,21 @@ impl Net {
     }
 }
 
-/// Adds the service that verifies this node's originals for other nodes.
+/// Adds the services that verify this node's originals for other nodes.
 pub(crate) fn route_verifier(
     router: transport::Router,
     peers: &node_cluster::Peers,
-    blobs: &blob::Store,
+    originals: &blob::Fetcher,
 ) -> transport::Router {
-    let verifier = blob::replicate::verify::Verifier::new(peers.catalog.clone(), blobs.clone());
-    let peers = peers.clone();
-    let admit = Box::new(move |connection: &quinn::Connection| peers.admit(connection));
-    let server = node_cluster::rpc::Server::new(verifier, admit);
-    router.route(VERIFY.names(), server, PEERS_MAX)
+    let blobs = originals.store().clone();
+    let verifier = blob::replicate::verify::Verifier::new(peers.catalog.clone(), blobs);
+    let admit = || {
+        let peers = peers.clone();
+        Box::new(move |connection: &quinn::Connection| peers.admit(connection))
+    };
+    let verifier = node_cluster::rpc::Server::new(verifier, admit());
+    let checker = node_cluster::rpc::Server::new(originals.clone(), admit());
+    router
+        .route(VERIFY.names(), verifier, PEERS_MAX)
+        .route(CHECK.names(), checker, PEERS_MAX)
 }

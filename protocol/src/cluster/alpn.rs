@@ -33,6 +33,8 @@ pub const RENDITION: Protocol = Protocol("reelmesh-rendition");
 pub const BANDWIDTH: Protocol = Protocol("reelmesh-bandwidth");
 /// Requests to verify a copy of an original.
 pub const VERIFY: Protocol = Protocol("reelmesh-verify");
+/// Users' requests to verify and repair copies of originals.
+pub const CHECK: Protocol = Protocol("reelmesh-check");
 /// Requests of nodes for the CA key or for a new certificate.
 pub const CA: Protocol = Protocol("reelmesh-ca");
 /// Requests of new machines to join the cluster.

@@ -384,7 +384,20 @@ impl Client {
         part: &mut Part,
         see: &mut (dyn FnMut(&[u8]) + Send),
     ) -> Result<header::HeaderMap, Error> {
-        self.download_as(Request::get(path, &[]), part, see).await
+        let result = self.download_as(Request::get(path, &[]), part, see).await;
+        let videos = path.strip_prefix("/videos/");
+        match (result, videos.and_then(|it| it.strip_suffix("/original"))) {
+            // A node closes the connection at the first damaged chunk that it can't replace.
+            (Err(error), Some(id)) if error.kind() == Kind::Unreachable => {
+                if !Box::pin(self.answers()).await {
+                    return Err(error);
+                }
+                let message = "the node is online but stopped sending the original, which is probably damaged";
+                let hint = format!("run `reelmesh originals verify {id}` to check and repair it");
+                Err(Error::new(Kind::Failed, message).hint(hint))
+            }
+            (result, _) => result,
+        }
     }
 
     async fn download_as(
@@ -679,6 +692,16 @@ mod tests {
 
     async fn post(client: &Client, path: &str) -> Result<serde_json::Value, Error> {
         client.post_json(path, &serde_json::json!({})).await
+    }
+
+    #[tokio::test]
+    async fn an_original_that_breaks_off_is_not_blamed_on_the_network() {
+        let node = Node::new("HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\nabc").await;
+        let (client, dir) = (client(&[&node]), tempfile::tempdir().unwrap());
+        let mut part = Part::private(&dir.path().join("a.mov")).unwrap();
+        let download = Box::pin(client.download("/videos/1/original", &mut part));
+        let error = download.await.unwrap_err();
+        assert!(error.to_string().contains("probably damaged"), "{error}");
     }
 
     #[tokio::test]

@@ -10,7 +10,9 @@ pub(crate) mod link;
 mod safety;
 mod send;
 mod sequence;
+mod verify;
 
+use std::collections::BTreeSet;
 use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -70,9 +72,15 @@ pub(crate) struct Args {
     #[arg(long)]
     wait: bool,
     /// Wait until every file, including sidecar files, has all the copies that its project
-    /// requires. There is no time limit, also if a node or a site is unreachable.
+    /// requires. There is no time limit, also if a node or a site is unreachable. Files that were
+    /// already uploaded are verified first, as with `--verify`, but a copy that can't be read is
+    /// only a warning.
     #[arg(long)]
     wait_safe: bool,
+    /// Read the stored copies of the files that were already uploaded, and upload a file again if
+    /// its copies can't be repaired. Fails if a copy can't be read.
+    #[arg(long)]
+    verify: bool,
     /// Name or ID of the project to upload to. Defaults to the project named "Library" if you can
     /// upload to it, otherwise the first project that you can upload to.
     #[arg(long, value_name = "PROJECT")]
@@ -123,11 +131,11 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
             end.map(move |end| (item, end))
         })
         .buffer_unordered(FILES_AT_ONCE);
-    let mut uploaded = Vec::new();
+    let mut stored = Vec::new();
     while let Some((item, end)) = running.next().await {
         bars.one_more();
         match end {
-            Ok(video) => uploaded.push((item.path.as_path(), video)),
+            Ok((video, is_new)) => stored.push((item, video, is_new)),
             Err(error) if is_one && !has_skipped => return Err(error),
             // The next file would fail for the same reason.
             Err(error) if error.kind() == Kind::Unreachable => return Err(error),
@@ -159,7 +167,6 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
             }
         }
     }
-    uploaded.extend(shots.iter().map(|(path, video)| (path.as_path(), *video)));
     // Report skipped files last, so that the upload output doesn't scroll them out of view.
     for (path, reason) in folders.iter().flat_map(|folder| &folder.skipped) {
         report_skipped(&bars, path, *reason);
@@ -168,6 +175,9 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         }
     }
     ends.result(count)?;
+    let checked = reupload_damaged(shared, statuses, &bars, stored, project, args);
+    let mut uploaded = Box::pin(checked).await?;
+    uploaded.extend(shots.iter().map(|(path, video)| (path.as_path(), *video)));
     let client = Client::of(statuses.http(), shared)?;
     if args.wait_safe {
         // The node that has listed the new frames also knows their packs.
@@ -179,6 +189,42 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         report_folder(&client, &bars, folder, args.wait_safe).await;
     }
     Ok(())
+}
+
+/// Verifies the files that weren't sent, if requested, and sends the damaged ones. `files` has each
+/// file's video, and whether it was sent. Returns the videos of all files.
+async fn reupload_damaged<'a>(
+    shared: &Shared,
+    statuses: &KnownNodes,
+    bars: &Bars,
+    files: Vec<(&'a Item, VideoId, bool)>,
+    project: Option<ProjectId>,
+    args: &Args,
+) -> Result<Vec<(&'a Path, VideoId)>, Error> {
+    let old = files.iter().filter(|(_, _, is_new)| !is_new);
+    let old: Vec<VideoId> = old.map(|(_, video, _)| *video).collect();
+    let mut damaged = BTreeSet::new();
+    if (args.verify || args.wait_safe) && !old.is_empty() {
+        let client = Client::of(statuses.http(), shared)?;
+        damaged = verify::damaged(&client, bars, &old, args.verify).await?;
+    }
+    let mut videos = Vec::new();
+    for (item, mut video, _) in files {
+        if damaged.contains(&video) {
+            let path = item.path.display();
+            bars.warn(&format!(
+                "The stored copies of {path} are damaged, so it is uploaded again."
+            ));
+            let unknown = Item {
+                stored: None,
+                ..item.clone()
+            };
+            let sent = Box::pin(one(shared, statuses, bars, &unknown, project, args));
+            video = sent.await?.0;
+        }
+        videos.push((item.path.as_path(), video));
+    }
+    Ok(videos)
 }
 
 async fn report_folder(client: &Client, bars: &Bars, folder: &Folder, has_waited: bool) {
@@ -308,7 +354,7 @@ impl FailedKinds {
     }
 }
 
-/// Uploads one file and returns its video.
+/// Uploads one file. Returns its video, and whether the file was sent and stored now.
 async fn one(
     shared: &Shared,
     statuses: &KnownNodes,
@@ -316,7 +362,7 @@ async fn one(
     item: &Item,
     project: Option<ProjectId>,
     args: &Args,
-) -> Result<VideoId, Error> {
+) -> Result<(VideoId, bool), Error> {
     let path = item.path.as_path();
     if let Some(checksum) = item.checksum.clone() {
         let owned = item.path.clone();
@@ -338,7 +384,7 @@ async fn one(
     };
     let sent = result.inspect_err(|_| progress.clear())?;
     let (finished, node) = (sent.finished, sent.node);
-    let video = finished.video;
+    let (video, is_new) = (finished.video, finished.was_sent && !finished.was_there);
     progress.event(
         "uploaded",
         json!({
@@ -366,7 +412,7 @@ async fn one(
             progress.notice(&format!("{} {how} as video {video}", path.display()));
             report_storage(&progress, &finished);
         }
-        return Ok(video);
+        return Ok((video, is_new));
     }
     report_storage(&progress, &finished);
     let client = client_near(shared, &node).await?;
@@ -375,10 +421,10 @@ async fn one(
     let video = result?;
     match video.error {
         // A photo stays a card file if it was stored below format level 3.
-        None if video.status == VideoStatus::Kept => Ok(video.id),
+        None if video.status == VideoStatus::Kept => Ok((video.id, is_new)),
         None => {
             report_ready(&progress, path, &video, video.id != finished.video);
-            Ok(finished.video)
+            Ok((finished.video, is_new))
         }
         Some(error) => Err(Error::new(
             Kind::Failed,

@@ -70,7 +70,12 @@ pub(super) async fn request(
 /// Reads a stored original from the disk and returns whether it is intact. A file on external
 /// storage doesn't count. Blocks for as long as the disk takes.
 pub(super) fn verify(store: &Store, blob: &BlobHash) -> bool {
-    if !store.stores(blob) || store.is_damaged(blob) {
+    !store.is_damaged(blob) && read(store, blob)
+}
+
+/// Like [`verify`], but also reads an original that is known to be damaged.
+pub(super) fn read(store: &Store, blob: &BlobHash) -> bool {
+    if !store.stores(blob) {
         return false;
     }
     match store.verify(blob) {

@@ -1,0 +1,128 @@
+//! Pure: HTTP bodies for verifying the copies of originals.
+
+use serde::{Deserialize, Serialize};
+
+use super::originals::{FileTotal, OriginalSelection};
+use crate::Record;
+use crate::id::VideoId;
+use crate::time::Timestamp;
+
+/// Number of entries in each list of a [`Verification`].
+const LISTED: usize = 1000;
+
+/// Reads copies of originals now, and repairs the damaged ones.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct VerifyOriginals {
+    /// Without it, all originals on `node` or in `archive` are verified.
+    pub selection: Option<OriginalSelection>,
+    /// Only the copies on the node with this name.
+    pub node: Option<String>,
+    /// Only the copies in the archive with this name.
+    pub archive: Option<String>,
+    /// Also reads the copies in archives, which a provider may charge for. `archive` implies it.
+    pub include_archives: bool,
+    /// Reads nothing, and only reports when each copy was last verified.
+    pub dry_run: bool,
+}
+
+/// The progress and the results of a verification.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Verification {
+    pub id: String,
+    pub dry_run: bool,
+    pub is_finished: bool,
+    /// Why it finished early.
+    pub error: Option<String>,
+    /// All selected copies.
+    pub total: FileTotal,
+    /// The copies that have a result.
+    pub done: FileTotal,
+    /// The most that it reads from archives, or would read without `dry_run`.
+    pub archive_bytes: u64,
+    pub results: ResultCounts,
+    /// Number of copies on online nodes and in archives without a known time of verification.
+    pub never_verified: u64,
+    pub oldest_verified_at: Option<Timestamp>,
+    /// The first 1,000 copies.
+    pub copies: Vec<VerifiedCopy>,
+    /// The first 1,000 copies that are repaired, damaged or offline.
+    pub problems: Vec<VerifiedCopy>,
+}
+
+/// Number of copies with each [`CopyResult`].
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ResultCounts {
+    pub intact: u64,
+    pub repaired: u64,
+    pub damaged: u64,
+    pub offline: u64,
+    pub size_checked: u64,
+    pub not_read: u64,
+}
+
+/// One copy of an original, on a node or in an archive.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct VerifiedCopy {
+    /// `null`, like `filename`, in a project that you can't see.
+    pub video: Option<VideoId>,
+    pub filename: Option<String>,
+    pub size_bytes: u64,
+    pub node: Option<String>,
+    pub archive: Option<String>,
+    pub result: CopyResult,
+    /// When the whole copy last matched its hash.
+    pub verified_at: Option<Timestamp>,
+}
+
+/// What a verification found.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[repr(u8)]
+pub enum CopyResult {
+    /// Reading it wasn't requested, or it has been removed meanwhile.
+    #[default]
+    NotRead = 0,
+    Intact = 1,
+    /// It was damaged or missing, and was restored from another copy.
+    Repaired = 2,
+    /// It is damaged or missing, and no other copy could repair it.
+    Damaged = 3,
+    /// Its node or archive didn't respond.
+    Offline = 4,
+    /// It has the right size. Its storage class, such as Glacier, doesn't allow reading it.
+    SizeChecked = 5,
+}
+
+impl Verification {
+    /// Adds the result of one copy.
+    pub fn add(&mut self, copy: VerifiedCopy) {
+        let results = &mut self.results;
+        let (count, is_problem) = match copy.result {
+            CopyResult::NotRead => (&mut results.not_read, false),
+            CopyResult::Intact => (&mut results.intact, false),
+            CopyResult::SizeChecked => (&mut results.size_checked, false),
+            CopyResult::Repaired => (&mut results.repaired, true),
+            CopyResult::Damaged => (&mut results.damaged, true),
+            CopyResult::Offline => (&mut results.offline, true),
+        };
+        *count += 1;
+        self.done.add_file(copy.size_bytes);
+        let times = self.oldest_verified_at.into_iter().chain(copy.verified_at);
+        self.oldest_verified_at = times.min();
+        if copy.verified_at.is_none() && copy.result != CopyResult::Offline {
+            self.never_verified += 1;
+        }
+        if is_problem && self.problems.len() < LISTED {
+            self.problems.push(copy.clone());
+        }
+        if self.copies.len() < LISTED {
+            self.copies.push(copy);
+        }
+    }
+}
