@@ -50,8 +50,8 @@ for purpose in "$@"; do
     clients) wanted+=("${packages_clients[@]}") ;;
     moto) wanted+=("${packages_python[@]}") ;;
     footage | quality-clips | takes | clip) wanted+=(ffmpeg) ;;
-    web | nextest | linters | monitoring | slurm | s3s | azurite | older | older-debug) ;;
-    python | colour | oiio | otio) wanted+=("${packages_python[@]}") ;;
+    web | nextest | linters | monitoring | slurm | s3s | azurite | seaweedfs | rclone | older | older-debug) ;;
+    python | ascmhl | colour | oiio | otio) wanted+=("${packages_python[@]}") ;;
     references) wanted+=("${packages_references[@]}") ;;
     package) wanted+=("${packages_package[@]}") ;;
     *) echo "setup.sh: no such group: $purpose (see scripts/setup.sh)" >&2; exit 2 ;;
@@ -160,6 +160,7 @@ install_python_tools() {
   cp "$list" "$folder/requirements.txt"
 }
 case " $* " in *" python "*) install_python_tools requirements.txt python ;; esac
+case " $* " in *" ascmhl "*) install_python_tools ascmhl-requirements.txt ascmhl ;; esac
 case " $* " in *" colour "*) install_python_tools colour-requirements.txt colour ;; esac
 case " $* " in *" otio "*) install_python_tools otio-requirements.txt otio ;; esac
 case " $* " in *" oiio "*) [ -n "${OIIOTOOL:-}" ] || install_python_tools oiio-requirements.txt oiio ;; esac
@@ -182,6 +183,23 @@ install_tool() {
   else
     need "$name" "install it with your package manager"
   fi
+}
+
+# Installs a program of a conda-forge package into target/tools. Without micromamba, the tests that need it are skipped.
+install_conda_tool() {
+  local package=$1 version=$2 program=$3 folder=$tools/$1-$2
+  if [ ! -x "$folder/bin/$program" ]; then
+    if ! command -v micromamba >/dev/null; then
+      echo "Can't install $package without micromamba. Get that from your package manager or the Mamba project," \
+        "or put $program $version on PATH." >&2
+      return
+    fi
+    echo "Installing from conda-forge: $package $version"
+    rm -rf "$folder"
+    micromamba create --quiet --yes --prefix "$folder" --override-channels --channel conda-forge "$package=$version"
+  fi
+  mkdir -p "$tools/bin"
+  ln -sf "../$package-$version/bin/$program" "$tools/bin/"
 }
 
 # Builds the newest release in tests/released, whose folders are named after their commits, as target/older/PROFILE.
@@ -250,6 +268,8 @@ for group in "$@"; do
       python3 -m venv "$tools/moto"
       "$tools/moto/bin/pip" install --quiet 'moto[server]==5.2.5'
       ;;
+    seaweedfs) install_conda_tool seaweedfs 4.18 weed ;;
+    rclone) install_conda_tool rclone 1.73.3 rclone ;;
     footage) tests/support/footage.sh target/footage ;;
     quality-clips) bench/support/quality-clips.sh target/footage ;;
     takes) tests/support/takes.sh target/takes ;;
