@@ -11,6 +11,8 @@ pub mod manifest;
 pub mod marker;
 mod read_back;
 mod service;
+#[cfg(test)]
+mod simulation;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

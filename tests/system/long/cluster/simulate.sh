@@ -15,3 +15,6 @@ tests/support/rust-test.sh --release --package coordinator --test simulation dis
 
 export SIMULATION_SEEDS=$first..$((first + ${COUNT:-100}))
 tests/support/rust-test.sh --release --package coordinator --test simulation no_single_clock
+
+export SIMULATION_SEEDS=$first..$((first + ${COUNT:-1000}))
+tests/support/rust-test.sh --release --package node-storage --lib archive::simulation
