@@ -44,6 +44,7 @@ use crate::storage::import;
 use crate::storage::{archives, originals, status as originals_status};
 use crate::storage::usage;
 use crate::storage::policies;
+use crate::storage::verify;
 use crate::upload::{card, card_match, link as upload_link, quic, tus};
 
 /// The path of the API. The annotations of its handlers include it.
@@ -124,6 +125,8 @@ fn videos() -> Vec<Route> {
         route!(video::list, CheckedByHandler, Safe),
         route!(safety::summary, CheckedByHandler, Safe),
         route!(safety::files, CheckedByHandler, Safe),
+        route!(verify::start, CheckedByHandler, Ignored("a repeated request only reads the copies again")),
+        route!(verify::show, CheckedByHandler, Safe),
         route!(video::one, On(Video, Permission::Watch), Safe),
         route!(video::change, On(Video, Permission::Edit), Keyed),
         route!(fields::change, On(Video, Permission::Edit), Keyed),

@@ -4,6 +4,7 @@ pub mod alert;
 pub mod alpn;
 pub mod bandwidth;
 pub mod ca;
+pub mod check;
 pub mod join;
 pub mod node_status;
 pub mod raft;

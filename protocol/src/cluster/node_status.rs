@@ -21,7 +21,7 @@ pub struct StatusReport {
     pub cpu_permille: u16,
     pub memory_total_bytes: u64,
     pub memory_used_bytes: u64,
-    /// Size of the file system that holds the data folder.
+    /// Size of the file system that holds the data folder; see [`Self::limit_to`].
     pub disk_total_bytes: u64,
     pub disk_free_bytes: u64,
     /// Index of the last log entry applied to its copy of the catalogue.
@@ -69,9 +69,25 @@ pub struct StatusReport {
     /// The archives that it is configured for.
     #[since(4)]
     pub archives: Vec<ArchiveReport>,
+    /// The free space of the whole file system, if the node has a capacity.
+    #[since(4)]
+    pub file_system_free_bytes: Option<u64>,
     /// The conditions of alerts that only this node can check.
     #[since(4)]
     pub conditions: Vec<Condition>,
+}
+
+/// A node's configured capacity, and how much of it originals use.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Capacity {
+    pub size_bytes: u64,
+    pub used_bytes: u64,
+}
+
+impl Capacity {
+    pub const fn free_bytes(self) -> u64 {
+        self.size_bytes.saturating_sub(self.used_bytes)
+    }
 }
 
 /// One node's work on one archive.
@@ -110,6 +126,23 @@ impl StatusReport {
     pub fn room_bytes(&self) -> Option<u64> {
         let room_bytes = self.disk_free_bytes.saturating_sub(self.disk_reserve_bytes);
         (self.disk_total_bytes > 0).then_some(room_bytes)
+    }
+
+    /// Reports the disk as if it had only `capacity` and the reserve, so that the free space above
+    /// the reserve is always the space for originals.
+    pub fn limit_to(&mut self, capacity: Capacity) {
+        let reserve_bytes = self.disk_reserve_bytes;
+        let size_bytes = capacity.size_bytes.max(capacity.used_bytes);
+        let total_bytes = size_bytes.saturating_add(reserve_bytes);
+        let free_bytes = capacity.free_bytes().saturating_add(reserve_bytes);
+        self.file_system_free_bytes = Some(self.disk_free_bytes);
+        self.disk_total_bytes = self.disk_total_bytes.min(total_bytes);
+        self.disk_free_bytes = self.disk_free_bytes.min(free_bytes);
+    }
+
+    /// The free space for renders and renditions, to which a capacity doesn't apply.
+    pub fn free_for_renders_bytes(&self) -> u64 {
+        self.file_system_free_bytes.unwrap_or(self.disk_free_bytes)
     }
 
     /// A report with all values zero or empty.

@@ -111,10 +111,10 @@ impl Catalog {
     }
 
     /// Marks an original for freeing. Its copies may have been lost since they were verified, so
-    /// they are checked again.
+    /// they are checked again, and reads that have already begun don't count.
     pub(super) fn begin_freeing(&mut self, archival: &mut Archival) {
         (archival.local, archival.is_restoring) = (Local::Free, false);
-        for copy in archival.copies.iter_mut().filter(|copy| copy.is_intact()) {
+        for copy in archival.copies.iter_mut().filter(|copy| copy.is_intact() || copy.is_due) {
             self.make_due(copy);
         }
     }

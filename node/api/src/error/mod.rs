@@ -230,6 +230,11 @@ impl Error {
         )
     }
 
+    pub(super) fn verification_not_found() -> Self {
+        let detail = "This node doesn't know the verification. If the node has restarted, the verification didn't finish, so start it again.";
+        Self::new(StatusCode::NOT_FOUND, "verification_not_found", detail)
+    }
+
     pub(super) fn node_not_found(name: &str) -> Self {
         Self::new(
             StatusCode::NOT_FOUND,

@@ -8,3 +8,5 @@ pub(crate) mod usage;
 pub(crate) mod last_use;
 pub(crate) mod policies;
 pub(crate) mod import;
+pub(crate) mod verify;
+mod verify_run;

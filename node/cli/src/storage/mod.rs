@@ -6,3 +6,4 @@ pub(crate) mod selection;
 pub(crate) mod usage;
 pub(crate) mod policies;
 pub(crate) mod import;
+pub(crate) mod verify;

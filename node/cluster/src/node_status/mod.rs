@@ -31,6 +31,7 @@ use protocol::cluster::alert::Condition;
 use protocol::cluster::node_status::{
     ArchiveReport, Fingerprints, Hold, PauseReason, SiteTraffic, StatusReport, VitalsReply, WrongPasswords,
 };
+use protocol::cluster::node_status::Capacity;
 use protocol::cluster::throughput::Throughput;
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{ClusterId, NodeId};
@@ -134,6 +135,7 @@ pub struct Service {
     rest: watch::Sender<Option<PauseReason>>,
     rendering: Rendering,
     resting: IdleTime,
+    capacity: Reading<Option<Capacity>>,
     started_with: Option<Fingerprints>,
     archives: Reading<Vec<ArchiveReport>>,
     began: Timestamp,
@@ -270,6 +272,7 @@ impl Service {
             rest,
             rendering: Rendering::default(),
             resting,
+            capacity: Reading::new(|| None),
             started_with: None,
             archives: Reading::new(Vec::new),
             began: now(),
@@ -285,6 +288,11 @@ impl Service {
     /// Adds this node's work on its archives to its reports.
     pub fn report_archives(&mut self, archives: Reading<Vec<ArchiveReport>>) {
         self.archives = archives;
+    }
+
+    /// Limits the reported disk space to this node's capacity, if it has one.
+    pub fn report_capacity(&mut self, capacity: Reading<Option<Capacity>>) {
+        self.capacity = capacity;
     }
 
     /// The handle to give to the renderer.
@@ -364,6 +372,9 @@ impl Service {
         let options = &self.options;
         vitals.applied = *options.catalog.changes().borrow();
         vitals.disk_reserve_bytes = options.reserve_bytes;
+        if let Some(capacity) = self.capacity.read() {
+            vitals.limit_to(capacity);
+        }
         vitals.link_bytes_per_s = options.link.load(Ordering::Relaxed);
         vitals.links = links.all();
         vitals.cache_bytes = options.cache.read();

@@ -87,7 +87,7 @@ pub(crate) fn start(
     protocols = route_renditions(protocols, core, peers.clone());
 
     if core.node.has_catalogue() {
-        protocols = net::route_verifier(protocols, &peers, core.originals.store());
+        protocols = net::route_verifier(protocols, &peers, &core.originals);
     }
     protocols = net::route_offline(protocols, &peers, handles.ingest.exchange.clone());
     let (certificate, certificate_warnings) = watch::channel(Vec::new());

@@ -85,6 +85,7 @@ pub(crate) async fn start(
     .with_link(link.clone());
     let archives = archives::open(&config, &node, &catalog, &link)?;
     originals.store().read_archives(archives.clone());
+    let capacity = super::storage::limit(&node, &originals).await?;
     let origin = Origin::from_section(&config.origin, &data_dir, &environment)
         .context("cannot open the origin")?
         .unverified()
@@ -121,6 +122,7 @@ pub(crate) async fn start(
     let edge = edge.with_renditions(renditions.clone());
     status_service.report_settings(config.fingerprints(&node.name).unwrap_or_default());
     status_service.report_archives(archives::reports(&config, archives.clone()));
+    status_service.report_capacity(capacity);
     let render_status = status_service.rendering();
     services.add("node status", |stop| status_service.run(stop));
     services.add("binary upgrade", |stop| {

@@ -2,15 +2,31 @@
 
 use std::time::SystemTime;
 
-use node_base::runtime::now;
+use anyhow::Context as _;
+use node_base::runtime::{Reading, blocking, now};
 use node_storage::archive;
 use node_storage::blob;
 use node_storage::empty_trash;
+use protocol::cluster::node_status::Capacity;
 
 use super::core::Core;
 use crate::app::archives;
 use crate::app::identity;
 use crate::app::services::Services;
+
+/// Applies the node's capacity to its store, and returns it for the status reports.
+pub(super) async fn limit(
+    node: &node_base::config::Node,
+    originals: &blob::Fetcher,
+) -> anyhow::Result<Reading<Option<Capacity>>> {
+    let store = originals.store().clone();
+    if let Some(capacity) = node.capacity {
+        let (store, catalog) = (store.clone(), originals.catalog().clone());
+        let limited = blocking(move || store.limit(capacity.as_bytes(), catalog)).await;
+        limited.context("cannot measure the folder of originals")?;
+    }
+    Ok(Reading::new(move || store.capacity()))
+}
 
 pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> {
     let Core {
@@ -56,6 +72,11 @@ pub(crate) fn start(core: &Core, services: &mut Services) -> anyhow::Result<()> 
     });
     services.add_on_replica("free archived originals", |stop| {
         blob::sweep::free_archived(catalog.clone(), blobs.clone(), stop)
+    });
+    originals.check_copies_with(node_cluster::rpc::Client {
+        catalog: catalog.clone(),
+        cluster: core.identity.cluster(),
+        pool: core.net.pool(protocol::cluster::alpn::CHECK)?,
     });
     let replication = blob::replicate::Options {
         catalog: catalog.clone(),

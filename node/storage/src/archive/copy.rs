@@ -27,7 +27,7 @@ pub(super) type Source = BoxStream<'static, io::Result<Bytes>>;
 pub(super) trait Cluster: Sync {
     /// Streams the original of `task`. The stream fails instead of ending if the data is wrong.
     fn open<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, anyhow::Result<Source>>;
-    /// Whether the copy is still due with the epoch of `task`, according to the leader.
+    /// Whether the copy is still as `task` describes it, according to the leader.
     fn is_current<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool>;
     fn propose(&self, command: ArchiveCommand) -> BoxFuture<'_, anyhow::Result<()>>;
     fn now(&self) -> Timestamp;
@@ -75,7 +75,7 @@ pub(super) async fn run(
         return Ok(failures);
     }
     manifest::make_way(store, &batch.description).await?;
-    let outcomes = join_all(batch.tasks.iter().map(|task| process(cluster, target, task))).await;
+    let outcomes = join_all(batch.tasks.iter().map(|task| process(cluster, target, &batch.archive_id, task))).await;
     let (mut findings, mut verified) = (Vec::new(), Vec::new());
     for (task, outcome) in batch.tasks.iter().zip(outcomes) {
         match outcome {
@@ -136,36 +136,45 @@ async fn report(cluster: &dyn Cluster, findings: &[(&Task, Finding)]) -> anyhow:
     cluster.propose(ArchiveCommand::Report(reports.collect())).await
 }
 
-async fn process(cluster: &dyn Cluster, target: &Arc<Target>, task: &Task) -> anyhow::Result<Outcome> {
+async fn process(
+    cluster: &dyn Cluster,
+    target: &Arc<Target>,
+    archive_id: &str,
+    task: &Task,
+) -> anyhow::Result<Outcome> {
     let _turn = target.turns.acquire().await;
     let (store, original) = (&target.store, (task.blob, task.size_bytes));
     let progress = target.progress(task.blob);
-    // A damaged copy is replaced without reading it, unless it is the only one.
-    let replaces = task.copy.state == CopyState::Damaged && task.has_source;
-    if !replaces {
-        let found = read_back(store, &task.key, original, |done| progress.set(done)).await?;
-        match (found, task.copy.state) {
-            (Contents::Intact(hashes), _) => return accept(target, task, hashes).await,
-            (Contents::Missing, CopyState::Unwritten) => {}
-            (_, CopyState::Unwritten) => return Ok(Outcome::Found(Finding::Taken)),
-            (Contents::Frozen, CopyState::Online | CopyState::Cold) => {
-                return Ok(Outcome::Found(Finding::Frozen));
-            }
-            _ => return Ok(Outcome::Found(Finding::Damaged)),
+    // A repair replaces only the version that it finds damaged, and never another node's repair.
+    let is_repair = task.copy.state == CopyState::Damaged && task.has_source;
+    let standing = if is_repair { store.head(&task.key).await? } else { None };
+    let found = read_back(store, &task.key, original, |done| progress.set(done)).await?;
+    let replaces = match (found, task.copy.state) {
+        (Contents::Intact(hashes), _) => return accept(target, task, hashes).await,
+        (Contents::Missing, state) if is_repair || state == CopyState::Unwritten => None,
+        (_, CopyState::Unwritten) => return Ok(Outcome::Found(Finding::Taken)),
+        (Contents::Frozen, CopyState::Online | CopyState::Cold) => {
+            return Ok(Outcome::Found(Finding::Frozen));
         }
-    }
+        _ if is_repair => standing,
+        _ => return Ok(Outcome::Found(Finding::Damaged)),
+    };
     let mut written = 0;
     let source = cluster.open(task).await?.inspect_ok(|bytes| {
         written += bytes.len() as u64;
         progress.set(written / 2);
     });
-    // Another node may have finished this copy, and the nodes may rely on it by now.
-    let last_check = stream::once(cluster.is_current(task)).filter_map(|is_current| {
-        let outdated = || Err(io::Error::other("the request has changed"));
-        std::future::ready((!is_current).then(outdated))
-    });
-    let source = source.chain(last_check).boxed();
-    if !(store.put_stream(&task.key, task.size_bytes, source, replaces)).await? {
+    let last_check = async {
+        // Another node may have finished this copy, and the nodes may rely on it by now.
+        if !cluster.is_current(task).await {
+            return Err(io::Error::other("the request has changed"));
+        }
+        // A file in an empty mount point would be read back intact, and then be hidden by the mount.
+        let marker = marker::identify(store, &task.copy.archive, Some(archive_id)).await;
+        marker.map(|_| Bytes::new()).map_err(io::Error::other)
+    };
+    let source = source.chain(stream::once(last_check)).boxed();
+    if !(store.put_stream(&task.key, task.size_bytes, source, replaces.as_ref())).await? {
         bail!("another node has just written it");
     }
     let half = |done: u64| progress.set(u64::midpoint(task.size_bytes, done));

@@ -272,7 +272,7 @@ impl Cluster for Options {
         Box::pin(async move {
             let is_due = |catalog: &Catalog| {
                 let mut copies = catalog.original(task.video).into_iter().flat_map(|it| it.archive_copies());
-                copies.any(|copy| copy.is_due && copy.epoch == task.copy.epoch)
+                copies.any(|copy| *copy == task.copy)
             };
             self.catalog().linearize().await.is_ok() && self.catalog().read(is_due)
         })

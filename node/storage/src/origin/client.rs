@@ -21,7 +21,7 @@ use object_store::client::{
     HttpResponseBody, HttpService,
 };
 use object_store::{ClientConfigKey, ClientOptions};
-use reqwest::header::{HeaderValue, IF_NONE_MATCH};
+use reqwest::header::{HeaderValue, IF_MATCH, IF_NONE_MATCH};
 use tokio::time::Sleep;
 
 use super::Error;
@@ -46,6 +46,8 @@ tokio::task_local! {
     /// Makes the completion of an S3 multipart upload fail if the object exists. `object_store` has
     /// no option for that, and passes no extensions to that request.
     pub(super) static CREATES_ONLY: bool;
+    /// Makes it fail unless the object has this entity tag.
+    pub(super) static REPLACES_ONLY: Option<String>;
 }
 
 /// Creates clients for one store.
@@ -169,6 +171,13 @@ impl Client {
         if has_upload && CREATES_ONLY.try_with(|it| *it).unwrap_or(false) {
             let any = HeaderValue::from_static("*");
             request.headers_mut().insert(IF_NONE_MATCH, any);
+        }
+        if has_upload
+            && request.method() == reqwest::Method::POST
+            && let Ok(Some(tag)) = REPLACES_ONLY.try_with(Clone::clone)
+            && let Ok(tag) = HeaderValue::from_str(&tag)
+        {
+            request.headers_mut().insert(IF_MATCH, tag);
         }
         let class: Option<Class> = parts.extensions.get().copied();
         let class = class.unwrap_or_else(|| self.link.default_class());

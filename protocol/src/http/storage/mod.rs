@@ -4,3 +4,4 @@ pub mod originals;
 pub mod usage;
 pub mod policies;
 pub mod import;
+pub mod verify;

@@ -4,3 +4,4 @@ mod originals;
 mod usage;
 pub(super) mod policies;
 mod alerts;
+mod verify;

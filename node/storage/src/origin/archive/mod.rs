@@ -8,14 +8,14 @@ mod tests;
 use std::io;
 
 use bytes::Bytes;
-use futures::stream::BoxStream;
+use futures::stream::{self, BoxStream, StreamExt as _};
 use node_base::config;
 use object_store::{Attribute, Attributes, PutMode};
 use protocol::time::Timestamp;
 pub(super) use staging::STAGING_FOLDER;
 
 use super::upload::Source;
-use super::{Environment, Error, Origin, UnfinishedList, mark, open};
+use super::{Environment, Error, ObjectInfo, Origin, UnfinishedList, client, mark, open};
 use crate::bandwidth::{Class, Link};
 
 const DAY_MS: i64 = 86_400_000;
@@ -57,8 +57,9 @@ impl Origin {
     /// Writes a file in constant memory; durable once this returns. Nothing appears at `key` unless
     /// `source` ends without an error after exactly `size_bytes`.
     ///
-    /// Returns false if the key exists and `replaces` is false. That check is atomic with S3's
-    /// conditional puts and on most file systems; otherwise it comes just before the commit.
+    /// `replaces` is the only version that may be overwritten. If the key has another one, this
+    /// returns false or fails. That check is atomic with S3's conditional puts, and for a new file on
+    /// most file systems; otherwise it comes just before the commit.
     ///
     /// # Errors
     /// The source or the store fails.
@@ -67,23 +68,36 @@ impl Origin {
         key: &str,
         size_bytes: u64,
         source: BoxStream<'_, io::Result<Bytes>>,
-        replaces: bool,
+        replaces: Option<&ObjectInfo>,
     ) -> Result<bool, Error> {
-        let mut source = Source::new(source, size_bytes);
+        let is_unchanged = async {
+            if replaces.is_some() {
+                let found = self.head(key).await.map_err(io::Error::other)?;
+                if found.as_ref() != replaces {
+                    return Err(io::Error::other("the file that it replaces has changed"));
+                }
+            }
+            Ok(Bytes::new())
+        };
+        let mut source = Source::new(source.chain(stream::once(is_unchanged)).boxed(), size_bytes);
         if let Some(mount) = &self.inner.folder {
-            return self.put_staged(mount, key, source, replaces).await;
+            return self.put_staged(mount, key, source, replaces.is_some()).await;
         }
         let attributes = self.online_class();
+        let condition = replaces.map(|it| it.version.clone());
+        let condition = condition.filter(|it| self.inner.conditional_put && it.e_tag.is_some());
         if size_bytes > self.inner.part_bytes {
-            let written = Box::pin(self.put_parts(key, source, attributes, replaces));
-            return Ok(written.await?.is_some());
+            let is_s3 = self.inner.provider.is_some_and(config::Provider::speaks_s3);
+            let tag = condition.filter(|_| is_s3).and_then(|it| it.e_tag);
+            let written = Box::pin(self.put_parts(key, source, attributes, replaces.is_some()));
+            return Ok(client::REPLACES_ONLY.scope(tag, written).await?.is_some());
         }
         let payload = source.read(size_bytes).await?;
         source.finish().await?;
         let mode = match (replaces, self.inner.conditional_put) {
-            (false, true) => PutMode::Create,
-            (false, false) if self.head(key).await?.is_some() => return Ok(false),
-            _ => PutMode::Overwrite,
+            (None, true) => PutMode::Create,
+            (None, false) if self.head(key).await?.is_some() => return Ok(false),
+            _ => condition.map_or(PutMode::Overwrite, PutMode::Update),
         };
         self.put_if(key, payload, attributes, mode).await
     }

@@ -30,7 +30,8 @@ fn bytes(text: &'static str) -> BoxStream<'static, io::Result<Bytes>> {
 }
 
 async fn put(origin: &Origin, text: &'static str, replaces: bool) -> Result<bool, Error> {
-    (origin.put_stream(KEY, text.len() as u64, bytes(text), replaces)).await
+    let standing = if replaces { origin.head(KEY).await? } else { None };
+    (origin.put_stream(KEY, text.len() as u64, bytes(text), standing.as_ref())).await
 }
 
 #[tokio::test]
@@ -50,7 +51,7 @@ async fn only_a_complete_stream_is_committed_and_nothing_is_overwritten() {
                 (size, bytes(text).chain(bytes("!")).boxed()),
                 (size + 1, bytes(text)),
             ] {
-                origin.put_stream(KEY, size, source, true).await.unwrap_err();
+                origin.put_stream(KEY, size, source, None).await.unwrap_err();
                 assert_eq!(origin.size(KEY).await.unwrap(), None);
             }
             assert!(put(&origin, text, false).await.unwrap());
@@ -85,7 +86,7 @@ async fn a_dropped_upload_is_aborted() {
         stop.cancel();
         std::future::pending().await
     });
-    let put = origin.put_stream(KEY, 8, bytes("12345678").chain(end).boxed(), false);
+    let put = origin.put_stream(KEY, 8, bytes("12345678").chain(end).boxed(), None);
     assert!(stop.run_until_cancelled(put).await.is_none());
     while store.open_uploads() > 0 {
         tokio::task::yield_now().await;
