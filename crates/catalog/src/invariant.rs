@@ -88,7 +88,11 @@ fn archives_are_consistent(catalog: &Catalog, found: &mut Violations) {
         }
     }
     for job in catalog.jobs().filter(|job| job.is_parked) {
-        found.require(job.state == State::Waiting, "only queued jobs are parked", job.id);
+        found.require(
+            job.state == State::Waiting,
+            "only queued jobs are parked",
+            job.id,
+        );
     }
 }
 

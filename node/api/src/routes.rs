@@ -22,8 +22,8 @@ use crate::access::{
     users,
 };
 use crate::cluster::{
-    alerts, backup, ca, connection, format_level, health, membership, metrics, node, origin_sweep, pool,
-    sites,
+    alerts, backup, ca, connection, format_level, health, membership, metrics, node, origin_sweep,
+    pool, sites,
 };
 use crate::editing::timeline_import::one_step;
 use crate::editing::{
@@ -41,10 +41,10 @@ use crate::render::{audio_choice, job, rerender};
 use crate::review::{comment, drawing, guest, inbox, review_link, version};
 use crate::server::{idempotency_header, middleware};
 use crate::storage::import;
-use crate::storage::{archives, originals, status as originals_status};
-use crate::storage::usage;
 use crate::storage::policies;
+use crate::storage::usage;
 use crate::storage::verify;
+use crate::storage::{archives, originals, status as originals_status};
 use crate::upload::{card, card_match, link as upload_link, quic, tus};
 
 /// The path of the API. The annotations of its handlers include it.

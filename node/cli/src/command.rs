@@ -6,11 +6,11 @@ use clap::Subcommand;
 
 use crate::editing::timeline_import;
 use crate::output::interruptible;
-use storage::usage;
 use crate::{
     Error, Shared, access, block_on, cluster, editing, examples, library, notify, playback, render,
     review, storage, upload,
 };
+use storage::usage;
 
 /// Other words that users try for the standard verbs.
 const SYNONYMS: [(&str, &str); 4] = [

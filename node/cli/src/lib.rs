@@ -17,8 +17,8 @@ pub mod progress;
 mod prompt;
 mod render;
 mod review;
-mod storage;
 pub mod secret;
+mod storage;
 pub mod table;
 mod upload;
 

@@ -244,7 +244,10 @@ pub(super) fn alert_sentences(alert: &Alert, has_ended: bool) -> String {
     if has_ended {
         return format!("Resolved: {}", alert.summary);
     }
-    format!("Alert ({}): {} {}", alert.severity, alert.summary, alert.advice)
+    format!(
+        "Alert ({}): {} {}",
+        alert.severity, alert.summary, alert.advice
+    )
 }
 
 /// Escapes text for Slack and HTML. Otherwise `<!channel>` would notify the whole channel.

@@ -120,7 +120,11 @@ impl Scanner {
     }
 }
 
-async fn apply(catalog: &Handle, policies: &[Policy], files: &[VideoId]) -> Result<(), raft::Error> {
+async fn apply(
+    catalog: &Handle,
+    policies: &[Policy],
+    files: &[VideoId],
+) -> Result<(), raft::Error> {
     let now = catalog.now();
     for policy in policies {
         for command in catalog.read(|all| all.policy_commands(policy, files, now)) {

@@ -5,7 +5,7 @@ use protocol::id::{CardId, JobId, NodeId, VideoId};
 
 use super::import::ImportFiles;
 use super::index::ArchiveIndex;
-use super::{    Archival, Archive, ArchiveCopy, Details, FolderId, Local, Report};
+use super::{Archival, Archive, ArchiveCopy, Details, FolderId, Local, Report};
 use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
@@ -147,7 +147,9 @@ impl Catalog {
         if let Some(site) = site.filter(|site| !self.allows_original_at(file.project, site)) {
             return Err(Refusal::ExcludedSite(site.clone()));
         }
-        let copies = file.archive_copies().filter(|it| it.archive == archive.name);
+        let copies = file
+            .archive_copies()
+            .filter(|it| it.archive == archive.name);
         let places = self.places(file, card);
         let lacks_copy = (places.iter()).any(|at| !copies.clone().any(|it| self.is_at(it, at)));
         if lacks_copy && file.is_cold() {
@@ -162,7 +164,11 @@ impl Catalog {
         items: Vec<T>,
         mut change: impl FnMut(&mut Self, T) -> bool,
     ) -> Result<Reply, Rejection> {
-        limits::at_most("the number of files", count(items.len()), count(FILES_AT_ONCE))?;
+        limits::at_most(
+            "the number of files",
+            count(items.len()),
+            count(FILES_AT_ONCE),
+        )?;
         let mut reply = Reply::Already;
         for item in items {
             if change(self, item) {
@@ -226,7 +232,8 @@ impl Catalog {
         }
         let mut folders = self.archive.folders.values();
         let has_policy = self.storage_policies().any(|it| it.archive == name);
-        if archive.nodes.is_empty() && !has_policy && !folders.any(|folder| folder.archive == name) {
+        if archive.nodes.is_empty() && !has_policy && !folders.any(|folder| folder.archive == name)
+        {
             self.archive.archives.remove(&name);
         } else {
             self.archive.archives.insert(name, archive);
@@ -304,7 +311,12 @@ impl Catalog {
         })
     }
 
-    fn verify_in_archives(&mut self, context: &mut Context, id: VideoId, name: Option<&str>) -> bool {
+    fn verify_in_archives(
+        &mut self,
+        context: &mut Context,
+        id: VideoId,
+        name: Option<&str>,
+    ) -> bool {
         self.change_archival(context, id, |catalog, archival| {
             for copy in &mut archival.copies {
                 let is_selected = name.is_none_or(|name| name == copy.archive);

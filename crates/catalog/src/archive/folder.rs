@@ -138,11 +138,12 @@ impl Catalog {
     /// The due copies in a folder, each with its original.
     pub fn due_copies(&self, folder: FolderId) -> impl Iterator<Item = (&Video, &ArchiveCopy)> {
         let ids = self.archive_index().due.get(&folder).into_iter().flatten();
-        ids.filter_map(|id| self.original(*id)).flat_map(move |file| {
-            let copies = file.archive_copies();
-            let due = copies.filter(move |copy| copy.is_due && copy.folder == folder);
-            due.map(move |copy| (file, copy))
-        })
+        ids.filter_map(|id| self.original(*id))
+            .flat_map(move |file| {
+                let copies = file.archive_copies();
+                let due = copies.filter(move |copy| copy.is_due && copy.folder == folder);
+                due.map(move |copy| (file, copy))
+            })
     }
 
     /// The files that have yet to be deleted from a folder.
@@ -178,7 +179,12 @@ impl Catalog {
     }
 
     /// Returns the folder for new files of `owner`, and creates it if needed.
-    pub(super) fn open_folder(&mut self, archive: &str, project: ProjectId, owner: Owner) -> FolderId {
+    pub(super) fn open_folder(
+        &mut self,
+        archive: &str,
+        project: ProjectId,
+        owner: Owner,
+    ) -> FolderId {
         let key = (archive.to_owned(), project, owner);
         if let Some(id) = self.archive.open_folders.get(&key) {
             return *id;
@@ -227,9 +233,17 @@ impl Catalog {
     }
 
     /// Moves a folder whose path belongs to something else in the archive.
-    pub(super) fn folder_taken(&mut self, context: &mut Context, id: FolderId, number: u64) -> Reply {
+    pub(super) fn folder_taken(
+        &mut self,
+        context: &mut Context,
+        id: FolderId,
+        number: u64,
+    ) -> Reply {
         let folder = self.archive_folder(id);
-        let Some(folder) = folder.filter(|it| it.number == number && !it.is_used).cloned() else {
+        let Some(folder) = folder
+            .filter(|it| it.number == number && !it.is_used)
+            .cloned()
+        else {
             return Reply::Already;
         };
         self.archive.number_folder(folder);
@@ -257,7 +271,8 @@ impl Catalog {
             return;
         };
         for copy in &archival.copies {
-            let is_retained = (self.archive(&copy.archive)).is_some_and(|it| it.details.is_retained);
+            let is_retained =
+                (self.archive(&copy.archive)).is_some_and(|it| it.details.is_retained);
             self.archive.put_deletion(Deletion {
                 folder: copy.folder,
                 name: copy.name(),
@@ -294,7 +309,10 @@ impl Catalog {
 
 /// `object_store` takes a name that ends with `#` and digits for one of its temporary files.
 pub(super) fn storable(path: String) -> String {
-    match path.trim_end_matches(|it: char| it.is_ascii_digit()).strip_suffix('#') {
+    match path
+        .trim_end_matches(|it: char| it.is_ascii_digit())
+        .strip_suffix('#')
+    {
         Some(start) => format!("{start}_{}", &path[start.len() + 1..]),
         None => path,
     }

@@ -62,7 +62,8 @@ impl Catalog {
             return Some(Wait::Archives { found, required });
         }
         let mut sites = self.site_rules(file.project).originals.iter();
-        if let Some(site) = sites.find(|site| !archives.iter().any(|it| self.is_at_site(it, site))) {
+        if let Some(site) = sites.find(|site| !archives.iter().any(|it| self.is_at_site(it, site)))
+        {
             return Some(Wait::Site(site.clone()));
         }
         let has_copy = |place| (file.archive_copies()).any(|copy| self.is_at(copy, place));
@@ -91,7 +92,9 @@ impl Catalog {
     /// Whether [`super::ArchiveCommand::Free`] would change `file` at `now`.
     pub fn is_ready_to_free(&self, file: &Video, now: Timestamp) -> bool {
         match file.archival.as_deref().map(|archival| archival.local) {
-            Some(Local::Free) => !file.copies.is_empty() && self.wait_before_freeing(file).is_none(),
+            Some(Local::Free) => {
+                !file.copies.is_empty() && self.wait_before_freeing(file).is_none()
+            }
             Some(Local::Until(until)) => until <= now && !self.has_unfinished_jobs(file),
             Some(Local::Keep) | None => false,
         }
@@ -114,14 +117,21 @@ impl Catalog {
     /// they are checked again, and reads that have already begun don't count.
     pub(super) fn begin_freeing(&mut self, archival: &mut Archival) {
         (archival.local, archival.is_restoring) = (Local::Free, false);
-        for copy in archival.copies.iter_mut().filter(|copy| copy.is_intact() || copy.is_due) {
+        for copy in archival
+            .copies
+            .iter_mut()
+            .filter(|copy| copy.is_intact() || copy.is_due)
+        {
             self.make_due(copy);
         }
     }
 
     pub(super) fn free(&mut self, context: &mut Context, id: VideoId) -> bool {
         let file = self.original(id);
-        let Some(mut file) = file.filter(|it| self.is_ready_to_free(it, context.at)).cloned() else {
+        let Some(mut file) = file
+            .filter(|it| self.is_ready_to_free(it, context.at))
+            .cloned()
+        else {
             return false;
         };
         let is_recent = |at: Timestamp| context.at.since(at) <= FRESH_FOR;
@@ -144,8 +154,13 @@ impl Catalog {
         ids.extend(file.pack().map(|pack| pack.sequence));
         for slot in file.slots.iter().filter(|_| !file.is_media()) {
             let clips = self.clips_of(slot).map(|(_, clip)| clip);
-            ids.extend(clips.filter(|it| it.shown_from == Some(file.id)).map(|it| it.id));
+            ids.extend(
+                clips
+                    .filter(|it| it.shown_from == Some(file.id))
+                    .map(|it| it.id),
+            );
         }
-        ids.into_iter().filter_map(|id| self.video(id).map(AsRef::as_ref))
+        ids.into_iter()
+            .filter_map(|id| self.video(id).map(AsRef::as_ref))
     }
 }

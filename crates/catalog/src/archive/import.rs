@@ -169,7 +169,11 @@ impl Catalog {
                     folder,
                     path: file.path.clone(),
                     number: file.number,
-                    state: if is_cold { CopyState::Cold } else { CopyState::Online },
+                    state: if is_cold {
+                        CopyState::Cold
+                    } else {
+                        CopyState::Online
+                    },
                     is_due: false,
                     epoch: self.archive.next_number(),
                     verified_at,
@@ -188,7 +192,11 @@ impl Catalog {
     }
 
     fn project_to_import(&self, request: &ImportFiles) -> ProjectId {
-        if self.has_users() { request.folder.project } else { ProjectId::LIBRARY }
+        if self.has_users() {
+            request.folder.project
+        } else {
+            ProjectId::LIBRARY
+        }
     }
 
     fn can_import_into(&self, by: Option<Actor>, id: ProjectId) -> bool {
@@ -219,10 +227,13 @@ impl Catalog {
         // Most folders are open, which saves the scan.
         let open = self.archive.open_folders.get(&new.owner_key());
         let open = open.and_then(|id| self.archive.folders.get(id));
-        let found = open.into_iter().chain(self.archive.folders.values()).find(|it| {
-            (&it.owner, it.number, &it.base, &it.archive)
-                == (&new.owner, new.number, &new.base, &new.archive)
-        });
+        let found = open
+            .into_iter()
+            .chain(self.archive.folders.values())
+            .find(|it| {
+                (&it.owner, it.number, &it.base, &it.archive)
+                    == (&new.owner, new.number, &new.base, &new.archive)
+            });
         found.map(|it| Some(it.id)).ok_or(Skip::Conflict)
     }
 
@@ -234,7 +245,10 @@ impl Catalog {
         file: &FileInfo,
     ) -> Result<(), Skip> {
         let is_valid = check_path(&file.path).is_ok()
-            && file.card_path.as_deref().is_none_or(|it| check_path(it).is_ok())
+            && file
+                .card_path
+                .as_deref()
+                .is_none_or(|it| check_path(it).is_ok())
             && limits::check_filename(&file.filename, &self.settings).is_ok()
             && (file.number > 0 && file.size_bytes > 0 && file.xxh64.len() == 16)
             && file.pack.is_some() == request.sequence().is_some()
@@ -267,12 +281,17 @@ impl Catalog {
             let project = self.project_to_import(request);
             match self.video(info.id) {
                 Some(video) => {
-                    self.can_import_into(by, video.project) && self.project_for_pack(info.id).is_ok()
+                    self.can_import_into(by, video.project)
+                        && self.project_for_pack(info.id).is_ok()
                 }
-                None => self.find_sequence(project, &info.folder, &pattern(info)).is_none(),
+                None => self
+                    .find_sequence(project, &info.folder, &pattern(info))
+                    .is_none(),
             }
         } else {
-            let other = request.slot(file.card_path.as_ref()).and_then(|it| self.file_at(&it));
+            let other = request
+                .slot(file.card_path.as_ref())
+                .and_then(|it| self.file_at(&it));
             let other = other.and_then(|id| self.video(id));
             if other.is_some_and(|it| it.blob == Some(file.blake3)) {
                 return Err(Skip::Known);
@@ -305,7 +324,9 @@ impl Catalog {
                 .or_else(|_| create(project.to_string()))?;
         }
         // A project that is older than the index has its own, current settings.
-        let imported = self.project(project).filter(|it| it.created_at >= request.recorded_at);
+        let imported = self
+            .project(project)
+            .filter(|it| it.created_at >= request.recorded_at);
         if let Some(imported) = imported {
             let change = ChangeProject {
                 project,
@@ -420,7 +441,9 @@ impl Catalog {
         video: Option<VideoId>,
         path: Option<&String>,
     ) -> bool {
-        let slot = request.slot(path).filter(|slot| self.file_at(slot).is_none());
+        let slot = request
+            .slot(path)
+            .filter(|slot| self.file_at(slot).is_none());
         let Some((card, slot)) = request.card().zip(slot) else {
             return false;
         };

@@ -19,8 +19,8 @@ use std::sync::Arc;
 
 use imbl::{OrdMap, OrdSet};
 use protocol::Record;
-use protocol::id::{NodeId, ProjectId};
 use protocol::id::PolicyId;
+use protocol::id::{NodeId, ProjectId};
 use protocol::name::numbered;
 use protocol::time::Timestamp;
 
@@ -170,7 +170,12 @@ impl ArchiveTables {
             .chain(folders.map(ArchiveRecord::Folder))
             .chain(self.policies.values().cloned().map(ArchiveRecord::Policy))
             .chain(self.use_recorded_since.map(ArchiveRecord::UseRecordedSince))
-            .chain(self.deletions.values().cloned().map(ArchiveRecord::Deletion))
+            .chain(
+                self.deletions
+                    .values()
+                    .cloned()
+                    .map(ArchiveRecord::Deletion),
+            )
     }
 
     pub(crate) fn load(&mut self, record: ArchiveRecord) {

@@ -47,7 +47,11 @@ impl Catalog {
         let is_cold = (self.archive(&copy.archive)).is_some_and(|it| it.details.is_cold);
         match (report.finding, copy.state) {
             (Finding::Intact | Finding::ReadyToFreeze, _) => {
-                copy.state = if is_cold { CopyState::Cold } else { CopyState::Online };
+                copy.state = if is_cold {
+                    CopyState::Cold
+                } else {
+                    CopyState::Online
+                };
                 (copy.verified_at, copy.checked_at) = (Some(context.at), Some(context.at));
                 copy.is_due = report.finding == Finding::ReadyToFreeze;
                 self.mark_used(&copy);
@@ -73,7 +77,10 @@ impl Catalog {
         if report.finding == Finding::Damaged && !file.can_repair_archives() {
             // Reading it again would find the same. A new copy on a node makes it due.
             let copies = file.archival.iter_mut().flat_map(|it| &mut it.copies);
-            copies.skip(position).take(1).for_each(|it| it.is_due = false);
+            copies
+                .skip(position)
+                .take(1)
+                .for_each(|it| it.is_due = false);
         }
         let is_lost = self.lacks_original(&file);
         self.put_original(context, file);

@@ -156,7 +156,11 @@ impl Catalog {
         needed
     }
 
-    fn over_limit(&self, needed: &BTreeMap<String, u64>, now: Timestamp) -> Option<(&Archive, u64)> {
+    fn over_limit(
+        &self,
+        needed: &BTreeMap<String, u64>,
+        now: Timestamp,
+    ) -> Option<(&Archive, u64)> {
         needed.iter().find_map(|(name, bytes)| {
             let archive = self.archive(name)?;
             let total = archive.recalled_bytes(now).saturating_add(*bytes);

@@ -25,14 +25,23 @@ impl Catalog {
     pub fn files_in(&self, scope: &Scope, is_done: impl Fn(&Video) -> bool) -> Selection {
         let mut files = Selection::new();
         let mut cards = BTreeSet::new();
-        let on_cards = scope.cards.iter().flat_map(|card| self.files_of_card(*card));
+        let on_cards = scope
+            .cards
+            .iter()
+            .flat_map(|card| self.files_of_card(*card));
         let on_cards = on_cards.map(|(_, file)| file.as_ref());
         let videos = scope.videos.iter().filter_map(|id| self.original(*id));
         for video in videos.chain(on_cards.filter(|file| file.is_media())) {
             cards.extend(video.slots.iter().map(|slot| slot.card));
-            let all = self.sources(video).chain(self.packs_of(video.id)).chain([video]);
+            let all = self
+                .sources(video)
+                .chain(self.packs_of(video.id))
+                .chain([video]);
             let is_list = |it: &Video| it.sequence().is_some_and(|it| it.storage().is_none());
-            files.extend(all.filter(|file| !is_list(file)).map(|file| (file.id, None)));
+            files.extend(
+                all.filter(|file| !is_list(file))
+                    .map(|file| (file.id, None)),
+            );
         }
         cards.retain(|card| {
             let mut videos = self.files_of_card(*card).filter(|(_, it)| it.is_media());

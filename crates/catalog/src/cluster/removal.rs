@@ -45,10 +45,14 @@ impl Catalog {
             self.check_copies_without(node, &remains, &mut removal);
             self.check_ca_key_without(node, &remains, &mut removal);
             self.check_pool_tokens_without(node, &mut removal);
-            let own = self.archives().filter(|it| it.is_used && it.nodes.iter().eq([&node]));
+            let own = self
+                .archives()
+                .filter(|it| it.is_used && it.nodes.iter().eq([&node]));
             removal.warnings.extend(own.map(|archive| {
                 let name = &archive.name;
-                format!("No other node can read the archive {name}. Give another node access to it.")
+                format!(
+                    "No other node can read the archive {name}. Give another node access to it."
+                )
             }));
         }
         removal.is_safe = removal.warnings.is_empty();

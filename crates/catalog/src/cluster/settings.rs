@@ -139,7 +139,12 @@ impl Settings {
             1024,
         )?;
         within("copies", self.copies.into(), 1, 16)?;
-        within("archive_copies", self.archive_copies.unwrap_or(1).into(), 1, 16)?;
+        within(
+            "archive_copies",
+            self.archive_copies.unwrap_or(1).into(),
+            1,
+            16,
+        )?;
         let kept_ms = self.trash_kept_for.map_or(0, Span::as_millis);
         within_range("the time in the trash in ms", kept_ms, &TRASH_KEPT_MS)?;
         let formats = u64::try_from(self.raw.len()).unwrap_or(u64::MAX);

@@ -35,15 +35,30 @@ pub struct Event {
 #[repr(u8)]
 pub enum EventDetail {
     VideoReady = 0,
-    VideoFailed { why: String } = 1,
-    CommentCreated { marker: MarkerId, text: String } = 2,
-    CommentResolved { marker: MarkerId, text: String } = 3,
-    ApprovalSet { decision: Decision } = 4,
+    VideoFailed {
+        why: String,
+    } = 1,
+    CommentCreated {
+        marker: MarkerId,
+        text: String,
+    } = 2,
+    CommentResolved {
+        marker: MarkerId,
+        text: String,
+    } = 3,
+    ApprovalSet {
+        decision: Decision,
+    } = 4,
     VersionAdded = 5,
-    ShareOpened { share: ShareId } = 6,
+    ShareOpened {
+        share: ShareId,
+    } = 6,
     Test = 7,
     #[since(4)]
-    Alert { alert: Box<Alert>, has_ended: bool } = 8,
+    Alert {
+        alert: Box<Alert>,
+        has_ended: bool,
+    } = 8,
 }
 
 impl EventDetail {

@@ -353,7 +353,10 @@ impl Catalog {
             (true, _) => format!(" in the archives {archives}"),
             (false, _) => format!(", counting the archives ({archives}),"),
         };
-        let has = format!("The original has {}{in_archives}", verified_copies(found.available));
+        let has = format!(
+            "The original has {}{in_archives}",
+            verified_copies(found.available)
+        );
         let leaving = if found.lasting < found.available {
             " Copies on workers, on draining nodes and at excluded sites don't count."
         } else {

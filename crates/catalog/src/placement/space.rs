@@ -64,7 +64,8 @@ impl Catalog {
         }
         let (holders, others): (Vec<_>, Vec<_>) =
             (policy.nodes.iter()).partition(|(id, _)| holding.intact.contains(*id));
-        let is_short = holders.iter().filter(|it| room(*it.0).is_some()).count() < policy.required();
+        let is_short =
+            holders.iter().filter(|it| room(*it.0).is_some()).count() < policy.required();
         let mut full = Vec::new();
         for (id, site) in others {
             let is_missing = policy.sites.contains(site) && !holders.iter().any(|it| it.1 == site);

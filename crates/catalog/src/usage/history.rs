@@ -159,8 +159,14 @@ mod tests {
     fn the_growth_is_the_average_of_the_last_30_days() {
         assert_eq!(growth(2, |_| 100), None);
         assert_eq!(growth(3, |_| 100), Some(100));
-        assert_eq!(growth(60, |day| if day < 30 { 900 } else { 100 }), Some(100));
-        assert_eq!(growth(28, |day| if day % 7 < 2 { 350 } else { 0 }), Some(100));
+        assert_eq!(
+            growth(60, |day| if day < 30 { 900 } else { 100 }),
+            Some(100)
+        );
+        assert_eq!(
+            growth(28, |day| if day % 7 < 2 { 350 } else { 0 }),
+            Some(100)
+        );
         assert_eq!(growth(30, |_| 0), Some(0));
         assert_eq!(growth(30, |_| -100), Some(0));
     }

@@ -87,7 +87,12 @@ impl Catalog {
             ids.extend(self.packs_of(video.id).map(|pack| pack.id));
             ids.extend(video.span().parts.iter().copied());
         }
-        let is_shared = |file: &Video| file.span().owners.iter().any(|id| self.video(*id).is_some());
+        let is_shared = |file: &Video| {
+            file.span()
+                .owners
+                .iter()
+                .any(|id| self.video(*id).is_some())
+        };
         let mut sizes = BTreeMap::<Holding, u64>::new();
         for file in ids.into_iter().filter_map(|id| self.video(id)) {
             if let Some(holding) = Holding::of(file).filter(|_| !is_shared(file)) {

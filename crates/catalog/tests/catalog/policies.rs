@@ -65,7 +65,9 @@ impl Library {
     }
 
     fn put(&mut self, policy: Policy) {
-        self.apply(Command::Policy(PolicyCommand::Put(Box::new(policy.clone()))));
+        self.apply(Command::Policy(PolicyCommand::Put(Box::new(
+            policy.clone(),
+        ))));
         self.policy = policy;
     }
 
@@ -126,7 +128,13 @@ impl Library {
 #[test]
 fn an_old_video_is_freed_with_an_audit_entry() {
     let older_than = Some(days(10));
-    let mut library = Library::new(Policy { older_than, ..frees() }, 0);
+    let mut library = Library::new(
+        Policy {
+            older_than,
+            ..frees()
+        },
+        0,
+    );
     assert_eq!(library.on_day(9).plan(1), None);
     library.on_day(10).run();
     let catalog = &library.world.catalog;
@@ -139,7 +147,13 @@ fn an_old_video_is_freed_with_an_audit_entry() {
 #[test]
 fn use_counts_from_the_first_archive_and_wakes_nothing() {
     let unused_for = Some(days(10));
-    let mut library = Library::new(Policy { unused_for, ..frees() }, 100);
+    let mut library = Library::new(
+        Policy {
+            unused_for,
+            ..frees()
+        },
+        100,
+    );
     assert_eq!(library.on_day(109).plan(1), None);
     assert_eq!(library.on_day(110).plan(1), Some(Ok(())));
     let used = Command::Policy(PolicyCommand::Used(vec![video_id(1)]));
@@ -153,7 +167,11 @@ fn use_counts_from_the_first_archive_and_wakes_nothing() {
 fn a_restore_or_a_cancellation_lasts_for_30_days() {
     let restore = ArchiveCommand::Restore(vec![video_id(1)]);
     let cancel = ArchiveCommand::Cancel(vec![video_id(1)]);
-    for (policy, choice) in [(frees(), restore), (frees(), cancel.clone()), (copies(), cancel)] {
+    for (policy, choice) in [
+        (frees(), restore),
+        (frees(), cancel.clone()),
+        (copies(), cancel),
+    ] {
         let mut library = Library::new(policy, 0);
         let late = library.scan().remove(0);
         library.run();
@@ -172,7 +190,10 @@ fn the_trash_and_unfinished_uploads_are_skipped() {
     library.apply(commands::open(2, "b.mov", 1, NODE));
     assert_eq!(library.apply(late).reply, Ok(Reply::Already));
     assert_eq!(library.plan(1), None);
-    assert_eq!(library.plan(2), Some(Err(Skip::Refused(Refusal::Incomplete))));
+    assert_eq!(
+        library.plan(2),
+        Some(Err(Skip::Refused(Refusal::Incomplete)))
+    );
 }
 
 #[test]
@@ -194,11 +215,21 @@ fn a_card_is_copied_as_it_arrives_and_freed_when_it_is_complete() {
 
     // The card's other file waits for its last video.
     let unused_for = Some(days(10));
-    library.put(Policy { unused_for, ..frees() });
+    library.put(Policy {
+        unused_for,
+        ..frees()
+    });
     let used = Command::Policy(PolicyCommand::Used(vec![video_id(4)]));
     library.on_day(5).apply(used);
     library.on_day(10).run();
-    assert!(!library.world.catalog.video(video_id(2)).unwrap().leaves_nodes());
+    assert!(
+        !library
+            .world
+            .catalog
+            .video(video_id(2))
+            .unwrap()
+            .leaves_nodes()
+    );
     assert_eq!(library.on_day(16).plan(2), Some(Ok(())));
 }
 

@@ -22,7 +22,10 @@ use crate::state::{Api, LiveStats};
 pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<ArchiveInfo>> {
     let live = api.live.snapshot();
     axum::Json(Page::of_all(api.catalog.read(|catalog| {
-        let mut projects = catalog.projects().map(|it| it.id).chain([ProjectId::LIBRARY]);
+        let mut projects = catalog
+            .projects()
+            .map(|it| it.id)
+            .chain([ProjectId::LIBRARY]);
         if !access.0.is_admin
             && !projects.any(|id| permits(catalog, &access, Permission::Manage, id))
         {
@@ -33,7 +36,9 @@ pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
             let reports = live.vitals.values().flat_map(|report| &report.archives);
             names.extend(reports.map(|report| report.name.as_str()));
         }
-        let shown = names.into_iter().map(|name| info(catalog, &live, &access, name));
+        let shown = names
+            .into_iter()
+            .map(|name| info(catalog, &live, &access, name));
         shown.collect()
     })))
 }

@@ -53,7 +53,8 @@ pub(crate) async fn import_archive(
     Json(request): Json<ImportArchive>,
 ) -> Result<axum::Json<ArchiveImport>, Error> {
     let name = request.archive.as_str();
-    let is_cold = (api.catalog).read(|all| all.archive_or_refuse(name).map(|it| it.details.is_cold))?;
+    let is_cold =
+        (api.catalog).read(|all| all.archive_or_refuse(name).map(|it| it.details.is_cold))?;
     let archives = api.blobs.configured_archives();
     let Some((archives, target)) = archives.and_then(|it| Some((it, it.mounted(name)?))) else {
         return Err(api.catalog.read(|all| not_mounted(all, name)));
@@ -71,7 +72,9 @@ pub(crate) async fn import_archive(
         },
     };
     let began = Instant::now();
-    let indexes = manifest::all_indexes(import.store).await.map_err(|it| unreadable(&it))?;
+    let indexes = manifest::all_indexes(import.store)
+        .await
+        .map_err(|it| unreadable(&it))?;
     let until = Instant::now() + WORK_FOR.max(began.elapsed() * WORK_PER_LISTING);
     // The newest index of a folder comes first, so that the newest file gets a card's path. A hash
     // keeps the names of sealed projects out of the cursor.
@@ -86,7 +89,10 @@ pub(crate) async fn import_archive(
             import.result.next_cursor = Some(cursor);
             break;
         }
-        match manifest::read_index(import.store, &key).await.map_err(|it| unreadable(&it))? {
+        match manifest::read_index(import.store, &key)
+            .await
+            .map_err(|it| unreadable(&it))?
+        {
             Some(index) => import.index(index).await?,
             None => import.fail(&key, &"it is not a valid index"),
         }
@@ -113,11 +119,16 @@ impl Import<'_> {
             part.files = files.to_vec();
             self.files(part).await?;
         }
-        let empty: Vec<String> = index.empty.into_keys().filter(|_| !self.request.dry_run).collect();
+        let empty: Vec<String> = index
+            .empty
+            .into_keys()
+            .filter(|_| !self.request.dry_run)
+            .collect();
         for paths in empty.chunks(IMPORTED_AT_ONCE) {
             let mut part = none.clone();
             part.empty = paths.to_vec();
-            part.empty = (self.api.catalog).read(|all| all.empty_files_to_import(self.caller.by(), &part));
+            part.empty =
+                (self.api.catalog).read(|all| all.empty_files_to_import(self.caller.by(), &part));
             if !part.empty.is_empty() {
                 self.propose(part).await?;
             }
@@ -192,7 +203,9 @@ impl Import<'_> {
 
 fn not_mounted(catalog: &Catalog, name: &str) -> Error {
     let nodes = catalog.archive(name).into_iter().flat_map(|it| &it.nodes);
-    let nodes: Vec<&str> = nodes.filter_map(|id| Some(catalog.node(*id)?.name.as_str())).collect();
+    let nodes: Vec<&str> = nodes
+        .filter_map(|id| Some(catalog.node(*id)?.name.as_str()))
+        .collect();
     let remedy = if nodes.is_empty() {
         "No other node can either. Run `reelmesh doctor` to check it.".to_owned()
     } else {

@@ -116,7 +116,11 @@ enum Step {
 
 impl Step {
     const fn change_if(is_needed: bool) -> Self {
-        if is_needed { Self::Change } else { Self::Nothing }
+        if is_needed {
+            Self::Change
+        } else {
+            Self::Nothing
+        }
     }
 }
 
@@ -206,7 +210,9 @@ fn plan_archiving(api: &Api, access: &Access, request: &ArchiveOriginals) -> Res
     let target = (api.catalog).read(|all| all.archive_or_refuse(&request.archive).cloned())?;
     let frees = !request.keep_local;
     let is_done = |video: &Video| {
-        video.archive_copies().any(|copy| copy.archive == target.name)
+        video
+            .archive_copies()
+            .any(|copy| copy.archive == target.name)
             && (video.leaves_nodes() || !frees)
     };
     let files = selection::files(api, access, &scope, is_done);

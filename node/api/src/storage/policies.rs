@@ -28,7 +28,10 @@ const LISTED_MAX: usize = 100;
 /// List storage policies by name
 #[utoipa::path(get, path = "/api/v1/storage/policies", tag = "policies",
     responses((status = 200, body = Page<StoragePolicy>)))]
-pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<Page<StoragePolicy>> {
+pub(crate) async fn list(
+    State(api): State<Api>,
+    access: Access,
+) -> axum::Json<Page<StoragePolicy>> {
     let mut items: Vec<StoragePolicy> = api.catalog.read(|catalog| {
         let policies = visible(catalog, &access);
         policies.map(|policy| shown(catalog, policy)).collect()
@@ -194,7 +197,9 @@ fn visible<'a>(catalog: &'a Catalog, access: &'a Access) -> impl Iterator<Item =
 
 fn check_exists(api: &Api, access: &Access, id: PolicyId) -> Result<(), Error> {
     let exists = (api.catalog).read(|catalog| visible(catalog, access).any(|it| it.id == id));
-    exists.then_some(()).ok_or_else(|| Error::policy_not_found(id))
+    exists
+        .then_some(())
+        .ok_or_else(|| Error::policy_not_found(id))
 }
 
 fn validated(
@@ -244,7 +249,9 @@ async fn save(
     }
     let command = Command::Policy(PolicyCommand::Put(Box::new(policy.clone())));
     api.catalog.propose(caller, command).await?;
-    Ok(axum::Json(api.catalog.read(|catalog| shown(catalog, &policy))))
+    Ok(axum::Json(
+        api.catalog.read(|catalog| shown(catalog, &policy)),
+    ))
 }
 
 fn shown(catalog: &Catalog, policy: &Policy) -> StoragePolicy {

@@ -97,7 +97,10 @@ pub(super) fn room(
         project,
         ..Holding::default()
     });
-    let online = policy.nodes.keys().filter(|id| live.reachable.contains(*id));
+    let online = policy
+        .nodes
+        .keys()
+        .filter(|id| live.reachable.contains(*id));
     let reports = online.filter_map(|id| live.vitals.get(id));
     let free = reports.filter(|it| it.disk_total_bytes > 0).map(|it| {
         let bytes = it.disk_free_bytes.saturating_sub(it.disk_reserve_bytes);

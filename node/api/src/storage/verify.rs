@@ -150,7 +150,8 @@ fn prepare(
     for batch in files.chunks(BATCH) {
         api.catalog.read(|catalog| {
             for file in batch.iter().filter_map(|id| catalog.original(*id)) {
-                let lacks = |act: &Permission| !selection::permits(catalog, &access, *act, file.project);
+                let lacks =
+                    |act: &Permission| !selection::permits(catalog, &access, *act, file.project);
                 if let Some(act) = needed.filter(lacks) {
                     return Err(Error::lacks(act));
                 }
@@ -185,7 +186,8 @@ fn all_originals(api: &Api) -> Vec<VideoId> {
     let mut ids = Vec::new();
     loop {
         let (after, known) = (ids.last().copied(), ids.len());
-        (api.catalog).read(|all| ids.extend(all.originals_after(after).take(BATCH).map(|it| it.id)));
+        (api.catalog)
+            .read(|all| ids.extend(all.originals_after(after).take(BATCH).map(|it| it.id)));
         if ids.len() == known {
             return ids;
         }

@@ -185,9 +185,8 @@ impl Run {
             let online = self.api.live.reachable();
             let is_late = Instant::now() >= deadline;
             let can_read = |node: NodeId| !is_late && online.contains(&node);
-            let done: Vec<Pending> = catalog.read(|all| {
-                (pending.extract_if(.., |copy| copy.update(all, &can_read))).collect()
-            });
+            let done: Vec<Pending> = catalog
+                .read(|all| (pending.extract_if(.., |copy| copy.update(all, &can_read))).collect());
             for copy in done {
                 self.add(copy.row);
             }

@@ -73,11 +73,20 @@ pub(super) fn of_card(
 }
 
 fn summary(catalog: &Catalog, files: &[&Video]) -> Option<ArchivalSummary> {
-    let states = files.iter().filter_map(|file| Some((state(file, None)?, *file)));
+    let states = files
+        .iter()
+        .filter_map(|file| Some((state(file, None)?, *file)));
     let count = states.clone().count();
     let (state, worst) = states.max_by_key(|(state, _)| *state)?;
-    let names: BTreeSet<&str> = worst.archive_copies().map(|it| it.archive.as_str()).collect();
-    let noun = if names.len() == 1 { "archive" } else { "archives" };
+    let names: BTreeSet<&str> = worst
+        .archive_copies()
+        .map(|it| it.archive.as_str())
+        .collect();
+    let noun = if names.len() == 1 {
+        "archive"
+    } else {
+        "archives"
+    };
     let names: Vec<&str> = names.into_iter().collect();
     let place = format!("the {noun} {}", names.join(", "));
     let is_cold = files.iter().any(|file| file.is_cold());
@@ -121,7 +130,9 @@ fn copies(catalog: &Catalog, files: &[&Video]) -> Vec<ArchivedCopy> {
             };
             // The path has the names of the project and the card at the time of archiving.
             let folder = catalog.archive_folder(copy.folder).filter(|folder| {
-                let is_sealed = catalog.project(folder.project).is_some_and(|it| it.is_sealed);
+                let is_sealed = catalog
+                    .project(folder.project)
+                    .is_some_and(|it| it.is_sealed);
                 folder.project == file.project || !is_sealed
             });
             let shown = folders.entry(copy.folder).or_insert_with(|| ArchivedCopy {

@@ -168,7 +168,8 @@ impl Archive {
         } else if self.folder().is_some() {
             Some("a folder has no storage class; remove the key, and set cold = true for a tape")
         } else if self.url.starts_with("az://") {
-            let problem = "use \"Hot\", \"Cool\" or \"Cold\"; Azure's Archive tier is not supported";
+            let problem =
+                "use \"Hot\", \"Cool\" or \"Cold\"; Azure's Archive tier is not supported";
             (!["Hot", "Cool", "Cold"].contains(&class)).then_some(problem)
         } else if !class.chars().all(is_capital) {
             Some("write the class in capitals, such as \"STANDARD_IA\" or \"DEEP_ARCHIVE\"")
@@ -300,7 +301,11 @@ mod tests {
             ("url = '/nas'\nsite = 'x'", Some("x"), [local, None, None]),
             ("url = '/nas'\nnode = 'a'", Some("x"), [local, None, None]),
             ("url = 's3://a'", None, [remote, remote, None]),
-            ("url = 's3://a'\nsite = 'x'", Some("x"), [local, remote, None]),
+            (
+                "url = 's3://a'\nsite = 'x'",
+                Some("x"),
+                [local, remote, None],
+            ),
         ] {
             let config: Config = toml::from_str(&format!("{nodes}{section}")).unwrap();
             let found = config.nodes.iter().map(|node| {

@@ -54,7 +54,10 @@ impl Cluster {
     }
 }
 
-#[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
+#[expect(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "serde passes a reference"
+)]
 const fn is_one(number: &u32) -> bool {
     *number == 1
 }

@@ -107,7 +107,11 @@ pub fn change(settings: &Settings, changes: &Shared) -> Result<(Settings, Vec<Pr
             site::check(&sections)?;
             sites = site::to_catalog(&sections);
         } else if key == ARCHIVE_COPIES {
-            let copies = if value.is_null() { json!(1) } else { value.clone() };
+            let copies = if value.is_null() {
+                json!(1)
+            } else {
+                value.clone()
+            };
             file["cluster"]["archive_copies"] = copies;
         } else if let Some(name) = key.strip_prefix(PRESETS) {
             let mut preset = value.clone();

@@ -197,6 +197,9 @@ mod tests {
         let one = restart("[[watch]] and node.slots", "b");
         assert_eq!(file(own).restarts(&started), [one]);
         let archive = "[render]\nkeep_location = true\n[[archive]]\nnode = \"a\"\nurl = \"/nas\"";
-        assert_eq!(file(archive).restarts(&started), [restart("[[archive]]", "a")]);
+        assert_eq!(
+            file(archive).restarts(&started),
+            [restart("[[archive]]", "a")]
+        );
     }
 }

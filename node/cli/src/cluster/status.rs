@@ -79,8 +79,8 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
         let problems: Vec<_>;
         let of_server = findings::server_alerts(&client).await?;
         let found = findings::with_alerts(&client, &nodes, of_server.as_deref()).await?;
-        (advice, problems) = (found.into_iter())
-            .partition(|finding| finding.severity == Severity::Advice);
+        (advice, problems) =
+            (found.into_iter()).partition(|finding| finding.severity == Severity::Advice);
         all_alerts.extend(problems.iter().map(Finding::sentences));
         if of_server.is_none() {
             all_alerts.extend(offline_alerts(&nodes));

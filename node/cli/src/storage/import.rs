@@ -44,7 +44,14 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let files = |number: u64| unless_zero(number, table::count(number, "file"));
     let restored = format!("{} of image sequences", table::bytes(total.restore_bytes));
     let fields = [
-        (if args.dry_run { "To import" } else { "Imported" }, amount(&total)),
+        (
+            if args.dry_run {
+                "To import"
+            } else {
+                "Imported"
+            },
+            amount(&total),
+        ),
         ("To restore", unless_zero(total.restore_bytes, restored)),
         ("Projects", table::printable(&total.projects.join(", "))),
         ("Known", files(total.known)),
@@ -56,7 +63,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             print_notice(&table::printable(error));
         }
         if let Some(problem) = &total.archive_problem {
-            print_notice(&table::printable(&format!("The archive needs attention: {problem}.")));
+            print_notice(&table::printable(&format!(
+                "The archive needs attention: {problem}."
+            )));
         }
     }
     if total.failed > 0 {

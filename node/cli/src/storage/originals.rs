@@ -146,7 +146,13 @@ async fn archive(shared: &Shared, client: &Client, args: ArchiveArgs) -> Result<
     if args.wait {
         let goal = if args.keep { Goal::Copy } else { Goal::Archive };
         let (selection, archive) = (request.selection, Some(request.archive));
-        progress::wait(shared, client, &OriginalsStatusQuery { selection, archive }, goal).await?;
+        progress::wait(
+            shared,
+            client,
+            &OriginalsStatusQuery { selection, archive },
+            goal,
+        )
+        .await?;
     }
     check_skipped(&change, is_named)
 }
@@ -257,7 +263,9 @@ fn print(shared: &Shared, change: &OriginalsChange, headline: String) {
     }
     if change.videos_to_render > 0 {
         let videos = table::count(change.videos_to_render, "video");
-        lines.push(format!("The remaining renditions of {videos} are rendered first."));
+        lines.push(format!(
+            "The remaining renditions of {videos} are rendered first."
+        ));
     }
     lines.extend(change.kept_because.iter().map(progress::reason));
     if change.has_room == Some(false) {
@@ -285,7 +293,9 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     table::print_list(shared, &page.items, empty, head, |archive| {
         let details = archive.details.as_ref();
         let kind = if archive.is_cold { "cold" } else { "online" };
-        let retained = details.filter(|it| it.is_retained).map_or("", |_| ", retained");
+        let retained = details
+            .filter(|it| it.is_retained)
+            .map_or("", |_| ", retained");
         let state = match details {
             _ if !archive.is_available => "unreachable",
             Some(details) if !details.problems.is_empty() => "failing",
@@ -321,9 +331,14 @@ pub(crate) fn archive_facts(summary: &ArchivalSummary) -> Vec<(&'static str, Str
         let verified = (copy.verified_at)
             .map_or_else(String::new, |at| format!(", verified {}", table::time(at)));
         let path = copy.path.as_deref().unwrap_or("path hidden");
-        ("archive copy", format!("{}: {path} ({state}{verified})", copy.archive))
+        (
+            "archive copy",
+            format!("{}: {path} ({state}{verified})", copy.archive),
+        )
     });
-    let lines = [("archive", summary.detail.clone())].into_iter().chain(copies);
+    let lines = [("archive", summary.detail.clone())]
+        .into_iter()
+        .chain(copies);
     let lines = lines.map(|(label, text)| (label, table::printable(&text)));
     lines.collect()
 }
@@ -343,7 +358,10 @@ mod tests {
         };
         let line = "reelmesh originals archive a.mov --to nas";
         assert_eq!(server_and_archive(line), ["", "nas"]);
-        assert_eq!(server_and_archive(&format!("{line} --server b")), ["b", "nas"]);
+        assert_eq!(
+            server_and_archive(&format!("{line} --server b")),
+            ["b", "nas"]
+        );
         let line = "reelmesh --server b originals archive a.mov --to nas";
         assert_eq!(server_and_archive(line), ["b", "nas"]);
     }

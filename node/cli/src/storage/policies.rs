@@ -183,8 +183,11 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
 async fn find(client: &Client, name: &str) -> Result<StoragePolicy, Error> {
     let page: Page<StoragePolicy> = client.fetch(POLICIES, &[]).await?;
     resolve(page.items, name, Accept::AnyCase)?.ok_or_else(|| {
-        Error::new(Kind::NotFound, format!("there is no storage policy {name:?}"))
-            .hint("run `reelmesh storage policies ls` to list them")
+        Error::new(
+            Kind::NotFound,
+            format!("there is no storage policy {name:?}"),
+        )
+        .hint("run `reelmesh storage policies ls` to list them")
     })
 }
 

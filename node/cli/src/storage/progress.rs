@@ -70,8 +70,12 @@ impl Goal {
         } else {
             return Some(Ok(()));
         };
-        let hints = self.obstacles(status).map(|it| table::printable(&reason(it)));
-        Some(Err(hints.fold(Error::new(Kind::Failed, message), Error::hint)))
+        let hints = self
+            .obstacles(status)
+            .map(|it| table::printable(&reason(it)));
+        Some(Err(
+            hints.fold(Error::new(Kind::Failed, message), Error::hint)
+        ))
     }
 }
 
@@ -152,7 +156,11 @@ async fn follow(
     let expected = done.files + at_first.files;
     let (mut shown, mut permille) = (OriginalsStatus::default(), 0);
     loop {
-        for problem in status.problems.iter().filter(|it| !shown.problems.contains(it)) {
+        for problem in status
+            .problems
+            .iter()
+            .filter(|it| !shown.problems.contains(it))
+        {
             bars.warn(&table::printable(problem));
         }
         if let Some(outcome) = goal.outcome(&status, expected) {
@@ -214,7 +222,8 @@ mod tests {
             }],
             ..OriginalsStatus::default()
         };
-        let succeeds = |goal: Goal, status: OriginalsStatus| goal.outcome(&status, 1).map(|it| it.is_ok());
+        let succeeds =
+            |goal: Goal, status: OriginalsStatus| goal.outcome(&status, 1).map(|it| it.is_ok());
         assert_eq!(succeeds(Goal::Archive, waiting(true)), None);
         assert_eq!(succeeds(Goal::Archive, waiting(false)), Some(false));
         assert_eq!(succeeds(Goal::Copy, waiting(false)), Some(true));

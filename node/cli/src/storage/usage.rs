@@ -138,7 +138,8 @@ fn archive_row(archive: &ArchiveStorage) -> [String; 4] {
 
 /// Bars for the originals on nodes, including the trash, at even steps back from the last sample.
 fn chart(history: &[StorageSample]) -> Vec<[String; 3]> {
-    let stored = |it: &StorageSample| (it.total.originals_bytes).saturating_add(it.total.trash_bytes);
+    let stored =
+        |it: &StorageSample| (it.total.originals_bytes).saturating_add(it.total.trash_bytes);
     let step = history.len().div_ceil(CHART_ROWS).max(1);
     let shown: Vec<&StorageSample> = history.iter().rev().step_by(step).collect();
     let largest = shown.iter().copied().map(stored).max().unwrap_or(0).max(1);

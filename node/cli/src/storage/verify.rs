@@ -189,7 +189,8 @@ fn outcome(state: &Verification) -> Result<(), Error> {
         let error = failed("some copies are damaged, and no other copy could repair them");
         Err(error.hint("upload the files again, or restore them if they are in a cold archive"))
     } else if state.results.offline > 0 && !state.dry_run {
-        let error = failed("some copies couldn't be read, because their node or archive is offline");
+        let error =
+            failed("some copies couldn't be read, because their node or archive is offline");
         Err(error.hint("check `reelmesh status`, and run the command again"))
     } else {
         Ok(())

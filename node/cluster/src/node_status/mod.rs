@@ -28,10 +28,11 @@ pub use links::Speeds;
 use node_base::config::{Work, Zone};
 use node_base::runtime::{Reading, blocking, now};
 use protocol::cluster::alert::Condition;
-use protocol::cluster::node_status::{
-    ArchiveReport, Fingerprints, Hold, PauseReason, SiteTraffic, StatusReport, VitalsReply, WrongPasswords,
-};
 use protocol::cluster::node_status::Capacity;
+use protocol::cluster::node_status::{
+    ArchiveReport, Fingerprints, Hold, PauseReason, SiteTraffic, StatusReport, VitalsReply,
+    WrongPasswords,
+};
 use protocol::cluster::throughput::Throughput;
 use protocol::gpu::{GpuState, GpuStatus};
 use protocol::id::{ClusterId, NodeId};

@@ -138,7 +138,8 @@ impl Service {
                 holders.is_some_and(|it| it.last() == Some(&me))
             };
             // Frame lists are never archived.
-            let lost = lost.filter(|(it, _)| it.source == Source::Uploaded && it.archives.is_empty());
+            let lost =
+                lost.filter(|(it, _)| it.source == Source::Uploaded && it.archives.is_empty());
             lost.flat_map(|(_, videos)| videos)
                 .copied()
                 .filter(is_mine)

@@ -48,7 +48,11 @@ pub(super) struct Task {
 
 impl Batch {
     /// The next work in a folder, without the originals in `skipped`; `None` if there is none.
-    pub(super) fn next(catalog: &Catalog, id: FolderId, skipped: &BTreeSet<VideoId>) -> Option<Self> {
+    pub(super) fn next(
+        catalog: &Catalog,
+        id: FolderId,
+        skipped: &BTreeSet<VideoId>,
+    ) -> Option<Self> {
         let folder = catalog.archive_folder(id)?;
         let (mut tasks, mut bytes) = (Vec::new(), 0);
         for (file, copy) in (catalog.due_copies(id)).filter(|(it, _)| !skipped.contains(&it.id)) {
@@ -96,9 +100,11 @@ pub(super) fn writer(catalog: &Catalog, id: FolderId, online: &BTreeSet<NodeId>)
     let site = |node: NodeId| catalog.node(node).map(|node| &node.site);
     let holders: Vec<NodeId> = file.into_iter().flat_map(|it| it.intact_copies()).collect();
     let nodes = catalog.archive_nodes(&folder.archive, project);
-    nodes.filter(|node| online.contains(node)).min_by_key(|node| {
-        let is_far = !holders.iter().any(|holder| site(*holder) == site(*node));
-        let seed = [id.to_be_bytes().as_slice(), &node.0.to_be_bytes()].concat();
-        (is_far, BlobHash::of(&seed))
-    })
+    nodes
+        .filter(|node| online.contains(node))
+        .min_by_key(|node| {
+            let is_far = !holders.iter().any(|holder| site(*holder) == site(*node));
+            let seed = [id.to_be_bytes().as_slice(), &node.0.to_be_bytes()].concat();
+            (is_far, BlobHash::of(&seed))
+        })
 }

@@ -64,29 +64,46 @@ pub(super) async fn run(
         }
         check_marker().await?;
         let names = batch.deletions.iter().map(|it| it.name.clone()).collect();
-        cluster.propose(ArchiveCommand::Deleted(folder.id, names)).await?;
+        cluster
+            .propose(ArchiveCommand::Deleted(folder.id, names))
+            .await?;
     }
     let mut failures = Failures::default();
     if batch.tasks.is_empty() {
         return Ok(failures);
     }
     if !is_ours {
-        cluster.propose(ArchiveCommand::FolderTaken(folder.id, folder.number)).await?;
+        cluster
+            .propose(ArchiveCommand::FolderTaken(folder.id, folder.number))
+            .await?;
         return Ok(failures);
     }
     manifest::make_way(store, &batch.description).await?;
-    let outcomes = join_all(batch.tasks.iter().map(|task| process(cluster, target, &batch.archive_id, task))).await;
+    let outcomes = join_all(
+        batch
+            .tasks
+            .iter()
+            .map(|task| process(cluster, target, &batch.archive_id, task)),
+    )
+    .await;
     let (mut findings, mut verified) = (Vec::new(), Vec::new());
     for (task, outcome) in batch.tasks.iter().zip(outcomes) {
         match outcome {
             Ok(Outcome::Verified(xxh64)) => {
                 verified.push((task.description.clone(), xxh64));
-                let finding = if store.freezes() { Finding::ReadyToFreeze } else { Finding::Intact };
+                let finding = if store.freezes() {
+                    Finding::ReadyToFreeze
+                } else {
+                    Finding::Intact
+                };
                 findings.push((task, finding));
             }
             Ok(Outcome::Found(finding)) => findings.push((task, finding)),
             Ok(Outcome::Corrupted) => {
-                failures.add(task, "the archive returned other contents than were written");
+                failures.add(
+                    task,
+                    "the archive returned other contents than were written",
+                );
                 findings.push((task, Finding::Damaged));
             }
             Err(error) => failures.add(task, &describe(&error)),
@@ -133,7 +150,9 @@ async fn report(cluster: &dyn Cluster, findings: &[(&Task, Finding)]) -> anyhow:
         epoch: task.copy.epoch,
         finding: *finding,
     });
-    cluster.propose(ArchiveCommand::Report(reports.collect())).await
+    cluster
+        .propose(ArchiveCommand::Report(reports.collect()))
+        .await
 }
 
 async fn process(
@@ -147,7 +166,11 @@ async fn process(
     let progress = target.progress(task.blob);
     // A repair replaces only the version that it finds damaged, and never another node's repair.
     let is_repair = task.copy.state == CopyState::Damaged && task.has_source;
-    let standing = if is_repair { store.head(&task.key).await? } else { None };
+    let standing = if is_repair {
+        store.head(&task.key).await?
+    } else {
+        None
+    };
     let found = read_back(store, &task.key, original, |done| progress.set(done)).await?;
     let replaces = match (found, task.copy.state) {
         (Contents::Intact(hashes), _) => return accept(target, task, hashes).await,
@@ -182,7 +205,9 @@ async fn process(
         Contents::Intact(hashes) => accept(target, task, hashes).await,
         Contents::Different => Ok(Outcome::Corrupted),
         Contents::Missing => bail!("the archive accepted the file, but doesn't have it"),
-        Contents::Frozen => bail!("the archive moved the file to cold storage before it was verified"),
+        Contents::Frozen => {
+            bail!("the archive moved the file to cold storage before it was verified")
+        }
     }
 }
 
@@ -190,8 +215,13 @@ async fn process(
 async fn accept(target: &Target, task: &Task, hashes: Hashes) -> anyhow::Result<Outcome> {
     if hashes.chunks.len() > 1 && !task.copy.is_intact() && !target.section.is_cold() {
         let list = ChunkHashes::new(&task.blob, task.size_bytes, hashes.chunks);
-        let list = list.context("the chunk hashes don't match the file")?.encode();
-        target.store.put(&chunk_hashes_key(&task.key), list.into()).await?;
+        let list = list
+            .context("the chunk hashes don't match the file")?
+            .encode();
+        target
+            .store
+            .put(&chunk_hashes_key(&task.key), list.into())
+            .await?;
     }
     Ok(Outcome::Verified(hashes.xxh64))
 }
@@ -216,14 +246,22 @@ async fn delete_all(target: &Target, batch: &Batch) -> anyhow::Result<()> {
         delete(target, &format!("{path}/{}", deletion.name), deletion).await?;
     }
     if batch.empties_folder && manifest::remove(&target.store, &batch.description).await? {
-        target.store.delete(&marker::owner_key(&batch.folder)).await?;
+        target
+            .store
+            .delete(&marker::owner_key(&batch.folder))
+            .await?;
     }
     Ok(())
 }
 
 async fn delete(target: &Target, key: &str, deletion: &Deletion) -> anyhow::Result<()> {
     let (store, original) = (&target.store, (deletion.blob, deletion.size_bytes));
-    if deletion.is_written || matches!(read_back(store, key, original, drop).await?, Contents::Intact(_)) {
+    if deletion.is_written
+        || matches!(
+            read_back(store, key, original, drop).await?,
+            Contents::Intact(_)
+        )
+    {
         store.delete(&chunk_hashes_key(key)).await?;
         store.delete(key).await?;
     }

@@ -43,20 +43,32 @@ pub(super) async fn run(catalog: &Handle) {
 impl Cursors {
     pub(super) fn next_commands(&mut self, catalog: &Catalog, now: Timestamp) -> Vec<Command> {
         let mut commands = Vec::new();
-        let files: Vec<&Video> = catalog.originals_to_free(self.original).take(FILES_AT_ONCE).collect();
+        let files: Vec<&Video> = catalog
+            .originals_to_free(self.original)
+            .take(FILES_AT_ONCE)
+            .collect();
         self.original = files.get(FILES_AT_ONCE - 1).map(|file| file.id);
-        let ready = files.iter().filter(|file| catalog.is_ready_to_free(file, now));
+        let ready = files
+            .iter()
+            .filter(|file| catalog.is_ready_to_free(file, now));
         let ready: Vec<VideoId> = ready.map(|file| file.id).collect();
         if !ready.is_empty() {
             commands.push(Command::Archive(ArchiveCommand::Free(ready)));
         }
         if catalog.count_of_queued_jobs() < QUEUED_MAX {
-            let is_due = |it: &&&Video| it.archival.as_deref().is_some_and(|it| it.local == Local::Free);
-            let lazy = files.iter().filter(is_due).find_map(|file| match catalog.wait_before_freeing(file) {
-                Some(Wait::Renditions(video)) => Some(video),
-                _ => None,
+            let is_due = |it: &&&Video| {
+                it.archival
+                    .as_deref()
+                    .is_some_and(|it| it.local == Local::Free)
+            };
+            let lazy = files.iter().filter(is_due).find_map(|file| {
+                match catalog.wait_before_freeing(file) {
+                    Some(Wait::Renditions(video)) => Some(video),
+                    _ => None,
+                }
             });
-            commands.extend(lazy.map(|id| Command::Delivery(DeliveryCommand::RenderAllRenditions(id))));
+            commands
+                .extend(lazy.map(|id| Command::Delivery(DeliveryCommand::RenderAllRenditions(id))));
         }
         let jobs: Vec<_> = catalog.parked_jobs(self.job).take(JOBS_AT_ONCE).collect();
         self.job = jobs.get(JOBS_AT_ONCE - 1).map(|job| job.id);

@@ -29,7 +29,9 @@ pub struct Marker {
 pub enum Error {
     #[error("{}", .0.reason())]
     Store(#[from] origin::Error),
-    #[error("its marker {OWN_FOLDER}/archive.json is missing; check that the storage is mounted, and that every node has the same storage at this URL")]
+    #[error(
+        "its marker {OWN_FOLDER}/archive.json is missing; check that the storage is mounted, and that every node has the same storage at this URL"
+    )]
     Missing,
     #[error("its marker {OWN_FOLDER}/archive.json is not valid")]
     Invalid,
@@ -37,7 +39,9 @@ pub enum Error {
     OtherName(String),
     #[error("the storage at its URL is another archive with the same name")]
     OtherStorage,
-    #[error("it is read-only, because it belongs to cluster {0}. If that cluster no longer exists, delete the file {OWN_FOLDER}/cluster in the archive")]
+    #[error(
+        "it is read-only, because it belongs to cluster {0}. If that cluster no longer exists, delete the file {OWN_FOLDER}/cluster in the archive"
+    )]
     OtherCluster(String),
 }
 
@@ -58,7 +62,11 @@ pub async fn read(store: &Origin, name: &str) -> Result<Option<Marker>, Error> {
 
 /// Returns the ID of the archive. `known` is the ID that it must have; without one, a store that
 /// has no marker gets a new one.
-pub(super) async fn identify(store: &Origin, name: &str, known: Option<&str>) -> Result<String, Error> {
+pub(super) async fn identify(
+    store: &Origin,
+    name: &str,
+    known: Option<&str>,
+) -> Result<String, Error> {
     let mut marker = read(store, name).await?;
     if marker.is_none() && known.is_none() {
         let id = uuid::Uuid::now_v7();

@@ -85,7 +85,10 @@ pub struct Progress {
 
 impl Archives {
     /// `stores` has each `[[archive]]` section that applies to this node, with its opened store.
-    pub fn new(catalog: Handle, stores: impl IntoIterator<Item = (config::Archive, Origin)>) -> Self {
+    pub fn new(
+        catalog: Handle,
+        stores: impl IntoIterator<Item = (config::Archive, Origin)>,
+    ) -> Self {
         let targets = (stores.into_iter())
             .map(|(section, store)| (section.name.clone(), Arc::new(Target::new(section, store))));
         Self {
@@ -105,7 +108,9 @@ impl Archives {
             let state = target.state();
             ArchiveReport {
                 name: name.clone(),
-                problem: (state.obstacle.iter().chain(state.failures.values())).next().cloned(),
+                problem: (state.obstacle.iter().chain(state.failures.values()))
+                    .next()
+                    .cloned(),
                 transfers: state.transfers.clone().into_iter().collect(),
             }
         });
@@ -191,7 +196,9 @@ impl Archived {
             Err(error) => {
                 if error.is_archived() && self.is_restoring {
                     let failure = object.bucket.thaw(&object.key).await.err();
-                    let text = |it: origin::Error| format!("cannot restore {}: {}", object.key, it.reason());
+                    let text = |it: origin::Error| {
+                        format!("cannot restore {}: {}", object.key, it.reason())
+                    };
                     self.target.set_failure(0, failure.map(text));
                 } else if !error.is_outage() {
                     self.suspect();

@@ -59,12 +59,20 @@ pub async fn run(options: Options, shutdown: CancellationToken) {
     let options = &options;
     let targets = options.archives.targets.values();
     let each = targets.map(|it| async move { tokio::join!(options.monitor(it), options.work(it)) });
-    let all = async { tokio::join!(join_all(each), options.withdraw(), leader::run(options.catalog())) };
+    let all = async {
+        tokio::join!(
+            join_all(each),
+            options.withdraw(),
+            leader::run(options.catalog())
+        )
+    };
     shutdown.run_until_cancelled(all).await;
 }
 
 pub(super) async fn propose(catalog: &Handle, command: ArchiveCommand) -> anyhow::Result<()> {
-    catalog.propose(Caller::Node, Command::Archive(command)).await?;
+    catalog
+        .propose(Caller::Node, Command::Archive(command))
+        .await?;
     Ok(())
 }
 
@@ -75,7 +83,12 @@ impl Options {
 
     async fn mount(&self, name: &str, details: Option<Details>) -> anyhow::Result<()> {
         let (archive, node) = (name.to_owned(), self.catalog().node());
-        self.propose(ArchiveCommand::Mount(Mount { archive, node, details })).await
+        self.propose(ArchiveCommand::Mount(Mount {
+            archive,
+            node,
+            details,
+        }))
+        .await
     }
 
     /// Unregisters this node from the archives that its configuration no longer has.
@@ -107,7 +120,9 @@ impl Options {
             } else if self.catalog().linearize().await.is_ok() {
                 match self.check(target, is_announced).await {
                     Ok(is_mounted) => is_announced = is_mounted,
-                    Err(error) => debug!(archive = name, %error, "cannot register with an archive yet"),
+                    Err(error) => {
+                        debug!(archive = name, %error, "cannot register with an archive yet")
+                    }
                 }
             }
             let is_usable = is_announced && target.state().obstacle.is_none();
@@ -126,12 +141,19 @@ impl Options {
         let (known, listed_id) = self.catalog().read(|catalog| {
             let archive = catalog.archive(&section.name);
             let fixed = archive.filter(|_| !catalog.can_replace_archive(&section.name, me));
-            let id = archive.filter(|it| it.nodes.contains(&me)).map(|it| it.details.id.clone());
+            let id = archive
+                .filter(|it| it.nodes.contains(&me))
+                .map(|it| it.details.id.clone());
             (fixed.map(|archive| archive.details.id.clone()), id)
         });
         let found = marker::identify(&target.store, &section.name, known.as_deref()).await;
         let (id, obstacle) = match found {
-            Ok(id) => (Some(id), marker::claim_archive(&target.store, self.cluster).await.err()),
+            Ok(id) => (
+                Some(id),
+                marker::claim_archive(&target.store, self.cluster)
+                    .await
+                    .err(),
+            ),
             Err(error) => (None, Some(error)),
         };
         let obstacle = obstacle.map(|error| error.to_string());
@@ -250,14 +272,24 @@ fn record(
         }
         return;
     };
-    warn!(archive, problem, "work on an archive failed, and will be retried");
+    warn!(
+        archive,
+        problem, "work on an archive failed, and will be retried"
+    );
     target.set_failure(folder, Some(problem));
     let delay = (old.as_ref()).map_or(BACKOFF, |old| (old.delay * 2).min(BACKOFF_MAX));
     if let Some(old) = old.filter(|old| old.until > at && !failures.videos.is_empty()) {
         failures.videos.extend(old.videos);
     }
     let (videos, until) = (failures.videos, at + delay);
-    backoffs.insert(folder, Backoff { videos, until, delay });
+    backoffs.insert(
+        folder,
+        Backoff {
+            videos,
+            until,
+            delay,
+        },
+    );
 }
 
 impl Cluster for Options {
@@ -271,7 +303,10 @@ impl Cluster for Options {
     fn is_current<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool> {
         Box::pin(async move {
             let is_due = |catalog: &Catalog| {
-                let mut copies = catalog.original(task.video).into_iter().flat_map(|it| it.archive_copies());
+                let mut copies = catalog
+                    .original(task.video)
+                    .into_iter()
+                    .flat_map(|it| it.archive_copies());
                 copies.any(|copy| *copy == task.copy)
             };
             self.catalog().linearize().await.is_ok() && self.catalog().read(is_due)

@@ -103,7 +103,10 @@ impl Object {
         let progress = self.archived.as_ref().map(Archived::progress);
         while offset < self.state.size_bytes {
             let before = offset;
-            match self.append_response(path, &mut offset, progress.as_ref()).await {
+            match self
+                .append_response(path, &mut offset, progress.as_ref())
+                .await
+            {
                 Ok(()) | Err(Error::Store(_) | Error::Broken(_)) if offset > before => {
                     (tries, pause) = (0, PAUSE);
                 }
@@ -125,7 +128,12 @@ impl Object {
     }
 
     /// Appends the response of one request to the file, and advances `offset`.
-    async fn append_response(&self, path: &Path, offset: &mut u64, progress: Option<&Progress>) -> Result<(), Error> {
+    async fn append_response(
+        &self,
+        path: &Path,
+        offset: &mut u64,
+        progress: Option<&Progress>,
+    ) -> Result<(), Error> {
         let mut stream = self.open(*offset..self.state.size_bytes).await?.stream;
         let mut collected = BytesMut::new();
         loop {

@@ -148,7 +148,10 @@ impl Fetcher {
     }
 
     /// The chunk hashes of an original that is not here.
-    pub(super) async fn hashes_of(&self, hash: BlobHash) -> Result<Option<Arc<ChunkHashes>>, Error> {
+    pub(super) async fn hashes_of(
+        &self,
+        hash: BlobHash,
+    ) -> Result<Option<Arc<ChunkHashes>>, Error> {
         let (size_bytes, holders) = self.holders(hash)?;
         let store = self.store().clone();
         let known = blocking(move || store.chunk_hashes(&hash, size_bytes)).await;
@@ -182,7 +185,9 @@ impl Fetcher {
             return Ok(None);
         };
         let list = object.chunk_hashes().await;
-        Ok(list.and_then(|list| ChunkHashes::decode(&list, &hash)).map(Arc::new))
+        Ok(list
+            .and_then(|list| ChunkHashes::decode(&list, &hash))
+            .map(Arc::new))
     }
 
     /// Deletes the partial copies that no render reads, except the `keep` most recently used.

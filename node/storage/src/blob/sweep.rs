@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
-use catalog::{Catalog, Effect};
 use catalog::archive::Tier;
 use catalog::library::video::{Status, Video};
 use catalog::render::job::Phase;
+use catalog::{Catalog, Effect};
 use coordinator::raft::Handle;
 use node_base::runtime::{blocking, now};
 use protocol::id::{BlobHash, NodeId};
@@ -78,9 +78,9 @@ pub async fn free_archived(catalog: Handle, blobs: Store, shutdown: Cancellation
             // The regular sweep finds the changes that were missed.
             while changed.is_empty() || !effects.is_empty() {
                 match effects.recv().await {
-                    Ok(Effect::VideoChanged(id)) => changed.extend(catalog.read(|all| {
-                        all.original(id).filter(|it| is_freed(it))?.blob
-                    })),
+                    Ok(Effect::VideoChanged(id)) => changed.extend(
+                        catalog.read(|all| all.original(id).filter(|it| is_freed(it))?.blob),
+                    ),
                     Ok(_) | Err(RecvError::Lagged(_)) => {}
                     Err(RecvError::Closed) => std::future::pending().await,
                 }

@@ -260,7 +260,9 @@ fn header_of(request: &Parts, name: &str) -> Option<String> {
 fn range_of(request: &Parts, name: &str, length: usize) -> Option<std::ops::Range<usize>> {
     let value = header_of(request, name)?;
     let (first, last) = value.strip_prefix("bytes=")?.split_once('-')?;
-    let end = last.parse().map_or(length, |last: usize| length.min(last + 1));
+    let end = last
+        .parse()
+        .map_or(length, |last: usize| length.min(last + 1));
     Some(end.min(first.parse().ok()?)..end)
 }
 
@@ -333,7 +335,9 @@ impl Contents {
         if let Some(source) = header_of(request, "x-amz-copy-source") {
             let source = match self.objects.get(&key_of(&source)) {
                 None => return error(StatusCode::NOT_FOUND, "NoSuchKey"),
-                Some(it) if it.is_frozen() => return error(StatusCode::FORBIDDEN, "InvalidObjectState"),
+                Some(it) if it.is_frozen() => {
+                    return error(StatusCode::FORBIDDEN, "InvalidObjectState");
+                }
                 Some(it) => &it.bytes,
             };
             let range = range_of(request, "x-amz-copy-source-range", source.len());

@@ -142,7 +142,8 @@ impl Origin {
         mut source: Source<'_>,
         part_bytes: u64,
     ) -> Result<(), Error> {
-        let at_once = (self.inner.part_bytes * PARTS_IN_MEMORY / part_bytes).clamp(1, PARTS_AT_ONCE);
+        let at_once =
+            (self.inner.part_bytes * PARTS_IN_MEMORY / part_bytes).clamp(1, PARTS_AT_ONCE);
         // Tasks, so that the parts are signed and sent on several cores.
         let mut running = JoinSet::new();
         while source.left_bytes > 0 {
@@ -173,8 +174,9 @@ impl Origin {
                 object_store::Error::Precondition { .. }
                 | object_store::Error::AlreadyExists { .. },
             ) if creates_only => Ok(None),
-            completed => (completed.map(Some))
-                .map_err(Error::of("complete the multipart upload of", key)),
+            completed => {
+                (completed.map(Some)).map_err(Error::of("complete the multipart upload of", key))
+            }
         }
     }
 }

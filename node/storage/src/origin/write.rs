@@ -201,7 +201,10 @@ impl Origin {
             file.read_to_end(&mut bytes).await.map_err(unreadable)?;
             return self.put_with(key, bytes.into(), headers).await;
         }
-        let source = Source::new(ReaderStream::with_capacity(file, READ_BYTES).boxed(), size_bytes);
+        let source = Source::new(
+            ReaderStream::with_capacity(file, READ_BYTES).boxed(),
+            size_bytes,
+        );
         let finished = self.put_parts(key, source, self.attributes(Some(headers)), true);
         let finished = Box::pin(finished).await?.expect("it replaces any object");
         Ok(PutReceipt {

@@ -82,10 +82,17 @@ impl Reader {
         let holders = self.originals.holders(pack);
         let (_, holders) = holders.map_err(|error| Error::Unavailable(error.to_string()))?;
         let remote = self.read_remote(extent, holders, Vec::new()).await;
-        let Some(object) = self.originals.store().object(&pack).filter(|_| remote.is_err()) else {
+        let Some(object) = self
+            .originals
+            .store()
+            .object(&pack)
+            .filter(|_| remote.is_err())
+        else {
             return remote;
         };
-        let bytes = object.read(offset..offset.saturating_add(extent.length)).await;
+        let bytes = object
+            .read(offset..offset.saturating_add(extent.length))
+            .await;
         let bytes = bytes.map_err(|error| Error::Unavailable(error.to_string()))?;
         let verify = move || {
             let is_intact = extent.hash.is_none_or(|it| it == BlobHash::of(&bytes));

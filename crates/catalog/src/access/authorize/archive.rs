@@ -32,7 +32,9 @@ impl Catalog {
                 self.on_originals(ids, act, Action::OriginalRestore)
             }
             ArchiveCommand::Cancel(ids) => self.on_originals(ids, Manage, Action::OriginalCancel),
-            ArchiveCommand::Verify(ids, _) => self.on_originals(ids, Manage, Action::OriginalVerify),
+            ArchiveCommand::Verify(ids, _) => {
+                self.on_originals(ids, Manage, Action::OriginalVerify)
+            }
             ArchiveCommand::Import(request) => {
                 Authorization::admin(Action::OriginalImport, request.archive.clone())
             }
@@ -47,13 +49,19 @@ impl Catalog {
 
     /// Requires `act` in the project of each file. The entry names a file only if all are in one
     /// project, because each project's managers see it.
-    pub(super) fn on_originals(&self, ids: &[VideoId], act: Permission, action: Action) -> Authorization {
+    pub(super) fn on_originals(
+        &self,
+        ids: &[VideoId],
+        act: Permission,
+        action: Action,
+    ) -> Authorization {
         let files: Vec<&Video> = ids.iter().filter_map(|id| self.original(*id)).collect();
         let projects: BTreeSet<ProjectId> = files.iter().map(|file| file.project).collect();
         let Some(first) = files.first() else {
             return Authorization::nothing();
         };
-        let of_several = |text: String| Authorization::in_project(first.project, act, action, &text);
+        let of_several =
+            |text: String| Authorization::in_project(first.project, act, action, &text);
         let entry = match (files.len(), projects.len()) {
             (1, _) => Authorization::on(first, act, action),
             (all, 1) => of_several(format!("{} and {} more", first.filename, all - 1)),

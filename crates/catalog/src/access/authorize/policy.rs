@@ -24,7 +24,13 @@ impl Catalog {
     }
 
     /// Requires an administrator who also manages the policy's project, which may be sealed.
-    fn on_policy_change(&self, by: &Actor, old: &Policy, new: &Policy, action: Action) -> Authorization {
+    fn on_policy_change(
+        &self,
+        by: &Actor,
+        old: &Policy,
+        new: &Policy,
+        action: Action,
+    ) -> Authorization {
         let hidden = account(by).and_then(|account| {
             let permissions = self.permissions(&account);
             let mut projects = old.project.into_iter().chain(new.project);

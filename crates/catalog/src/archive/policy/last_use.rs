@@ -54,8 +54,16 @@ impl Catalog {
             })
     }
 
-    pub(super) fn record_use(&mut self, at: Timestamp, ids: &[VideoId]) -> Result<Reply, Rejection> {
-        limits::at_most("the number of files", count(ids.len()), count(FILES_AT_ONCE))?;
+    pub(super) fn record_use(
+        &mut self,
+        at: Timestamp,
+        ids: &[VideoId],
+    ) -> Result<Reply, Rejection> {
+        limits::at_most(
+            "the number of files",
+            count(ids.len()),
+            count(FILES_AT_ONCE),
+        )?;
         // Playing a video also uses the camera proxy that it is rendered from.
         let sources = ids.iter().filter_map(|id| self.video(*id)?.shown_from);
         let all: Vec<VideoId> = sources.chain(ids.iter().copied()).collect();

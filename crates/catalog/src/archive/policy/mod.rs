@@ -147,7 +147,11 @@ impl Catalog {
         policy: &Policy,
         files: Vec<(VideoId, Option<CardId>)>,
     ) -> Result<Reply, Rejection> {
-        limits::at_most("the number of files", count(files.len()), count(FILES_AT_ONCE))?;
+        limits::at_most(
+            "the number of files",
+            count(files.len()),
+            count(FILES_AT_ONCE),
+        )?;
         if policy.is_disabled || self.storage_policy(policy.id) != Some(policy) {
             return Ok(Reply::Already);
         }
@@ -191,9 +195,15 @@ impl Catalog {
         let name = first.map_or("", |file| &file.filename);
         let (what, video) = match files {
             [(id, _)] => (name.to_owned(), Some(*id)),
-            all => (format!("{name} and {} more", all.len().saturating_sub(1)), None),
+            all => (
+                format!("{name} and {} more", all.len().saturating_sub(1)),
+                None,
+            ),
         };
-        let subject = format!("{}, which archived {what} to {}", policy.name, policy.archive);
+        let subject = format!(
+            "{}, which archived {what} to {}",
+            policy.name, policy.archive
+        );
         let mut entry =
             Authorization::in_project(project, Permission::Manage, Action::PolicyApply, &subject);
         entry.video = video;

@@ -67,7 +67,12 @@ impl Catalog {
     }
 
     /// What `policy` would do with these files if it were enabled. Ignores the trash.
-    pub fn plan_policy(&self, policy: &Policy, ids: &[VideoId], now: Timestamp) -> Vec<Planned<'_>> {
+    pub fn plan_policy(
+        &self,
+        policy: &Policy,
+        ids: &[VideoId],
+        now: Timestamp,
+    ) -> Vec<Planned<'_>> {
         let Some(archive) = self.archive(&policy.archive) else {
             return Vec::new();
         };
@@ -88,13 +93,19 @@ impl Catalog {
     }
 
     /// The commands that apply `policy` to these files.
-    pub fn policy_commands(&self, policy: &Policy, ids: &[VideoId], now: Timestamp) -> Vec<Command> {
+    pub fn policy_commands(
+        &self,
+        policy: &Policy,
+        ids: &[VideoId],
+        now: Timestamp,
+    ) -> Vec<Command> {
         let mut files = Vec::new();
         for Planned { file, outcome } in self.plan_policy(policy, ids, now) {
             files.extend(outcome.into_iter().flatten().map(|card| (file.id, card)));
         }
         let batches = files.chunks(FILES_AT_ONCE);
-        let commands = batches.map(|it| PolicyCommand::Apply(Box::new(policy.clone()), it.to_vec()));
+        let commands =
+            batches.map(|it| PolicyCommand::Apply(Box::new(policy.clone()), it.to_vec()));
         commands.map(Command::Policy).collect()
     }
 }
@@ -185,7 +196,8 @@ impl Planner<'_> {
             let Some(card) = catalog.card(id) else {
                 return false;
             };
-            let (mut stored, mut is_waiting, mut newest) = (card.empty.len(), false, card.created_at);
+            let (mut stored, mut is_waiting, mut newest) =
+                (card.empty.len(), false, card.created_at);
             for (path, file) in catalog.files_of_card(id) {
                 stored += 1;
                 is_waiting |= file.blob.is_none() || card.is_outdated(path, file);

@@ -21,9 +21,9 @@ use crate::Catalog;
 use crate::access::authorize;
 use crate::context::Context;
 use crate::index::{Facet, Sort};
+use crate::library::video::Video;
 use crate::limits::{self, count};
 use crate::outcome::{Effect, Rejection, Reply};
-use crate::library::video::Video;
 use crate::render::job::{Job, State};
 
 pub use filter::{FILTERS, FilterError, RuleSelector};
@@ -201,7 +201,11 @@ impl Catalog {
         }
         // The packs of a sequence are archived together, so the first one stands for all.
         let is_cold = |it: &&Video| self.packs_of(it.id).next().is_some_and(Video::is_cold);
-        *videos -= index.set_of(self.sequences().filter(is_cold).map(|it| (it.created_at, it.id)));
+        *videos -= index.set_of(
+            self.sequences()
+                .filter(is_cold)
+                .map(|it| (it.created_at, it.id)),
+        );
     }
 
     pub(crate) fn change_rules(

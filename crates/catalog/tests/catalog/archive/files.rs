@@ -69,7 +69,10 @@ fn a_pack_stays_on_the_nodes_until_its_frames_are_listed_and_the_list_always() {
     cluster.free();
     let cold = cluster.catalog().cold_source(cluster.video(1));
     assert_eq!(cold.map(|it| it.id), Some(video_id(2)));
-    assert_eq!((&cluster.video(1).copies, cluster.safety(1)), (&vec![NODE], SafetyState::Safe));
+    assert_eq!(
+        (&cluster.video(1).copies, cluster.safety(1)),
+        (&vec![NODE], SafetyState::Safe)
+    );
 }
 
 #[test]

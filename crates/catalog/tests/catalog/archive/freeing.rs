@@ -17,20 +17,32 @@ use crate::users::{create, is_denied};
 fn an_original_leaves_the_nodes_once_it_is_verified_and_comes_back_on_request() {
     let mut cluster = Cluster::with_video();
     cluster.begin(1, "nas");
-    assert_eq!((cluster.wait(1), cluster.free()), (Some(Wait::Copying), Reply::Already));
+    assert_eq!(
+        (cluster.wait(1), cluster.free()),
+        (Some(Wait::Copying), Reply::Already)
+    );
 
     cluster.report(Finding::Intact);
     cluster.free();
     let (catalog, video) = (cluster.catalog(), cluster.video(1));
     assert!(video.copies.is_empty() && video.published.is_some());
-    assert_eq!((catalog.holders(video), cluster.safety(1)), (vec![NODE], SafetyState::Safe));
+    assert_eq!(
+        (catalog.holders(video), cluster.safety(1)),
+        (vec![NODE], SafetyState::Safe)
+    );
     let warnings = catalog.removal(NODE, &|_| true).warnings;
-    assert!(warnings.iter().any(|it| it.contains("the archive nas")), "{warnings:?}");
+    assert!(
+        warnings.iter().any(|it| it.contains("the archive nas")),
+        "{warnings:?}"
+    );
 
     cluster.send(ArchiveCommand::Restore(vec![video_id(1)]));
     assert_eq!(cluster.video(1).tier(), Tier::Restoring);
     cluster.add_copy(1);
-    assert_eq!((cluster.video(1).tier(), cluster.free()), (Tier::Nodes, Reply::Already));
+    assert_eq!(
+        (cluster.video(1).tier(), cluster.free()),
+        (Tier::Nodes, Reply::Already)
+    );
     assert_eq!(cluster.video(1).intact_archives(), ["nas"].into());
 }
 
@@ -44,7 +56,10 @@ fn a_report_from_before_a_cancellation_is_ignored() {
     assert_eq!(cluster.must(stale.clone()), Reply::Already);
 
     cluster.begin(1, "nas");
-    assert_eq!((cluster.must(stale), cluster.free()), (Reply::Already, Reply::Already));
+    assert_eq!(
+        (cluster.must(stale), cluster.free()),
+        (Reply::Already, Reply::Already)
+    );
 }
 
 #[test]
@@ -72,7 +87,10 @@ fn two_required_archives_must_both_have_the_original() {
     assert_eq!(cluster.wait(1), Some(Wait::Archives { found, required }));
     // A backup of this state must not let the nodes delete their files.
     let restored = cluster.catalog().clone().for_new_cluster();
-    assert_eq!(restored.video(video_id(1)).map(|it| it.tier()), Some(Tier::Nodes));
+    assert_eq!(
+        restored.video(video_id(1)).map(|it| it.tier()),
+        Some(Tier::Nodes)
+    );
 
     cluster.archive(1, "tape");
     assert!(cluster.video(1).copies.is_empty() && !cluster.video(1).is_cold());
@@ -95,7 +113,13 @@ fn site_rules_apply_to_archives() {
     })));
     for name in ["here", "lyon"] {
         let site = Some(name.to_owned());
-        cluster.must(mount(name, Some(Details { site, ..details(name) })));
+        cluster.must(mount(
+            name,
+            Some(Details {
+                site,
+                ..details(name)
+            }),
+        ));
     }
     let (catalog, video) = (cluster.catalog(), cluster.video(1));
     let refused = catalog.needs_archiving(video, None, catalog.archive("lyon").unwrap(), true);
@@ -119,7 +143,9 @@ fn a_lazy_video_gets_all_its_renditions_first() {
     cluster.render();
     assert_eq!(cluster.wait(1), Some(Wait::Renditions(video_id(1))));
 
-    cluster.must(Command::Delivery(DeliveryCommand::RenderAllRenditions(video_id(1))));
+    cluster.must(Command::Delivery(DeliveryCommand::RenderAllRenditions(
+        video_id(1),
+    )));
     assert_eq!(cluster.free(), Reply::Already);
     cluster.render();
     cluster.free();
@@ -130,7 +156,13 @@ fn a_lazy_video_gets_all_its_renditions_first() {
 fn permanent_deletion_reaches_an_archive_unless_it_is_retained() {
     for is_retained in [false, true] {
         let (mut cluster, video) = (Cluster::archived("nas"), video_id(1));
-        cluster.must(mount("nas", Some(Details { is_retained, ..details("nas") })));
+        cluster.must(mount(
+            "nas",
+            Some(Details {
+                is_retained,
+                ..details("nas")
+            }),
+        ));
         cluster.must(Command::Trash(TrashCommand::Put { video }));
         assert!(cluster.catalog().due_archive_folders().is_empty());
 
@@ -150,7 +182,9 @@ fn only_a_manager_archives_and_a_lock_protects_the_archived_file() {
     studio.must(None, mount("nas", Some(details("nas"))));
     let video = studio.upload(2, None);
     let [reviewer, editor, manager] = [2, 3, 4].map(|user| Some(actor(user, 2)));
-    assert!(is_denied(&studio.apply(editor, request(video, "nas", true))));
+    assert!(is_denied(
+        &studio.apply(editor, request(video, "nas", true))
+    ));
     studio.must(manager, request(video, "nas", true));
 
     let intact = report(&studio.catalog, Finding::Intact);
@@ -161,6 +195,10 @@ fn only_a_manager_archives_and_a_lock_protects_the_archived_file() {
     studio.must(editor, restore);
 
     drop(studio.apply(manager, Command::Trash(TrashCommand::Put { video })));
-    assert!(studio.apply(manager, Command::Trash(TrashCommand::Delete { video })).is_err());
+    assert!(
+        studio
+            .apply(manager, Command::Trash(TrashCommand::Delete { video }))
+            .is_err()
+    );
     assert!(studio.catalog.due_archive_folders().is_empty());
 }

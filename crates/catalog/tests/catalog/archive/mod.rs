@@ -57,11 +57,13 @@ pub(crate) fn request(video: VideoId, archive: &str, frees: bool) -> Command {
 /// Reports `finding` for every due copy.
 pub(crate) fn report(catalog: &Catalog, finding: Finding) -> Command {
     let folders = catalog.due_archive_folders().into_iter();
-    let reports = folders.flat_map(|id| catalog.due_copies(id)).map(|(file, copy)| Report {
-        video: file.id,
-        epoch: copy.epoch,
-        finding,
-    });
+    let reports = folders
+        .flat_map(|id| catalog.due_copies(id))
+        .map(|(file, copy)| Report {
+            video: file.id,
+            epoch: copy.epoch,
+            finding,
+        });
     Command::Archive(ArchiveCommand::Report(reports.collect()))
 }
 
@@ -118,7 +120,9 @@ impl Cluster {
     }
 
     fn video(&self, number: u64) -> &Video {
-        self.catalog().original(video_id(number)).expect("it exists")
+        self.catalog()
+            .original(video_id(number))
+            .expect("it exists")
     }
 
     fn configure(&mut self, change: impl FnOnce(&mut Settings)) {
@@ -137,8 +141,14 @@ impl Cluster {
 
     /// Every card is called A001.
     fn put_on_card(&mut self, number: u64, path: &str, card: u64) {
-        let (video, location) = (Some(video_id(number)), samples::location(card_id(card), path));
-        self.must(Command::Card(CardCommand::File(AddFile { video, location })));
+        let (video, location) = (
+            Some(video_id(number)),
+            samples::location(card_id(card), path),
+        );
+        self.must(Command::Card(CardCommand::File(AddFile {
+            video,
+            location,
+        })));
     }
 
     /// Runs the jobs that aren't parked, probes first, and publishes the results.
@@ -206,13 +216,21 @@ impl Cluster {
 
     /// Proposes to free every original, whether or not it is ready.
     fn free(&mut self) -> Reply {
-        let ids = self.catalog().originals_after(None).map(|it| it.id).collect();
+        let ids = self
+            .catalog()
+            .originals_after(None)
+            .map(|it| it.id)
+            .collect();
         self.send(ArchiveCommand::Free(ids))
     }
 
     fn add_copy(&mut self, number: u64) {
         let (video, blob, node) = (video_id(number), blob(number), NODE);
-        self.must(Command::Cluster(ClusterCommand::AddCopy(AddCopy { video, blob, node })));
+        self.must(Command::Cluster(ClusterCommand::AddCopy(AddCopy {
+            video,
+            blob,
+            node,
+        })));
     }
 
     fn wait(&self, number: u64) -> Option<Wait> {
@@ -228,6 +246,7 @@ impl Cluster {
     fn paths(&self, number: u64) -> Vec<String> {
         let copies = self.video(number).archive_copies();
         let keys = copies.filter_map(|copy| self.catalog().archive_key(copy));
-        keys.filter_map(|key| Some(key.split_once('/')?.1.to_owned())).collect()
+        keys.filter_map(|key| Some(key.split_once('/')?.1.to_owned()))
+            .collect()
     }
 }

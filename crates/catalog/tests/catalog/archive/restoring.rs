@@ -15,7 +15,11 @@ fn preset() -> String {
 
 impl Cluster {
     fn create_proxy(&mut self, number: u64) {
-        self.must(commands::create_proxy(proxy_id(number), video_id(number), preset()));
+        self.must(commands::create_proxy(
+            proxy_id(number),
+            video_id(number),
+            preset(),
+        ));
     }
 
     /// Proposes to unpark every parked job, and returns the number that are still parked.
@@ -31,10 +35,16 @@ fn a_job_reads_an_online_archive_and_is_parked_while_no_node_can() {
     let mut cluster = Cluster::archived("nas");
     cluster.must(mount("nas", None));
     cluster.create_proxy(1);
-    assert_eq!((cluster.unpark(), cluster.safety(1)), (1, SafetyState::Unreachable));
+    assert_eq!(
+        (cluster.unpark(), cluster.safety(1)),
+        (1, SafetyState::Unreachable)
+    );
 
     cluster.must(mount("nas", Some(details("nas"))));
-    assert_eq!((cluster.unpark(), cluster.video(1).tier()), (0, Tier::Archived));
+    assert_eq!(
+        (cluster.unpark(), cluster.video(1).tier()),
+        (0, Tier::Archived)
+    );
 }
 
 #[test]
@@ -74,7 +84,10 @@ fn a_cold_original_is_read_only_until_its_restore_is_cancelled() {
     cluster.send(ArchiveCommand::Restore(ids.clone()));
     assert_eq!(suppliers(&cluster), [NODE]);
     cluster.send(ArchiveCommand::Cancel(ids));
-    assert_eq!((suppliers(&cluster), cluster.video(1).tier()), (vec![], Tier::Archived));
+    assert_eq!(
+        (suppliers(&cluster), cluster.video(1).tier()),
+        (vec![], Tier::Archived)
+    );
 }
 
 #[test]
@@ -84,11 +97,17 @@ fn a_single_node_repairs_its_copy_from_its_second_copy() {
         cluster.must(request(video_id(1), archive, false));
         cluster.report(Finding::Intact);
         assert_eq!(cluster.free(), Reply::Already);
-        let safety = cluster.catalog().safety(cluster.video(1), &|_| true).unwrap();
+        let safety = cluster
+            .catalog()
+            .safety(cluster.video(1), &|_| true)
+            .unwrap();
         assert_eq!((safety.available_copies, safety.shortfall), (2, None));
 
         let (node, blobs) = (NODE, vec![blob(1)]);
-        cluster.must(Command::Cluster(ClusterCommand::MarkDamaged(MarkDamaged { node, blobs })));
+        cluster.must(Command::Cluster(ClusterCommand::MarkDamaged(MarkDamaged {
+            node,
+            blobs,
+        })));
         cluster.send(ArchiveCommand::Restore(vec![video_id(1)]));
         assert_eq!(cluster.catalog().intact_suppliers(cluster.video(1)), [NODE]);
     }

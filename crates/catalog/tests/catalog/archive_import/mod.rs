@@ -81,7 +81,10 @@ fn a_card_is_imported_once_and_stays_in_the_archive() {
     assert_eq!(import(&mut world, &card()), Reply::Done);
     let all = &world.catalog;
     let video = all.video(video_id(1)).unwrap();
-    assert_eq!((video.tier(), video.project), (Tier::Archived, ProjectId::LIBRARY));
+    assert_eq!(
+        (video.tier(), video.project),
+        (Tier::Archived, ProjectId::LIBRARY)
+    );
     let copy = video.archive_copies().next().unwrap();
     assert_eq!(all.archive_key(copy).unwrap(), "Spring/A001-2/a.mov");
     assert_eq!(copy.verified_at, Some(at_ms(2)));
@@ -89,7 +92,10 @@ fn a_card_is_imported_once_and_stays_in_the_archive() {
     assert!(all.video(video_id(2)).unwrap().is_sidecar());
     assert!(all.card(card_id(1)).unwrap().empty.contains("empty"));
 
-    apply(&mut world, Command::Trash(TrashCommand::Put { video: video_id(1) }));
+    apply(
+        &mut world,
+        Command::Trash(TrashCommand::Put { video: video_id(1) }),
+    );
     assert_eq!(import(&mut world, &card()), Reply::Already);
 }
 
@@ -99,10 +105,16 @@ fn a_sealed_project_is_not_merged_with_another_of_its_name() {
     let other = ProjectId::from_uuid(*video_id(78).as_uuid());
     let admin = commands::create_user(UserId::from_uuid(*other.as_uuid()), "ana", true);
     apply(&mut world, Command::Users(admin));
-    apply(&mut world, Command::Users(commands::create_project(other, "Spring")));
+    apply(
+        &mut world,
+        Command::Users(commands::create_project(other, "Spring")),
+    );
     import(&mut world, &card());
     let imported = world.catalog.project(project()).unwrap();
-    assert_eq!((imported.name.as_str(), imported.is_sealed), ("Spring (imported)", true));
+    assert_eq!(
+        (imported.name.as_str(), imported.is_sealed),
+        ("Spring (imported)", true)
+    );
     assert_eq!(world.catalog.video(video_id(1)).unwrap().project, project());
 }
 
@@ -114,12 +126,23 @@ fn invalid_and_conflicting_entries_are_skipped() {
     replaced.number = 2;
     let mut other_contents = file(1, "b.mov");
     other_contents.blake3 = blob(9);
-    request.files = vec![file(3, "../a.mov"), file(5, "A.MOV"), replaced, other_contents];
+    request.files = vec![
+        file(3, "../a.mov"),
+        file(5, "A.MOV"),
+        replaced,
+        other_contents,
+    ];
     let expected = [Skip::Invalid, Skip::Known, Skip::Conflict, Skip::Conflict];
-    assert_eq!(world.catalog.check_import(None, &request), expected.map(Err));
+    assert_eq!(
+        world.catalog.check_import(None, &request),
+        expected.map(Err)
+    );
     assert_eq!(import(&mut world, &request), Reply::Already);
     request.folder.base = ".reelmesh/chunks".to_owned();
-    assert_eq!(world.catalog.check_import(None, &request), [Err(Skip::Invalid); 4]);
+    assert_eq!(
+        world.catalog.check_import(None, &request),
+        [Err(Skip::Invalid); 4]
+    );
 }
 
 #[test]

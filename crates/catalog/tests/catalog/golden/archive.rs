@@ -141,12 +141,21 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     };
     let at = at_ms(0);
     vec![
-        ("archive_counter", Record::Archive(ArchiveRecord::Counter(301))),
+        (
+            "archive_counter",
+            Record::Archive(ArchiveRecord::Counter(301)),
+        ),
         ("archive", Record::Archive(archive)),
         ("archive_deletion", Record::Archive(deletion)),
         ("archive_card_folder", folder(Owner::Card(card_id(1)))),
-        ("archive_sequence_folder", folder(Owner::Sequence(video_id(3)))),
-        ("archive_day_folder", folder(Owner::Day("2020-01-02".to_owned()))),
+        (
+            "archive_sequence_folder",
+            folder(Owner::Sequence(video_id(3))),
+        ),
+        (
+            "archive_day_folder",
+            folder(Owner::Day("2020-01-02".to_owned())),
+        ),
         ("video_copied", archived_video(Local::Keep)),
         ("video_archived", archived_video(Local::Free)),
         ("video_recalled", archived_video(Local::Until(at_ms(4)))),

@@ -23,7 +23,10 @@ fn policy() -> Policy {
 }
 
 pub(super) fn commands() -> [Command; 4] {
-    let files = vec![(video_id(3), None), (video_id(4), Some(CardId::of_key("A001")))];
+    let files = vec![
+        (video_id(3), None),
+        (video_id(4), Some(CardId::of_key("A001"))),
+    ];
     let commands = [
         PolicyCommand::Put(Box::new(policy())),
         PolicyCommand::Delete(policy().id),
@@ -49,7 +52,10 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     };
     let since = ArchiveRecord::UseRecordedSince(at_ms(2));
     vec![
-        ("storage_policy", Record::Archive(ArchiveRecord::Policy(policy()))),
+        (
+            "storage_policy",
+            Record::Archive(ArchiveRecord::Policy(policy())),
+        ),
         ("use_recorded_since", Record::Archive(since)),
         ("video_used", Record::Video(used)),
     ]

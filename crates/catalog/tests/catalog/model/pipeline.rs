@@ -64,7 +64,8 @@ impl Studio {
 
     fn assign_jobs(&mut self, is_match: impl Fn(&Job) -> bool) {
         let jobs = self.catalog.jobs();
-        let jobs = jobs.filter(|job| job.state == State::Waiting && !job.is_parked && is_match(job));
+        let jobs =
+            jobs.filter(|job| job.state == State::Waiting && !job.is_parked && is_match(job));
         for job in jobs.map(|job| job.id).collect::<Vec<_>>() {
             let lease_until = self.now + Span::from_secs(60);
             self.attempt(Command::AssignJob(AssignJob::new(job, NODE, lease_until)));

@@ -233,7 +233,10 @@ impl Studio {
         }
         let [cold, verified, video] = [None; 3].map(|path| self.upload(1, path));
         let mut cancel = |id| {
-            let job = self.catalog.jobs_of_video(id).find(|it| it.state == State::Waiting);
+            let job = self
+                .catalog
+                .jobs_of_video(id)
+                .find(|it| it.state == State::Waiting);
             let job = job.expect("its pieces are queued").id;
             self.must(None, Command::CancelJob { job });
             self.must(None, request(id, "tape", true));

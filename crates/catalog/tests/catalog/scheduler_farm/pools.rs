@@ -289,7 +289,10 @@ fn a_worker_with_a_full_disk_is_replaced_and_its_jobs_wait_for_space() {
     let state = |reports: &Reports| {
         let demand = demand::of_pools(&world.catalog, reports, at_ms(0))["night"];
         let view = View::of(&world.catalog, reports, at_ms(0));
-        (demand.workers_wanted, space::bytes_waiting(&view, at_ms(0)) > 0)
+        (
+            demand.workers_wanted,
+            space::bytes_waiting(&view, at_ms(0)) > 0,
+        )
     };
     let mut reports = reports(&world);
     assert_eq!(state(&reports), (1, false));

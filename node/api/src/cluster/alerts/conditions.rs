@@ -78,7 +78,11 @@ impl Cluster<'_> {
                 check_report(found, node, report);
             }
             let reported: &[Condition] = report.map_or(&[], |report| &report.conditions);
-            let own = if node.id == self.me { self.own } else { reported };
+            let own = if node.id == self.me {
+                self.own
+            } else {
+                reported
+            };
             // One node's backup is enough.
             let is_backup = |it: &Condition| it.name == "ReelmeshBackupOld";
             has_backup |= node.role != "worker" && !own.iter().any(is_backup);
@@ -187,7 +191,8 @@ fn check_report(found: &mut Found, node: &Node, report: &StatusReport) {
         found.add_because("ReelmeshWorkerCannotPublish", name, cause);
     }
     let traffic = &report.site_traffic;
-    let has_backlog = traffic.originals_to_receive_bytes > 0 || traffic.renditions_to_receive_bytes > 0;
+    let has_backlog =
+        traffic.originals_to_receive_bytes > 0 || traffic.renditions_to_receive_bytes > 0;
     let is_stalled = !is_worker && has_backlog && traffic.received_bytes_per_s == 0;
     found.add("ReelmeshSiteLinkStalled", name, is_stalled);
     let Some(room_bytes) = report.room_bytes() else {

@@ -55,7 +55,8 @@ impl History {
         found.add("ReelmeshJobsFail", "", failed_jobs > 5);
 
         let old = oldest_within(MINUTE.saturating_mul(15)).readings;
-        let is_stalled = readings.units_to_publish > 0 && readings.units_published == old.units_published;
+        let is_stalled =
+            readings.units_to_publish > 0 && readings.units_published == old.units_published;
         found.add("ReelmeshPublishingStalled", "", is_stalled);
 
         let old = oldest_within(MINUTE.saturating_mul(10)).readings;
@@ -68,7 +69,8 @@ impl History {
         // A shorter history counts as the whole period, so that one large upload is no trend.
         let old = oldest_within(TREND);
         let used_bytes = old.disk_free_bytes.saturating_sub(now.disk_free_bytes);
-        let fills_up = used_bytes.saturating_mul(DAY.as_millis() / TREND.as_millis()) > now.disk_free_bytes;
+        let fills_up =
+            used_bytes.saturating_mul(DAY.as_millis() / TREND.as_millis()) > now.disk_free_bytes;
         let is_low = now.disk_free_bytes < now.disk_total_bytes / 5 * 2;
         found.add("ReelmeshDiskFullSoon", "", fills_up && is_low);
 

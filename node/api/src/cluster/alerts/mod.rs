@@ -94,7 +94,10 @@ fn check(api: &Api) -> Outcome {
     let nodes = node::matching(api, |_, _| true);
     let mut own = own_conditions(api, &live, &mut monitor.history);
     // Every node counts the failed jobs of the whole cluster.
-    let mut found = Found(own.extract_if(.., |it| it.name == "ReelmeshJobsFail").collect());
+    let mut found = Found(
+        own.extract_if(.., |it| it.name == "ReelmeshJobsFail")
+            .collect(),
+    );
     let (firing, queue) = api.catalog.read(|catalog| {
         let cluster = Cluster {
             catalog,

@@ -66,9 +66,15 @@ fn trends_and_deadlines_raise_their_alerts() {
         found.0.into_iter().map(|it| it.name).collect::<String>()
     };
     assert_eq!(raised(|it| it.disk_free_bytes = 250), "");
-    assert_eq!(raised(|it| it.disk_free_bytes = 200), "ReelmeshDiskFullSoon");
+    assert_eq!(
+        raised(|it| it.disk_free_bytes = 200),
+        "ReelmeshDiskFullSoon"
+    );
     assert_eq!(raised(|it| it.failed_jobs = 6), "ReelmeshJobsFail");
-    assert_eq!(raised(|it| it.readings.server_errors = 1), "ReelmeshHttpErrors");
+    assert_eq!(
+        raised(|it| it.readings.server_errors = 1),
+        "ReelmeshHttpErrors"
+    );
     let stalled = raised(|it| it.readings.units_to_publish = 1);
     assert_eq!(stalled, "ReelmeshPublishingStalled");
     let later = raised(|it| it.at = minute(98_560));

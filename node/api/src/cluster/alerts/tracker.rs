@@ -40,7 +40,8 @@ impl Tracker {
     ) -> (Vec<Alert>, Vec<AlertCommand>) {
         let before = std::mem::take(self);
         let key_of = |alert: &Alert| (alert.name.clone(), alert.subject.clone());
-        let firing: BTreeMap<Key, Timestamp> = firing.iter().map(|it| (key_of(it), it.since)).collect();
+        let firing: BTreeMap<Key, Timestamp> =
+            firing.iter().map(|it| (key_of(it), it.since)).collect();
         let (mut listed, mut changes) = (Vec::new(), Vec::new());
         for condition in conditions {
             let key = (condition.name.clone(), condition.subject.clone());

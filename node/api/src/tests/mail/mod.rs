@@ -121,7 +121,10 @@ async fn an_alert_is_sent_once_to_the_addresses_and_webhooks_that_opt_in() {
     let mut studio = Studio::new().await;
     for alerts in [false, true] {
         let hook = serde_json::json!({ "url": "https://a.example", "alerts": alerts }).to_string();
-        let created = studio.node.by("admin", "POST", "/api/v1/webhooks", &hook).await;
+        let created = studio
+            .node
+            .by("admin", "POST", "/api/v1/webhooks", &hook)
+            .await;
         assert_eq!(created.status, StatusCode::CREATED);
     }
     let start = AlertCommand::Start(Box::new(Alert::default()));

@@ -18,7 +18,9 @@ const GB: u64 = 1_000_000_000;
 async fn alerts(node: &mut Node, report: StatusReport, subject: &str) -> Vec<String> {
     let other = catalog::cluster::node::Node {
         name: "beta".to_owned(),
-        version: node.catalog.read(|it| it.node(NodeId(1)).unwrap().version.clone()),
+        version: node
+            .catalog
+            .read(|it| it.node(NodeId(1)).unwrap().version.clone()),
         ..testkit::cluster::voter(NodeId(2))
     };
     let announce = Command::AnnounceNode {
@@ -47,13 +49,19 @@ async fn a_filling_disk_raises_one_alert_at_a_time() {
     for (report, expected) in [
         (disk(42, 252), None),
         (disk(3000, 100_000), None),
-        (disk(1500, 100_000), Some("low on disk space, with 1.5 TB left")),
+        (
+            disk(1500, 100_000),
+            Some("low on disk space, with 1.5 TB left"),
+        ),
         (disk(10, 252), Some("only 10.0 GB")),
         (disk(1, 8), Some("refuses uploads")),
     ] {
         let found = alerts(&mut node, report, "beta").await;
         assert_eq!(found.len(), usize::from(expected.is_some()), "{found:?}");
-        assert!(expected.is_none_or(|text| found[0].contains(text)), "{found:?}");
+        assert!(
+            expected.is_none_or(|text| found[0].contains(text)),
+            "{found:?}"
+        );
     }
 }
 
@@ -66,7 +74,10 @@ async fn a_copy_says_that_it_is_waiting_for_space() {
     assert_eq!(found, ["0.1 MB of copies are waiting for disk space."]);
     let video: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
     let detail = video.original.unwrap().detail;
-    assert!(detail.ends_with("waiting for disk space on beta."), "{detail}");
+    assert!(
+        detail.ends_with("waiting for disk space on beta."),
+        "{detail}"
+    );
 }
 
 #[tokio::test]
@@ -85,7 +96,10 @@ async fn the_certificate_and_the_archive_of_another_node_raise_alerts() {
     let found = alerts(&mut node, report.clone(), "beta").await;
     assert!(found[0].starts_with("The TLS certificate on beta expires"));
     let found = alerts(&mut node, report, "nas").await;
-    assert_eq!(found, ["No online node can use the archive nas: it is not mounted."]);
+    assert_eq!(
+        found,
+        ["No online node can use the archive nas: it is not mounted."]
+    );
 }
 
 #[tokio::test]
@@ -94,7 +108,10 @@ async fn only_administrators_get_alerts() {
     let list = node.by("manager", "GET", "/api/v1/alerts", "").await;
     assert_eq!(list.status, 403);
     let project = crate::tests::access::users::test_project();
-    let hook = serde_json::json!({ "url": "https://a.example", "alerts": true, "project": project });
-    let create = node.by("manager", "POST", "/api/v1/webhooks", &hook.to_string()).await;
+    let hook =
+        serde_json::json!({ "url": "https://a.example", "alerts": true, "project": project });
+    let create = node
+        .by("manager", "POST", "/api/v1/webhooks", &hook.to_string())
+        .await;
     assert_eq!(create.status, 403);
 }

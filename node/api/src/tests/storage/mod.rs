@@ -1,7 +1,7 @@
 //! Tests of archives, storage policies, verification and the storage report.
 
-mod originals;
-mod usage;
-pub(super) mod policies;
 mod alerts;
+mod originals;
+pub(super) mod policies;
+mod usage;
 mod verify;

@@ -130,23 +130,33 @@ async fn the_status_follows_a_file_into_the_archive_and_back() {
     studio.set_report(None, Vec::new());
     studio.report(Finding::Intact).await;
     studio.check_state("waiting", true).await;
-    studio.propose(ArchiveCommand::Free(vec![studio.video])).await;
+    studio
+        .propose(ArchiveCommand::Free(vec![studio.video]))
+        .await;
     studio.check_state("archived", false).await;
 
     let page = studio.get("viewer", "/videos?archived=true").await;
     let summary = &page["items"][0]["archive"];
     assert_eq!(summary["state"], "archived");
     assert_eq!(summary["copies"][0]["state"], "online");
-    assert_eq!(studio.get("viewer", "/videos?archived=false").await["total"], 0);
+    assert_eq!(
+        studio.get("viewer", "/videos?archived=false").await["total"],
+        0
+    );
 
     let change = studio.succeed("editor", "restore", json!({})).await;
-    assert_eq!((&change["changed"], &change["has_room"]), (&the_file(), &json!(false)));
+    assert_eq!(
+        (&change["changed"], &change["has_room"]),
+        (&the_file(), &json!(false))
+    );
     studio.check_state("restoring", true).await;
     let status = studio.succeed("viewer", "status", json!({})).await;
     assert!(status["problems"].to_string().contains("waiting for space"));
     studio.succeed("manager", "cancel", json!({})).await;
     studio.check_state("archived", false).await;
-    studio.propose(ArchiveCommand::Verify(vec![studio.video], None)).await;
+    studio
+        .propose(ArchiveCommand::Verify(vec![studio.video], None))
+        .await;
     studio.report(Finding::Damaged).await;
     studio.check_state("damaged", false).await;
     let change = studio.succeed("editor", "restore", json!({})).await;
@@ -158,13 +168,19 @@ async fn a_dry_run_and_a_repeated_request_change_nothing() {
     let studio = Studio::new(false).await;
     let before = studio.audit_log_len();
     let dry_run = json!({ "dry_run": true });
-    assert_eq!(studio.succeed("manager", "archive", dry_run).await["changed"], the_file());
+    assert_eq!(
+        studio.succeed("manager", "archive", dry_run).await["changed"],
+        the_file()
+    );
     assert_eq!(studio.audit_log_len(), before);
     studio.check_state("not_archived", false).await;
     let keep = json!({ "keep_local": true });
     studio.succeed("manager", "archive", keep.clone()).await;
     let before = studio.audit_log_len();
-    assert_eq!(studio.succeed("manager", "archive", keep).await["unchanged"], the_file());
+    assert_eq!(
+        studio.succeed("manager", "archive", keep).await["unchanged"],
+        the_file()
+    );
     assert_eq!(studio.audit_log_len(), before);
     studio.report(Finding::Intact).await;
     studio.check_state("copied", false).await;
@@ -193,13 +209,19 @@ async fn a_cold_restore_needs_a_manager_who_confirms_its_size() {
 async fn roles_and_restricted_projects_apply() {
     let studio = Studio::new(false).await;
     studio.archive_and_free().await;
-    for (role, action) in [("editor", "archive"), ("editor", "cancel"), ("reviewer", "restore")] {
+    for (role, action) in [
+        ("editor", "archive"),
+        ("editor", "cancel"),
+        ("reviewer", "restore"),
+    ] {
         let refused = studio.post(role, action, json!({})).await;
         refused.check_problem(403, "forbidden");
     }
-    let archives = async |role: &str| studio.get(role, "/originals/archives").await["items"].clone();
+    let archives =
+        async |role: &str| studio.get(role, "/originals/archives").await["items"].clone();
     assert_eq!(archives("editor").await, json!([]));
-    let names_only = json!([{ "name": "vault", "is_cold": false, "is_available": true, "details": null }]);
+    let names_only =
+        json!([{ "name": "vault", "is_cold": false, "is_available": true, "details": null }]);
     assert_eq!(archives("manager").await, names_only);
     assert_eq!(archives("admin").await[0]["details"]["stored"], the_file());
 
@@ -217,7 +239,10 @@ async fn roles_and_restricted_projects_apply() {
         let of_video = studio.post(role, "restore", named).await;
         of_video.check_problem(404, "video_not_found");
         let search = json!({ "selection": { "search": "q=reel" } });
-        assert_eq!(studio.succeed(role, "status", search).await["archived"]["files"], 0);
+        assert_eq!(
+            studio.succeed(role, "status", search).await["archived"]["files"],
+            0
+        );
     }
 }
 
@@ -247,7 +272,10 @@ async fn an_empty_selection_is_an_error() {
         refused.await.check_problem(422, "bad_selection");
     }
     let search = json!({ "selection": { "search": "q=reel" } });
-    assert_eq!(studio.succeed("admin", "archive", search).await["changed"], the_file());
+    assert_eq!(
+        studio.succeed("admin", "archive", search).await["changed"],
+        the_file()
+    );
 }
 
 #[tokio::test]

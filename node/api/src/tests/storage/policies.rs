@@ -36,7 +36,10 @@ async fn administrators_preview_create_change_and_delete_policies() {
     refused.check_problem(403, "forbidden");
 
     let all: PolicyPreview = node.by("admin", "POST", PREVIEW, COPY_ALL).await.json();
-    assert_eq!((all.videos, all.files, all.first_videos[0].id), (1, 1, video));
+    assert_eq!(
+        (all.videos, all.files, all.first_videos[0].id),
+        (1, 1, video)
+    );
     let unused = r#"{"name":"Unused","archive":"nas","unused_for_ms":86400000}"#;
     let none: PolicyPreview = node.by("admin", "POST", PREVIEW, unused).await.json();
     assert_eq!((none.files, none.notes.len()), (0, 1));
@@ -49,7 +52,10 @@ async fn administrators_preview_create_change_and_delete_policies() {
     let widened = node.by("admin", "PUT", &one, &body.to_string()).await;
     widened.check_problem(422, "policy_frees_everything");
     body["everything"] = true.into();
-    let changed: StoragePolicy = node.by("admin", "PUT", &one, &body.to_string()).await.json();
+    let changed: StoragePolicy = node
+        .by("admin", "PUT", &one, &body.to_string())
+        .await
+        .json();
     assert!(changed.settings.everything && !changed.settings.keep_local);
     let deleted = node.by("admin", "DELETE", &one, "").await;
     assert_eq!(deleted.status, StatusCode::NO_CONTENT);

@@ -12,7 +12,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use futures::future::join_all;
-use protocol::name::{portable, portable_name};
 use protocol::http::Page;
 use protocol::http::access::users::Project;
 use protocol::http::library::sequence::Sequence;
@@ -20,6 +19,7 @@ use protocol::http::library::video::{Video, VideoStatus};
 use protocol::http::upload::card::{Card, CardContents};
 use protocol::id::{BinId, CardId, ProjectId, VideoId};
 use protocol::name::fitted;
+use protocol::name::{portable, portable_name};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 

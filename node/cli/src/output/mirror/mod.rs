@@ -14,10 +14,10 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
-use protocol::name::{numbered, portable, portable_name};
 use media::checksum::mhl::{self, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use media::text::decode_xml;
+use protocol::name::{numbered, portable, portable_name};
 use tempfile::TempPath;
 
 use super::part::sync_folder;

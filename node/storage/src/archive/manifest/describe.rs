@@ -64,7 +64,9 @@ impl Folder {
             base: folder.base.clone(),
             number: folder.number,
             project: folder.project,
-            project_name: project.map_or(project_name, |it| it.name.as_str()).to_owned(),
+            project_name: project
+                .map_or(project_name, |it| it.name.as_str())
+                .to_owned(),
             is_sealed: project.is_some_and(|it| it.is_sealed),
             locked_until: project.and_then(|it| it.locked_until),
             owner,

@@ -66,7 +66,9 @@ pub async fn record(
             })
             .collect();
         let last = recent.first();
-        let number = keys.last_key_value().map_or(1, |(it, _)| it.saturating_add(1));
+        let number = keys
+            .last_key_value()
+            .map_or(1, |(it, _)| it.saturating_add(1));
         let mut index = Index {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             recorded_at: now,
@@ -96,7 +98,10 @@ pub async fn record(
             return Ok(());
         }
     }
-    let text = format!("the archive doesn't keep the checksum files of {}", folder.path);
+    let text = format!(
+        "the archive doesn't keep the checksum files of {}",
+        folder.path
+    );
     Err(Error::Described { text })
 }
 
@@ -169,10 +174,12 @@ pub async fn remove(store: &Origin, folder: &Folder) -> Result<bool, Error> {
 /// # Errors
 /// The store fails.
 pub async fn all_indexes(store: &Origin) -> Result<Vec<(String, u32, String)>, Error> {
-    let found = store.walk(&format!("{OWN_FOLDER}/folders"))?.try_filter_map(|found| {
-        let parts = split_key(&found.key).map(|(folder, number)| (folder.to_owned(), number));
-        std::future::ready(Ok(parts.map(|(folder, number)| (folder, number, found.key))))
-    });
+    let found = store
+        .walk(&format!("{OWN_FOLDER}/folders"))?
+        .try_filter_map(|found| {
+            let parts = split_key(&found.key).map(|(folder, number)| (folder.to_owned(), number));
+            std::future::ready(Ok(parts.map(|(folder, number)| (folder, number, found.key))))
+        });
     found.try_collect().await
 }
 
@@ -204,7 +211,9 @@ fn split_key(key: &str) -> Option<(&str, u32)> {
 
 async fn index_keys(store: &Origin, folder: &Folder) -> Result<BTreeMap<u32, String>, Error> {
     let keys = store.list(&index_folder(folder)).await?.into_keys();
-    Ok(keys.filter_map(|key| Some((split_key(&key)?.1, key))).collect())
+    Ok(keys
+        .filter_map(|key| Some((split_key(&key)?.1, key)))
+        .collect())
 }
 
 /// Writes the card's empty files that aren't in `written`, and adds them. Returns whether any was.
@@ -257,7 +266,10 @@ async fn write_history(
         let Some(index) = read_index(store, key).await? else {
             continue;
         };
-        let (name, text) = (folder.generation_name(*number, &index), generation(*number, &index));
+        let (name, text) = (
+            folder.generation_name(*number, &index),
+            generation(*number, &index),
+        );
         let mut c4 = Hasher::new(Algorithm::C4);
         c4.update(text.as_bytes());
         store.put(&folder.history_key(&name), text.into()).await?;

@@ -51,16 +51,29 @@ async fn history(store: &Origin) -> Vec<String> {
 #[tokio::test]
 async fn each_batch_with_new_files_is_one_generation() {
     let (store, folder) = (Origin::in_memory(), card());
-    for paths in [["a & b.mov"].as_slice(), &["a & b.mov", "Täke.xml"], &["Täke.xml"]] {
+    for paths in [
+        ["a & b.mov"].as_slice(),
+        &["a & b.mov", "Täke.xml"],
+        &["Täke.xml"],
+    ] {
         add(&store, &folder, paths).await;
     }
     let keys = history(&store).await;
     assert_eq!(keys.len(), 3);
     let chain = text(&store, &folder.chain_key()).await;
-    for (key, expected) in keys.iter().zip([vec!["a & b.mov", "CLIP/empty"], vec!["Täke.xml"]]) {
+    for (key, expected) in keys
+        .iter()
+        .zip([vec!["a & b.mov", "CLIP/empty"], vec!["Täke.xml"]])
+    {
         let generation = text(&store, key).await;
         let entries = mhl::parse(&generation).unwrap();
-        assert_eq!(entries.iter().map(|it| it.path.as_str()).collect::<Vec<_>>(), expected);
+        assert_eq!(
+            entries
+                .iter()
+                .map(|it| it.path.as_str())
+                .collect::<Vec<_>>(),
+            expected
+        );
         let mut c4 = Hasher::new(Algorithm::C4);
         c4.update(generation.as_bytes());
         assert!(chain.contains(&c4.text()));

@@ -40,9 +40,16 @@ impl Simulation {
     pub(super) fn check_invariants(&mut self) -> Result<()> {
         let videos: Vec<VideoId> = self.expected.keys().copied().collect();
         for video in videos {
-            let file = self.catalog().original(video).context("a video has disappeared")?;
+            let file = self
+                .catalog()
+                .original(video)
+                .context("a video has disappeared")?;
             let is_safe = !file.copies.is_empty() || self.is_archived(file);
-            ensure!(is_safe, "{video} has lost its last copy: {:?}", file.archival);
+            ensure!(
+                is_safe,
+                "{video} has lost its last copy: {:?}",
+                file.archival
+            );
             // An unmount can make the only copy seem missing, and requests then fail.
             if self.catalog().lacks_original(file) {
                 self.expected.insert(video, Expected::default());
@@ -50,7 +57,10 @@ impl Simulation {
         }
         for (archive, key, version) in &self.foreign {
             let is_unchanged = self.read(archive, key).is_some_and(|it| it.0 == *version);
-            ensure!(is_unchanged, "the foreign file {key} in {archive} has changed");
+            ensure!(
+                is_unchanged,
+                "the foreign file {key} in {archive} has changed"
+            );
         }
         Ok(())
     }
@@ -58,18 +68,34 @@ impl Simulation {
     pub(super) fn check_outcome(&self) -> Result<()> {
         self.world.assert_invariants();
         for file in self.files() {
-            let expected = self.expected.get(&file.id).context("a purged video remains")?;
+            let expected = self
+                .expected
+                .get(&file.id)
+                .context("a purged video remains")?;
             let is_freed = file.copies.is_empty();
-            let is_good = |it: &ArchiveCopy| it.is_intact() && self.intact_version(file.id, it).is_some();
+            let is_good =
+                |it: &ArchiveCopy| it.is_intact() && self.intact_version(file.id, it).is_some();
             let is_done = expected.archives.is_subset(&file.intact_archives())
-                && expected.leaves_nodes.is_none_or(|leaves| leaves == is_freed)
+                && expected
+                    .leaves_nodes
+                    .is_none_or(|leaves| leaves == is_freed)
                 && file.leaves_nodes() == is_freed
                 && file.archive_copies().all(is_good);
-            ensure!(is_done, "a request for {} was not carried out: {:?}", file.id, file.archival);
+            ensure!(
+                is_done,
+                "a request for {} was not carried out: {:?}",
+                file.id,
+                file.archival
+            );
         }
         for (copy, version) in &self.purged {
-            let key = self.catalog().archive_key(copy).context("its folder has disappeared")?;
-            let is_gone = self.read(&copy.archive, &key).is_none_or(|it| it.0 != *version);
+            let key = self
+                .catalog()
+                .archive_key(copy)
+                .context("its folder has disappeared")?;
+            let is_gone = self
+                .read(&copy.archive, &key)
+                .is_none_or(|it| it.0 != *version);
             ensure!(is_gone, "the purged file {key} remains");
         }
         Ok(())
@@ -113,7 +139,11 @@ impl Simulation {
     /// The version and the bytes of a file, without faults.
     pub(super) fn read(&self, archive: &str, key: &str) -> Option<(String, Bytes)> {
         let path = Path::parse(key).unwrap();
-        let found = self.stores[archive].get(&path).now_or_never().unwrap().ok()?;
+        let found = self.stores[archive]
+            .get(&path)
+            .now_or_never()
+            .unwrap()
+            .ok()?;
         let version = found.meta.e_tag.clone().unwrap();
         Some((version, found.bytes().now_or_never().unwrap().unwrap()))
     }

@@ -93,7 +93,9 @@ impl Link {
             return Err(outage());
         }
         self.store_for(answer)?.delete(&path).await?;
-        (answer != Answer::FailedAfter).then_some(path).ok_or_else(outage)
+        (answer != Answer::FailedAfter)
+            .then_some(path)
+            .ok_or_else(outage)
     }
 }
 
@@ -112,7 +114,12 @@ impl fmt::Display for Link {
 
 #[async_trait]
 impl ObjectStore for Link {
-    async fn put_opts(&self, path: &Path, payload: PutPayload, options: PutOptions) -> Result<PutResult> {
+    async fn put_opts(
+        &self,
+        path: &Path,
+        payload: PutPayload,
+        options: PutOptions,
+    ) -> Result<PutResult> {
         let answer = self.ask(Call::Write).await;
         let mut bytes = Bytes::from(payload).to_vec();
         match answer {
@@ -120,8 +127,13 @@ impl ObjectStore for Link {
             Answer::Truncated => bytes.truncate(bytes.len() / 2),
             _ => {}
         }
-        let put = self.store_for(answer)?.put_opts(path, bytes.into(), options).await?;
-        (answer != Answer::FailedAfter).then_some(put).ok_or_else(outage)
+        let put = self
+            .store_for(answer)?
+            .put_opts(path, bytes.into(), options)
+            .await?;
+        (answer != Answer::FailedAfter)
+            .then_some(put)
+            .ok_or_else(outage)
     }
 
     async fn get_opts(&self, path: &Path, options: GetOptions) -> Result<GetResult> {
@@ -129,7 +141,10 @@ impl ObjectStore for Link {
         store.get_opts(path, options).await
     }
 
-    fn delete_stream(&self, paths: BoxStream<'static, Result<Path>>) -> BoxStream<'static, Result<Path>> {
+    fn delete_stream(
+        &self,
+        paths: BoxStream<'static, Result<Path>>,
+    ) -> BoxStream<'static, Result<Path>> {
         let link = self.clone();
         paths.then(move |path| link.clone().remove(path)).boxed()
     }
@@ -143,7 +158,11 @@ impl ObjectStore for Link {
         stream::once(listing).try_flatten().boxed()
     }
 
-    async fn put_multipart_opts(&self, _: &Path, _: PutMultipartOptions) -> Result<Box<dyn MultipartUpload>> {
+    async fn put_multipart_opts(
+        &self,
+        _: &Path,
+        _: PutMultipartOptions,
+    ) -> Result<Box<dyn MultipartUpload>> {
         unreachable!("all files are small")
     }
 

@@ -100,7 +100,9 @@ impl Simulation {
             world: World::at_level(FormatLevel::FOURTH),
             cursors: Cursors::default(),
             delayed: Vec::new(),
-            stores: [NAS, BUCKET].map(|name| (name.to_owned(), InMemory::new())).into(),
+            stores: [NAS, BUCKET]
+                .map(|name| (name.to_owned(), InMemory::new()))
+                .into(),
             mount_point: InMemory::new(),
             unmounted: 0..0,
             nodes: (1..=4).map(|id| (NodeId(id), 0)).collect(),
@@ -126,7 +128,11 @@ impl Simulation {
             };
             for node in it.live_nodes() {
                 let (archive, details) = (name.to_owned(), Some(details.clone()));
-                assert!(it.send(ArchiveCommand::Mount(Mount { archive, node, details })));
+                assert!(it.send(ArchiveCommand::Mount(Mount {
+                    archive,
+                    node,
+                    details
+                })));
             }
         }
         for _ in 0..6 {
@@ -156,7 +162,9 @@ impl Simulation {
                 }
                 _ => self.answer_request(),
             }
-            self.finish_step().await.with_context(|| format!("step {}", self.step))?;
+            self.finish_step()
+                .await
+                .with_context(|| format!("step {}", self.step))?;
         }
         self.has_faults = false;
         self.settle().await?;
@@ -172,7 +180,10 @@ impl Simulation {
         // The paused clock advances only when all tasks are idle, including blocking ones.
         tokio::time::sleep(Duration::from_millis(1)).await;
         self.waiting.extend(self.requests.1.try_iter());
-        let ended: Vec<_> = self.batches.extract_if(.., |_, task| task.is_finished()).collect();
+        let ended: Vec<_> = self
+            .batches
+            .extract_if(.., |_, task| task.is_finished())
+            .collect();
         for (_, task) in ended {
             task.await?;
         }
@@ -204,7 +215,10 @@ impl Simulation {
                 return Ok(());
             }
         }
-        bail!("the work doesn't end; due folders: {:?}", self.catalog().due_archive_folders())
+        bail!(
+            "the work doesn't end; due folders: {:?}",
+            self.catalog().due_archive_folders()
+        )
     }
 
     /// Returns whether the command changed anything.
@@ -255,7 +269,9 @@ fn seeds() -> Range<u64> {
     let Ok(setting) = std::env::var("SIMULATION_SEEDS") else {
         return 0..DEFAULT_SEEDS;
     };
-    let (first, last) = setting.split_once("..").expect("SIMULATION_SEEDS is first..last");
+    let (first, last) = setting
+        .split_once("..")
+        .expect("SIMULATION_SEEDS is first..last");
     first.parse().unwrap()..last.parse().unwrap()
 }
 

@@ -72,7 +72,11 @@ impl Simulation {
             return;
         };
         let request = self.waiting.remove(position);
-        if self.fails_one_in(if matches!(request.call, Call::Write) { 50 } else { 500 }) {
+        if self.fails_one_in(if matches!(request.call, Call::Write) {
+            50
+        } else {
+            500
+        }) {
             let until = self.step + self.below(OUTAGE_STEPS);
             self.nodes.insert(request.node, until);
             self.waiting.push(request);
@@ -88,7 +92,11 @@ impl Simulation {
             Call::Write => {
                 self.is_changed = true;
                 let fault = self.pick(WRITE_FAULTS.to_vec()).unwrap();
-                return if self.fails_one_in(6) { fault } else { Answer::Done };
+                return if self.fails_one_in(6) {
+                    fault
+                } else {
+                    Answer::Done
+                };
             }
             Call::Read => !self.fails_one_in(100),
             Call::Interrupted => false,
@@ -99,7 +107,11 @@ impl Simulation {
             }
             Call::Propose(command) => self.propose(Command::Archive(command)),
         };
-        if succeeds { Answer::Done } else { Answer::Failed }
+        if succeeds {
+            Answer::Done
+        } else {
+            Answer::Failed
+        }
     }
 
     pub(super) fn interrupt_writes(&mut self) {
@@ -132,7 +144,10 @@ impl Simulation {
 
     pub(super) fn lead(&mut self) {
         // Nothing is rendered here, and a queued job would keep its original on the nodes.
-        let queued = self.catalog().jobs().filter(|job| job.state == State::Waiting);
+        let queued = self
+            .catalog()
+            .jobs()
+            .filter(|job| job.state == State::Waiting);
         let queued: Vec<_> = queued.map(|job| job.id).collect();
         for job in queued {
             self.apply(Command::CancelJob { job });
@@ -165,7 +180,9 @@ impl Simulation {
         if !file.copies.is_empty() {
             return true;
         }
-        let found = file.readable_archive_copies().find(|it| self.is_mounted(&it.archive));
+        let found = file
+            .readable_archive_copies()
+            .find(|it| self.is_mounted(&it.archive));
         let Some(copy) = found.cloned() else {
             return false;
         };
@@ -185,7 +202,9 @@ impl Simulation {
             task.abort();
         }
         self.waiting.retain(|request| request.node != node);
-        let is_needed = self.files().any(|it| it.copies == [node] && !self.is_archived(it));
+        let is_needed = self
+            .files()
+            .any(|it| it.copies == [node] && !self.is_archived(it));
         if !is_needed && self.nodes.len() > 2 && self.one_in(2) {
             assert!(self.apply(Command::Cluster(ClusterCommand::RemoveLostNode(node))));
             self.nodes.remove(&node);
@@ -203,7 +222,11 @@ impl Simulation {
 }
 
 /// A wrong implementation of [`copy::run`], which trusts the store.
-async fn run_without_reading_back(link: &Link, store: &Origin, batch: &Batch) -> anyhow::Result<()> {
+async fn run_without_reading_back(
+    link: &Link,
+    store: &Origin,
+    batch: &Batch,
+) -> anyhow::Result<()> {
     for task in &batch.tasks {
         if store.size(&task.key).await?.is_none() {
             store.put(&task.key, contents(task.video)).await?;

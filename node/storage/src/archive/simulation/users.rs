@@ -40,16 +40,29 @@ impl Simulation {
         self.uploads += 1;
         let (number, node) = (self.uploads, self.pick(self.live_nodes()).unwrap());
         let (video, card) = (video_id(number), number % 3);
-        let name = if card == 0 { "a.mov".to_owned() } else { format!("C{:04}.MP4", number / 3) };
+        let name = if card == 0 {
+            "a.mov".to_owned()
+        } else {
+            format!("C{:04}.MP4", number / 3)
+        };
         let bytes = contents(video);
-        assert!(self.apply(commands::open(number, name.as_str(), bytes.len() as u64, node)));
+        assert!(self.apply(commands::open(
+            number,
+            name.as_str(),
+            bytes.len() as u64,
+            node
+        )));
         if card != 0 {
             self.apply(Command::Card(CardCommand::File(AddFile {
                 video: Some(video),
                 location: samples::location(card_id(card), name),
             })));
         }
-        assert!(self.apply(commands::complete_upload(upload_id(number), BlobHash::of(&bytes), node)));
+        assert!(self.apply(commands::complete_upload(
+            upload_id(number),
+            BlobHash::of(&bytes),
+            node
+        )));
         self.expected.insert(video, Expected::default());
     }
 
@@ -81,7 +94,11 @@ impl Simulation {
     /// Two leaks aren't checked, because the cluster can't rule them out: a stalled node writes the
     /// file after its deletion, or the deletion falls into an unmount between two marker checks.
     fn purge(&mut self, video: VideoId) {
-        for copy in self.copies_of(video).into_iter().filter(|it| it.archive != NAS) {
+        for copy in self
+            .copies_of(video)
+            .into_iter()
+            .filter(|it| it.archive != NAS)
+        {
             if let Some(version) = self.intact_version(video, &copy) {
                 self.purged.push((copy, version));
                 self.reached.insert(Event::Deletion);
@@ -95,7 +112,9 @@ impl Simulation {
 
     /// Requests the verification of the originals that have a matching copy.
     pub(super) fn verify(&mut self, matches: fn(&ArchiveCopy) -> bool) {
-        let files = self.files().filter(|file| file.archive_copies().any(matches));
+        let files = self
+            .files()
+            .filter(|file| file.archive_copies().any(matches));
         let videos: Vec<VideoId> = files.map(|file| file.id).collect();
         if !videos.is_empty() {
             self.send(ArchiveCommand::Verify(videos, None));
@@ -104,8 +123,11 @@ impl Simulation {
 
     /// Loses or corrupts a stored copy of an original that the nodes keep.
     pub(super) fn damage_copy(&mut self) {
-        let kept = self.files().filter(|it| !it.leaves_nodes() && !it.copies.is_empty());
-        let copies = kept.flat_map(|file| file.archive_copies().map(move |it| (file.id, it.clone())));
+        let kept = self
+            .files()
+            .filter(|it| !it.leaves_nodes() && !it.copies.is_empty());
+        let copies =
+            kept.flat_map(|file| file.archive_copies().map(move |it| (file.id, it.clone())));
         let stored = copies.filter(|(video, copy)| self.intact_version(*video, copy).is_some());
         let stored: Vec<_> = stored.collect();
         let Some((video, copy)) = self.pick(stored) else {
@@ -115,14 +137,20 @@ impl Simulation {
             self.write_other_file(video, &copy);
         } else {
             let path = self.path_of(&copy);
-            self.stores[&copy.archive].delete(&path).now_or_never().unwrap().unwrap();
+            self.stores[&copy.archive]
+                .delete(&path)
+                .now_or_never()
+                .unwrap()
+                .unwrap();
         }
     }
 
     /// Writes a file with the name and size of `copy`, and returns its version.
     fn write_other_file(&self, video: VideoId, copy: &ArchiveCopy) -> String {
         let (path, bytes) = (self.path_of(copy), vec![b'?'; contents(video).len()]);
-        let put = self.stores[&copy.archive].put(&path, bytes.into()).now_or_never();
+        let put = self.stores[&copy.archive]
+            .put(&path, bytes.into())
+            .now_or_never();
         put.unwrap().unwrap().e_tag.unwrap()
     }
 
@@ -132,7 +160,10 @@ impl Simulation {
 
     /// Includes cancelled copies.
     fn copies_of(&self, video: VideoId) -> Vec<ArchiveCopy> {
-        let archival = self.catalog().original(video).and_then(|it| it.archival.as_deref());
+        let archival = self
+            .catalog()
+            .original(video)
+            .and_then(|it| it.archival.as_deref());
         archival.map(|it| it.copies.clone()).unwrap_or_default()
     }
 }

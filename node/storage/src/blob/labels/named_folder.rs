@@ -10,9 +10,9 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use durable::sync;
-use protocol::name::numbered;
 use protocol::id::{BlobHash, CardId, VideoId};
 use protocol::name::fitted;
+use protocol::name::numbered;
 
 use super::{Entry, Label};
 use crate::blob::file_hash::hash_file;

@@ -114,7 +114,13 @@ impl Cluster {
         let mut cluster = Self::at_level(FormatLevel::NEWEST, sites);
         for (number, size_bytes) in (0..).zip(sizes) {
             let video = cluster.upload(number, size_bytes, &[1, 2]);
-            let job = cluster.world.catalog.jobs_of_video(video).next().unwrap().id;
+            let job = cluster
+                .world
+                .catalog
+                .jobs_of_video(video)
+                .next()
+                .unwrap()
+                .id;
             cluster.apply(Command::CancelJob { job });
         }
         cluster
@@ -180,7 +186,10 @@ fn copies_move_to_empty_nodes_until_the_full_ones_are_relieved() {
         }
         let end = cluster.recorded(total_bytes);
         let used_bytes: u64 = end.values().map(|it| it.used_bytes).sum();
-        assert!(running.is_empty() && used_bytes == 2 * total_bytes, "{seed}");
+        assert!(
+            running.is_empty() && used_bytes == 2 * total_bytes,
+            "{seed}"
+        );
         for donor in [1, 2] {
             let percent = end[&donor].used_bytes * 100 / total_bytes;
             assert!((40..=75).contains(&percent), "{seed}: {percent}");
@@ -195,7 +204,11 @@ fn copies_move_to_empty_nodes_until_the_full_ones_are_relieved() {
 
 #[test]
 fn nothing_moves_unless_a_node_is_nearly_full_and_another_is_much_emptier() {
-    for (fills, moves) in [([84, 84, 0], false), ([99, 99, 90], false), ([85, 0, 0], true)] {
+    for (fills, moves) in [
+        ([84, 84, 0], false),
+        ([99, 99, 90], false),
+        ([85, 0, 0], true),
+    ] {
         let mut cluster = Cluster::with_files(&["berlin"; 3], [1].into_iter());
         for (node, used_bytes) in (1..).zip(fills) {
             let capacity = Capacity {

@@ -98,7 +98,10 @@ impl Origin {
         let source = utf8_percent_encode(&source, ENCODED).to_string();
         let mut headers = vec![
             ("x-amz-copy-source", source),
-            ("x-amz-copy-source-if-match", found.header("etag").to_owned()),
+            (
+                "x-amz-copy-source-if-match",
+                found.header("etag").to_owned(),
+            ),
         ];
         let class = (CLASS, section.storage_class.clone());
         let size_bytes: u64 = found.header("content-length").parse().unwrap_or(0);
@@ -131,7 +134,8 @@ impl Origin {
         }
         if !self.inspect(key).await?.is_cold() {
             let class = &section.storage_class;
-            let text = format!("the store ignored the class {class}; correct archive.storage_class");
+            let text =
+                format!("the store ignored the class {class}; correct archive.storage_class");
             return Err(Error::Described { text });
         }
         Ok(())
@@ -162,8 +166,11 @@ impl Origin {
         let mut body = String::from("<CompleteMultipartUpload>");
         for (index, part) in parts.iter().enumerate() {
             let (number, tag) = (index + 1, part.element("ETag")?);
-            write!(body, "<Part><PartNumber>{number}</PartNumber><ETag>{tag}</ETag></Part>")
-                .expect("writing to a string succeeds");
+            write!(
+                body,
+                "<Part><PartNumber>{number}</PartNumber><ETag>{tag}</ETag></Part>"
+            )
+            .expect("writing to a string succeeds");
         }
         let complete = Request {
             method: Method::POST,
@@ -201,7 +208,9 @@ impl Origin {
             ..Request::default()
         };
         match self.send("restore", key, restore).await {
-            Err(Error::Store { said, .. }) if said.starts_with("RestoreAlreadyInProgress") => Ok(()),
+            Err(Error::Store { said, .. }) if said.starts_with("RestoreAlreadyInProgress") => {
+                Ok(())
+            }
             sent => sent.map(drop),
         }
     }

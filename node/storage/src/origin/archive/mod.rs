@@ -81,7 +81,9 @@ impl Origin {
         };
         let mut source = Source::new(source.chain(stream::once(is_unchanged)).boxed(), size_bytes);
         if let Some(mount) = &self.inner.folder {
-            return self.put_staged(mount, key, source, replaces.is_some()).await;
+            return self
+                .put_staged(mount, key, source, replaces.is_some())
+                .await;
         }
         let attributes = self.online_class();
         let condition = replaces.map(|it| it.version.clone());

@@ -30,13 +30,20 @@ fn bytes(text: &'static str) -> BoxStream<'static, io::Result<Bytes>> {
 }
 
 async fn put(origin: &Origin, text: &'static str, replaces: bool) -> Result<bool, Error> {
-    let standing = if replaces { origin.head(KEY).await? } else { None };
+    let standing = if replaces {
+        origin.head(KEY).await?
+    } else {
+        None
+    };
     (origin.put_stream(KEY, text.len() as u64, bytes(text), standing.as_ref())).await
 }
 
 #[tokio::test]
 async fn only_a_complete_stream_is_committed_and_nothing_is_overwritten() {
-    let (dir, store) = (tempfile::tempdir().unwrap(), FakeStore::start(Behaviour::default()));
+    let (dir, store) = (
+        tempfile::tempdir().unwrap(),
+        FakeStore::start(Behaviour::default()),
+    );
     let unconditional = config::Archive {
         provider: config::Provider::Other,
         ..store.archive("")
@@ -51,7 +58,10 @@ async fn only_a_complete_stream_is_committed_and_nothing_is_overwritten() {
                 (size, bytes(text).chain(bytes("!")).boxed()),
                 (size + 1, bytes(text)),
             ] {
-                origin.put_stream(KEY, size, source, None).await.unwrap_err();
+                origin
+                    .put_stream(KEY, size, source, None)
+                    .await
+                    .unwrap_err();
                 assert_eq!(origin.size(KEY).await.unwrap(), None);
             }
             assert!(put(&origin, text, false).await.unwrap());
@@ -101,7 +111,10 @@ async fn a_missing_folder_is_an_outage_and_is_never_created() {
     let origin = in_folder(&path);
     for _ in 0..2 {
         let error = put(&origin, "one", false).await.unwrap_err();
-        assert!(error.is_outage() && !error.to_string().contains("origin"), "{error}");
+        assert!(
+            error.is_outage() && !error.to_string().contains("origin"),
+            "{error}"
+        );
         assert!(origin.put("a", Bytes::new()).await.unwrap_err().is_outage());
         assert!(origin.size(KEY).await.unwrap_err().is_outage());
         assert!(!path.exists());

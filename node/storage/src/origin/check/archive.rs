@@ -90,7 +90,9 @@ async fn round_trip(check: &Check, is_retained: bool) -> Result<Finding, Error> 
     }
     let url = origin.url();
     match deleted {
-        Ok(()) => Ok(Finding::ok(format!("{url} can be written, read and deleted from"))),
+        Ok(()) => Ok(Finding::ok(format!(
+            "{url} can be written, read and deleted from"
+        ))),
         Err(_) if is_retained => Ok(Finding::ok(format!("{url} can be written and read"))),
         Err(error) => Err(error),
     }
@@ -103,7 +105,10 @@ async fn shares_file_system(origin: &Origin, data_dir: &Path) -> bool {
     let paths = [mount.path(), data_dir].map(Path::to_owned);
     let compare = move || {
         // The data folder doesn't exist before the first start.
-        let device = |path: &Path| path.ancestors().find_map(|it| Some(it.metadata().ok()?.dev()));
+        let device = |path: &Path| {
+            path.ancestors()
+                .find_map(|it| Some(it.metadata().ok()?.dev()))
+        };
         device(&paths[0]) == device(&paths[1])
     };
     (mount.run(folder::TIMEOUT, compare).await).unwrap_or(false)

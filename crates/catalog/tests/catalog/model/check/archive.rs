@@ -15,7 +15,8 @@ impl Step<'_> {
             }
             let copies = old.archival.iter().flat_map(|it| &it.copies);
             let is_recent = |at| self.after.at().since(at) <= Span::from_secs(86_400);
-            let verified = copies.filter(|it| it.is_intact() && it.checked_at.is_some_and(is_recent));
+            let verified =
+                copies.filter(|it| it.is_intact() && it.checked_at.is_some_and(is_recent));
             let archives: BTreeSet<&String> = verified.map(|it| &it.archive).collect();
             let is_safe = old.leaves_nodes() && archives.len() as u64 >= u64::from(required);
             rules.push((is_safe, Broken::FreedWithoutArchives));

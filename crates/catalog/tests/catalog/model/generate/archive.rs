@@ -25,7 +25,10 @@ impl<'a> Generator<'a> {
                 *ids = vec![self.archived()?.id];
             }
             ArchiveCommand::Verify(ids, archive) => {
-                (*ids, *archive) = (vec![self.archived()?.id], self.rng.maybe(2, |_| name.to_owned()));
+                (*ids, *archive) = (
+                    vec![self.archived()?.id],
+                    self.rng.maybe(2, |_| name.to_owned()),
+                );
             }
             ArchiveCommand::Report(reports) => {
                 let file = self.archived()?;
@@ -49,11 +52,16 @@ impl<'a> Generator<'a> {
             }
             ArchiveCommand::Deleted(id, names) => {
                 *id = self.rng.pick(catalog.due_archive_folders())?;
-                *names = catalog.due_deletions(*id).map(|it| it.name.clone()).collect();
+                *names = catalog
+                    .due_deletions(*id)
+                    .map(|it| it.name.clone())
+                    .collect();
             }
             // These include the files and jobs that aren't ready.
             ArchiveCommand::Free(ids) => {
-                let files = catalog.originals_after(None).filter(|it| it.archival.is_some());
+                let files = catalog
+                    .originals_after(None)
+                    .filter(|it| it.archival.is_some());
                 *ids = files.map(|it| it.id).collect();
             }
             ArchiveCommand::Import(it) => {

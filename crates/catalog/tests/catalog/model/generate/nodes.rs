@@ -1,8 +1,8 @@
 //! Generates the commands for nodes, pools, storage and ingest, most of which nodes propose.
 
 use catalog::access::users::UserCommand;
-use catalog::archive::policy::PolicyCommand;
 use catalog::archive::ArchiveCommand;
+use catalog::archive::policy::PolicyCommand;
 use catalog::cluster::ca::CaCommand;
 use catalog::cluster::membership::ClusterCommand;
 use catalog::cluster::pool::{ChangePool, PoolCommand};

@@ -15,7 +15,9 @@ impl Generator<'_> {
             PolicyCommand::Put(_) => {
                 let fresh = PolicyId::derived(at_ms(0), self.rng.fresh(), 61);
                 PolicyCommand::Put(Box::new(Policy {
-                    id: known.filter(|_| self.rng.one_in(2)).map_or(fresh, |it| it.id),
+                    id: known
+                        .filter(|_| self.rng.one_in(2))
+                        .map_or(fresh, |it| it.id),
                     name: self.rng.name(),
                     archive: self.rng.pick(catalog.archives())?.name.clone(),
                     project: self.rng.one_in(2).then_some(self.by.project),
