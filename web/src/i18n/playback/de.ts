@@ -228,6 +228,7 @@ export default {
     right: "Nur rechts",
   },
   AUDIO_CHOICE: {
+    playing: "Wird abgespielt",
     title: "Audiowiedergabe",
     track: (number) => `Spur ${number}`,
     channel: (track, number) => `${track}, Kanal ${number}`,

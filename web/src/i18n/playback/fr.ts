@@ -230,6 +230,7 @@ export default {
     right: "Droite seule",
   },
   AUDIO_CHOICE: {
+    playing: "En lecture",
     title: "Lecture audio",
     track: (number) => `Piste ${number}`,
     channel: (track, number) => `${track}, canal ${number}`,

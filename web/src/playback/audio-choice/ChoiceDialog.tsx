@@ -4,8 +4,9 @@ import { useState, type FormEvent } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { encode, request } from "../../api/client";
 import type { AudioChoice, AudioSource, Video } from "../../api/types";
+import { useProbe } from "../../library/video-info/useProbe";
 import { Dialog } from "../../ui/Dialog";
-import { includes, nameOf, sourcesOf, toggled } from "./sources";
+import { includes, nameOf, sourcesOf, speakerOf, toggled, wholeTrack } from "./sources";
 import { AUDIO_CHOICE as S } from "./strings";
 
 interface ChoiceDialogProps {
@@ -31,6 +32,15 @@ export default function ChoiceDialog({ video, saved, onClose }: ChoiceDialogProp
       setBusy(false);
     }
   };
+  const probe = useProbe(video.id, true).data;
+  const automatic = video.audio_selection?.default_tracks.map(wholeTrack) ?? [];
+  const playing = saved.default.length > 0 ? saved.default : automatic;
+  const isApplied = video.audio_selection?.status === "applied";
+  const noteOf = (list: "default" | "solo", source: AudioSource) => {
+    const speaker = speakerOf(probe?.audio[source.track]?.layout ?? "", source);
+    const isPlaying = isApplied && list === "default" && includes(playing, source);
+    return [speaker, isPlaying && S.playing].filter(Boolean).join(" · ");
+  };
   const checkboxes = (list: "default" | "solo", sources: readonly AudioSource[]) => (
     <fieldset>
       <legend>{S[list]}</legend>
@@ -43,6 +53,7 @@ export default function ChoiceDialog({ video, saved, onClose }: ChoiceDialogProp
             onChange={() => setChoice({ ...choice, [list]: toggled(choice[list], source) })}
           />
           {nameOf(video.audio_tracks, source)}
+          <span className="hint">{noteOf(list, source)}</span>
         </label>
       ))}
     </fieldset>

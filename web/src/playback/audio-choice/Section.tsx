@@ -20,13 +20,15 @@ export function Section({ video }: { video: Video }) {
   const { choice, default_tracks, reason, status } = video.audio_selection;
   const names = (sources: readonly AudioSource[]) =>
     sources.map((source) => nameOf(video.audio_tracks, source)).join(" · ");
+  const playing = choice.default.length > 0 ? choice.default : default_tracks.map(wholeTrack);
   return (
     <section className="audio-choice" aria-labelledby="audio-choice-title">
       <h2 id="audio-choice-title">{S.title}</h2>
       {recording ? (
         <Link to={`/videos/${recording.id}`}>{recording.filename}</Link>
       ) : (
-        <p>{names(choice.default.length > 0 ? choice.default : default_tracks.map(wholeTrack))}</p>
+        // The reason lists the tracks of a mix.
+        playing.length === 1 && <p>{names(playing)}</p>
       )}
       <p className="hint">{reason}</p>
       {choice.solo.length > 0 && <p>{`${S.solo}: ${names(choice.solo)}`}</p>}

@@ -8,6 +8,7 @@ export const AUDIO_CHOICE = texts("AUDIO_CHOICE", {
   channel: (track: string, number: number) => `${track}, channel ${number}`,
   default: "Play by default",
   defaultHint: "Several tracks are mixed. Select none to use the automatic choice.",
+  playing: "Playing now",
   solo: "Solo channels",
   soloHint: "Each selected channel becomes an audio track of its own in the player.",
   rendering: "The earlier audio plays until the video is re-rendered.",
