@@ -89,12 +89,12 @@ test("the web UI fails over to another node during playback, and returns", async
       await follow(name);
       await expect(heading(page, name)).toBeVisible();
     }
-    await expectText(page.getByRole("region", { name: "Alerts" }), "north-1 is offline");
+    await expectText(page.getByRole("region", { name: "Alerts" }), "north-1 is not responding");
   });
 
   await home.start();
   await expect(page.getByText("Switched to north-2")).toHaveCount(0);
-  await expect(page.getByText("north-1 is offline")).toHaveCount(0);
+  await expect(page.getByText("north-1 is not responding")).toHaveCount(0);
   servedElsewhere.length = 0;
   await follow("Library");
   await expect(page.locator("a.card")).toBeVisible();

@@ -69,9 +69,11 @@ test("shows the progress of a rolling upgrade, and a lost majority", async ({ pa
   await expect(progress).toHaveCount(0);
 
   await test.step("without a majority, the only copy of originals can't be removed", async () => {
+    const alert = { name: "ReelmeshNodeDown", subject: "studio-2", severity: "critical", advice: "Start it." };
+    const items = [{ ...alert, summary: "Node studio-2 is not responding." }];
+    await editResponses(page, "**/api/v1/alerts", (all) => ({ ...all, items }));
     await show([{ leader: false }, { state: "away" }, { state: "away" }]);
-    await expectText(alerts(page), "studio-2 is offline");
-    await expectText(alerts(page), "Only 1 of 3 voters is online, but a quorum requires 2.");
+    await expectText(alerts(page), "Node studio-2 is not responding.");
 
     await button(page, "Remove studio-1").click();
     const dialog = page.getByRole("dialog", { name: /Remove studio-1/ });

@@ -96,12 +96,12 @@ test(
     ).toBeVisible(SLOW);
 
     await cluster.node("south-1").kill();
-    await expect(alerts.getByText("south-1 is offline")).toBeVisible(SLOW);
+    await expect(alerts.getByText("south-1 is not responding")).toBeVisible(SLOW);
     await expectText(alerts, "Other nodes take over its jobs");
-    await expectText(alerts, "Only 2 of 3 voters are online");
+    await expectText(alerts, "will lose its majority");
     await expectAccessible(page);
     await cluster.node("south-1").start();
-    await expect(alerts.getByText("south-1 is offline")).toHaveCount(0, SLOW);
+    await expect(alerts.getByText("south-1 is not responding")).toHaveCount(0, SLOW);
 
     await test.step("a job's log opens, whichever node ran it", async () => {
       await page.goto("/jobs");

@@ -146,6 +146,7 @@ export type PoolToken = Body<"PoolToken">;
 export type PoolChange = Partial<Request<"ChangePool">>;
 export type Gpu = Body<"Gpu">;
 export type ClusterLevel = Body<"ClusterLevel">;
+export type ClusterAlert = Body<"Alert">;
 export type JoinToken = Body<"JoinToken">;
 export type Problem = Body<"Problem">;
 

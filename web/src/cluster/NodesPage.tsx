@@ -4,8 +4,9 @@ import { useMemo } from "react";
 import "../render/work.css";
 import { useMe } from "../access/api";
 import { useTopic } from "../api/connection";
-import { useLevel, useNodes } from "./queries";
-import { UNNAMED_SITE, type ClusterLevel, type Gpu, type Node, type SafetySummary } from "../api/types";
+import { useAlerts, useLevel, useNodes } from "./queries";
+import { UNNAMED_SITE } from "../api/types";
+import type { ClusterAlert, ClusterLevel, Gpu, Node, SafetySummary } from "../api/types";
 import { alertsFor, bySite } from "./alerts";
 import { roundTrip, siteLinks, type SiteLink } from "./networkLinks";
 import { NodeActions, TokenForm } from "./NodeActions";
@@ -40,6 +41,7 @@ export default function Nodes() {
   const now = useNow(5000);
   const me = useMe().data;
   const isAdmin = me !== undefined && (me.is_admin || !me.has_people);
+  const alerts = useAlerts(isAdmin);
   const nodes = query.data?.items ?? [];
   return (
     <section className="page">
@@ -56,11 +58,12 @@ export default function Nodes() {
       ) : (
         // All at once, so that nothing moves when the other responses arrive.
         nodes.length > 0 &&
+        (!isAdmin || alerts.isFetched) &&
         [level, pools, sites, safety].every(
           ({ isPending, failureCount }) => !isPending || failureCount > 0,
         ) && (
           <>
-            <Alerts nodes={nodes} level={level.data ?? null} safety={safety.data ?? null} now={now} />
+            <Alerts nodes={nodes} level={level.data ?? null} safety={safety.data ?? null} reported={alerts.data?.items ?? null} now={now} />
             <div className="sites">
               {bySite(nodes).map(([site, members]) => (
                 <section
@@ -108,17 +111,21 @@ interface AlertsProps {
   nodes: readonly Node[];
   level: ClusterLevel | null;
   safety: SafetySummary | null;
+  reported: readonly ClusterAlert[] | null;
   now: number;
 }
 
-function Alerts({ nodes, level, safety, now }: AlertsProps) {
+function Alerts({ nodes, level, safety, reported, now }: AlertsProps) {
   const state = upgradeState(nodes, level);
   const since = useMemo(() => unchangedSince(state, Date.now()), [state]);
   const upgrade = upgradeOf(nodes, level, since, now);
-  const alerts = alertsFor(nodes, upgrade, now);
+  const isUnsafe = safety !== null && hasUnsafe(safety);
+  // `SafetyAlert` shows these with links to the videos.
+  const others = reported?.filter(({ name }) => !(isUnsafe && name.startsWith("ReelmeshOriginals")));
+  const alerts = alertsFor(nodes, upgrade, now, others);
   return (
     <section className="alerts" aria-label={NODES.alerts} aria-live="polite">
-      {alerts.length === 0 && !(safety && hasUnsafe(safety)) ? (
+      {reported && alerts.length === 0 && !isUnsafe ? (
         <p className="alert alert-calm">
           <Icon name="check" />
           {NODES.noProblems}

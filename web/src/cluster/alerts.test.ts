@@ -88,13 +88,10 @@ it("reports a missing leader while there is a majority", () => {
   expect(keys(node("b"), node("c"), node("d"))).toEqual(["bad leader"]);
 });
 
-it("warns about little disk space, and reports an error when it is almost gone", () => {
-  expect(keys(node("a", { disk_free_bytes: 1.01e11 }))).toEqual([]);
-  expect(keys(node("a", { disk_free_bytes: 1e11 }))).toEqual(["warn disk-a"]);
-  expect(keys(node("a", { disk_free_bytes: 4e10 }))).toEqual(["bad disk-a"]);
-  expect(keys(node("a", { disk_free_bytes: null }))).toEqual([]);
-  expect(keys(node("a", { disk_reserve_bytes: 3e11 }))).toEqual(["warn disk-a"]);
-  expect(keys(node("a", { disk_reserve_bytes: 6e11 }))).toEqual(["bad disk-a"]);
+it("prefers the alerts of the node to its own checks of availability", () => {
+  const down = { name: "ReelmeshNodeDown", subject: "c", severity: "critical", summary: "", advice: "", since: "" };
+  const nodes = [node("a", { draining: true }), node("b"), node("c", { state: "away" })];
+  expect(alertsFor(nodes, null, NOW, [down]).map(({ key }) => key)).toEqual(["ReelmeshNodeDown-c", "draining-a"]);
 });
 
 it("reports what keeps a node from working", () => {
@@ -103,22 +100,17 @@ it("reports what keeps a node from working", () => {
       node("a", {
         encoders: [],
         sandbox: "no landlock",
-        lag: 5000,
         barred: [{ work: "pieces", until: "2026-11-24T12:10:00Z", why: "The worker crashed." }],
       }),
       node("b"),
     ),
-  ).toEqual(["warn encoder-a", "warn barred-a-pieces", "warn sandbox-a", "warn lag-a"]);
+  ).toEqual(["warn encoder-a", "warn barred-a-pieces", "warn sandbox-a"]);
   expect(keys(node("a", { draining: true }))).toEqual(["warn draining-a"]);
   expect(keys(node("a", { encoders: [], slots: 0 }))).toEqual([]);
   // The last report of an offline node is outdated.
   expect(keys(node("a"), node("w", { role: "learner", state: "away", encoders: [] }))).toEqual([
     "bad away-w",
   ]);
-});
-
-it("reports damaged originals", () => {
-  expect(keys(node("a", { damaged_originals: ["Take 1.mov"] }))).toEqual(["bad damaged-a-Take 1.mov"]);
 });
 
 it("gives the same advice as the alerts of Prometheus", () => {
@@ -150,9 +142,7 @@ it("groups nodes by site, with the leader first", () => {
   ]);
 });
 
-it("warns about a node that can't publish, but not about a paused one", () => {
-  const [alert] = alertsFor([node("a", { publish_problem: "the origin is full" })], null, NOW);
-  expect(alert).toMatchObject({ tone: "warn", text: "a can’t publish: the origin is full." });
+it("doesn't warn about a paused node", () => {
   expect(keys(node("a", { resting: "in_use", hold: "paused" }))).toEqual([]);
 });
 

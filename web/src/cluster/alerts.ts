@@ -1,7 +1,7 @@
 // Pure: alerts for administrators: what is wrong, and what to do about it.
 
-import type { Node } from "../api/types";
-import { ago, bytes, percent, timeOfDay } from "../lib/format";
+import type { ClusterAlert, Node } from "../api/types";
+import { ago, timeOfDay } from "../lib/format";
 import { ALERTS } from "./strings";
 import { isOfflineWorker } from "./nodeStatus";
 import { siteLinks } from "./networkLinks";
@@ -14,14 +14,16 @@ export interface Alert {
   advice: string;
 }
 
-/** Used disk space that causes an error, and a warning. */
-const DISK_FULL_PERMILLE = 950;
-const DISK_LOW_PERMILLE = 900;
-/** Smaller delays are normal and pass by themselves. */
-const LAG_ENTRIES = 1000;
-
-/** Most severe first. */
-export function alertsFor(nodes: readonly Node[], upgrade: Upgrade | null, nowMs: number): Alert[] {
+/**
+ * Most severe first. `reported` has the alerts of the node, which only administrators get. Without them, offline nodes
+ * and the quorum are checked here, so that every user can see why the cluster doesn't work.
+ */
+export function alertsFor(
+  nodes: readonly Node[],
+  upgrade: Upgrade | null,
+  nowMs: number,
+  reported: readonly ClusterAlert[] | null = null,
+): Alert[] {
   const alerts: Alert[] = [];
   const add = (tone: Alert["tone"], key: string, text: string, advice: string) =>
     alerts.push({ key, tone, text, advice });
@@ -36,7 +38,10 @@ export function alertsFor(nodes: readonly Node[], upgrade: Upgrade | null, nowMs
   const voters = nodes.filter(({ role }) => role === "voter");
   const up = voters.filter(isUp).length;
   const needed = Math.floor(voters.length / 2) + 1;
-  if (voters.length > 0 && up < needed) {
+  if (reported) {
+    for (const { name, subject, severity, summary, advice } of reported)
+      add(severity === "critical" ? "bad" : "warn", `${name}-${subject}`, summary, advice);
+  } else if (voters.length > 0 && up < needed) {
     add("bad", "majority", ALERTS.noMajority(up, voters.length, needed), ALERTS.noLeaderAdvice);
   } else if (nodes.length > 0 && !nodes.some((node) => node.leader && isUp(node))) {
     add("bad", "leader", ALERTS.noLeader, ALERTS.noLeaderAdvice);
@@ -49,21 +54,9 @@ export function alertsFor(nodes: readonly Node[], upgrade: Upgrade | null, nowMs
     if (isOfflineWorker(node)) continue;
     if (!isUp(node)) {
       const text = node.seen_at ? ALERTS.offline(name, ago(node.seen_at, nowMs)) : ALERTS.offlineUnseen(name);
-      add("bad", `away-${name}`, text, ALERTS.offlineAdvice);
+      if (!reported) add("bad", `away-${name}`, text, ALERTS.offlineAdvice);
       // The rest of its last report is outdated.
       continue;
-    }
-    const { disk_total_bytes: disk, disk_free_bytes: free } = node;
-    if (disk && free !== null) {
-      const used = Math.floor(((disk - free) * 1000) / disk);
-      const reserve = node.disk_reserve_bytes ?? 0;
-      if (used >= DISK_LOW_PERMILLE || free < 2 * reserve) {
-        const tone = used >= DISK_FULL_PERMILLE || free < reserve ? "bad" : "warn";
-        add(tone, `disk-${name}`, ALERTS.disk(name, bytes(free), percent(1000 - used)), ALERTS.diskAdvice);
-      }
-    }
-    if (node.publish_problem) {
-      add("warn", `publish-${name}`, ALERTS.publish(name, node.publish_problem), ALERTS.publishAdvice);
     }
     if (node.encoders.length === 0 && node.slots > 0) {
       add("warn", `encoder-${name}`, ALERTS.noEncoder(name), ALERTS.noEncoderAdvice);
@@ -79,24 +72,19 @@ export function alertsFor(nodes: readonly Node[], upgrade: Upgrade | null, nowMs
         ALERTS.barredAdvice,
       );
     }
-    for (const video of node.damaged_originals) {
-      add("bad", `damaged-${name}-${video}`, ALERTS.damaged(name, video), ALERTS.damagedAdvice);
-    }
     if (node.draining) {
       add("warn", `draining-${name}`, ALERTS.draining(name), ALERTS.drainingAdvice(name));
     }
     if (node.sandbox !== "full") {
       add("warn", `sandbox-${name}`, ALERTS.sandbox(name, node.sandbox), ALERTS.sandboxAdvice);
     }
-    if (node.lag >= LAG_ENTRIES) add("warn", `lag-${name}`, ALERTS.lag(name, node.lag), ALERTS.lagAdvice);
   }
 
   for (const [from, to] of siteLinks(nodes).flatMap(({ broken }) => broken))
     add("warn", `link-${from}-${to}`, ALERTS.link(from, to), ALERTS.linkAdvice(to));
 
   if (upgrade?.problem) add("warn", "upgrade", upgrade.problem, ALERTS.upgradeAdvice(upgrade.progress));
-  const rank = ({ key, tone }: Alert) =>
-    tone === "warn" ? 3 : key.startsWith("away-") ? 1 : key.startsWith("disk-") ? 2 : 0;
+  const rank = ({ key, tone }: Alert) => (tone === "warn" ? 2 : key.startsWith("away-") ? 1 : 0);
   return alerts.sort((a, b) => rank(a) - rank(b));
 }
 

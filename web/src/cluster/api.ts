@@ -1,7 +1,7 @@
 // Requests for nodes, join tokens and the format level.
 
 import { encode, request } from "../api/client";
-import type { ClusterLevel, JoinToken, Node, Page } from "../api/types";
+import type { ClusterAlert, ClusterLevel, JoinToken, Node, Page } from "../api/types";
 
 /** Validity of join tokens created on the page. */
 const TOKEN_VALID_S = 3600;
@@ -25,6 +25,10 @@ export function removeNode(name: string, isLost: boolean) {
 
 export function listNodes(signal?: AbortSignal) {
   return request<Page<Node>>("GET", "/nodes", { signal });
+}
+
+export function listAlerts(signal?: AbortSignal) {
+  return request<Page<ClusterAlert>>("GET", "/alerts", { signal });
 }
 
 export function fetchLevel(signal?: AbortSignal) {

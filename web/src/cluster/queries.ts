@@ -2,7 +2,7 @@
 
 import { useQuery } from "@tanstack/react-query";
 import { usePolling } from "../api/queries";
-import { fetchLevel, listNodes } from "./api";
+import { fetchLevel, listAlerts, listNodes } from "./api";
 
 export function useNodes() {
   const polling = usePolling();
@@ -11,6 +11,17 @@ export function useNodes() {
     queryFn: ({ signal }) => listNodes(signal),
     // Also with events: load and free disk space change all the time.
     refetchInterval: polling || 10_000,
+  });
+}
+
+/** Only for administrators. Alerts have no events. */
+export function useAlerts(enabled: boolean) {
+  return useQuery({
+    queryKey: ["alerts"],
+    queryFn: ({ signal }) => listAlerts(signal),
+    refetchInterval: 3000,
+    retry: false,
+    enabled,
   });
 }
 

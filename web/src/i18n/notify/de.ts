@@ -22,7 +22,10 @@ export default {
       "version.added": "Version hinzugefügt",
       "share.opened": "Review-Link geöffnet",
       "webhook.test": "Test",
+      "alert.started": "Warnung ausgelöst",
+      "alert.ended": "Warnung beendet",
     },
+    alerts: "Cluster-Warnungen",
     secret: (host) => `Signaturschlüssel für ${host}`,
     secretHint:
       "Mit diesem Schlüssel verifizieren Sie die Signaturen. Kopieren Sie ihn jetzt, denn er wird nicht noch einmal angezeigt.",

@@ -22,7 +22,10 @@ export default {
       "version.added": "Version ajoutée",
       "share.opened": "Lien de révision ouvert",
       "webhook.test": "Test",
+      "alert.started": "Alerte déclenchée",
+      "alert.ended": "Alerte terminée",
     },
+    alerts: "Alertes du cluster",
     secret: (host) => `Secret de signature pour ${host}`,
     secretHint:
       "Utilisez ce secret pour vérifier les signatures. Copiez-le maintenant, car il ne sera plus affiché.",

@@ -2,7 +2,7 @@
 
 import { ACCESS } from "../../access/strings";
 import { useMutation, useQueryClient } from "@tanstack/react-query";
-import type { Webhook } from "../../api/types";
+import type { Webhook, WebhookDelivery } from "../../api/types";
 import { dayAndTime } from "../../lib/format";
 import { Dialog } from "../../ui/Dialog";
 import { DialogActions } from "../../ui/FormDialog";
@@ -10,6 +10,9 @@ import { LoadFailed } from "../../ui/LoadFailed";
 import { NameCell, Table } from "../../ui/Table";
 import { hostOf, sendAgain, useDeliveries } from "./api";
 import { WEBHOOKS as W } from "./strings";
+
+const nameOf = ({ event, kind }: WebhookDelivery) =>
+  W.kind[event === "alert.started" || event === "alert.ended" ? event : kind];
 
 export function Deliveries({ webhook, onClose }: { webhook: Webhook; onClose: () => void }) {
   const deliveries = useDeliveries(webhook.id);
@@ -30,7 +33,7 @@ export function Deliveries({ webhook, onClose }: { webhook: Webhook; onClose: ()
           columns={[
             {
               name: W.event,
-              cell: ({ kind, subject }) => <NameCell detail={subject}>{W.kind[kind]}</NameCell>,
+              cell: (delivery) => <NameCell detail={delivery.subject}>{nameOf(delivery)}</NameCell>,
             },
             {
               name: ACCESS.status,
@@ -41,15 +44,15 @@ export function Deliveries({ webhook, onClose }: { webhook: Webhook; onClose: ()
             {
               name: ACCESS.actions,
               kind: "actions",
-              cell: ({ id, kind, subject, state }) =>
-                state !== "waiting" &&
+              cell: (delivery) =>
+                delivery.state !== "waiting" &&
                 !webhook.off && (
                   <button
                     className="button button-small"
                     type="button"
-                    aria-label={W.againLabel(subject || W.kind[kind])}
+                    aria-label={W.againLabel(delivery.subject || nameOf(delivery))}
                     disabled={resend.isPending}
-                    onClick={() => resend.mutate(id)}
+                    onClick={() => resend.mutate(delivery.id)}
                   >
                     {W.again}
                   </button>

@@ -39,10 +39,11 @@ export function WebhookTable({ webhooks, onSecret }: { webhooks: readonly Webhoo
           },
           {
             name: W.kinds,
-            cell: ({ kinds }) =>
-              KINDS.every((kind) => kinds.includes(kind))
-                ? W.allKinds
-                : kinds.map((kind) => W.kind[kind]).join(", "),
+            cell: ({ kinds, alerts }) => {
+              const isAll = KINDS.every((kind) => kinds.includes(kind));
+              const names = isAll ? [W.allKinds] : kinds.map((kind) => W.kind[kind]);
+              return [...names, ...(alerts ? [W.alerts] : [])].join(", ");
+            },
           },
           { name: ACCESS.status, cell: (webhook) => <Status webhook={webhook} /> },
           {
@@ -77,7 +78,7 @@ interface ActionsProps {
 }
 
 function Actions({ webhook, onSecret, onDeliveries }: ActionsProps) {
-  const { id, off } = webhook;
+  const { id, off, alerts } = webhook;
   const { run } = useChange("webhooks");
   const host = hostOf(webhook);
   const renew = async () => {
@@ -86,6 +87,7 @@ function Actions({ webhook, onSecret, onDeliveries }: ActionsProps) {
   };
   const test = () => void run(() => testWebhook(id).then(onDeliveries));
   const turn = (is_on: boolean) => () => void run(() => changeWebhook(id, { is_on }));
+  const toggleAlerts = () => void run(() => changeWebhook(id, { alerts: !alerts }));
   const remove = () =>
     deleteWithUndo({
       ids: [id],
@@ -106,6 +108,7 @@ function Actions({ webhook, onSecret, onDeliveries }: ActionsProps) {
         off
           ? { key: "turn", name: W.turnOn, run: turn(true) }
           : { key: "turn", name: W.turnOff, note: W.turnOffNote, run: turn(false) },
+        ...(webhook.project ? [] : [{ key: "alerts", name: W.alerts, checked: alerts, run: toggleAlerts }]),
         ...(webhook.format === "standard"
           ? [{ key: "secret", name: W.newSecret, note: W.newSecretNote, run: () => void renew() }]
           : []),

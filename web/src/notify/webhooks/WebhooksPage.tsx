@@ -54,15 +54,16 @@ export default function Webhooks() {
 function NewWebhook({ onMade, onClose }: { onMade: (made: WebhookSecret) => void; onClose: () => void }) {
   const me = useMe().data;
   const projects = me?.projects.filter(({ level }) => level === "manager") ?? [];
-  const create = (fields: FormData) => {
-    const project = String(fields.get("project") ?? "");
-    return createWebhook({
+  const [chosen, setChosen] = useState<string | null>(null);
+  const project = chosen ?? (me?.is_admin ? "" : (projects[0]?.id ?? ""));
+  const create = (fields: FormData) =>
+    createWebhook({
       url: String(fields.get("url")).trim(),
       kinds: KINDS.filter((kind) => fields.has(kind)),
       format: FORMATS.find((format) => format === fields.get("format")) ?? "standard",
       ...(project && { project }),
+      alerts: fields.has("alerts"),
     }).then(onMade);
-  };
   return (
     <FormDialog title={W.add} action={ACCESS.add} refetch={["webhooks"]} onSubmit={create} onClose={onClose}>
       <Field label={W.url}>
@@ -70,7 +71,7 @@ function NewWebhook({ onMade, onClose }: { onMade: (made: WebhookSecret) => void
       </Field>
       {projects.length > 0 && (
         <Field label={W.project}>
-          <Select name="project">
+          <Select value={project} onChange={(event) => setChosen(event.target.value)}>
             {me?.is_admin && <option value="">{W.allProjects}</option>}
             {projects.map(({ id, name }) => (
               <option key={id} value={id}>
@@ -93,6 +94,7 @@ function NewWebhook({ onMade, onClose }: { onMade: (made: WebhookSecret) => void
         {KINDS.map((kind) => (
           <Choice key={kind} name={kind} label={W.kind[kind]} defaultChecked />
         ))}
+        {!project && <Choice name="alerts" label={W.alerts} />}
       </Choices>
     </FormDialog>
   );
