@@ -138,6 +138,7 @@ async function capturePages() {
           .click(),
     ],
     ["nodes", "/nodes"],
+    ["storage", "/storage"],
     ["not-found", "/nowhere"],
     ["upload", "/upload"],
     ["upload-busy", "/upload", (page) => startUploads(page, node)],

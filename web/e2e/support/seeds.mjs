@@ -1,7 +1,7 @@
 // The data that tests start with. A seed is built once per run through the API of a real node. Each test then starts its
 // own node on a copy of that node's data folder, which takes less than a second.
 
-import { cpSync, existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { TestNode } from "../../../tests/support/node.mjs";
 import { choosePassword } from "../../../tests/support/people.mjs";
@@ -83,6 +83,9 @@ const SEEDS = {
     },
   },
 
+  /** The library, on a node with an empty folder as the archive `nas`. */
+  archive: { from: "library", archive: "nas", build: () => ({}) },
+
   /** The library with three users and a second project. Ana is an administrator, and tests are signed in as her. */
   team: {
     from: "library",
@@ -153,9 +156,15 @@ export async function startSeeded(name, cache) {
   return node;
 }
 
-function createNode(seed) {
-  const { render = "", section = "" } = SEEDS[seed];
-  return TestNode.create(BINARY, NODE_NAME, { settings: `${SETTINGS}\n${render}`, section });
+async function createNode(seed) {
+  const { render = "", section = "", archive } = SEEDS[seed];
+  const node = await TestNode.create(BINARY, NODE_NAME, { settings: `${SETTINGS}\n${render}`, section });
+  if (archive) {
+    const folder = join(node.folder, archive);
+    mkdirSync(folder);
+    appendFileSync(node.config, `\n[[archive]]\nname = "${archive}"\nurl = "${folder}"\n`);
+  }
+  return node;
 }
 
 async function buildSeed(name, cache) {

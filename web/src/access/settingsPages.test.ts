@@ -14,18 +14,18 @@ test.each([
   ["a user without projects", user(), false, "account projects"],
   ["a reviewer", user("viewer", "reviewer"), false, "account projects"],
   ["an editor", user("viewer", "editor"), true, "account projects links uploadLinks rules"],
-  ["a manager", user("manager"), true, "account projects links uploadLinks rules webhooks activity"],
+  ["a manager", user("manager"), true, "account projects links uploadLinks rules webhooks storage activity"],
   [
     "an admin",
     { ...user(), is_admin: true },
     true,
-    "account projects users links uploadLinks branding rules webhooks activity",
+    "account projects users links uploadLinks branding rules webhooks storage activity",
   ],
   [
     "sign-in off",
     { ...user(), has_people: false, is_admin: true },
     true,
-    "account links uploadLinks branding rules webhooks",
+    "account links uploadLinks branding rules webhooks storage",
   ],
 ])("uploads and settings for %s", (_, me, uploads, pages) => {
   expect(canUpload(me)).toBe(uploads);

@@ -51,6 +51,7 @@ export function withVideo(
       (sort.endsWith("filename") && old.filename !== video.filename) ||
       (sort.endsWith("timecode") && old.start_timecode !== video.start_timecode) ||
       (sort.endsWith("recorded_at") && old.recorded_at !== video.recorded_at) ||
+      (sort.endsWith("size") && old.size_bytes !== video.size_bytes) ||
       (sort.endsWith("duration") && old.duration_frames !== video.duration_frames);
     // Only search results have `matches`.
     return isMoved ? null : replaced(data, { ...old, ...video });

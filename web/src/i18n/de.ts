@@ -9,6 +9,7 @@ import notify from "./notify/de";
 import playback from "./playback/de";
 import render from "./render/de";
 import review from "./review/de";
+import storage from "./storage/de";
 import upload from "./upload/de";
 
 export default {
@@ -21,5 +22,6 @@ export default {
   ...playback,
   ...render,
   ...review,
+  ...storage,
   ...upload,
 };

@@ -9,6 +9,7 @@ import notify from "./notify/fr";
 import playback from "./playback/fr";
 import render from "./render/fr";
 import review from "./review/fr";
+import storage from "./storage/fr";
 import upload from "./upload/fr";
 
 export default {
@@ -21,5 +22,6 @@ export default {
   ...playback,
   ...render,
   ...review,
+  ...storage,
   ...upload,
 };

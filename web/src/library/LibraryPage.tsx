@@ -36,6 +36,7 @@ const List = lazy(() => import("./video-list/List"));
 const EmptyLibrary = lazy(() => import("./EmptyLibrary"));
 const Chips = lazy(() => import("./search/FilterChips"));
 const AddResults = lazy(() => import("./search/AddResults"));
+const ViewActions = lazy(() => import("../storage/ViewActions"));
 const Places = lazy(() => import("./sidebar/Sidebar"));
 const PlacesDialog = lazy(() => import("./sidebar/SidebarDialog"));
 
@@ -177,6 +178,9 @@ export function Library() {
         {(filterCount > 0 || (isFiltered && hasRole(me, "editor"))) && (
           <div className="chips">
             <Suspense fallback={null}>{filterCount > 0 && <Chips view={view} onChange={change} />}</Suspense>
+            <Suspense fallback={null}>
+              <ViewActions view={view} videos={items} />
+            </Suspense>
             <Suspense fallback={null}>
               {canAddAll && <AddResults total={total} isStale={!isLoaded} load={videos.loadRange} />}
             </Suspense>

@@ -27,6 +27,8 @@ export const LIBRARY = texts("LIBRARY", {
     "-duration": "Longest first",
     timecode: "Timecode, earliest",
     "-timecode": "Timecode, latest",
+    size: "Smallest first",
+    "-size": "Largest first",
     recorded_at: "Shoot date, oldest",
     "-recorded_at": "Shoot date, newest",
   },

@@ -7,6 +7,7 @@ import { isQueued } from "../library/video-list/status";
 import { JOB_WORDS, STATUS_WORDS } from "./statusStrings";
 import { Icon, type IconName } from "./Icon";
 import { reviewText } from "../review/approvals/reviewText";
+import { ORIGINALS } from "../library/originals/strings";
 import { safetyMark } from "../library/originals/safety";
 
 export type Tone = "good" | "busy" | "idle" | "warn" | "bad";
@@ -57,13 +58,24 @@ export function VerdictChip({ video }: { video: Video }) {
   );
 }
 
-/** Nothing if the original is safe and the video has synced. */
+/** Shows the archive state if the original is safe and the video has synced. */
 export function SafetyChip({ video }: { video: Video }) {
   const mark = safetyMark(video);
-  if (!mark) return null;
+  if (!mark) return <ArchiveChip archive={video.archive} />;
   return (
     <Chip tone={mark.tone} icon={mark.tone === "idle" ? "clock" : "alert"}>
       {mark.text}
+    </Chip>
+  );
+}
+
+/** Nothing if the nodes keep the original, and no transfer is running. */
+export function ArchiveChip({ archive }: Pick<Video, "archive">) {
+  if (!archive || archive.state === "copied") return null;
+  const { state } = archive;
+  return (
+    <Chip tone={state === "damaged" ? "warn" : "idle"} icon={state === "damaged" ? "alert" : "archive"}>
+      {ORIGINALS.archiveStates[state]}
     </Chip>
   );
 }

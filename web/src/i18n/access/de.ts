@@ -16,6 +16,7 @@ export default {
     trash: "Papierkorb",
     activity: "Aktivität",
     webhooks: "Webhooks",
+    storage: "Speicher",
     rules: "Proxy-Regeln",
     loadFailed: "Diese Liste konnte nicht geladen werden",
     save: "Speichern",
@@ -177,7 +178,7 @@ export default {
     archived: "Archiviert",
     archive: "Projekt archivieren",
     archiveNote:
-      "Blendet die Videos des Projekts aus und deaktiviert seine Review- und Upload-Links, bis Sie die Archivierung aufheben.",
+      "Blendet die Videos des Projekts aus und deaktiviert seine Review- und Upload-Links, bis Sie die Archivierung aufheben. Um Platz freizugeben, archivieren Sie stattdessen unter „Speicher“ seine Originale.",
     unarchive: "Archivierung aufheben",
     viewersDownload: "Betrachter können Subclips und Proxys herunterladen",
     editorsDownload: "Bearbeiter können Originale herunterladen",

@@ -16,6 +16,7 @@ export default {
     trash: "Corbeille",
     activity: "Activité",
     webhooks: "Webhooks",
+    storage: "Stockage",
     rules: "Règles de proxy",
     loadFailed: "Impossible de charger cette liste",
     save: "Enregistrer",
@@ -178,7 +179,7 @@ export default {
     archived: "Archivé",
     archive: "Archiver le projet",
     archiveNote:
-      "Masque les vidéos du projet et suspend ses liens de révision et d’import jusqu’à ce que vous le désarchiviez.",
+      "Masque les vidéos du projet et suspend ses liens de révision et d’import jusqu’à ce que vous le désarchiviez. Pour libérer de l’espace, archivez plutôt ses originaux sous Stockage.",
     unarchive: "Désarchiver le projet",
     viewersDownload: "Les spectateurs peuvent télécharger les sous-clips et les proxys",
     editorsDownload: "Les éditeurs peuvent télécharger les originaux",

@@ -25,6 +25,8 @@ export default {
       "-duration": "Längste zuerst",
       timecode: "Timecode, früheste",
       "-timecode": "Timecode, späteste",
+      size: "Kleinste zuerst",
+      "-size": "Größte zuerst",
       recorded_at: "Drehtag, älteste",
       "-recorded_at": "Drehtag, neueste",
     },
@@ -403,6 +405,7 @@ export default {
     purgeOthersHint: "Dies kann nicht rückgängig gemacht werden. Es werden keine Videos gelöscht.",
   },
   ORIGINALS: {
+    archiveStates: { copied: "Kopie im Archiv", archived: "Archiviert", waiting: "Wird archiviert", archiving: "Wird archiviert", restoring: "Wird wiederhergestellt", damaged: "Archivkopie beschädigt" },
     states: {
       safe: "Original gesichert",
       at_risk: "Original gefährdet",

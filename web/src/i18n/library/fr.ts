@@ -25,6 +25,8 @@ export default {
       "-duration": "Plus longues",
       timecode: "Timecode croissant",
       "-timecode": "Timecode décroissant",
+      size: "Plus petites",
+      "-size": "Plus volumineuses",
       recorded_at: "Tournage, anciennes",
       "-recorded_at": "Tournage, récentes",
     },
@@ -399,6 +401,7 @@ export default {
     purgeOthersHint: "Cette action est irréversible. Aucune vidéo n’est supprimée.",
   },
   ORIGINALS: {
+    archiveStates: { copied: "Copie en archive", archived: "Archivé", waiting: "Archivage en cours", archiving: "Archivage en cours", restoring: "Restauration en cours", damaged: "Copie d’archive endommagée" },
     states: {
       safe: "Original en sécurité",
       at_risk: "Original à risque",

@@ -11,6 +11,8 @@ import { FORMATS } from "../../editing/timeline-export/strings";
 import { bytes, plural } from "../../lib/format";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
 import { stackSelected } from "../../review/versions/stack";
+import { STORAGE } from "../../storage/strings";
+import { useOriginalActions } from "../../storage/useOriginalActions";
 import type { IconName } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
 import { downloadArchive, originalUrl } from "../api";
@@ -25,6 +27,7 @@ import {
 import { managed } from "../move/moveVideos";
 import { useMove } from "../move/useMove";
 import { filesOf, hasOriginal } from "../parts";
+import { isArchived } from "../search/filter";
 import { SELECTION } from "../selection/strings";
 import { usePermissions } from "../../access/permissions";
 import { exportSubclips, isExportable, retryFailedJobs } from "./bulk";
@@ -78,6 +81,13 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
   const hasOriginals = allowed.originals && originals.length > 0;
   const exportable = videos.filter(isExportable);
   const retryable = videos.filter(({ status, error }) => status === "failed" && error?.retryable);
+  const name = plural(videos.length, videos[0]?.filename ?? "", SELECTION.videos(videos.length));
+  const storage = useOriginalActions({
+    selection: { videos: originals.filter((video) => !video.waiting_to_sync).map(({ id }) => id) },
+    name,
+    role: allowed.edit && originals.length > 0 ? (allowed.move ? "manager" : "editor") : null,
+    hasArchived: originals.some(isArchived),
+  });
 
   // Preloaded, so that text typed right after T goes into the dialog.
   useEffect(() => void loadLabels().catch(() => undefined), []);
@@ -104,8 +114,13 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       return started === 0 ? SELECTION.retryNone : SELECTION.retried(started);
     });
 
+  const downloadOriginals = (work: () => Promise<string | null>) => {
+    const cold = originals.filter(({ archive }) => archive?.is_cold).length;
+    if (cold > 0) notify(STORAGE.coldOriginals(cold), { tone: "bad" });
+    else void run("download", work);
+  };
   const downloadZip = () =>
-    run("download", async () => {
+    downloadOriginals(async () => {
       const ids = originals.map(({ id }) => id);
       const {
         files,
@@ -117,7 +132,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       return unavailable.length > 0 ? `${started} ${SELECTION.archiveLeftOut(unavailable.length)}` : started;
     });
   const downloadFiles = () =>
-    run("download", async () => {
+    downloadOriginals(async () => {
       const names = pathsOf(originalFiles.map((video) => ({ ...video, cards: [] })));
       await downloadEach(
         originalFiles.map(({ id }, index) => ({ url: originalUrl(id), name: names[index] ?? id })),
@@ -130,7 +145,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       return SELECTION.downloading(remuxable.length);
     });
   const downloadFolder = () =>
-    run("download", async () => {
+    downloadOriginals(async () => {
       const written = await downloadInto(() => originalsOf(originals), setDownloaded);
       return written === null ? null : SELECTION.downloaded(written);
     });
@@ -251,6 +266,12 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
         run: () => exportAs(format),
       })),
     }),
+    ...only<Action>(storage.usesArchives, {
+      key: "originals",
+      name: STORAGE.kinds.originals,
+      icon: "archive",
+      items: storage.items,
+    }),
     ...only<Action>(allowed.edit && retryable.length > 0, {
       key: "retry",
       name: SELECTION.retry,
@@ -268,7 +289,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
     <>
       {dialog === "share" && (
         <LazyShareDialog
-          name={plural(videos.length, videos[0]?.filename ?? "", SELECTION.videos(videos.length))}
+          name={name}
           items={videos.map(({ id }) => ({ video: id }))}
           onClose={() => setDialog(null)}
         />
@@ -279,6 +300,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
         </Suspense>
       )}
       {moveDialog}
+      {storage.dialog}
     </>
   );
   return { actions, dialogs, allowed, isBusy: busy !== null };

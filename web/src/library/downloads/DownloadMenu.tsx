@@ -11,6 +11,7 @@ import type { Editor } from "../../playback/video-page/useEditor";
 import type { PlayerHandle } from "../../playback/player/Player";
 import { StillButton } from "../../editing/timeline-export/StillButton";
 import { VIDEO } from "../../playback/video-page/strings";
+import { STORAGE } from "../../storage/strings";
 import { Icon } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
 import { downloadArchive, originalUrl } from "../api";
@@ -59,6 +60,16 @@ export default function DownloadMenu({ video, editor, player, hasProxies }: Down
 }
 
 function Original({ video }: { video: Video }) {
+  if (video.archive?.is_cold)
+    return (
+      <p className="download" tabIndex={-1}>
+        <Icon name="archive" />
+        <span>
+          {VIDEO.original}
+          <span className="hint">{STORAGE.coldOriginal}</span>
+        </span>
+      </p>
+    );
   const isSpanned = filesOf(video).length > 1;
   return (
     <>

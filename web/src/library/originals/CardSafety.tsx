@@ -1,7 +1,8 @@
 // Whether a camera card can be erased, according to the node.
 
 import { useQuery } from "@tanstack/react-query";
-import { Chip } from "../../ui/StateChip";
+import type { Video } from "../../api/types";
+import { ArchiveChip, Chip } from "../../ui/StateChip";
 import { fetchCard } from "./api";
 import { COPIES } from "./copyStrings";
 
@@ -19,19 +20,28 @@ export function CardSafety({ id }: { id: string }) {
   // A cached response may be from before more files were added to the card.
   if (!isFetchedAfterMount) return <span className="card-safety" role="status" />;
   if (error || !data) return <CardStatus isSafe={false} detail={error?.message ?? ""} />;
-  const { safe_to_erase, safety_detail, shortfall } = data;
-  if (shortfall)
-    return <CardStatus isSafe={false} label={COPIES.onlyCopies(shortfall.copies)} detail={safety_detail} />;
-  return <CardStatus isSafe={safe_to_erase} detail={safety_detail} />;
+  const { safe_to_erase, safety_detail, shortfall, archive } = data;
+  const shared = { detail: safety_detail, archive };
+  if (shortfall) return <CardStatus isSafe={false} label={COPIES.onlyCopies(shortfall.copies)} {...shared} />;
+  return <CardStatus isSafe={safe_to_erase} {...shared} />;
 }
 
-export function CardStatus({ isSafe, label, detail }: { isSafe: boolean; label?: string; detail: string }) {
+interface CardStatusProps {
+  isSafe: boolean;
+  label?: string;
+  detail: string;
+  archive?: Video["archive"];
+}
+
+export function CardStatus({ isSafe, label, detail, archive = null }: CardStatusProps) {
   return (
     <span className="card-safety" role="status">
       <Chip tone={isSafe ? "good" : "warn"} icon={isSafe ? "check" : "alert"}>
         {label ?? (isSafe ? COPIES.safeToErase : COPIES.keepCard)}
       </Chip>
       <span className="hint">{detail}</span>
+      <ArchiveChip archive={archive} />
+      {archive && <span className="hint">{archive.detail}</span>}
     </span>
   );
 }

@@ -44,6 +44,7 @@ export default function Chips({ view, onChange }: ChipsProps) {
   if (rate) chips.push([F.rate, F.fps(known ? frameRate(known) : rate), { rate: null }]);
   if (site) chips.push([F.site, site, { site: null }]);
   if (original) chips.push([F.status, ORIGINALS.states[original], { original: null }]);
+  if (view.archived) chips.push([ORIGINALS.filter, ORIGINALS.archiveStates.archived, { archived: null }]);
   if (camera) chips.push([F.camera, camera, { camera: null }]);
   if (reel) chips.push([F.reel, reel, { reel: null }]);
   if (shot) chips.push([F.shot, shot, { shot: null }]);
@@ -76,8 +77,8 @@ export default function Chips({ view, onChange }: ChipsProps) {
           {F.downloadCard}
         </a>
       )}
-      {/* A rule can't filter by rating, so it would apply to other videos too. */}
-      {mayEdit && view.rating === null && (
+      {/* A rule can't filter by rating or archive state, so it would apply to other videos too. */}
+      {mayEdit && view.rating === null && !view.archived && (
         <Link className="button button-small button-quiet" to={ruleUrl(view)}>
           {F.rule}
         </Link>

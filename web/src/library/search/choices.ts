@@ -49,7 +49,10 @@ export function filterChoices(view: View, facets: Partial<Facets>, bins: readonl
     [
       ORIGINALS.filter,
       "alert",
-      ORIGINAL_FILTERS.map((original) => [ORIGINALS.states[original], { original }]),
+      [
+        ...ORIGINAL_FILTERS.map((original): Value => [ORIGINALS.states[original], { original }]),
+        [ORIGINALS.archiveStates.archived, { archived: true }],
+      ],
     ],
     [
       F.versions,

@@ -12,6 +12,8 @@ export const VIDEO_SORTS = [
   "-duration",
   "timecode",
   "-timecode",
+  "size",
+  "-size",
   "recorded_at",
   "-recorded_at",
 ] as const;
@@ -46,6 +48,8 @@ export interface VideoFilter {
   rate: string | null;
   site: string | null;
   original: OriginalFilter | null;
+  /** Only videos whose original is in an archive, and no longer on the nodes. */
+  archived: true | null;
   /** Id of a project. */
   project: string | null;
   /** First and last day on which the video was added, in local time, such as `2026-11-24`. */
@@ -80,6 +84,7 @@ export const NO_FILTER: VideoFilter = {
   rate: null,
   site: null,
   original: null,
+  archived: null,
   project: null,
   from: null,
   to: null,
@@ -158,6 +163,12 @@ function hasOriginal({ original }: Video, wanted: OriginalFilter): boolean {
   return wanted === "unsafe" ? ORIGINAL_FILTERS.some((each) => each === state) : state === wanted;
 }
 
+/** Whether a file of the original has left the nodes. `state` describes only the file that needs the most attention. */
+export function isArchived({ archive, copies }: Video): boolean {
+  if (!archive) return false;
+  return archive.state === "archived" || archive.state === "restoring" || copies.length === 0;
+}
+
 /** Must agree with the filter of the API. `bins`: all that are known, since a bin has what is in the bins inside it. */
 export function matches(video: Video, filter: VideoFilter, bins: Places = []): boolean {
   const { status, q, tags = [], bin, card, rate, site, project, from, to, rating = null } = filter;
@@ -179,6 +190,7 @@ export function matches(video: Video, filter: VideoFilter, bins: Places = []): b
     (!rate || (video.frame_rate !== null && rateText(video.frame_rate) === rate)) &&
     (!site || (video.copies ?? []).some((copy) => copy.site === site)) &&
     (!original || hasOriginal(video, original)) &&
+    (!filter.archived || isArchived(video)) &&
     (!project || video.project === project) &&
     (!camera || video.camera === camera) &&
     (!reel || video.reel === reel) &&

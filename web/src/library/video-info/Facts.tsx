@@ -61,7 +61,7 @@ export function Facts({ video }: { video: Video }) {
   facts.push([F.added, <Added key="added" time={video.created_at} />]);
   const [files, size] = [filesOf(video), totalBytes(video)];
   facts.push([F.size, `${bytes(size)} · ${F.bytes(size)}`]);
-  if (files.length > 1) facts.push([F.files, <Files key="files" files={files} />]);
+  if (files.length > 1) facts.push([F.files, <Files key="files" files={files} isCold={Boolean(video.archive?.is_cold)} />]);
   if (video.renditions.length > 0 && !video.is_still) {
     facts.push([
       F.renditions,
@@ -106,14 +106,18 @@ export function Facts({ video }: { video: Video }) {
   );
 }
 
-function Files({ files }: { files: readonly VideoFile[] }) {
+function Files({ files, isCold }: { files: readonly VideoFile[]; isCold: boolean }) {
   return (
     <ul className="plain">
       {files.map(({ id, filename, size_bytes }) => (
         <li key={id}>
-          <a href={originalUrl(id)} download={filename}>
-            {filename}
-          </a>{" "}
+          {isCold ? (
+            filename
+          ) : (
+            <a href={originalUrl(id)} download={filename}>
+              {filename}
+            </a>
+          )}{" "}
           <span className="hint">{bytes(size_bytes)}</span>
         </li>
       ))}

@@ -9,6 +9,7 @@ import { Link } from "../../lib/router";
 import { Section as AudioPlayback } from "../../playback/audio-choice/Section";
 import { VIDEO } from "../../playback/video-page/strings";
 import { Section as SyncedSound } from "../../editing/audio-sync/Section";
+import { Section as StorageInfo } from "../../storage/Section";
 import { Icon } from "../../ui/Icon";
 import { useHasLevel } from "../../access/projectRole";
 import { Facts } from "./Facts";
@@ -40,6 +41,7 @@ export default function Info({ video }: { video: Video }) {
       <Labels video={video} />
       {video.sequence && <SequenceInfo video={video} sequence={video.sequence} />}
       <Facts video={video} />
+      <StorageInfo video={video} />
       <AudioPlayback video={video} />
       <Fields video={video} />
       {video.video_codec !== "image" && <SyncedSound video={video} />}

@@ -42,16 +42,16 @@ export function OnCard({ video, place }: { video: Video; place: Video["cards"][n
         </div>
       )}
       {sidecars.map((file) => (
-        <Sidecar key={file.path} file={file} />
+        <Sidecar key={file.path} file={file} isCold={Boolean(video.archive?.is_cold)} />
       ))}
     </div>
   );
 }
 
-function Sidecar({ file: { id, path, size_bytes, status } }: { file: CardFile }) {
+function Sidecar({ file: { id, path, size_bytes, status }, isCold }: { file: CardFile; isCold: boolean }) {
   return (
     <div>
-      {id === null ? (
+      {id === null || (isCold && (!status || status === "kept")) ? (
         nameOf(path)
       ) : status && status !== "kept" ? (
         <Link to={`/videos/${id}`}>{nameOf(path)}</Link>

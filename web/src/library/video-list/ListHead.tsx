@@ -19,6 +19,7 @@ const SORTED_BY: Partial<Record<Column, Field>> = {
   shot: "recorded_at",
   added: "created_at",
   duration: "duration",
+  size: "size",
 };
 
 export function ListHead({ columns, sort, onSort }: ListHeadProps) {
@@ -26,7 +27,7 @@ export function ListHead({ columns, sort, onSort }: ListHeadProps) {
   const sorter = (field: Field, name: string, className: string) => {
     const isAscending = sort === field;
     const isSorted = isAscending || sort === `-${field}`;
-    const isNextDescending = isSorted ? isAscending : field === "created_at" || field === "duration";
+    const isNextDescending = isSorted ? isAscending : ["created_at", "duration", "size"].includes(field);
     const next = isNextDescending ? `-${field}` : field;
     return (
       <button

@@ -11,6 +11,7 @@ import { waitingText } from "../../render/waiting";
 import { LIBRARY } from "../strings";
 import type { Column } from "./columns";
 import { safetyMark } from "../originals/safety";
+import { ORIGINALS } from "../originals/strings";
 import { totalBytes } from "../parts";
 import { WarningMark } from "./WarningMark";
 import { sequenceSummary } from "../sequence/summary";
@@ -130,7 +131,8 @@ function SecondLine({ video, project, nowMs }: SecondLineProps) {
   }
   if (status !== "uploading" && at_work.length > 0)
     return <span className="row-node">{LIBRARY.activeNodes(at_work)}</span>;
-  const facts = [video.versions > 1 && `v${video.version}`, sequenceSummary(video), project];
+  const archive = video.archive && ORIGINALS.archiveStates[video.archive.state];
+  const facts = [archive, video.versions > 1 && `v${video.version}`, sequenceSummary(video), project];
   const text = facts.filter(Boolean).join(" · ");
   return (
     <span className="marks">

@@ -6,7 +6,7 @@ import type { Permissions } from "../../access/permissions";
 import { useMe } from "../../access/api";
 import type { Video } from "../../api/types";
 import { useRenderVideo } from "../../render/queries";
-import { VideoChip } from "../../ui/StateChip";
+import { ArchiveChip, VideoChip } from "../../ui/StateChip";
 import { PageBar } from "../../app/pageBar";
 import { navigate } from "../../lib/router";
 import { notify } from "../../ui/notify";
@@ -54,6 +54,7 @@ export function Bar({ video, editor, heading, player }: BarProps) {
     <PageBar>
       <Name video={video} heading={heading} editing={renaming} onEdit={setRenaming} />
       <VideoChip video={video} />
+      <ArchiveChip archive={video.archive} />
       {video.versions > 1 && (
         <VersionMenu video={video} onCompare={editor.compare} onUpload={newVersion.choose} />
       )}

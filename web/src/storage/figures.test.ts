@@ -1,0 +1,26 @@
+import { expect, test } from "vitest";
+import { parseView } from "../library/search/viewUrl";
+import type { OriginalsStatus } from "./api";
+import { linePoints, progressPermille, selectionOf } from "./figures";
+
+test("a view selects its place, and searches only if it has other filters", () => {
+  const of = (query: string) => selectionOf(parseView(query));
+  expect(of("?sort=-size&view=list&versions=all")).toBeNull();
+  expect(of("?card=c&sort=-size")).toEqual({ project: null, card: "c", bin: null, search: null });
+  expect(of("?bin=b&rating=0")).toMatchObject({ bin: "b", search: "rating=0&versions=newest" });
+  expect(of("?q=a%26b%23")?.search).toBe("q=a%26b%23");
+});
+
+test("progress counts only the files that move in its direction", () => {
+  const states = { queued: 300, copying: 200, waiting: 100, archived: 400, copied: 0, restoring: 0 };
+  const totals = Object.entries(states).map(([state, bytes]) => [state, { files: 1, bytes }]);
+  const status = { ...Object.fromEntries(totals), transferred_bytes: 50 } as OriginalsStatus;
+  expect(progressPermille(status, "archive")).toBe(550);
+  expect(progressPermille(status, "restore")).toBe(1000);
+});
+
+test("the chart places samples by time, and handles an empty cluster", () => {
+  const samples = [10, 20, 50].map((time) => [time, time - 10] as const);
+  expect(linePoints(samples, 40)).toBe("0.0,100.0 250.0,75.0 1000.0,0.0");
+  expect(linePoints([[10, 0]], 0)).toBe("0.0,100.0");
+});
