@@ -234,7 +234,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Node {{ $labels.instance }} has reached its disk reserve, and refuses uploads, copies and renders."
+          summary: "Node {{ $labels.instance }} has reached its disk reserve or its capacity, and refuses uploads and copies."
           description: "Add disk space or a node, archive originals with reelmesh originals archive, or permanently delete videos you no longer need. Run reelmesh storage to see what uses the space."
       - alert: ReelmeshWorkerDiskFull
         expr: |-

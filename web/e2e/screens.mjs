@@ -138,7 +138,7 @@ async function capturePages() {
           .click(),
     ],
     ["nodes", "/nodes"],
-    ["storage", "/storage"],
+    ["storage", "/nodes/storage"],
     ["not-found", "/nowhere"],
     ["upload", "/upload"],
     ["upload-busy", "/upload", (page) => startUploads(page, node)],

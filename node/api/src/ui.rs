@@ -161,6 +161,7 @@ fn target<'a>(path: &'a str, accept: Option<&str>) -> Target<'a> {
     let parts: Vec<&str> = name.split('/').collect();
     let known = match parts.as_slice() {
         [first] => PAGES.contains(first),
+        ["nodes", "storage"] => true,
         ["videos" | "stringouts", id] | ["videos", id, "notes"] => !id.is_empty(),
         _ => false,
     };

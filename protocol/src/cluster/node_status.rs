@@ -96,6 +96,8 @@ pub struct ArchiveReport {
     pub name: String,
     /// Why the node can't use it, or why its last attempt failed, as a clause.
     pub problem: Option<String>,
+    /// Whether `problem` keeps the node from archiving and verifying there at all.
+    pub is_blocked: bool,
     /// The originals that it is archiving, verifying or restoring, each with the bytes that are done.
     pub transfers: Vec<(BlobHash, u64)>,
 }

@@ -310,6 +310,7 @@ fn reports(golden: &mut Golden) {
             name: "tape".to_owned(),
             problem: Some("it is full".to_owned()),
             transfers: vec![(hash(), 1 << 33)],
+            is_blocked: true,
         }],
         ..vitals.clone()
     };

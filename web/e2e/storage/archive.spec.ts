@@ -39,7 +39,7 @@ test("archives an original, plays the video, restores it, and adds a policy", as
   await button(dialog, "Verify now").click();
   await expectText(dialog, "Intact: 1");
 
-  await navigate(page, "/storage");
+  await navigate(page, "/nodes/storage");
   await expectText(page.getByRole("table", { name: "Archives" }), /^1 file/);
   await button(page, "New policy").click();
   await dialog.getByLabel("Name", { exact: true }).fill("Unused");

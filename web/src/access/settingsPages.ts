@@ -17,7 +17,7 @@ const PAGES = [
   { path: "/branding", name: "branding", icon: "tag", isFor: (me: Me) => me.is_admin },
   { path: "/rules", name: "rules", icon: "film", isFor: canUpload },
   { path: "/webhooks", name: "webhooks", icon: "export", isFor: canManage },
-  { path: "/storage", name: "storage", icon: "archive", isFor: canManage },
+  { path: "/nodes/storage", name: "storage", icon: "archive", isFor: canManage },
   { path: "/history", name: "activity", icon: "clock", isFor: (me: Me) => me.has_people && canManage(me) },
 ] as const;
 

@@ -34,7 +34,7 @@ const OTHERS: Readonly<Record<string, LazyPage<object>>> = {
   "/import": lazyPage(() => import("../editing/timeline-import/ImportPage")),
   "/rules": lazyPage(() => import("../editing/proxy-rules/RulesPage")),
   "/sound": lazyPage(() => import("../editing/audio-sync/UncertainMatchesPage")),
-  "/storage": lazyPage(() => import("../storage/StoragePage")),
+  "/nodes/storage": lazyPage(() => import("../storage/StoragePage")),
   "/webhooks": lazyPage(() => import("../notify/webhooks/WebhooksPage")),
 };
 

@@ -1,6 +1,7 @@
 //! Runs one verification: has the nodes and the archives read their copies, and collects the results.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::access::caller::Caller;
@@ -184,7 +185,13 @@ impl Run {
         while !pending.is_empty() {
             let online = self.api.live.reachable();
             let is_late = Instant::now() >= deadline;
-            let can_read = |node: NodeId| !is_late && online.contains(&node);
+            let reports = Arc::clone(&self.api.live.vitals.borrow());
+            let can_read = |node: NodeId, archive: &str| {
+                let mut own = reports.get(&node).into_iter().flat_map(|it| &it.archives);
+                !is_late
+                    && online.contains(&node)
+                    && !own.any(|it| it.name == archive && it.is_blocked)
+            };
             let done: Vec<Pending> = catalog
                 .read(|all| (pending.extract_if(.., |copy| copy.update(all, &can_read))).collect());
             for copy in done {
@@ -202,7 +209,7 @@ type NodeCopies = BTreeMap<NodeId, Vec<(BlobHash, VerifiedCopy)>>;
 
 impl Pending {
     /// Compares the copy with its state before the request. Returns whether it has its result.
-    fn update(&mut self, catalog: &Catalog, can_read: &impl Fn(NodeId) -> bool) -> bool {
+    fn update(&mut self, catalog: &Catalog, can_read: &impl Fn(NodeId, &str) -> bool) -> bool {
         let before = &self.before;
         let is_same = |it: &&ArchiveCopy| it.folder == before.folder && it.name() == before.name();
         let file = catalog.original(self.video);
@@ -213,7 +220,8 @@ impl Pending {
         };
         self.was_damaged |= !copy.is_intact();
         let is_waiting = copy.is_due || (!before.is_due && copy.epoch == before.epoch);
-        if is_waiting && (catalog.archive_nodes(&copy.archive, file.project)).any(can_read) {
+        let mut nodes = catalog.archive_nodes(&copy.archive, file.project);
+        if is_waiting && nodes.any(|node| can_read(node, &copy.archive)) {
             return false;
         }
         self.row.verified_at = copy.verified_at;

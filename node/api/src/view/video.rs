@@ -462,6 +462,7 @@ fn audio_tracks(probe: &Probe) -> Vec<body::library::video::AudioTrack> {
         codec: track.codec.clone(),
         channels: track.channels,
         sample_rate: track.sample_rate,
+        data_channels: track.role.data_channels.clone(),
         language: track.language.clone(),
         label: track.label.clone(),
     };

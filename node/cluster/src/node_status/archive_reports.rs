@@ -40,6 +40,7 @@ mod tests {
             name: "tape".to_owned(),
             problem: Some("€".repeat(1000)),
             transfers: vec![(BlobHash::of(b""), u64::MAX); 100],
+            is_blocked: true,
         };
         let status = StatusReport {
             archives: fit(vec![report; 100]),

@@ -111,6 +111,7 @@ impl Archives {
                 problem: (state.obstacle.iter().chain(state.failures.values()))
                     .next()
                     .cloned(),
+                is_blocked: state.obstacle.is_some(),
                 transfers: state.transfers.clone().into_iter().collect(),
             }
         });

@@ -368,6 +368,9 @@ pub struct AudioTrack {
     pub sample_rate: u32,
     /// ISO 639 code; `null` if the source names no language.
     pub language: Option<String>,
+    /// The channels that contain data, such as Dolby E, and can't be played, counted from 0.
+    #[serde(default)]
+    pub data_channels: Vec<u16>,
     /// Name of the track in the source, such as `Boom`; `null` if it has none.
     #[serde(default)]
     pub label: Option<String>,

@@ -34,7 +34,7 @@ fn an_alert_starts_and_ends_once_in_spite_of_flapping_and_restarts() {
             tracker = Tracker::default();
         }
         let mut found = Found::default();
-        let holds = matches!(at, 0..3 | 4..11 | 14..16);
+        let holds = matches!(at, 0..=2 | 4..=10 | 14..=15);
         found.add("ReelmeshNotReady", "a", holds);
         let offline = (16..30).contains(&at).then_some("a").into_iter().collect();
         for change in tracker.update(&found.0, &firing, &offline, minute(at)).1 {

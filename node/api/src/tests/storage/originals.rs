@@ -95,6 +95,7 @@ impl Studio {
                 name: "vault".to_owned(),
                 problem: problem.map(str::to_owned),
                 transfers,
+                is_blocked: false,
             }],
             ..StatusReport::empty(NodeId(1), node_base::runtime::now())
         };
