@@ -46,6 +46,7 @@ pub(crate) struct Args {
     id: Option<Uuid>,
 }
 
+#[expect(clippy::print_stdout, reason = "this is the command line")]
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let (client, json) = (&Client::new(shared)?, shared.json);
     let state: Verification = match args.id {
@@ -121,6 +122,7 @@ pub(crate) async fn wait(
     Ok(state)
 }
 
+#[expect(clippy::print_stdout, reason = "this is the command line")]
 fn print(state: &Verification) {
     let listed = if state.total.files <= ROWS_MAX {
         &state.copies

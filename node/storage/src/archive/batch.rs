@@ -98,7 +98,10 @@ pub(super) fn writer(catalog: &Catalog, id: FolderId, online: &BTreeSet<NodeId>)
     let file = catalog.due_copies(id).next().map(|(file, _)| file);
     let project = file.map_or(folder.project, |file| file.project);
     let site = |node: NodeId| catalog.node(node).map(|node| &node.site);
-    let holders: Vec<NodeId> = file.into_iter().flat_map(|it| it.intact_copies()).collect();
+    let holders: Vec<NodeId> = file
+        .into_iter()
+        .flat_map(catalog::library::video::Video::intact_copies)
+        .collect();
     let nodes = catalog.archive_nodes(&folder.archive, project);
     nodes
         .filter(|node| online.contains(node))

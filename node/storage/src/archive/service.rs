@@ -121,7 +121,7 @@ impl Options {
                 match self.check(target, is_announced).await {
                     Ok(is_mounted) => is_announced = is_mounted,
                     Err(error) => {
-                        debug!(archive = name, %error, "cannot register with an archive yet")
+                        debug!(archive = name, %error, "cannot register with an archive yet");
                     }
                 }
             }
@@ -306,7 +306,7 @@ impl Cluster for Options {
                 let mut copies = catalog
                     .original(task.video)
                     .into_iter()
-                    .flat_map(|it| it.archive_copies());
+                    .flat_map(catalog::library::video::Video::archive_copies);
                 copies.any(|copy| *copy == task.copy)
             };
             self.catalog().linearize().await.is_ok() && self.catalog().read(is_due)

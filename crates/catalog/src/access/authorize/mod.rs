@@ -10,7 +10,8 @@ mod stringout;
 use std::collections::BTreeSet;
 
 use protocol::id::{
-    BlobHash, CardId, ClipId, GuestId, JobId, MarkerId, ProjectId, ShareId, UserId, VideoId,
+    BlobHash, CardId, ClipId, GenerationId, GuestId, JobId, MarkerId, ProjectId, ShareId, UserId,
+    VideoId,
 };
 use protocol::review_link::Download;
 
@@ -331,12 +332,7 @@ impl Catalog {
             Command::Delivery(
                 DeliveryCommand::LoseGeneration { generation }
                 | DeliveryCommand::RejectPieces(RejectPieces { generation, .. }),
-            ) => {
-                let video = self.generation(*generation).map(|found| found.video);
-                video.map_or_else(Authorization::nothing, |video| {
-                    self.on_video(video, Permission::Edit, Action::VideoRender)
-                })
-            }
+            ) => self.on_generation(*generation),
             Command::Delivery(
                 DeliveryCommand::RenderAllRenditions(video) | DeliveryCommand::RetryJoin(video),
             ) => self.on_video(*video, Permission::Edit, Action::VideoRender),
@@ -389,6 +385,13 @@ impl Catalog {
             | Command::SyncedAudio(AudioSyncCommand::Found(_))
             | Command::RaiseLevel(_) => Authorization::needing(Requirement::Node),
         }
+    }
+
+    fn on_generation(&self, id: GenerationId) -> Authorization {
+        self.generation(id)
+            .map_or_else(Authorization::nothing, |it| {
+                self.on_video(it.video, Permission::Edit, Action::VideoRender)
+            })
     }
 
     fn name_of(&self, video: VideoId) -> &str {

@@ -32,22 +32,22 @@ fn url() -> TargetUrl {
     TargetUrl("https://hooks.example/a?b=名".to_owned())
 }
 
-fn alert() -> Box<Alert> {
-    Box::new(Alert {
+fn alert() -> Alert {
+    Alert {
         name: "ReelmeshDiskLow".to_owned(),
         subject: "a".to_owned(),
         severity: "warning".to_owned(),
         summary: "Low.".to_owned(),
         advice: "Add a disk.".to_owned(),
         since: at_ms(1),
-    })
+    }
 }
 
 fn alert_records(webhook: Webhook) -> [(&'static str, NotifyRecord); 3] {
     let change = AlertChange {
         id: message_id(),
         at: at_ms(2),
-        alert: *alert(),
+        alert: alert(),
         has_ended: true,
     };
     let webhook = Webhook {
@@ -55,7 +55,7 @@ fn alert_records(webhook: Webhook) -> [(&'static str, NotifyRecord); 3] {
         ..webhook
     };
     [
-        ("alert", NotifyRecord::Alert(alert())),
+        ("alert", NotifyRecord::Alert(Box::new(alert()))),
         ("alert_change", NotifyRecord::AlertChange(Box::new(change))),
         ("webhook_alerts", NotifyRecord::Webhook(Box::new(webhook))),
     ]
@@ -105,7 +105,7 @@ pub(super) fn commands() -> Vec<Command> {
             user: user_id(),
             last: message,
         },
-        NotifyCommand::Alert(AlertCommand::Start(alert())),
+        NotifyCommand::Alert(AlertCommand::Start(Box::new(alert()))),
         NotifyCommand::Alert(AlertCommand::End {
             name: alert().name,
             subject: alert().subject,

@@ -127,7 +127,7 @@ async fn an_alert_is_sent_once_to_the_addresses_and_webhooks_that_opt_in() {
             .await;
         assert_eq!(created.status, StatusCode::CREATED);
     }
-    let start = AlertCommand::Start(Box::new(Alert::default()));
+    let start = AlertCommand::Start(Box::<Alert>::default());
     let (name, subject) = (String::new(), String::new());
     let end = AlertCommand::End { name, subject };
     for (change, mails) in [(&start, 1), (&start, 0), (&end, 1), (&end, 0)] {
