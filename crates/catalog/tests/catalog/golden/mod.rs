@@ -392,7 +392,7 @@ const fn name_of_notify_command(command: &NotifyCommand) -> &'static str {
     }
 }
 
-const COMMANDS: usize = 204;
+const COMMANDS: usize = 208;
 
 fn user_id() -> UserId {
     UserId::derived(at_ms(0), 1, 11)

@@ -10,7 +10,8 @@ impl Step<'_> {
         let required = self.before.settings().archive_copies.unwrap_or(1);
         for old in self.before.originals_after(None) {
             let new = self.after.original(old.id);
-            if new.is_some_and(|new| new.copies == old.copies) {
+            // Other checks cover deletions, such as that of an abandoned sequence.
+            if new.is_none_or(|new| new.copies == old.copies) {
                 continue;
             }
             let copies = old.archival.iter().flat_map(|it| &it.copies);
