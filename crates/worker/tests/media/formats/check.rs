@@ -361,7 +361,13 @@ impl<'a> Rendered<'a> {
         };
         let (folder, file) = cut(self.path, self.found, range, mode)
             .map_err(|failure| format!("{} {}", failure.code, failure.detail))?;
-        Ok(Some(self.excerpt(range, file, folder)))
+        let mut part = self.excerpt(range, file, folder);
+        // Copied frames keep their own timestamps.
+        if mode == Mode::Smart && self.found.video.variable_frame_rate {
+            let at_rate = |file: Streams| file.at_rate(self.found.video.frame_rate);
+            part.files = part.files.into_iter().map(at_rate).collect();
+        }
+        Ok(Some(part))
     }
 
     /// Only `make long-test` renders a piece of a string-out, to keep `make test` short.

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use protocol::media::Resolution;
+use protocol::media::{FrameRate, Resolution};
 use serde_json::Value;
 
 /// Size of the grid on which frames are compared.
@@ -34,7 +34,7 @@ pub(crate) struct Streams {
     /// assume the wrong matrix.
     video: Option<(String, String)>,
     /// A filter that ends with a comma, or is empty.
-    crop: String,
+    filter: String,
     /// Indices of the audio streams to decode.
     audio: Vec<usize>,
     /// Indices of the audio streams that have no packets. Mapping one would make ffmpeg decode
@@ -72,7 +72,7 @@ impl Streams {
         Ok(Self {
             path: path.to_owned(),
             video: Some((video["index"].to_string(), matrix(path, video)?)),
-            crop: String::new(),
+            filter: String::new(),
             audio,
             silent,
             skipped,
@@ -86,17 +86,23 @@ impl Streams {
         Self {
             path,
             video: frames.then(|| ("v:0".to_owned(), String::new())),
-            crop: String::new(),
+            filter: String::new(),
             audio: (0..audio_tracks).collect(),
             silent: Vec::new(),
             skipped: 0,
         }
     }
 
+    /// Repeats each frame for as long as it is shown, as a player does.
+    pub(super) fn at_rate(self, rate: FrameRate) -> Self {
+        let filter = format!("fps={rate},");
+        Self { filter, ..self }
+    }
+
     /// Shows only the clean aperture of a MOV file, as an NLE does.
     pub(super) fn cropped(self) -> Self {
-        let crop = super::aperture::crop_filter(&self.path);
-        Self { crop, ..self }
+        let filter = super::aperture::crop_filter(&self.path);
+        Self { filter, ..self }
     }
 }
 
@@ -115,15 +121,15 @@ pub(crate) fn decode(files: &[Streams], size: Resolution) -> Result<Vec<Decoded>
     let (width, height) = (cells(size.width, GRID.0), cells(size.height, GRID.1));
     for (at, file) in files.iter().enumerate() {
         if let Some((stream, matrix)) = &file.video {
-            let crop = &file.crop;
+            let first = &file.filter;
             let scale = |rows, matrix: &str| {
                 let flags = "area+accurate_rnd+full_chroma_int+full_chroma_inp";
                 format!("scale={width}:{rows}:flags={flags}{matrix},format=rgb24")
             };
             let filter = if size.height as usize > height * CELL_ROWS_MAX {
-                format!("{crop}{},{}", scale(height * 8, matrix), scale(height, ""))
+                format!("{first}{},{}", scale(height * 8, matrix), scale(height, ""))
             } else {
-                format!("{crop}{}", scale(height, matrix))
+                format!("{first}{}", scale(height, matrix))
             };
             command.args(["-map", &format!("{at}:{stream}"), "-vf", &filter]);
             command.args(["-f", "rawvideo"]).arg(video_path(at));
