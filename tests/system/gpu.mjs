@@ -1,12 +1,14 @@
 // Renders on stand-in GPUs with the real GStreamer elements and sandbox: detection, fallback and a mixed cluster.
 //
-//   node tests/system/gpu.mjs PROGRAM [--decode no] [--report yes]
+//   node tests/system/gpu.mjs PROGRAM [--decode no] [--report yes] [--short]
 //
 // With `--decode no`, the GPUs only encode. The stand-ins' decoders and scaler need GStreamer 1.22.
 // `--report yes` also runs `doctor --gpu`, which is slow because it renders 1080p samples.
+// `--short` leaves out the GPUs with a low session limit or a size limit, which the Rust tests cover too.
 //
 // @setup test gpu
 // @seconds 100
+// @args --short
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -20,7 +22,8 @@ import { run, step, temporaryFolder } from "../support/process.mjs";
 import { createDriver, gpuInState, render } from "../support/standin-gpu.mjs";
 import { until } from "../support/wait.mjs";
 
-const [given, program] = readArguments("gpu.mjs PROGRAM [--decode no] [--report yes]", { decode: "yes", report: "no" });
+const usage = "gpu.mjs PROGRAM [--decode no] [--report yes] [--short]";
+const [given, program] = readArguments(usage, { decode: "yes", report: "no", short: false });
 const decodes = given.decode === "yes";
 const FPS = 10;
 const work = temporaryFolder("gpu");
@@ -112,10 +115,12 @@ if (given.report === "yes") {
   assert.ok(report.gpus[0].comparisons.some(({ stages }) => stages.includes("encode")));
 }
 
-await onNewNode(await driver("nvidia", { sessions: 1 }), async (node) => {
-  const { log } = await renderChecked(node, "session-limit", 2);
-  assert.match(log, /has reached its session limit: 1 of 1 free, 2 needed/);
-});
+if (!given.short) {
+  await onNewNode(await driver("nvidia", { sessions: 1 }), async (node) => {
+    const { log } = await renderChecked(node, "session-limit", 2);
+    assert.match(log, /has reached its session limit: 1 of 1 free, 2 needed/);
+  });
+}
 
 // Another program takes the only session, until its standard input is closed.
 const shared = await driver("nvidia", { sessions: 1, devices: 2 });
@@ -128,10 +133,6 @@ await onNewNode(shared, async (node) => {
   await until("the session limit is lowered", isLowered, 120);
 });
 
-await gpuInState(late, "available");
-assert.match((await renderChecked(late, "late-driver", 2)).log, /Using GPU nvidia0 .*encode\./);
-await late.remove();
-
 const failing = await driver("nvidia");
 await onNewNode(failing, async (node) => {
   failing.configure({ fail_at: 5 });
@@ -141,7 +142,7 @@ await onNewNode(failing, async (node) => {
   assert.doesNotMatch(log, /damaged|Reason: .*\.c\(\d+\)/);
 });
 
-if (decodes) {
+if (decodes && !given.short) {
   await onNewNode(await driver("nvidia", { max_decode_size: 1024 }), async (node) => {
     const { log } = await renderChecked(node, "too-large", 1, "1280x720");
     assert.match(log, /1280.720.*1024/);
@@ -151,10 +152,14 @@ if (decodes) {
 }
 
 await onNewNode(await driver("va"), async (node) => {
-  const { log } = await renderChecked(node, "va-api", 50);
+  const { log } = await renderChecked(node, "va-api", given.short ? 10 : 50);
   assert.match(log, /Using GPU renderD128 .*encode\./);
   assert.doesNotMatch(log, /Retrying/);
 });
+
+await gpuInState(late, "available");
+assert.match((await renderChecked(late, "late-driver", 2)).log, /Using GPU nvidia0 .*encode\./);
+await late.remove();
 
 const cluster = await TestCluster.create(program, ["gpu", "cpu1", "cpu2"], settings);
 const [first] = cluster.nodes;

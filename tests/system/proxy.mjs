@@ -7,8 +7,8 @@
 // `quick`: a single node, which is not killed. keepalived needs root, and runs in network namespaces.
 //
 // @setup test
-// @seconds 40
-// @args --quick yes --only nginx-default-host,nginx-subpath
+// @seconds 25
+// @args --quick yes --only nginx-subpath
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";

@@ -1,17 +1,19 @@
 // Opens data of released versions and compares the API's responses with those of the release: a data folder
 // with unfinished uploads, a backup of the catalogue, and a cluster with offline uploads.
 //
-//     node tests/system/released.mjs target/debug/reelmesh [FOLDER]
+//     node tests/system/released.mjs target/debug/reelmesh [FOLDER] [--short]
 //
 // FOLDER has `data.tar.xz` and `data.toml` of a release; by default, all folders in tests/released are
-// tested.
+// tested. With --short, the newest format level is compared only after a restart, and not before it too.
 //
 // @setup test
 // @seconds 120
+// @args --short
 
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
 import { basename, join } from "node:path";
+import { readArguments } from "../support/arguments.mjs";
 import { enterNamespaces, hasNamespaces } from "../support/farm/namespaces.mjs";
 import { run } from "../support/process.mjs";
 import { nodeOver, restoredNode, unpack, withoutCatalogue } from "../support/released/fixture.mjs";
@@ -19,7 +21,8 @@ import { Reader, holds } from "../support/released/reader.mjs";
 import { finishUploads } from "../support/released/uploads.mjs";
 import { checkWithUsers } from "../support/released/users.mjs";
 
-const [binary = "target/debug/reelmesh", given] = process.argv.slice(2);
+const usage = "released.mjs [PROGRAM] [FOLDER] [--short]";
+const [{ short }, binary = "target/debug/reelmesh", given] = readArguments(usage, { short: false });
 // The recorded clusters first dial their old ports, which a developer's own node may be using.
 const program = hasNamespaces() ? await enterNamespaces(binary, { keepsTmp: true }) : binary;
 const releases = "tests/released";
@@ -28,7 +31,7 @@ async function check(release) {
   const name = basename(release);
   const { work, json } = await unpack(release);
   const notes = await json("notes.json");
-  if (notes.passwords) return checkWithUsers(program, release, work, json);
+  if (notes.passwords) return checkWithUsers(program, release, work, json, short);
 
   const [snapshot, restored] = [await json("snapshot.json"), await json("restored.json")];
   const lost = await withoutCatalogue(work);

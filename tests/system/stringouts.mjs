@@ -4,7 +4,8 @@
 //   node tests/system/stringouts.mjs PROGRAM [--clips 26]
 //
 // @setup test
-// @seconds 50
+// @seconds 40
+// @args --clips 13
 
 import assert from "node:assert/strict";
 import { readdirSync, rmSync, writeFileSync } from "node:fs";

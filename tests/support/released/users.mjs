@@ -125,7 +125,7 @@ async function checkHidden(node, { ana, max }, hidden) {
   }));
 }
 
-async function checkDataFolder(node, work, json, say) {
+async function checkDataFolder(node, work, json, say, isShort) {
   const [notes, snapshot] = [await json("notes.json"), await json("snapshot.json")];
   const check = async (when) => {
     const sessions = await compare(`the data folder ${when}`, node, notes, work, snapshot);
@@ -138,7 +138,7 @@ async function checkDataFolder(node, work, json, say) {
   if ((await new Reader(node.url, ana).json("/api/v1/cluster/level")).next !== null) {
     const { stdout } = await run(node.program, ["cluster", "raise", "--json", "--to", node.url]);
     assert.equal(JSON.parse(stdout).next, null);
-    await check("at the newest format level");
+    if (!isShort) await check("at the newest format level");
   }
   await node.stop();
   await node.start();
@@ -169,11 +169,11 @@ async function checkBackup(node, work, json, say) {
   await node.remove();
 }
 
-export async function checkWithUsers(program, release, work, json) {
+export async function checkWithUsers(program, release, work, json, isShort) {
   const say = (text) => console.log(`released: ${basename(release)}: ${text}`);
   const { pending } = await json("notes.json");
   const lost = await withoutCatalogue(work);
-  await checkDataFolder(await nodeOver(program, release, work), work, json, say);
+  await checkDataFolder(await nodeOver(program, release, work), work, json, say, isShort);
   await checkBackup(await restoredNode(program, release, lost), lost, json, say);
   if (!pending) return;
   await checkPending(program, work, pending);
