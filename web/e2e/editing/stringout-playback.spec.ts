@@ -138,12 +138,6 @@ test("a string-out shows no wrong or black frame at any cut", async ({ page, api
     }
   });
 
-  await test.step("a busy page", async () => {
-    await open();
-    await keepBusy(page);
-    expectOnlyItemFrames("busy", await recordPlayback(page));
-  });
-
   await test.step("a deleted source becomes a gap, and playback continues after it", async () => {
     errors.allow(new RegExp(`404.*${ids[0]}`));
     await open();
@@ -153,6 +147,13 @@ test("a string-out shows no wrong or black frame at any cut", async ({ page, api
     await press(page, "Space");
     await poll(() => page.evaluate(paintedNumber, CANVAS)).not.toBeNull();
   });
+});
+
+test("a busy page stays inside the items", { tag: "@long" }, async ({ page, api, node }) => {
+  const { open } = await createCuts(page, api, node);
+  await open();
+  await keepBusy(page);
+  expectOnlyItemFrames("busy", await recordPlayback(page));
 });
 
 test("a browser without VideoFrame stays inside the items", { tag: "@long" }, async ({ page, api, node }) => {

@@ -53,7 +53,7 @@ async function clickFrame(timeline: Locator, frame: number, frames: number): Pro
 
 const timecode = (frame: number) => `01:00:0${Math.floor(frame / 25)}:${String(frame % 25).padStart(2, "0")}`;
 
-for (const device of ["mouse", "keyboard"])
+for (const device of ["mouse", "keyboard @long"])
   test(`from search to three selects, a guest's comment and an export, by ${device}`, async ({
     page,
     newPage,
@@ -135,7 +135,8 @@ for (const device of ["mouse", "keyboard"])
       await expect(comment(page, "Use this one")).toBeVisible();
       await run("Go to 00:00:00:12", "]");
       await expectText(page, `Source ${timecode(22)}`);
-      if (!isMouse) await expectAccessible(page);
+      await page.mouse.move(0, 0);
+      await expectAccessible(page);
     });
 
     await test.step("export", async () => {

@@ -57,11 +57,11 @@ test(
   },
 );
 
-for (const [view, query, item, maxCells] of [
-  ["grid", "?sort=filename", ".card", 50],
-  ["list", "?sort=filename&view=list", ".row", 30],
+for (const [view, query, item, maxCells, tag] of [
+  ["grid", "?sort=filename", ".card", 50, []],
+  ["list", "?sort=filename&view=list", ".row", 30, "@long"],
 ])
-  test(`the ${view} shows placeholders in the middle of 100,000 videos`, async ({ page, videos }) => {
+  test(`the ${view} shows placeholders amid 100,000 videos`, { tag }, async ({ page, videos }) => {
     await fakeLibrary(page, videos.main, 100_000);
     await openLibrary(page, query);
     const cellSize = async () => {

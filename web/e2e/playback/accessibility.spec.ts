@@ -3,6 +3,7 @@ import { test } from "../support/fixtures.mjs";
 import { NODE_NAME } from "../support/seeds.mjs";
 import { breakRelinkReport, button, navigate, openVideo, press } from "../support/ui.mjs";
 
+// The tests of image sequences and sites check this page at 360 px.
 inEachLayout(() => {
   test("the video page is accessible", async ({ page, api, videos, errors }) => {
     const { id } = videos.multitrack;
@@ -45,4 +46,4 @@ inEachLayout(() => {
       }
     });
   });
-});
+}, 1440);

@@ -23,7 +23,7 @@ for (const [rate, framesPerSecond] of [
 ])
   test(
     `steps and seeks to exact frames at ${rate} fps`,
-    { tag: rate === "25/1" ? "@long" : [] },
+    { tag: rate === "60000/1001" ? [] : "@long" },
     async ({ page, node, api }) => {
       await openVideo(page, await uploadNumbered(node, api, rate, FRAMES, { times: 0.5 }));
       const step = async (key, frame) => {

@@ -26,13 +26,13 @@ export async function expectAccessibleWith(page, selector) {
 }
 
 /**
- * Declares the tests in `declare` once for each window width and theme. The default set covers both widths and both
- * themes, and the long set has the other two combinations.
+ * Declares the tests in `declare` once for each window width and theme. The default set has one of them: 360 px in the
+ * light theme, or 1440 px in the dark one. The long set has the other three.
  */
-export function inEachLayout(declare) {
+export function inEachLayout(declare, defaultWidth = 360) {
   for (const [width, colorScheme, tag] of [
-    [1440, "dark", []],
-    [360, "light", []],
+    [1440, "dark", defaultWidth === 1440 ? [] : "@long"],
+    [360, "light", defaultWidth === 360 ? [] : "@long"],
     [1440, "light", "@long"],
     [360, "dark", "@long"],
   ])
