@@ -1,7 +1,7 @@
 //! Pure: the commands for archives, and the handlers of users' requests.
 
 use protocol::Record;
-use protocol::id::{CardId, JobId, NodeId, VideoId};
+use protocol::id::{CardId, JobId, NodeId, ProjectId, VideoId};
 
 use super::import::ImportFiles;
 use super::index::ArchiveIndex;
@@ -309,6 +309,39 @@ impl Catalog {
                 archival.restored_at = Some(at);
             }
         })
+    }
+
+    /// Cancels the unwritten copies of a file in the archives that its project excludes.
+    pub(crate) fn cancel_excluded_copies(&mut self, context: &mut Context, id: VideoId) {
+        let file = self.original(id).filter(|file| file.archival.is_some());
+        let Some(project) = file.map(|file| file.project) else {
+            return;
+        };
+        self.change_archival(context, id, |catalog, archival| {
+            for copy in &mut archival.copies {
+                if copy.verified_at.is_none() && catalog.excludes_archive(project, &copy.archive) {
+                    copy.is_due = false;
+                }
+            }
+            if archival.copies.iter().all(ArchiveCopy::is_cancelled) {
+                archival.local = Local::Keep;
+            }
+        });
+    }
+
+    /// Like [`Self::cancel_excluded_copies`], for all files of a project.
+    pub(crate) fn cancel_excluded_archiving(&mut self, context: &mut Context, project: ProjectId) {
+        let mut folders = self.due_archive_folders();
+        folders.retain(|id| {
+            let folder = self.archive_folder(*id);
+            folder.is_some_and(|it| self.excludes_archive(project, &it.archive))
+        });
+        let due = folders.into_iter().flat_map(|id| self.due_copies(id));
+        let due = due.filter(|(file, _)| file.project == project);
+        let files: Vec<VideoId> = due.map(|(file, _)| file.id).collect();
+        for id in files {
+            self.cancel_excluded_copies(context, id);
+        }
     }
 
     fn verify_in_archives(

@@ -278,11 +278,21 @@ impl Catalog {
         usize::try_from(required).unwrap_or(usize::MAX)
     }
 
-    /// The nodes that can access an archive on behalf of a project.
+    /// Whether an archive is at a site that a project excludes. It can still have the project's
+    /// files, if they were moved to the project or the rule is newer. Those copies don't count.
+    pub fn excludes_archive(&self, project: ProjectId, name: &str) -> bool {
+        let site = self.archive(name).and_then(|it| it.details.site.as_deref());
+        site.is_some_and(|site| !self.allows_original_at(project, site))
+    }
+
+    /// The nodes that can access an archive on behalf of a project. Those at an excluded site can
+    /// only if the archive is there too, because its files may have no other way out.
     pub fn archive_nodes(&self, name: &str, project: ProjectId) -> impl Iterator<Item = NodeId> {
         let nodes = self.archive(name).into_iter().flat_map(|it| &it.nodes);
         nodes.copied().filter(move |id| {
-            (self.node(*id)).is_some_and(|node| self.allows_original_at(project, &node.site))
+            self.node(*id).is_some_and(|node| {
+                self.allows_original_at(project, &node.site) || self.is_at_site(name, &node.site)
+            })
         })
     }
 

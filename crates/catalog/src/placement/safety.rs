@@ -140,7 +140,7 @@ impl Catalog {
                 .map(|site| (*site).to_owned())
                 .collect(),
             shortfall: found.shortfall.filter(|_| found.state == SafetyState::Safe),
-            detail: self.safety_detail(&holding, &found),
+            detail: self.safety_detail(&holding, &found) + self.exclusions(&holding).as_str(),
         })
     }
 
@@ -298,7 +298,8 @@ impl Catalog {
             archive.is_some_and(|it| it.details.is_cold || it.nodes.iter().any(|it| is_online(*it)))
         };
         let archives: Vec<&String> = holding.archives.iter().filter(is_available).collect();
-        let lasting = available.iter().filter(will_keep).count() + archives.len();
+        let allowed = (archives.iter()).filter(|it| !self.excludes_archive(holding.project, it));
+        let lasting = available.iter().filter(will_keep).count() + allowed.count();
         let has_copy = |site: &str| {
             let mut nodes = available.iter().filter_map(|node| self.node(*node));
             nodes.any(|node| node.site == site)
@@ -338,6 +339,19 @@ impl Catalog {
                 configured_copies: to_u32(configured),
             }),
         }
+    }
+
+    /// Sentences about the copies in excluded archives, to append to others; empty without any.
+    fn exclusions(&self, holding: &Holding) -> String {
+        let mut names: Vec<&str> = holding.archives.iter().map(String::as_str).collect();
+        names.retain(|name| self.excludes_archive(holding.project, name));
+        if names.is_empty() {
+            return String::new();
+        }
+        format!(
+            " Its project excludes the site of these archives, which still have the file: {}. Use another archive, or restore the original.",
+            names.join(", ")
+        )
     }
 
     fn safety_detail(&self, holding: &Holding, found: &Assessment<'_>) -> String {

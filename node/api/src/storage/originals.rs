@@ -240,6 +240,7 @@ fn plan_archiving(api: &Api, access: &Access, request: &ArchiveOriginals) -> Res
 /// Predicts the rule that keeps `file` on the nodes once `target` and its other archives have it.
 fn lasting_wait(catalog: &Catalog, file: &Video, target: &Archive) -> Option<Wait> {
     let names = file.archive_copies().map(|copy| copy.archive.as_str());
+    let names = names.filter(|name| !catalog.excludes_archive(file.project, name));
     let names: BTreeSet<&str> = names.chain([target.name.as_str()]).collect();
     let (found, required) = (names.len(), catalog.archives_required());
     if found < required {

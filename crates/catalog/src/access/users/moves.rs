@@ -124,6 +124,7 @@ impl Catalog {
             } else {
                 self.put_trashed(context, video);
             }
+            self.cancel_excluded_copies(context, id);
         }
         context.wake(Effect::AccessChanged);
         context.wake(Effect::BinsChanged);

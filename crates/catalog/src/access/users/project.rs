@@ -216,7 +216,11 @@ impl Catalog {
         if project == old {
             return Ok(Reply::Already);
         }
+        let has_other_exclusions = project.sites.excluded != old.sites.excluded;
         self.users.put_project(project);
+        if has_other_exclusions {
+            self.cancel_excluded_archiving(context, old.id);
+        }
         context.wake(Effect::AccessChanged);
         Ok(Reply::Done)
     }
