@@ -9,6 +9,7 @@ use protocol::media::{Lazy, Rendition, VideoCodec};
 
 use super::generation::Generation;
 use crate::Catalog;
+use crate::archive::Tier;
 use crate::context::Context;
 use crate::library::video::Video;
 use crate::outcome::{Rejection, Reply};
@@ -47,6 +48,19 @@ impl Catalog {
             && self.level().renders_on_demand()
             && probe.video.random_access
             && !probe.is_audio()
+    }
+
+    /// Renders the remaining renditions of a lazy video whose source has left the nodes. A camera
+    /// proxy can do so while the video is in the trash, because it doesn't record its videos.
+    pub(crate) fn complete_if_archived(&mut self, context: &mut Context, id: VideoId) {
+        let is_archived = self.video(id).is_some_and(|video| {
+            let mut files = self.sources(video);
+            files.any(|file| file.tier() == Tier::Archived)
+        });
+        if is_archived {
+            // This only fails for a video that isn't published.
+            drop(self.render_all_renditions(context, id));
+        }
     }
 
     /// Starts a generation with all renditions. It replaces the lazy one when it is published.

@@ -150,6 +150,12 @@ impl Catalog {
         })
     }
 
+    /// Whether a video is in the trash, and would need its original for playback after a restore.
+    pub(crate) fn is_lazy_in_trash(&self, video: VideoId) -> bool {
+        let bundle = self.trash.get(&video);
+        bundle.is_some_and(|bundle| generations(&bundle.parts).any(|it| it.is_lazy))
+    }
+
     pub(crate) fn change_trash(
         &mut self,
         context: &mut Context,
@@ -171,6 +177,7 @@ impl Catalog {
                     self.release_held(context, video, *held);
                 }
                 self.card_file_changed(context, video);
+                self.complete_if_archived(context, video);
                 Ok(Reply::Done)
             }
             TrashCommand::Delete { video } => {
