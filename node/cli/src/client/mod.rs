@@ -394,7 +394,8 @@ impl Client {
                 }
                 let message = "the node is online but stopped sending the original, which is probably damaged";
                 let hint = format!("run `reelmesh originals verify {id}` to check and repair it");
-                Err(Error::new(Kind::Failed, message).hint(hint))
+                // Scripts rely on the exit code that earlier releases gave for this.
+                Err(Error::new(Kind::Unreachable, message).hint(hint))
             }
             (result, _) => result,
         }
@@ -702,6 +703,7 @@ mod tests {
         let download = Box::pin(client.download("/videos/1/original", &mut part));
         let error = download.await.unwrap_err();
         assert!(error.to_string().contains("probably damaged"), "{error}");
+        assert_eq!(error.kind(), Kind::Unreachable);
     }
 
     #[tokio::test]
