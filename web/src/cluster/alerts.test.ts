@@ -94,6 +94,21 @@ it("prefers the alerts of the node to its own checks of availability", () => {
   expect(alertsFor(nodes, null, NOW, [down]).map(({ key }) => key)).toEqual(["ReelmeshNodeDown-c", "draining-a"]);
 });
 
+it("warns about little disk space, and reports an error when it is almost gone", () => {
+  expect(keys(node("a", { disk_free_bytes: 1.01e11 }))).toEqual([]);
+  expect(keys(node("a", { disk_free_bytes: 1e11 }))).toEqual(["warn disk-a"]);
+  expect(keys(node("a", { disk_free_bytes: 4e10 }))).toEqual(["bad disk-a"]);
+  expect(keys(node("a", { disk_free_bytes: null }))).toEqual([]);
+  expect(keys(node("a", { disk_reserve_bytes: 3e11 }))).toEqual(["warn disk-a"]);
+  expect(keys(node("a", { disk_reserve_bytes: 6e11 }))).toEqual(["bad disk-a"]);
+});
+
+it("checks each node itself only for users who don't get the alerts of the node", () => {
+  const broken = node("a", { disk_free_bytes: 0, publish_problem: "full", damaged_originals: ["1.mov"], lag: 5000 });
+  expect(keys(broken)).toEqual(["bad damaged-a-1.mov", "bad disk-a", "warn publish-a", "warn lag-a"]);
+  expect(alertsFor([broken], null, NOW, [])).toEqual([]);
+});
+
 it("reports what keeps a node from working", () => {
   expect(
     keys(

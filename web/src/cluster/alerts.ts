@@ -1,7 +1,7 @@
 // Pure: alerts for administrators: what is wrong, and what to do about it.
 
 import type { ClusterAlert, Node } from "../api/types";
-import { ago, timeOfDay } from "../lib/format";
+import { ago, bytes, percent, timeOfDay } from "../lib/format";
 import { ALERTS } from "./strings";
 import { isOfflineWorker } from "./nodeStatus";
 import { siteLinks } from "./networkLinks";
@@ -14,9 +14,15 @@ export interface Alert {
   advice: string;
 }
 
+/** Used disk space that causes an error, and a warning. */
+const DISK_FULL_PERMILLE = 950;
+const DISK_LOW_PERMILLE = 900;
+/** Smaller delays are normal and pass by themselves. */
+const LAG_ENTRIES = 1000;
+
 /**
- * Most severe first. `reported` has the alerts of the node, which only administrators get. Without them, offline nodes
- * and the quorum are checked here, so that every user can see why the cluster doesn't work.
+ * Most severe first. `reported` has the alerts of the node, which only administrators get. Without them, the quorum and
+ * the state of each node are checked here, so that every user can see why the cluster doesn't work.
  */
 export function alertsFor(
   nodes: readonly Node[],
@@ -58,6 +64,24 @@ export function alertsFor(
       // The rest of its last report is outdated.
       continue;
     }
+    if (!reported) {
+      const { disk_total_bytes: disk, disk_free_bytes: free } = node;
+      if (disk && free !== null) {
+        const used = Math.floor(((disk - free) * 1000) / disk);
+        const reserve = node.disk_reserve_bytes ?? 0;
+        if (used >= DISK_LOW_PERMILLE || free < 2 * reserve) {
+          const tone = used >= DISK_FULL_PERMILLE || free < reserve ? "bad" : "warn";
+          add(tone, `disk-${name}`, ALERTS.disk(name, bytes(free), percent(1000 - used)), ALERTS.diskAdvice);
+        }
+      }
+      if (node.publish_problem) {
+        add("warn", `publish-${name}`, ALERTS.publish(name, node.publish_problem), ALERTS.publishAdvice);
+      }
+      for (const video of node.damaged_originals) {
+        add("bad", `damaged-${name}-${video}`, ALERTS.damaged(name, video), ALERTS.damagedAdvice);
+      }
+      if (node.lag >= LAG_ENTRIES) add("warn", `lag-${name}`, ALERTS.lag(name, node.lag), ALERTS.lagAdvice);
+    }
     if (node.encoders.length === 0 && node.slots > 0) {
       add("warn", `encoder-${name}`, ALERTS.noEncoder(name), ALERTS.noEncoderAdvice);
     }
@@ -84,7 +108,8 @@ export function alertsFor(
     add("warn", `link-${from}-${to}`, ALERTS.link(from, to), ALERTS.linkAdvice(to));
 
   if (upgrade?.problem) add("warn", "upgrade", upgrade.problem, ALERTS.upgradeAdvice(upgrade.progress));
-  const rank = ({ key, tone }: Alert) => (tone === "warn" ? 2 : key.startsWith("away-") ? 1 : 0);
+  const rank = ({ key, tone }: Alert) =>
+    tone === "warn" ? 3 : key.startsWith("away-") ? 1 : key.startsWith("disk-") ? 2 : 0;
   return alerts.sort((a, b) => rank(a) - rank(b));
 }
 

@@ -2,9 +2,12 @@
 
 import { texts } from "../i18n/language";
 import {
+  ReelmeshDiskNearlyFull,
   ReelmeshMajorityAtRisk,
   ReelmeshNoLeader,
   ReelmeshNodeDown,
+  ReelmeshOriginalDamaged,
+  ReelmeshReplicationLag,
   ReelmeshUpgradeUnfinished,
 } from "../../../monitoring/alerts.json";
 import { count, plural } from "../lib/format";
@@ -99,6 +102,12 @@ export const ALERTS = texts("ALERTS", {
   bareMajority: (needed: number, voters: number) =>
     `Only ${needed} of ${voters} voters are online, the minimum for a quorum.`,
   bareMajorityAdvice: ReelmeshMajorityAtRisk.advice,
+  disk: (name: string, free: string, percent: string) =>
+    `${name} has ${free} of disk space left (${percent}).`,
+  diskAdvice: ReelmeshDiskNearlyFull.advice,
+  publish: (name: string, problem: string) => `${name} can’t publish: ${problem}.`,
+  publishAdvice:
+    "The node gets no jobs while another node can publish. Check the origin’s mount, free space and credentials on its machine.",
   gpuDisabled: (name: string, gpu: string) =>
     `${name} has disabled its GPU (${gpu}), because encoding failed repeatedly.`,
   gpuDisabledAdvice:
@@ -109,12 +118,17 @@ export const ALERTS = texts("ALERTS", {
     `${name} failed several jobs in a row (${work}). Jobs of this type will go to other nodes where possible until ${until}. Last error: ${reason}`,
   barredAdvice:
     "Check the node’s log, disk and GStreamer installation. The node still receives the occasional job, and returns to normal as soon as one succeeds.",
+  damaged: (name: string, video: string) => `The copy of ${video} on ${name} is corrupt.`,
+  damagedAdvice: ReelmeshOriginalDamaged.advice,
   sandbox: (name: string, missing: string) =>
     `Media processing on ${name} is not fully sandboxed: ${missing}.`,
   sandboxAdvice: "Upgrade the node’s kernel. Until then, render only trusted files on it.",
   draining: (name: string) => `${name} is draining and is not accepting new jobs.`,
   drainingAdvice: (name: string) =>
     `You can remove the node once it has finished draining. To put it back in service, choose Stop draining or run: reelmesh nodes drain --undo ${name}`,
+  lag: (name: string, entries: number) =>
+    `${name} is ${count(entries, "log entry", "log entries")} behind the leader.`,
+  lagAdvice: ReelmeshReplicationLag.advice,
   link: (from: string, to: string) => `${from} can’t reach ${to}, although both are online.`,
   linkAdvice: (to: string) =>
     `Check the network and firewall between them: the QUIC port on ${to} must be reachable over UDP. Until then, originals are copied through other nodes.`,

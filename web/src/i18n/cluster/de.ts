@@ -99,6 +99,12 @@ export default {
       `Nur ${needed} von ${n(all, "Voter", "Votern")} ${plural(needed, "ist", "sind")} online, gerade genug für das Quorum.`,
     bareMajorityAdvice:
       "Fällt ein weiterer Voter aus, können keine Änderungen gespeichert werden. Bringen Sie die ausgefallenen Voter wieder online.",
+    disk: (name, free, percent) => `Auf ${name} sind noch ${free} Speicherplatz frei (${percent}).`,
+    diskAdvice:
+      "Erweitern Sie den Speicherplatz, archivieren Sie Originale oder löschen Sie nicht mehr benötigte Videos endgültig. Ein Knoten mit voller Festplatte kann weder Uploads annehmen noch rendern.",
+    publish: (name, problem) => `${name} kann nicht veröffentlichen: ${problem}.`,
+    publishAdvice:
+      "Der Knoten erhält keine Jobs, solange ein anderer veröffentlichen kann. Prüfen Sie auf seinem Rechner Mount, freien Platz und Zugangsdaten des Origin-Speichers.",
     gpuDisabled: (name, gpu) =>
       `${name} hat seine GPU (${gpu}) deaktiviert, weil die Codierung wiederholt fehlgeschlagen ist.`,
     gpuDisabledAdvice:
@@ -111,6 +117,9 @@ export default {
       `Auf ${name} sind mehrere Jobs in Folge fehlgeschlagen (${work}). Bis ${until} werden für Jobs dieser Art andere Knoten bevorzugt. Letzter Fehler: ${reason}`,
     barredAdvice:
       "Prüfen Sie Protokoll, Festplatte und GStreamer-Installation des Knotens. Er erhält weiterhin gelegentlich einen Job und kehrt zum Normalbetrieb zurück, sobald einer erfolgreich ist.",
+    damaged: (name, video) => `Die Kopie von ${video} auf ${name} ist beschädigt.`,
+    damagedAdvice:
+      "Ein beschädigtes Original wird automatisch aus der Kopie eines anderen Knotens repariert. Gibt es keine weitere Kopie, laden Sie die Datei erneut hoch. Prüfen Sie außerdem die Festplatte.",
     sandbox: (name, missing) =>
       `Die Medienverarbeitung auf ${name} ist nicht vollständig durch die Sandbox geschützt: ${missing}.`,
     sandboxAdvice:
@@ -118,6 +127,10 @@ export default {
     draining: (name) => `${name} wird geleert und nimmt keine neuen Jobs an.`,
     drainingAdvice: (name) =>
       `Sie können den Knoten entfernen, sobald er leer ist. Um ihn wieder in Betrieb zu nehmen, wählen Sie „Leeren beenden“ oder führen Sie diesen Befehl aus: reelmesh nodes drain --undo ${name}`,
+    lag: (name, entries) =>
+      `${name} liegt ${n(entries, "Log-Eintrag", "Log-Einträge")} hinter dem Leader zurück.`,
+    lagAdvice:
+      "Der Knoten sollte von selbst aufholen. Falls nicht, prüfen Sie seine Festplatte und Netzwerkverbindung.",
     link: (from, to) => `${from} erreicht ${to} nicht, obwohl beide online sind.`,
     linkAdvice: (to) =>
       `Prüfen Sie das Netzwerk und die Firewall zwischen den Knoten: Der QUIC-Port von ${to} muss über UDP erreichbar sein. Bis dahin werden Originale über andere Knoten kopiert.`,

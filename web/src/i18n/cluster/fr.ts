@@ -99,6 +99,12 @@ export default {
       `Seulement ${voters(needed)} sur ${all} en ligne, juste assez pour le quorum.`,
     bareMajorityAdvice:
       "Si un autre votant tombe en panne, les modifications ne pourront plus être enregistrées. Remettez en service les votants hors ligne.",
+    disk: (name, free, percent) => `${name} n’a plus que ${free} d’espace disque (${percent}).`,
+    diskAdvice:
+      "Ajoutez de l’espace disque, archivez des originaux ou supprimez définitivement les vidéos dont vous n’avez plus besoin. Un nœud dont le disque est plein ne peut ni accepter d’importations ni effectuer de rendus.",
+    publish: (name, problem) => `${name} ne peut pas publier : ${problem}.`,
+    publishAdvice:
+      "Le nœud ne reçoit aucune tâche tant qu’un autre peut publier. Vérifiez sur sa machine le montage, l’espace libre et les identifiants du stockage d’origine.",
     gpuDisabled: (name, gpu) =>
       `${name} a désactivé son GPU (${gpu}), car l’encodage a échoué plusieurs fois.`,
     gpuDisabledAdvice:
@@ -110,12 +116,19 @@ export default {
       `Plusieurs tâches de suite ont échoué sur ${name} (${work}). Les autres nœuds sont prioritaires pour ce type de tâche jusqu’à ${until}. Dernière erreur : ${reason}`,
     barredAdvice:
       "Vérifiez le journal, le disque et l’installation de GStreamer du nœud. Il reçoit encore une tâche de temps en temps et revient à la normale dès que l’une d’elles réussit.",
+    damaged: (name, video) => `La copie de ${video} sur ${name} est endommagée.`,
+    damagedAdvice:
+      "Un original endommagé est réparé automatiquement à partir de la copie d’un autre nœud. S’il n’existe aucune autre copie, importez de nouveau le fichier. Vérifiez aussi le disque.",
     sandbox: (name, missing) =>
       `La sandbox des processus de traitement des médias sur ${name} est incomplète : ${missing}.`,
     sandboxAdvice: "Mettez à jour le noyau du nœud. D’ici là, n’y traitez que des fichiers de confiance.",
     draining: (name) => `${name} est en cours de drainage et n’accepte pas de nouvelles tâches.`,
     drainingAdvice: (name) =>
       `Vous pourrez retirer le nœud une fois qu’il sera vide. Pour le remettre en service, choisissez Arrêter le drainage ou exécutez : reelmesh nodes drain --undo ${name}`,
+    lag: (name, entries) =>
+      `${name} a ${n(entries, "entrée", "entrées")} de journal de retard sur le leader.`,
+    lagAdvice:
+      "Il devrait rattraper son retard de lui-même. Sinon, vérifiez son disque et sa connexion réseau.",
     link: (from, to) => `${from} ne peut pas joindre ${to}, bien que les deux soient en ligne.`,
     linkAdvice: (to) =>
       `Vérifiez le réseau et le pare-feu entre eux : le port QUIC de ${to} doit être joignable en UDP. D’ici là, les originaux passent par d’autres nœuds.`,
