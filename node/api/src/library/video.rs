@@ -41,6 +41,7 @@ use crate::error::Error;
 use crate::render::stalled;
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
+use crate::storage::last_use;
 use crate::view;
 
 /// Default page size.
@@ -331,6 +332,7 @@ pub(crate) async fn one(
     let id = merged.unwrap_or(id);
     probe_in_place(&api, id);
     let mut video = shown(&api, id)?;
+    last_use::opened(&api, [id]);
     super::sequence::status::name_bad_frames(&api, &mut video).await;
     Ok(axum::Json(video))
 }

@@ -30,6 +30,7 @@ use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::local_client::Local;
 use crate::state::Api;
+use crate::storage::last_use;
 use crate::view;
 
 /// Minimum interval between priority hints for one video, since its viewers wait for roughly the
@@ -121,6 +122,7 @@ pub(crate) async fn give(
     Id(id): Id<VideoId>,
 ) -> Result<axum::Json<Grant>, Error> {
     let now = api.catalog.time_of_day();
+    last_use::opened(&api, [id]);
     let Options { scheme, life, .. } = api.delivery.read();
     api.catalog.read(|catalog| {
         let video = catalog

@@ -34,6 +34,15 @@ impl Uses {
     }
 }
 
+/// Counts handing out the playback URLs of `videos` as their use if there is a CDN, because the
+/// nodes may never see the playback itself.
+pub(crate) fn opened(api: &Api, videos: impl IntoIterator<Item = VideoId>) {
+    let has_cdn = (api.catalog).read(|catalog| !catalog.settings().delivery_base_url.is_empty());
+    if has_cdn {
+        api.transient.uses.add(videos);
+    }
+}
+
 pub(crate) async fn run(api: Api, shutdown: CancellationToken) {
     let forever = async {
         loop {

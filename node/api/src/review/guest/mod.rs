@@ -38,6 +38,7 @@ use crate::route::{self, Route, route};
 use crate::server::extract::Json;
 use crate::server::middleware;
 use crate::state::Api;
+use crate::storage::last_use;
 use link::Guest;
 
 pub(crate) use visits::Visits;
@@ -88,7 +89,9 @@ pub(crate) fn router() -> Router<Api> {
     responses((status = 200, body = Review), (status = 401, body = Problem), (status = 404, body = Problem)))]
 async fn review(State(api): State<Api>, guest: Guest) -> Result<axum::Json<Review>, Error> {
     api.transient.visits.opened(&guest, api.catalog.now());
-    Ok(axum::Json(view::review(&api, &guest)))
+    let review = view::review(&api, &guest);
+    last_use::opened(&api, review.videos.iter().map(|video| video.id));
+    Ok(axum::Json(review))
 }
 
 /// Approve a video, request changes, or withdraw the decision

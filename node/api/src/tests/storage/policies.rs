@@ -5,6 +5,7 @@ use catalog::access::caller::Caller;
 use catalog::access::users::{ChangeProject, UserCommand};
 use catalog::archive::{ArchiveCommand, Details, Mount};
 use protocol::http::Page;
+use protocol::http::review::review_link::Share;
 use protocol::http::storage::policies::{PolicyPreview, StoragePolicy};
 use serde_json::json;
 
@@ -84,6 +85,34 @@ async fn a_restricted_project_is_hidden_from_other_administrators() {
     hidden.check_problem(404, "project_not_found");
     let all: PolicyPreview = node.by("admin", "POST", PREVIEW, COPY_ALL).await.json();
     assert_eq!((all.files, all.notes.len()), (0, 1));
+}
+
+#[tokio::test]
+async fn with_a_cdn_opening_a_video_or_a_review_link_is_a_use() {
+    for is_guest in [false, true] {
+        let (node, video) = Node::studio().await;
+        mount(&node).await;
+        let body = json!({ "items": [{ "video": video }] }).to_string();
+        let share = node.by("editor", "POST", "/api/v1/shares", &body).await;
+        let share: Share = share.json();
+        let (_, link) = share.url.split_once("/r/").unwrap();
+        for cdn in ["", "https://cdn.example.com"] {
+            let mut settings = node.catalog.read(|all| all.settings().clone());
+            settings.delivery_base_url = cdn.to_owned();
+            let command = Command::SetSettings { settings };
+            node.catalog.propose(Caller::Node, command).await.unwrap();
+            let answer = if is_guest {
+                node.get(&format!("/r/{link}/review")).await
+            } else {
+                let path = format!("/api/v1/videos/{video}");
+                node.by("viewer", "GET", &path, "").await
+            };
+            assert_eq!(answer.status, StatusCode::OK);
+            last_use::write(&node.api).await;
+            let used_at = node.catalog.read(|all| all.video(video).unwrap().used_at);
+            assert_eq!(used_at.is_none(), cdn.is_empty());
+        }
+    }
 }
 
 #[tokio::test]
