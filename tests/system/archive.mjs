@@ -260,6 +260,22 @@ await steps.run("`originals verify` repairs a copy on a node", [restored], async
   assertIsSource(blob, SMALL);
 });
 
+await steps.run("uploading a card again replaces a file whose copies are all damaged", [], async () => {
+  const path = "B001/data.bin";
+  writeInFolder(source(path), randomBytes(MIB));
+  const upload = (option) => cli("upload", option, source("B001"));
+  ids[path] = (await upload("--wait-safe")).find(({ event }) => event === "uploaded").video;
+  for (const option of ["--wait-safe", "--verify"]) {
+    await assertOnAllNodes([path]);
+    for (const blob of await blobsOf(path)) damage(blob);
+    const { results } = (await upload(option)).find(({ event }) => event === "verified");
+    assert.equal(results.damaged, cluster.nodes.length, option);
+    // "Safe to erase" must already be true when the command returns.
+    if (option === "--wait-safe") for (const blob of await blobsOf(path)) assertIsSource(blob, path);
+  }
+  await assertOnAllNodes([path]);
+});
+
 const frozen = await steps.run("a video moves to the cold folder", [uploaded], async () => {
   await archive("tape", ids[COLD]);
   assertIsSource(join(tape, await archivedPath(COLD, "tape")), COLD);

@@ -340,6 +340,25 @@ mod tests {
     }
 
     #[test]
+    fn an_expiring_certificate_or_a_full_disk_of_any_node_is_a_warning() {
+        let mut nodes = nodes(&["lyon voter up", "lyon voter up"]);
+        (nodes[0].name, nodes[1].name) = ("own".to_owned(), "other".to_owned());
+        let severity = |name: &str, subject: &str| {
+            let alert = Alert {
+                name: name.to_owned(),
+                subject: subject.to_owned(),
+                ..Alert::default()
+            };
+            of_alert(&alert, &nodes).map(|finding| finding.severity)
+        };
+        let warning = Some(Severity::Warning);
+        assert_eq!(severity("ReelmeshDiskFull", "own"), warning);
+        assert_eq!(severity("ReelmeshCertificateExpires", "other"), warning);
+        // `/readyz` has this one.
+        assert_eq!(severity("ReelmeshCertificateExpires", "own"), None);
+    }
+
+    #[test]
     fn a_site_is_unreachable_if_none_of_its_voters_and_learners_responds() {
         let cut = nodes(&["lyon voter up", "berlin voter away", "berlin learner away"]);
         let found = unreachable_sites(&cut);

@@ -3,6 +3,7 @@
 use axum::Router;
 use catalog::Command;
 use catalog::access::caller::Caller;
+use catalog::cluster::node::Role;
 use protocol::cluster::alert::{Alert, Condition};
 use protocol::cluster::node_status::{ArchiveReport, StatusReport};
 use protocol::http::Page;
@@ -16,8 +17,18 @@ const GB: u64 = 1_000_000_000;
 
 /// Adds a second voter that sends `report`, and returns the summaries of the alerts about `subject`.
 async fn alerts(node: &mut Node, report: StatusReport, subject: &str) -> Vec<String> {
+    alerts_with(node, Role::Voter, report, subject).await
+}
+
+async fn alerts_with(
+    node: &mut Node,
+    role: Role,
+    report: StatusReport,
+    subject: &str,
+) -> Vec<String> {
     let other = catalog::cluster::node::Node {
         name: "beta".to_owned(),
+        role,
         version: node
             .catalog
             .read(|it| it.node(NodeId(1)).unwrap().version.clone()),
@@ -63,6 +74,16 @@ async fn a_filling_disk_raises_one_alert_at_a_time() {
             "{found:?}"
         );
     }
+}
+
+#[tokio::test]
+async fn a_worker_with_a_full_disk_raises_an_alert() {
+    let mut node = Node::new().await;
+    let found = alerts_with(&mut node, Role::Worker, disk(10, 252), "beta").await;
+    assert!(found.is_empty(), "{found:?}");
+    let found = alerts_with(&mut node, Role::Worker, disk(1, 252), "beta").await;
+    assert_eq!(found.len(), 1, "{found:?}");
+    assert!(found[0].starts_with("Worker beta has only"), "{found:?}");
 }
 
 #[tokio::test]

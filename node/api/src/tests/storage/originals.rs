@@ -286,3 +286,19 @@ async fn archiving_needs_format_level_4() {
     let refused = node.json(Method::POST, "/api/v1/originals/archive", body);
     refused.await.check_problem(409, "format_level_too_low");
 }
+
+#[tokio::test]
+async fn only_administrators_import_an_archive() {
+    let node = Studio::new(false).await.node;
+    for (role, archive, status, code) in [
+        ("manager", "vault", 403, "forbidden"),
+        ("manager", "unknown", 403, "forbidden"),
+        // The request is allowed, but this node has no storage for the archive.
+        ("admin", "vault", 409, "archive_not_readable"),
+    ] {
+        let body = json!({ "archive": archive, "dry_run": true }).to_string();
+        let path = "/api/v1/originals/import";
+        let answer = node.by(role, "POST", path, &body).await;
+        answer.check_problem(status, code);
+    }
+}
