@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use catalog::archive::Tier;
+use catalog::archive::{CopyState, Tier};
 use catalog::library::in_place::FileState;
 use coordinator::raft::Handle;
 use node_base::config;
@@ -120,13 +120,21 @@ impl Archives {
 
     /// The file in an archive from which this node can read an original now.
     pub(crate) fn object(&self, hash: &BlobHash) -> Option<Object> {
+        self.object_except(hash, &[])
+    }
+
+    /// Like [`Self::object`], after the archives in `tried` have failed. A cold archive is no
+    /// fallback, because a second restore costs money.
+    pub(crate) fn object_except(&self, hash: &BlobHash, tried: &[String]) -> Option<Object> {
         if self.targets.is_empty() {
             return None;
         }
         self.catalog.read(|catalog| {
             catalog.originals_of_blob(hash).find_map(|video| {
                 video.readable_archive_copies().find_map(|copy| {
-                    let target = self.mounted(&copy.archive)?;
+                    let is_allowed = tried.is_empty()
+                        || (copy.state == CopyState::Online && !tried.contains(&copy.archive));
+                    let target = self.mounted(&copy.archive).filter(|_| is_allowed)?;
                     Some(Object {
                         bucket: target.store.clone(),
                         key: catalog.archive_key(copy)?,
@@ -207,6 +215,11 @@ impl Archived {
                 Err(error.into())
             }
         }
+    }
+
+    /// The name of its archive.
+    pub(crate) fn archive(&self) -> &str {
+        &self.target.section.name
     }
 
     /// Has the copy verified.

@@ -1,7 +1,5 @@
 //! Reads a file back from an archive, and compares it with its original.
 
-use bytes::Bytes;
-use futures::StreamExt as _;
 use media::checksum::{Algorithm, Hasher};
 use node_base::runtime::blocking;
 use protocol::id::BlobHash;
@@ -10,9 +8,6 @@ use protocol::upload::ChunkHash;
 use crate::blob::bucket;
 use crate::blob::file_hash::FileHasher;
 use crate::origin::Origin;
-
-/// Bytes that are hashed at once, on another thread.
-const HASHED_BYTES: usize = 4 << 20;
 
 /// What is at a key in an archive.
 #[derive(Debug)]
@@ -47,12 +42,12 @@ pub(super) async fn read_back(
     let mut hashers = (FileHasher::new(size_bytes), Hasher::new(Algorithm::Xxh64));
     let mut offset = 0;
     while offset < size_bytes {
-        let mut stream = match store.open_object(key, Some(offset..size_bytes)).await {
+        let mut steps = match store.open_object(key, Some(offset..size_bytes)).await {
             Err(error) if error.is_archived() => return Ok(Contents::Frozen),
-            opened => opened?.stream.fuse().boxed(),
+            opened => bucket::Steps::new(opened?.stream),
         };
         let start = offset;
-        let (mut parts, mut failure) = collect(&mut stream).await;
+        let mut parts = steps.read().await;
         while !parts.is_empty() {
             offset += parts.iter().map(|part| part.len() as u64).sum::<u64>();
             let hash = blocking(move || {
@@ -63,19 +58,13 @@ pub(super) async fn read_back(
                 hashers
             });
             // The next bytes arrive while these are hashed.
-            let more = async {
-                match failure {
-                    None => collect(&mut stream).await,
-                    ended @ Some(_) => (Vec::new(), ended),
-                }
-            };
-            (hashers, (parts, failure)) = tokio::join!(hash, more);
+            (hashers, parts) = tokio::join!(hash, steps.read());
             progress(offset);
         }
         // An interrupted response is resumed as long as each one makes progress.
         if offset == start {
             let empty = || bucket::Error::Broken("the response is empty".to_owned());
-            return Err(failure.unwrap_or_else(empty));
+            return Err(steps.failure.unwrap_or_else(empty));
         }
     }
     Ok(match hashers.0.finish() {
@@ -85,20 +74,4 @@ pub(super) async fn read_back(
         }),
         _ => Contents::Different,
     })
-}
-
-/// Reads about [`HASHED_BYTES`], or less if the stream ends or fails.
-async fn collect(stream: &mut bucket::Stream) -> (Vec<Bytes>, Option<bucket::Error>) {
-    let (mut parts, mut length) = (Vec::new(), 0);
-    while length < HASHED_BYTES {
-        match bucket::next(stream).await {
-            Some(Ok(bytes)) => {
-                length += bytes.len();
-                parts.push(bytes);
-            }
-            Some(Err(error)) => return (parts, Some(error)),
-            None => break,
-        }
-    }
-    (parts, None)
 }

@@ -1,7 +1,8 @@
 //! Reads originals from an external bucket or an archive.
 
 use std::fs::File;
-use std::io::Write;
+use std::io::{Read as _, Write as _};
+use std::num::NonZeroU64;
 use std::ops::Range;
 use std::path::Path;
 use std::time::Duration;
@@ -11,11 +12,13 @@ use catalog::library::in_place::FileState;
 use futures::StreamExt;
 use node_base::runtime::blocking;
 use protocol::id::BlobHash;
+use protocol::upload::ChunkHash;
+use rustix::fs::{Advice, fadvise};
 
 use super::Fetcher;
-use super::file_hash::hash_file;
+use super::file_hash::FileHasher;
 use super::ranges::resume;
-use super::transfer::{self, io};
+use super::transfer;
 use crate::archive::{Archived, Progress};
 use crate::origin::{self, ObjectStream, Origin};
 
@@ -25,8 +28,11 @@ const TRIES: u32 = 4;
 const PAUSE: Duration = Duration::from_secs(1);
 /// Longest time without data.
 const STALL: Duration = Duration::from_secs(30);
-/// Size of the write buffer.
-const WRITTEN_BYTES: usize = 4 << 20;
+/// Bytes that are hashed and written at once, on another thread.
+const STEP_BYTES: usize = 4 << 20;
+
+/// The hash of a file, and its chunk hashes.
+pub(super) type Hashed = (BlobHash, Vec<ChunkHash>);
 
 /// Why an object cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -49,6 +55,14 @@ pub struct Object {
     pub state: FileState,
     /// Set if it is in an archive. Its modification time is then unknown.
     pub archived: Option<Archived>,
+}
+
+/// A local file that is hashed while it is written.
+struct Download {
+    /// It isn't in append mode, so a late write of a cancelled download can only repeat bytes.
+    file: File,
+    offset: u64,
+    hasher: FileHasher,
 }
 
 impl Object {
@@ -97,69 +111,96 @@ impl Object {
         format!("{} does not match the original's hash", self.key)
     }
 
-    /// Appends the object from `offset` on to the file at `path`.
-    pub(super) async fn append_to(&self, path: &Path, mut offset: u64) -> Result<(), Error> {
+    /// Downloads the object to `path`, resuming an interrupted transfer.
+    pub(super) async fn download(&self, path: &Path) -> Result<Hashed, Error> {
+        let (path, size_bytes) = (path.to_owned(), self.state.size_bytes);
+        let mut download = blocking(move || Download::open(&path, size_bytes)).await?;
         let (mut tries, mut pause) = (0, PAUSE);
         let progress = self.archived.as_ref().map(Archived::progress);
-        while offset < self.state.size_bytes {
-            let before = offset;
-            match self
-                .append_response(path, &mut offset, progress.as_ref())
-                .await
-            {
-                Ok(()) | Err(Error::Store(_) | Error::Broken(_)) if offset > before => {
-                    (tries, pause) = (0, PAUSE);
-                }
-                Err(Error::Store(error)) if error.is_archived() || error.is_not_found() => {
+        while download.offset < size_bytes {
+            let before = download.offset;
+            let failure;
+            (download, failure) = match self.open(before..size_bytes).await {
+                Ok(found) => append(download, found.stream, progress.as_ref()).await?,
+                Err(error) => (download, Some(error)),
+            };
+            match failure.unwrap_or_else(wrong_length) {
+                _ if download.offset > before => (tries, pause) = (0, PAUSE),
+                Error::Store(error) if error.is_archived() || error.is_not_found() => {
                     return Err(error.into());
                 }
-                Err(error @ (Error::Store(_) | Error::Broken(_))) => {
+                Error::Store(_) | Error::Broken(_) if tries + 1 < TRIES => {
                     tries += 1;
-                    if tries == TRIES {
-                        return Err(error);
-                    }
                     tokio::time::sleep(pause).await;
                     pause *= 2;
                 }
-                other => return other,
+                error => return Err(error),
             }
         }
-        Ok(())
+        blocking(move || {
+            let is_complete = download.file.metadata()?.len() == size_bytes;
+            let hashed = download.hasher.finish().filter(|_| is_complete);
+            hashed.ok_or_else(wrong_length)
+        })
+        .await
+    }
+}
+
+impl Download {
+    /// Opens the file, and hashes the part that an earlier attempt has left. Blocks.
+    fn open(path: &Path, size_bytes: u64) -> std::io::Result<Box<Self>> {
+        let offset = resume(path, size_bytes).map_err(std::io::Error::other)?;
+        let mut file = File::options().read(true).write(true).open(path)?;
+        let (mut hasher, mut buffer) = (FileHasher::new(size_bytes), Vec::new());
+        for start in (0..offset).step_by(STEP_BYTES) {
+            let length = usize::try_from(offset - start).unwrap_or(usize::MAX);
+            buffer.resize(length.min(STEP_BYTES), 0);
+            file.read_exact(&mut buffer)?;
+            hasher.update(&buffer);
+        }
+        Ok(Box::new(Self {
+            file,
+            offset,
+            hasher,
+        }))
     }
 
-    /// Appends the response of one request to the file, and advances `offset`.
-    async fn append_response(
-        &self,
-        path: &Path,
-        offset: &mut u64,
-        progress: Option<&Progress>,
-    ) -> Result<(), Error> {
-        let mut stream = self.open(*offset..self.state.size_bytes).await?.stream;
-        let mut collected = BytesMut::new();
-        loop {
-            let end = match next(&mut stream).await {
-                Some(Ok(bytes)) => {
-                    collected.extend_from_slice(&bytes);
-                    None
-                }
-                Some(Err(error)) => Some(Err(error)),
-                None => Some(Ok(())),
-            };
-            if collected.len() >= WRITTEN_BYTES || end.is_some() {
-                let (bytes, path) = (collected.split().freeze(), path.to_owned());
-                let length = bytes.len() as u64;
-                let write = move || File::options().append(true).open(path)?.write_all(&bytes);
-                blocking(write).await?;
-                *offset += length;
-                if let Some(progress) = progress {
-                    progress.set(*offset);
-                }
-            }
-            if let Some(end) = end {
-                return end;
-            }
+    /// Blocks.
+    fn write(&mut self, parts: &[Bytes]) -> std::io::Result<()> {
+        let start = self.offset;
+        for part in parts {
+            self.file.write_all(part)?;
+            self.hasher.update(part);
+            self.offset += part.len() as u64;
+        }
+        // This starts the writeback, which leaves little for the final sync.
+        let length = NonZeroU64::new(self.offset - start);
+        let _ = fadvise(&self.file, start, length, Advice::DontNeed);
+        Ok(())
+    }
+}
+
+/// Appends a response to a download. Also returns the error that interrupted the response, if any.
+async fn append(
+    mut download: Box<Download>,
+    stream: Stream,
+    progress: Option<&Progress>,
+) -> std::io::Result<(Box<Download>, Option<Error>)> {
+    let mut steps = Steps::new(stream);
+    let mut parts = steps.read().await;
+    while !parts.is_empty() {
+        let write = blocking(move || download.write(&parts).map(|()| download));
+        let (written, more) = tokio::join!(write, steps.read());
+        (download, parts) = (written?, more);
+        if let Some(progress) = progress {
+            progress.set(download.offset);
         }
     }
+    Ok((download, steps.failure))
+}
+
+fn wrong_length() -> Error {
+    Error::Broken("the response has the wrong length".to_owned())
 }
 
 impl Fetcher {
@@ -172,29 +213,51 @@ impl Fetcher {
         self.check_space(object.state.size_bytes)?;
         let name = format!("{} {} {:?}", object.bucket.url(), object.key, object.state);
         let path = self.incoming(BlobHash::of(name.as_bytes()));
-        let fetched = self.download(object, &path).await;
-        fetched.map_err(|error| transfer::Error::NoHolder(error.to_string()))?;
+        let fetched = object.download(&path).await;
+        let (hash, chunks) = fetched.map_err(|it| transfer::Error::NoHolder(it.to_string()))?;
         let (store, size_bytes) = (self.store().clone(), object.state.size_bytes);
         let enter = move || {
-            let mut file = File::open(&path).map_err(io("cannot open", &path))?;
-            let (hash, chunks) = hash_file(&mut file).map_err(io("cannot read", &path))?;
             store.adopt(&path, &hash)?;
             store.keep_chunk_hashes(&hash, size_bytes, chunks);
             Ok(hash)
         };
         blocking(enter).await
     }
-
-    /// Downloads `object` to `path`, resuming an interrupted transfer.
-    pub(super) async fn download(&self, object: &Object, path: &Path) -> Result<(), Error> {
-        let (to, size_bytes) = (path.to_owned(), object.state.size_bytes);
-        let resumed_at = blocking(move || resume(&to, size_bytes));
-        let resumed_at = resumed_at.await.map_err(std::io::Error::other)?;
-        object.append_to(path, resumed_at).await
-    }
 }
 
 pub(crate) type Stream = futures::stream::BoxStream<'static, Result<Bytes, object_store::Error>>;
+
+/// Reads a response in steps, so that one step can be processed while the next one arrives.
+pub(crate) struct Steps {
+    stream: Stream,
+    /// The error that interrupted the response.
+    pub(crate) failure: Option<Error>,
+}
+
+impl Steps {
+    pub(crate) fn new(stream: Stream) -> Self {
+        Self {
+            stream: stream.fuse().boxed(),
+            failure: None,
+        }
+    }
+
+    /// Reads about [`STEP_BYTES`]. The result is empty once the response has ended or failed.
+    pub(crate) async fn read(&mut self) -> Vec<Bytes> {
+        let (mut parts, mut length) = (Vec::new(), 0);
+        while length < STEP_BYTES && self.failure.is_none() {
+            match next(&mut self.stream).await {
+                Some(Ok(bytes)) => {
+                    length += bytes.len();
+                    parts.push(bytes);
+                }
+                Some(Err(error)) => self.failure = Some(error),
+                None => break,
+            }
+        }
+        parts
+    }
+}
 
 pub(crate) async fn next(stream: &mut Stream) -> Option<Result<Bytes, Error>> {
     match tokio::time::timeout(STALL, stream.next()).await {
@@ -203,5 +266,37 @@ pub(crate) async fn next(stream: &mut Stream) -> Option<Result<Bytes, Error>> {
             "no data received for {} s",
             STALL.as_secs()
         )))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_hash_of_a_resumed_download_covers_the_whole_file() {
+        let (bucket, key) = (Origin::in_memory(), "a.mov".to_owned());
+        let kept = usize::try_from(protocol::blob::PART_BYTES).unwrap();
+        let bytes = Bytes::from(b"abc".repeat(kept / 2));
+        bucket.put(&key, bytes.clone()).await.unwrap();
+        let found = bucket.open_object(&key, None).await.unwrap();
+        let state = FileState {
+            size_bytes: found.size_bytes,
+            modified_ns: found.modified_ms * 1_000_000,
+        };
+        let object = Object {
+            bucket,
+            key,
+            state,
+            archived: None,
+        };
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("a.part");
+        for (start, is_intact) in [(bytes[..=kept].to_vec(), true), (vec![0; kept], false)] {
+            std::fs::write(&path, start).unwrap();
+            let (hash, _) = object.download(&path).await.unwrap();
+            assert_eq!(hash, BlobHash::of(&std::fs::read(&path).unwrap()));
+            assert_eq!(hash == BlobHash::of(&bytes), is_intact);
+        }
     }
 }

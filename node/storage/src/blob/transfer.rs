@@ -1,7 +1,7 @@
 //! Fetches originals from other nodes, whole or in ranges.
 //!
-//! The hash of the whole file is computed from disk before it enters the store, so wrong data from
-//! a peer is never accepted.
+//! The hash of the whole file is computed before it enters the store, so wrong data from a peer or
+//! a bucket is never accepted.
 //!
 //! If an original is damaged on this disk, only its damaged chunks are fetched again.
 
@@ -25,6 +25,7 @@ use tokio::sync::watch;
 use tracing::{debug, info, warn};
 use transport::{DialError, Pool, stream as frames};
 
+use super::bucket::Hashed;
 use super::file_hash::hash_file;
 use super::link_speed::LinkSpeeds;
 use super::partial::{self, Partials};
@@ -299,7 +300,7 @@ impl Fetcher {
             fs::copy(&from, &path).map_err(io("cannot copy to", &path))
         })
         .await?;
-        if self.adopt(hash, size_bytes, to).await? {
+        if self.adopt(hash, size_bytes, to, None).await? {
             return Ok(());
         }
         self.inner.store.report_damage(&hash);
@@ -438,8 +439,8 @@ impl Fetcher {
     /// Fetches the whole original from the first node that supplies it.
     async fn fetch(&self, hash: BlobHash, transfer: &Transfer) -> Result<(), Error> {
         let (size_bytes, holders) = self.holders(hash)?;
-        let object = self.inner.store.object(&hash);
-        if holders.is_empty() && object.is_none() {
+        let mut next = self.inner.store.object(&hash);
+        if holders.is_empty() && next.is_none() {
             return Err(Error::Alone);
         }
         self.check_space(size_bytes)?;
@@ -460,13 +461,25 @@ impl Fetcher {
                 }
             }
         }
-        if let Some(object) = object {
+        let mut tried = Vec::new();
+        while let Some(object) = next {
             let path = self.incoming(hash);
-            match self.download(&object, &path).await {
+            match Box::pin(object.download(&path)).await {
                 Err(error) => failed.push(error.to_string()),
-                Ok(()) if self.adopt(hash, size_bytes, path).await? => return Ok(()),
-                Ok(()) => failed.push(object.report_mismatch()),
+                Ok(hashed) => {
+                    if self.adopt(hash, size_bytes, path, Some(hashed)).await? {
+                        return Ok(());
+                    }
+                    failed.push(object.report_mismatch());
+                }
             }
+            // An archive can fail to read a file for a long time without it counting as damaged.
+            let Some(archived) = &object.archived else {
+                break;
+            };
+            tried.push(archived.archive().to_owned());
+            let archives = self.inner.store.configured_archives();
+            next = archives.and_then(|it| it.object_except(&hash, &tried));
         }
         Err(Error::NoHolder(failed.join("; ")))
     }
@@ -548,7 +561,7 @@ impl Fetcher {
         let class = transfer.class.subscribe();
         let received = peer.download(hash, size_bytes, &path, class).await?;
         self.inner.speeds.record(node, received, started.elapsed());
-        if self.adopt(hash, size_bytes, path).await? {
+        if self.adopt(hash, size_bytes, path, None).await? {
             return Ok(());
         }
         warn!(blob = %hash, from = %node, "discarded an original that does not match its hash");
@@ -557,15 +570,26 @@ impl Fetcher {
     }
 
     /// Moves a complete file into the store. If its hash is wrong, removes it and returns false.
-    async fn adopt(&self, hash: BlobHash, size_bytes: u64, path: PathBuf) -> Result<bool, Error> {
+    /// Without `hashed`, it reads the file first.
+    async fn adopt(
+        &self,
+        hash: BlobHash,
+        size_bytes: u64,
+        path: PathBuf,
+        hashed: Option<Hashed>,
+    ) -> Result<bool, Error> {
         let store = self.inner.store.clone();
         let transfer = self.transfer(hash, Class::Original);
         let storing = Arc::clone(&transfer.storing).lock_owned().await;
         let entered = blocking(move || {
             // Otherwise the next caller could truncate the file after its hash was checked.
             let _held = (storing, transfer);
-            let mut file = File::open(&path).map_err(io("cannot open", &path))?;
-            let (found, chunks) = hash_file(&mut file).map_err(io("cannot read", &path))?;
+            let (found, chunks) = if let Some(hashed) = hashed {
+                hashed
+            } else {
+                let mut file = File::open(&path).map_err(io("cannot open", &path))?;
+                hash_file(&mut file).map_err(io("cannot read", &path))?
+            };
             if found == hash {
                 store.adopt(&path, &hash)?;
                 store.keep_chunk_hashes(&hash, size_bytes, chunks);
