@@ -178,7 +178,7 @@ async fn follow(
         // A copied file counts as queued again until the rest of its batch is verified.
         permille = progress.permille().max(permille);
         bar.work(&format!("{} left", total(pending)), permille);
-        tokio::time::sleep((began.elapsed() / 20).clamp(POLL_EVERY.0, POLL_EVERY.1)).await;
+        tokio::time::sleep((began.elapsed() / 50).clamp(POLL_EVERY.0, POLL_EVERY.1)).await;
         shown = std::mem::replace(&mut status, poll(client, query, bars).await?);
     }
 }

@@ -1,7 +1,7 @@
 //! Replication: keeps each original on the nodes that the placement rule selects.
 //!
 //! Every node applies the rule to the catalogue, and adds or removes only its own copies, so no
-//! coordinator is needed. A copy is recorded after its hash was computed from this node's disk. Its
+//! coordinator is needed. A copy is recorded after it has matched its hash and was synced. Its
 //! record is removed after other nodes have verified theirs, and the file is then deleted.
 
 pub mod audit;
@@ -18,7 +18,9 @@ use std::time::Duration;
 
 use anyhow::ensure;
 use catalog::access::caller::Caller;
+use catalog::archive::Tier;
 use catalog::cluster::membership::{AddCopy, ClusterCommand};
+use catalog::library::video::Video;
 use catalog::placement::RetireCopy;
 use catalog::{Command, Effect};
 use coordinator::raft::Handle;
@@ -92,6 +94,16 @@ impl Options {
             let finished: Option<(VideoId, bool)> = tokio::select! {
                 _ = polls.tick() => None,
                 Some(finished) = running.next() => Some(finished),
+                Ok(effect) = effects.recv() => {
+                    if let Effect::VideoChanged(video) = effect {
+                        tracker.changed(video);
+                        // A user may be waiting for a restore.
+                        if self.is_restoring(video) {
+                            polls.reset_immediately();
+                        }
+                    }
+                    continue;
+                }
             };
             let view = self.view(began);
             if let Some((video, is_done)) = finished {
@@ -118,6 +130,10 @@ impl Options {
                 }
             }
         }
+    }
+
+    fn is_restoring(&self, video: VideoId) -> bool {
+        self.catalog.read(|all| all.original(video).map(Video::tier)) == Some(Tier::Restoring)
     }
 
     fn view(&self, began: Timestamp) -> View {
