@@ -29,11 +29,14 @@ pub(super) trait Cluster: Sync {
     fn open<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, anyhow::Result<Source>>;
     /// Whether the copy is still as `task` describes it, according to the leader.
     fn is_current<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool>;
+    /// Whether the leader confirms that the original of `task` was deleted permanently.
+    fn is_deleted<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool>;
     fn propose(&self, command: ArchiveCommand) -> BoxFuture<'_, anyhow::Result<()>>;
     fn now(&self) -> Timestamp;
 }
 
-/// The files of a batch that failed by themselves, and the last reason.
+/// The files of a batch that failed by themselves, and the last reason for that or for a failed
+/// deletion.
 #[derive(Debug, Default)]
 pub(super) struct Failures {
     pub(super) videos: BTreeSet<VideoId>,
@@ -58,17 +61,20 @@ pub(super) async fn run(
     let check_marker = || marker::identify(store, &folder.archive, Some(&batch.archive_id));
     check_marker().await?;
     let is_ours = marker::claim_folder(store, folder).await? || folder.is_used;
-    if !batch.deletions.is_empty() {
-        if is_ours {
-            delete_all(target, batch).await?;
-        }
+    let mut failures = Failures::default();
+    if is_ours
+        && !batch.deletions.is_empty()
+        && let Err(error) = delete_all(target, batch).await
+    {
+        // A store that refuses deletions must not hold up the folder's other files.
+        failures.reason = Some(describe(&error));
+    } else if !batch.deletions.is_empty() {
         check_marker().await?;
         let names = batch.deletions.iter().map(|it| it.name.clone()).collect();
         cluster
             .propose(ArchiveCommand::Deleted(folder.id, names))
             .await?;
     }
-    let mut failures = Failures::default();
     if batch.tasks.is_empty() {
         return Ok(failures);
     }
@@ -199,6 +205,11 @@ async fn process(
     let source = source.chain(stream::once(last_check)).boxed();
     if !(store.put_stream(&task.key, task.size_bytes, source, replaces.as_ref())).await? {
         bail!("another node has just written it");
+    }
+    // If the commit stalled, another node may have carried out a deletion before the file appeared.
+    if !target.section.retain && cluster.is_deleted(task).await {
+        store.delete(&task.key).await?;
+        bail!("it was deleted permanently");
     }
     let half = |done: u64| progress.set(u64::midpoint(task.size_bytes, done));
     match read_back(store, &task.key, original, half).await? {

@@ -182,9 +182,12 @@ impl Options {
         let mut backoffs = BTreeMap::<FolderId, Backoff>::new();
         let mut polls = tokio::time::interval(POLL_EVERY);
         polls.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        // The first change in each interval is inspected at once, because a user may be waiting.
+        let (mut changes, mut can_wake) = (self.catalog().changes(), true);
         loop {
             tokio::select! {
-                _ = polls.tick() => {}
+                _ = polls.tick() => can_wake = true,
+                Ok(()) = changes.changed(), if can_wake => can_wake = false,
                 Some((folder, result)) = running.next() => {
                     busy.remove(&folder);
                     record(target, &mut backoffs, folder, result);
@@ -310,6 +313,13 @@ impl Cluster for Options {
                 copies.any(|copy| *copy == task.copy)
             };
             self.catalog().linearize().await.is_ok() && self.catalog().read(is_due)
+        })
+    }
+
+    fn is_deleted<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool> {
+        Box::pin(async move {
+            let is_gone = |catalog: &Catalog| catalog.original(task.video).is_none();
+            self.catalog().linearize().await.is_ok() && self.catalog().read(is_gone)
         })
     }
 

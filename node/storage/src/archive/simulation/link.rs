@@ -38,6 +38,7 @@ pub(super) enum Call {
     Interrupted,
     Open(VideoId),
     IsCurrent(VideoId, ArchiveCopy),
+    IsDeleted(VideoId),
     Propose(ArchiveCommand),
 }
 
@@ -188,6 +189,10 @@ impl Cluster for Link {
     fn is_current<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool> {
         let call = Call::IsCurrent(task.video, task.copy.clone());
         Box::pin(async move { self.ask(call).await == Answer::Done })
+    }
+
+    fn is_deleted<'a>(&'a self, task: &'a Task) -> BoxFuture<'a, bool> {
+        Box::pin(async move { self.ask(Call::IsDeleted(task.video)).await == Answer::Done })
     }
 
     fn propose(&self, command: ArchiveCommand) -> BoxFuture<'_, anyhow::Result<()>> {

@@ -105,6 +105,7 @@ impl Simulation {
                 let file = self.catalog().original(video);
                 file.is_some_and(|file| file.archive_copies().any(|it| *it == copy))
             }
+            Call::IsDeleted(video) => self.catalog().original(video).is_none(),
             Call::Propose(command) => self.propose(Command::Archive(command)),
         };
         if succeeds {

@@ -92,7 +92,8 @@ impl Simulation {
     /// Deletes a video permanently, and uploads another.
     ///
     /// Two leaks aren't checked, because the cluster can't rule them out: a stalled node writes the
-    /// file after its deletion, or the deletion falls into an unmount between two marker checks.
+    /// file after its deletion and fails before it removes the file again, or the deletion falls
+    /// into an unmount between two marker checks.
     fn purge(&mut self, video: VideoId) {
         for copy in self
             .copies_of(video)
