@@ -58,8 +58,8 @@ impl Origin {
     /// `source` ends without an error after exactly `size_bytes`.
     ///
     /// `replaces` is the only version that may be overwritten. If the key has another one, this
-    /// returns false or fails. That check is atomic with S3's conditional puts, and for a new file on
-    /// most file systems; otherwise it comes just before the commit.
+    /// returns false or fails. That check is atomic with S3's conditional puts, and on most file
+    /// systems; otherwise it comes just before the commit.
     ///
     /// # Errors
     /// The source or the store fails.

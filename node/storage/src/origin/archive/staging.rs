@@ -2,7 +2,7 @@
 //!
 //! The folder can be on LTFS, SMB or exFAT, so the file is written in order, and needs no hard link.
 
-use std::fs::{File, Permissions};
+use std::fs::{self, File, Permissions};
 use std::io::{self, ErrorKind, Write as _};
 use std::num::NonZeroU64;
 use std::os::unix::fs::PermissionsExt as _;
@@ -10,6 +10,7 @@ use std::path::Path;
 use std::time::Instant;
 
 use object_store::PutPayload;
+use protocol::id::BlobHash;
 use rustix::fs::{Advice, fadvise};
 use tempfile::NamedTempFile;
 
@@ -62,10 +63,11 @@ async fn write(
     replaces: bool,
 ) -> Result<bool, Error> {
     let (key, own) = (location.to_string(), mount.clone());
+    let prefix = name_prefix(&key);
     let begin = run(mount, &key, move || {
         let target = folder::existing(own.path())?.path_to_filesystem(&location);
         let target = target.map_err(io::Error::other)?;
-        Ok((own.guard(create(own.path())?), target))
+        Ok((own.guard(create(own.path(), &prefix)?), target))
     });
     let (mut staged, target) = begin.await?;
     let (mut step, mut offset) = (source.read(STEP_BYTES).await?, 0);
@@ -77,7 +79,14 @@ async fn write(
         (staged, step) = tokio::try_join!(appended, source.read(STEP_BYTES))?;
         offset += length;
     }
-    let sync = move || durable::sync_file(staged.get_mut().as_file()).map(|()| staged);
+    let prefix = name_prefix(&key);
+    let sync = move || {
+        durable::sync_file(staged.get_mut().as_file())?;
+        if replaces {
+            fence(staged.get_mut().path(), &prefix)?;
+        }
+        Ok(staged)
+    };
     let synced = run(mount, &key, sync).await?;
     source.finish().await?;
     let rename = move || commit(synced.into_inner(), &target, replaces);
@@ -94,12 +103,17 @@ async fn run<T: Send + 'static>(
     done.map_err(|error| Error::of("write", key)(folder::generic(error)))
 }
 
+/// The start of the names of all staged files for `key`.
+fn name_prefix(key: &str) -> String {
+    format!("upload-{}-", BlobHash::of(key.as_bytes()).short())
+}
+
 /// Creates a staged file, which is deleted when it is dropped.
-fn create(root: &Path) -> io::Result<NamedTempFile> {
+fn create(root: &Path, prefix: &str) -> io::Result<NamedTempFile> {
     let folder = root.join(STAGING_FOLDER);
     durable::create_dir_all(&folder, 0o777)?;
     tempfile::Builder::new()
-        .prefix("upload-")
+        .prefix(prefix)
         .rand_bytes(16)
         // Listings leave out such names, and `Origin::unfinished` finds them.
         .suffix("#1")
@@ -112,6 +126,22 @@ fn append(mut file: &File, step: &PutPayload, offset: u64) -> io::Result<()> {
     // This starts the writeback, so that the storage works while the next step is read.
     let length = NonZeroU64::new(step.content_length() as u64);
     let _ = fadvise(file, offset, length, Advice::DontNeed);
+    Ok(())
+}
+
+/// Deletes the other writers' staged files for the same key, so that their renames fail. A rename
+/// can't be conditional, but after this, no other can come between the last check and this one's.
+fn fence(own: &Path, prefix: &str) -> io::Result<()> {
+    for entry in fs::read_dir(own.parent().unwrap_or(own))? {
+        let entry = entry?;
+        if entry.file_name().to_string_lossy().starts_with(prefix)
+            && entry.path() != own
+            && let Err(error) = fs::remove_file(entry.path())
+            && error.kind() != ErrorKind::NotFound
+        {
+            return Err(error);
+        }
+    }
     Ok(())
 }
 

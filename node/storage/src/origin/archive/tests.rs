@@ -88,6 +88,24 @@ async fn the_completion_of_an_upload_is_conditional() {
 }
 
 #[tokio::test]
+async fn a_repair_in_a_folder_fences_a_stalled_one() {
+    let dir = tempfile::tempdir().unwrap();
+    let origin = in_folder(dir.path());
+    put(&origin, "damaged", false).await.unwrap();
+    let standing = origin.head(KEY).await.unwrap();
+    let stall = stream::once(async {
+        assert!(put(&origin, "the faster", true).await.unwrap());
+        let staged = std::fs::read_dir(dir.path().join(STAGING_FOLDER)).unwrap();
+        assert_eq!(staged.count(), 0);
+        Ok(Bytes::new())
+    });
+    let source = bytes("slow").chain(stall).boxed();
+    let stalled = origin.put_stream(KEY, 4, source, standing.as_ref());
+    Box::pin(stalled).await.unwrap_err();
+    assert_eq!(origin.get(KEY, 99).await.unwrap(), "the faster");
+}
+
+#[tokio::test]
 async fn a_dropped_upload_is_aborted() {
     let store = FakeStore::start(Behaviour::default());
     let origin = open_small(&store.archive(""));
