@@ -6,7 +6,7 @@ use std::ops::Bound;
 use protocol::id::VideoId;
 use protocol::time::{Span, Timestamp};
 
-use super::{Archival, Local};
+use super::{Archival, ArchiveCopy, Local};
 use crate::Catalog;
 use crate::context::Context;
 use crate::library::video::Video;
@@ -134,12 +134,20 @@ impl Catalog {
         else {
             return false;
         };
-        let is_recent = |at: Timestamp| context.at.since(at) <= FRESH_FOR;
-        let mut intact = file.archive_copies().filter(|copy| copy.is_intact());
-        let is_checked = intact.all(|copy| copy.checked_at.is_some_and(is_recent));
-        drop(intact);
-        if !is_checked || (file.archival.as_deref()).is_some_and(|it| it.local != Local::Free) {
+        if (file.archival.as_deref()).is_some_and(|it| it.local != Local::Free) {
             return self.change_archival(context, id, Self::begin_freeing);
+        }
+        let now = context.at;
+        let is_stale = |copy: &ArchiveCopy| {
+            copy.is_intact() && copy.checked_at.is_none_or(|at| now.since(at) > FRESH_FOR)
+        };
+        if file.archive_copies().any(is_stale) {
+            // Reading the recent copies too could take so long that the others are stale again.
+            return self.change_archival(context, id, |catalog, archival| {
+                for copy in archival.copies.iter_mut().filter(|copy| is_stale(copy)) {
+                    catalog.make_due(copy);
+                }
+            });
         }
         file.copies.clear();
         file.damaged_copies.clear();

@@ -97,6 +97,21 @@ fn two_required_archives_must_both_have_the_original() {
 }
 
 #[test]
+fn a_tape_is_not_read_again_because_another_copy_is_stale() {
+    let mut cluster = Cluster::with_video();
+    cluster.configure(|settings| settings.archive_copies = Some(2));
+    cluster.archive(1, "nas");
+    cluster.now = cluster.now + DAY + DAY;
+    cluster.archive(1, "tape");
+    let due = cluster.video(1).archive_copies().filter(|it| it.is_due);
+    assert_eq!(due.map(|it| &it.archive).collect::<Vec<_>>(), ["nas"]);
+
+    cluster.report(Finding::Intact);
+    cluster.free();
+    assert_eq!(cluster.video(1).tier(), Tier::Archived);
+}
+
+#[test]
 fn site_rules_apply_to_archives() {
     let mut cluster = Cluster::with_video();
     let site = "lyon".to_owned();
