@@ -23,6 +23,8 @@ pub enum Wait {
     Copying,
     #[error("`cluster.archive_copies` requires {required} archives, and it is in {found}")]
     Archives { found: usize, required: usize },
+    #[error("its project excludes the site of the archive {0}, so that copy doesn't count")]
+    Excluded(String),
     #[error("its project requires a copy at site {0}, and no archive there has one")]
     Site(String),
     #[error("it is also on a card that is not archived")]
@@ -34,6 +36,8 @@ pub enum Wait {
     Renditions(VideoId),
     #[error("its remaining renditions could not be rendered; retry the failed job")]
     RenditionsFailed,
+    #[error("its video is in the trash, and doesn't have all its renditions")]
+    InTrash,
 }
 
 impl Wait {
@@ -56,10 +60,14 @@ impl Catalog {
         if file.archive_copies().any(|copy| copy.is_due) {
             return Some(Wait::Copying);
         }
-        let archives = file.intact_archives();
+        let (excluded, archives): (Vec<&str>, Vec<&str>) = (file.intact_archives().into_iter())
+            .partition(|name| self.excludes_archive(file.project, name));
         let (found, required) = (archives.len(), self.archives_required());
         if found < required {
-            return Some(Wait::Archives { found, required });
+            return Some(match excluded.first() {
+                Some(name) => Wait::Excluded((*name).to_owned()),
+                None => Wait::Archives { found, required },
+            });
         }
         let mut sites = self.site_rules(file.project).originals.iter();
         if let Some(site) = sites.find(|site| !archives.iter().any(|it| self.is_at_site(it, site)))
@@ -74,6 +82,9 @@ impl Catalog {
         let is_unlisted = file.is_pack_in(&PackState::Pending) || !file.merge_sources().is_empty();
         if is_unlisted || self.has_unfinished_jobs(file) {
             return Some(Wait::Jobs);
+        }
+        if own_readers(file).any(|id| self.is_lazy_in_trash(id)) {
+            return Some(Wait::InTrash);
         }
         let is_lazy = |video: &&Video| {
             // A generation's jobs finish before it is published.
@@ -157,9 +168,7 @@ impl Catalog {
 
     /// The videos in the library that are rendered from `file`.
     fn videos_reading<'a>(&'a self, file: &Video) -> impl Iterator<Item = &'a Video> + use<'a> {
-        let mut ids: BTreeSet<VideoId> = file.span().owners.clone();
-        ids.insert(file.id);
-        ids.extend(file.pack().map(|pack| pack.sequence));
+        let mut ids: BTreeSet<VideoId> = own_readers(file).collect();
         for slot in file.slots.iter().filter(|_| !file.is_media()) {
             let clips = self.clips_of(slot).map(|(_, clip)| clip);
             ids.extend(
@@ -171,4 +180,11 @@ impl Catalog {
         ids.into_iter()
             .filter_map(|id| self.video(id).map(AsRef::as_ref))
     }
+}
+
+/// The file itself, and the videos of which it is a part or a pack. They can be in the trash.
+fn own_readers(file: &Video) -> impl Iterator<Item = VideoId> {
+    let owners = file.span().owners.iter().copied();
+    let sequence = file.pack().map(|pack| pack.sequence);
+    owners.chain([file.id]).chain(sequence)
 }

@@ -1,6 +1,6 @@
 //! When the nodes' copies are removed, and what permanent deletion does to an archive.
 
-use catalog::access::users::{ChangeProject, UserCommand};
+use catalog::access::users::{ChangeProject, CreateProject, MoveVideos, UserCommand};
 use catalog::archive::Refusal;
 use catalog::cluster::node::Node;
 use catalog::library::trash::TrashCommand;
@@ -146,6 +146,76 @@ fn site_rules_apply_to_archives() {
     assert_eq!(cluster.video(1).tier(), Tier::Archived);
 }
 
+/// Adds the site and the archive `lyon`, which only node 2 can read, and a second project.
+fn with_lyon() -> (Cluster, ProjectId) {
+    let (mut cluster, name) = (Cluster::with_video(), "lyon".to_owned());
+    let site = name.clone();
+    cluster.must(commands::announce(Node { site, ..node(2) }));
+    cluster.send(ArchiveCommand::Mount(Mount {
+        archive: name.clone(),
+        node: NodeId(2),
+        details: Some(Details {
+            site: Some(name.clone()),
+            ..details("lyon")
+        }),
+    }));
+    cluster.must(Command::Users(create(0, true)));
+    let project = ProjectId::from_uuid(*video_id(77).as_uuid());
+    let create_project = UserCommand::CreateProject(CreateProject { project, name });
+    cluster.must(Command::Users(create_project));
+    (cluster, project)
+}
+
+/// Makes the project of video 1 exclude `lyon`, by a move to `other` or by a new rule.
+fn exclude_lyon(cluster: &mut Cluster, other: ProjectId, is_moved: bool) {
+    let to = if is_moved { other } else { ProjectId::LIBRARY };
+    cluster.must(Command::Users(UserCommand::ChangeProject(ChangeProject {
+        project: to,
+        sites: SiteRulesChange {
+            excluded: Some(["lyon".to_owned()].into()),
+            ..SiteRulesChange::default()
+        },
+        ..ChangeProject::default()
+    })));
+    let videos = vec![video_id(1)];
+    let move_video = UserCommand::MoveVideos(MoveVideos { videos, to });
+    cluster.must(Command::Users(move_video));
+}
+
+#[test]
+fn a_copy_in_an_excluded_archive_does_not_count_but_stays_readable() {
+    for is_moved in [false, true] {
+        let (mut cluster, other) = with_lyon();
+        cluster.archive(1, "lyon");
+        exclude_lyon(&mut cluster, other, is_moved);
+        let (catalog, video) = (cluster.catalog(), cluster.video(1));
+        let safety = catalog.safety(video, &|_| true).unwrap();
+        assert_eq!(safety.state, SafetyState::AtRisk);
+        assert!(safety.detail.contains("still have the file: lyon"));
+        assert_eq!(catalog.holders(video), [NodeId(2)]);
+
+        cluster.archive(1, "nas");
+        assert_eq!(cluster.safety(1), SafetyState::Safe);
+    }
+}
+
+#[test]
+fn archiving_stops_when_the_site_is_excluded() {
+    for is_moved in [false, true] {
+        let (mut cluster, other) = with_lyon();
+        cluster.begin(1, "lyon");
+        exclude_lyon(&mut cluster, other, is_moved);
+        assert!(cluster.catalog().due_archive_folders().is_empty());
+        assert!(!cluster.video(1).leaves_nodes());
+    }
+    let (mut cluster, other) = with_lyon();
+    cluster.begin(1, "lyon");
+    cluster.report(Finding::Intact);
+    exclude_lyon(&mut cluster, other, true);
+    assert_eq!(cluster.wait(1), Some(Wait::Excluded("lyon".to_owned())));
+    assert_eq!(cluster.free(), Reply::Already);
+}
+
 #[test]
 fn a_lazy_video_gets_all_its_renditions_first() {
     let mut cluster = Cluster::new();
@@ -157,6 +227,12 @@ fn a_lazy_video_gets_all_its_renditions_first() {
     assert_eq!(cluster.wait(1), Some(Wait::Jobs), "it isn't published yet");
     cluster.render();
     assert_eq!(cluster.wait(1), Some(Wait::Renditions(video_id(1))));
+
+    let video = video_id(1);
+    cluster.must(Command::Trash(TrashCommand::Put { video }));
+    assert_eq!(cluster.wait(1), Some(Wait::InTrash));
+    assert_eq!(cluster.free(), Reply::Already);
+    cluster.must(Command::Trash(TrashCommand::Restore { video }));
 
     cluster.must(Command::Delivery(DeliveryCommand::RenderAllRenditions(
         video_id(1),

@@ -133,7 +133,9 @@ impl Options {
     }
 
     fn is_restoring(&self, video: VideoId) -> bool {
-        self.catalog.read(|all| all.original(video).map(Video::tier)) == Some(Tier::Restoring)
+        self.catalog
+            .read(|all| all.original(video).map(Video::tier))
+            == Some(Tier::Restoring)
     }
 
     fn view(&self, began: Timestamp) -> View {
