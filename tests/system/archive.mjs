@@ -263,8 +263,13 @@ await steps.run("`originals verify` repairs a copy on a node", [restored], async
 await steps.run("uploading a card again replaces a file whose copies are all damaged", [], async () => {
   const path = "B001/data.bin";
   writeInFolder(source(path), randomBytes(MIB));
-  const upload = (option) => cli("upload", option, source("B001"));
-  ids[path] = (await upload("--wait-safe")).find(({ event }) => event === "uploaded").video;
+  const upload = async (option) => {
+    const events = await cli("upload", option, source("B001"));
+    // A sidecar file gets a new ID when it is sent again.
+    ids[path] = events.findLast(({ event }) => event === "uploaded").video;
+    return events;
+  };
+  await upload("--wait-safe");
   for (const option of ["--wait-safe", "--verify"]) {
     await assertOnAllNodes([path]);
     for (const blob of await blobsOf(path)) damage(blob);

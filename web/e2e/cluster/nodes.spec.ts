@@ -69,7 +69,12 @@ test("shows the progress of a rolling upgrade, and a lost majority", async ({ pa
   await expect(progress).toHaveCount(0);
 
   await test.step("without a majority, the only copy of originals can't be removed", async () => {
-    const alert = { name: "ReelmeshNodeDown", subject: "studio-2", severity: "critical", advice: "Start it." };
+    const alert = {
+      name: "ReelmeshNodeDown",
+      subject: "studio-2",
+      severity: "critical",
+      advice: "Start it.",
+    };
     const items = [{ ...alert, summary: "Node studio-2 is not responding." }];
     await editResponses(page, "**/api/v1/alerts", (all) => ({ ...all, items }));
     await show([{ leader: false }, { state: "away" }, { state: "away" }]);

@@ -4,7 +4,11 @@ import { button, expectText, navigate, openVideo, pollVideo, press, showVideo } 
 
 test.use({ seed: "archive" });
 
-test("archives an original, plays the video, restores it, and adds a policy", async ({ page, api, videos }) => {
+test("archives an original, plays the video, restores it, and adds a policy", async ({
+  page,
+  api,
+  videos,
+}) => {
   const dialog = page.getByRole("dialog");
   const open = async (action) => {
     await page.getByRole("tab", { name: "Info" }).click();

@@ -1,7 +1,15 @@
 // The data that tests start with. A seed is built once per run through the API of a real node. Each test then starts its
 // own node on a copy of that node's data folder, which takes less than a second.
 
-import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmdirSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { TestNode } from "../../../tests/support/node.mjs";
 import { choosePassword } from "../../../tests/support/people.mjs";

@@ -144,7 +144,8 @@ export const PROJECTS = texts("PROJECTS", {
   },
   archived: "Archived",
   archive: "Archive project",
-  archiveNote: "Hides the project’s videos, and stops its review and upload links, until you unarchive it. To free disk space, archive its originals under Storage instead.",
+  archiveNote:
+    "Hides the project’s videos, and stops its review and upload links, until you unarchive it. To free disk space, archive its originals under Storage instead.",
   unarchive: "Unarchive project",
   viewersDownload: "Viewers can download subclips and proxies",
   editorsDownload: "Editors can download originals",

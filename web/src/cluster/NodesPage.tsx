@@ -63,7 +63,13 @@ export default function Nodes() {
           ({ isPending, failureCount }) => !isPending || failureCount > 0,
         ) && (
           <>
-            <Alerts nodes={nodes} level={level.data ?? null} safety={safety.data ?? null} reported={alerts.data?.items ?? null} now={now} />
+            <Alerts
+              nodes={nodes}
+              level={level.data ?? null}
+              safety={safety.data ?? null}
+              reported={alerts.data?.items ?? null}
+              now={now}
+            />
             <div className="sites">
               {bySite(nodes).map(([site, members]) => (
                 <section

@@ -89,9 +89,19 @@ it("reports a missing leader while there is a majority", () => {
 });
 
 it("prefers the alerts of the node to its own checks of availability", () => {
-  const down = { name: "ReelmeshNodeDown", subject: "c", severity: "critical", summary: "", advice: "", since: "" };
+  const down = {
+    name: "ReelmeshNodeDown",
+    subject: "c",
+    severity: "critical",
+    summary: "",
+    advice: "",
+    since: "",
+  };
   const nodes = [node("a", { draining: true }), node("b"), node("c", { state: "away" })];
-  expect(alertsFor(nodes, null, NOW, [down]).map(({ key }) => key)).toEqual(["ReelmeshNodeDown-c", "draining-a"]);
+  expect(alertsFor(nodes, null, NOW, [down]).map(({ key }) => key)).toEqual([
+    "ReelmeshNodeDown-c",
+    "draining-a",
+  ]);
 });
 
 it("warns about little disk space, and reports an error when it is almost gone", () => {
@@ -104,7 +114,12 @@ it("warns about little disk space, and reports an error when it is almost gone",
 });
 
 it("checks each node itself only for users who don't get the alerts of the node", () => {
-  const broken = node("a", { disk_free_bytes: 0, publish_problem: "full", damaged_originals: ["1.mov"], lag: 5000 });
+  const broken = node("a", {
+    disk_free_bytes: 0,
+    publish_problem: "full",
+    damaged_originals: ["1.mov"],
+    lag: 5000,
+  });
   expect(keys(broken)).toEqual(["bad damaged-a-1.mov", "bad disk-a", "warn publish-a", "warn lag-a"]);
   expect(alertsFor([broken], null, NOW, [])).toEqual([]);
 });

@@ -9,7 +9,8 @@ type Sample = StorageReport["history"][number];
 
 export function GrowthChart({ history }: Pick<StorageReport, "history">) {
   const [first, last] = [history[0], history.at(-1)];
-  if (!first || !last || dayText(first.at) === dayText(last.at)) return <p className="data-empty">{S.noHistory}</p>;
+  if (!first || !last || dayText(first.at) === dayText(last.at))
+    return <p className="data-empty">{S.noHistory}</p>;
   const line = (key: "nodes" | "archives", sizes: (sample: Sample) => number[]) => {
     const size = (sample: Sample) => sizes(sample).reduce((sum, part) => sum + part, 0);
     const samples = history.map((sample) => [Date.parse(sample.at), size(sample)] as const);

@@ -69,14 +69,24 @@ export function Policies({ archives }: { archives: readonly ArchiveInfo[] }) {
             {
               name: ACCESS.status,
               cell: ({ settings, problem }) =>
-                settings.is_disabled ? P.disabled : problem ? <span className="warn">{problem}</span> : P.enabled,
+                settings.is_disabled ? (
+                  P.disabled
+                ) : problem ? (
+                  <span className="warn">{problem}</span>
+                ) : (
+                  P.enabled
+                ),
             },
             { name: ACCESS.actions, kind: "actions", cell: actions },
           ]}
         />
       )}
       {edited && (
-        <PolicyDialog policy={edited === "new" ? null : edited} archives={archives} onClose={() => setEdited(null)} />
+        <PolicyDialog
+          policy={edited === "new" ? null : edited}
+          archives={archives}
+          onClose={() => setEdited(null)}
+        />
       )}
     </Section>
   );

@@ -55,7 +55,9 @@ export function PolicyDialog({ policy, archives, onClose }: PolicyDialogProps) {
       max={36_500}
       step="any"
       defaultValue={(initial[key] ?? 0) / DAY_MS || ""}
-      onChange={(event) => set({ [key]: Math.max(0, Math.round(Number(event.target.value) * DAY_MS)) || null })}
+      onChange={(event) =>
+        set({ [key]: Math.max(0, Math.round(Number(event.target.value) * DAY_MS)) || null })
+      }
     />
   );
   return (
@@ -63,7 +65,9 @@ export function PolicyDialog({ policy, archives, onClose }: PolicyDialogProps) {
       title={policy ? P.edit : P.add}
       action={ACCESS.save}
       refetch={["storage-policies"]}
-      onSubmit={(fields) => savePolicy(policy?.id, { ...settings, name: String(fields.get("name")), everything })}
+      onSubmit={(fields) =>
+        savePolicy(policy?.id, { ...settings, name: String(fields.get("name")), everything })
+      }
       onClose={onClose}
     >
       <Field label={ACCESS.name}>
@@ -97,7 +101,8 @@ function Preview({ settings }: { settings: PolicySettings }) {
   const { data, error } = useQuery({
     ...UNCACHED,
     queryKey: ["policy-preview", body],
-    queryFn: ({ signal }) => request<Body<"PolicyPreview">>("POST", "/storage/policies/preview", { body, signal }),
+    queryFn: ({ signal }) =>
+      request<Body<"PolicyPreview">>("POST", "/storage/policies/preview", { body, signal }),
   });
   if (error) return <Failure error={error} />;
   return (
@@ -107,7 +112,9 @@ function Preview({ settings }: { settings: PolicySettings }) {
           <p>{P.preview(data.videos, S.files(data.files, bytes(data.size_bytes)))}</p>
           <Notes
             tone="hint"
-            notes={data.skipped.map((it) => `${S.skipped(S.files(it.files, bytes(it.size_bytes)))} (${it.reason})`)}
+            notes={data.skipped.map(
+              (it) => `${S.skipped(S.files(it.files, bytes(it.size_bytes)))} (${it.reason})`,
+            )}
           />
           <Notes tone="warn" notes={data.notes} />
         </>

@@ -12,7 +12,13 @@ import { ActionMenu } from "../ui/ActionMenu";
 import { LoadFailed } from "../ui/LoadFailed";
 import { Section } from "../ui/PageHeader";
 import { NameCell, Table, type Column } from "../ui/Table";
-import { useArchives, useStorageReport, type ArchiveInfo, type StorageReport, type VerifyTarget } from "./api";
+import {
+  useArchives,
+  useStorageReport,
+  type ArchiveInfo,
+  type StorageReport,
+  type VerifyTarget,
+} from "./api";
 import { GrowthChart } from "./GrowthChart";
 import { Notes } from "./Notes";
 import { Policies } from "./Policies";
@@ -88,9 +94,15 @@ function Nodes({ nodes }: { nodes: readonly Node[] }) {
           sizeColumn<Node>(S.kinds.originals, (node) => node.originals_bytes),
           sizeColumn<Node>(S.kinds.trash, (node) => node.trash_bytes),
           sizeColumn<Node>(S.kinds.cache, ({ disk }) => disk?.cache_bytes ?? null),
-          sizeColumn<Node>(S.kinds.other, ({ disk }) => (disk ? disk.scratch_bytes + disk.other_bytes : null)),
+          sizeColumn<Node>(S.kinds.other, ({ disk }) =>
+            disk ? disk.scratch_bytes + disk.other_bytes : null,
+          ),
           { name: S.full, cell: forecast },
-          { name: ACCESS.actions, kind: "actions", cell: ({ name }) => <Verify name={name} target={{ node: name }} /> },
+          {
+            name: ACCESS.actions,
+            kind: "actions",
+            cell: ({ name }) => <Verify name={name} target={{ node: name }} />,
+          },
         ]}
       />
     </Section>
@@ -108,7 +120,9 @@ function Projects({ report: { projects, hidden_projects: hidden } }: { report: S
         empty={S.noProjects}
         columns={[
           { name: ACCESS.name, cell: (project) => <NameCell>{link(project)}</NameCell> },
-          ...PROJECT_KINDS.map((kind) => sizeColumn<Project>(S.kinds[kind], ({ used }) => used[`${kind}_bytes`])),
+          ...PROJECT_KINDS.map((kind) =>
+            sizeColumn<Project>(S.kinds[kind], ({ used }) => used[`${kind}_bytes`]),
+          ),
           { name: ACCESS.actions, kind: "actions", cell: (project) => <ProjectActions project={project} /> },
         ]}
       />
@@ -152,10 +166,17 @@ function Archives({ archives, report }: { archives: readonly ArchiveInfo[]; repo
         keyOf={({ name }) => name}
         empty={S.noArchives}
         columns={[
-          { name: ACCESS.name, cell: (archive) => <NameCell detail={detail(archive)}>{archive.name}</NameCell> },
+          {
+            name: ACCESS.name,
+            cell: (archive) => <NameCell detail={detail(archive)}>{archive.name}</NameCell>,
+          },
           { name: S.kinds.originals, cell: contents },
           { name: ACCESS.status, cell: status },
-          { name: ACCESS.actions, kind: "actions", cell: ({ name }) => <Verify name={name} target={{ archive: name }} /> },
+          {
+            name: ACCESS.actions,
+            kind: "actions",
+            cell: ({ name }) => <Verify name={name} target={{ archive: name }} />,
+          },
         ]}
       />
     </Section>

@@ -39,7 +39,10 @@ export default function TransferDialog(props: TransferDialogProps) {
     ...UNCACHED,
     queryKey: ["originals-plan", body],
     queryFn: ({ signal }) =>
-      request<OriginalsChange>("POST", `/originals/${direction}`, { body: { ...body, dry_run: true }, signal }),
+      request<OriginalsChange>("POST", `/originals/${direction}`, {
+        body: { ...body, dry_run: true },
+        signal,
+      }),
   });
   const status = useStatus(selection, isRestore ? null : archive);
   const refetch = () => Promise.all([plan.refetch(), status.refetch()]);
@@ -55,7 +58,8 @@ export default function TransferDialog(props: TransferDialogProps) {
     onSettled: () => refetch().then(() => start.reset()),
   });
   const isStarted = start.isSuccess;
-  const canStart = Boolean(plan.data?.changed.files) && !plan.isFetching && !start.isPending && !stop.isPending;
+  const canStart =
+    Boolean(plan.data?.changed.files) && !plan.isFetching && !start.isPending && !stop.isPending;
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (isStarted) onClose();

@@ -91,7 +91,10 @@ function Results({ run }: { run: Verification }) {
             <p className={results.damaged > 0 ? "bad" : undefined}>
               {counts.map((result) => `${S.results[result]}: ${grouped(results[result])}`).join(" · ")}
             </p>
-            <Notes tone="hint" notes={[oldest !== null && S.oldest(dayAndTime(oldest)), never > 0 && S.never(never)]} />
+            <Notes
+              tone="hint"
+              notes={[oldest !== null && S.oldest(dayAndTime(oldest)), never > 0 && S.never(never)]}
+            />
             <Notes tone="warn" notes={[run.error ?? false]} />
           </>
         )}
@@ -110,7 +113,9 @@ function Results({ run }: { run: Verification }) {
           { name: S.lastVerified, cell: ({ verified_at }) => (verified_at ? dayAndTime(verified_at) : "–") },
         ]}
       />
-      {copies.length > 0 && copies.length < done.files && <p className="hint">{S.listed(copies.length, done.files)}</p>}
+      {copies.length > 0 && copies.length < done.files && (
+        <p className="hint">{S.listed(copies.length, done.files)}</p>
+      )}
     </>
   );
 }

@@ -26,7 +26,13 @@ export default function ViewActions({ view, videos: placed }: { view: View; vide
   return (
     <>
       {selection && usesArchives && (
-        <ActionMenu label={S.originalsOf(S.inView)} text={S.kinds.originals} icon="archive" down items={items} />
+        <ActionMenu
+          label={S.originalsOf(S.inView)}
+          text={S.kinds.originals}
+          icon="archive"
+          down
+          items={items}
+        />
       )}
       {dialog}
     </>

@@ -38,7 +38,11 @@ export function useOriginalActions(originals: Originals) {
       name: `${S.titles[action]}…`,
       run: () => setOpen({ ...originals, action }),
     }));
-  const shared = { name: open?.name ?? "", isManager: open?.role === "manager", onClose: () => setOpen(null) };
+  const shared = {
+    name: open?.name ?? "",
+    isManager: open?.role === "manager",
+    onClose: () => setOpen(null),
+  };
   const dialog = open && (
     <Suspense fallback={null}>
       {open.action === "verify" ? (

@@ -405,7 +405,14 @@ export default {
     purgeOthersHint: "Dies kann nicht rückgängig gemacht werden. Es werden keine Videos gelöscht.",
   },
   ORIGINALS: {
-    archiveStates: { copied: "Kopie im Archiv", archived: "Archiviert", waiting: "Wird archiviert", archiving: "Wird archiviert", restoring: "Wird wiederhergestellt", damaged: "Archivkopie beschädigt" },
+    archiveStates: {
+      copied: "Kopie im Archiv",
+      archived: "Archiviert",
+      waiting: "Wird archiviert",
+      archiving: "Wird archiviert",
+      restoring: "Wird wiederhergestellt",
+      damaged: "Archivkopie beschädigt",
+    },
     states: {
       safe: "Original gesichert",
       at_risk: "Original gefährdet",

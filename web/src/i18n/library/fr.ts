@@ -401,7 +401,14 @@ export default {
     purgeOthersHint: "Cette action est irréversible. Aucune vidéo n’est supprimée.",
   },
   ORIGINALS: {
-    archiveStates: { copied: "Copie en archive", archived: "Archivé", waiting: "Archivage en cours", archiving: "Archivage en cours", restoring: "Restauration en cours", damaged: "Copie d’archive endommagée" },
+    archiveStates: {
+      copied: "Copie en archive",
+      archived: "Archivé",
+      waiting: "Archivage en cours",
+      archiving: "Archivage en cours",
+      restoring: "Restauration en cours",
+      damaged: "Copie d’archive endommagée",
+    },
     states: {
       safe: "Original en sécurité",
       at_risk: "Original à risque",

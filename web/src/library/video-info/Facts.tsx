@@ -61,7 +61,8 @@ export function Facts({ video }: { video: Video }) {
   facts.push([F.added, <Added key="added" time={video.created_at} />]);
   const [files, size] = [filesOf(video), totalBytes(video)];
   facts.push([F.size, `${bytes(size)} · ${F.bytes(size)}`]);
-  if (files.length > 1) facts.push([F.files, <Files key="files" files={files} isCold={Boolean(video.archive?.is_cold)} />]);
+  if (files.length > 1)
+    facts.push([F.files, <Files key="files" files={files} isCold={Boolean(video.archive?.is_cold)} />]);
   if (video.renditions.length > 0 && !video.is_still) {
     facts.push([
       F.renditions,

@@ -14,7 +14,12 @@ export function sourcesOf(tracks: readonly AudioTrack[]): AudioSource[] {
   });
 }
 
-const LAYOUTS: Record<string, string> = { mono: "", stereo: "L R", "5.1": "L R C LFE Ls Rs", "7.1": "L R C LFE Ls Rs Rls Rrs" };
+const LAYOUTS: Record<string, string> = {
+  mono: "",
+  stereo: "L R",
+  "5.1": "L R C LFE Ls Rs",
+  "7.1": "L R C LFE Ls Rs Rls Rrs",
+};
 
 /** The speaker of a channel or a mono track, such as `L`, from the track's `layout` in the probe. */
 export function speakerOf(layout: string, { channel }: AudioSource): string | undefined {
