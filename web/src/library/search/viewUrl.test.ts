@@ -22,7 +22,7 @@ it("converts every view to a URL and back", () => {
 });
 
 it("uses defaults for unknown values", () => {
-  expect(parseView("?status=gone&sort=size&view=tree&x=1&rate=fast&from=monday&bin=&tag=")).toEqual(
+  expect(parseView("?status=gone&sort=weight&view=tree&x=1&rate=fast&from=monday&bin=&tag=")).toEqual(
     DEFAULT_VIEW,
   );
   expect(parseView("?camera=&reel=&shot=today&hdr=maybe&bits=ten")).toEqual(DEFAULT_VIEW);
