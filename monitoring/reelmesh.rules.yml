@@ -136,7 +136,7 @@ groups:
           severity: warning
         annotations:
           summary: "Originals without all required copies: {{ $value }}."
-          description: "Run reelmesh ls --original unsafe to list them. Start the offline nodes, and check that every node has free disk space. If a node is permanently lost, remove it and add a replacement."
+          description: "Run reelmesh ls --original unsafe to list them. Start the offline nodes, and check that every archive is available and every node has free disk space. If a node is permanently lost, remove it and add a replacement."
       - alert: ReelmeshOriginalsUnreachable
         expr: |-
           max by (job, subject) (reelmesh_alert{name="ReelmeshOriginalsUnreachable"}) > 0
@@ -234,7 +234,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Node {{ $labels.instance }} has reached its disk reserve or its capacity, and refuses uploads and copies."
+          summary: "Node {{ $labels.instance }} is at most {{ $value | humanize }}B from its disk reserve or its capacity, and refuses uploads and copies that are larger."
           description: "Add disk space or a node, archive originals with reelmesh originals archive, or permanently delete videos you no longer need. Run reelmesh storage to see what uses the space."
       - alert: ReelmeshWorkerDiskFull
         expr: |-
@@ -281,3 +281,21 @@ groups:
         annotations:
           summary: "Jobs that need a restore above the daily limit of the archive {{ $labels.subject }}: {{ $value }}."
           description: "Run reelmesh jobs ls to list them, and reelmesh originals restore to start the restore, or raise the archive's auto_restore."
+      - alert: ReelmeshOriginalsArchiveUnreachable
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshOriginalsArchiveUnreachable"}) > 0
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Originals that can't be read until the archive {{ $labels.subject }} is available again: {{ $value }}."
+          description: "Run reelmesh originals archives to see why. Mount the archive or fix its credentials, and check that a node that uses it is running. Their videos still play."
+      - alert: ReelmeshArchiveNotWritable
+        expr: |-
+          max by (job, subject) (reelmesh_alert{name="ReelmeshArchiveNotWritable"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "A node cannot write to the archive {{ $labels.subject }}, or verify its files."
+          description: "A cluster that was restored from a backup can only read an archive until it takes it over. In other cases, run reelmesh doctor on the node."

@@ -206,7 +206,7 @@ fn originals(summary: SafetySummary) -> Vec<Finding> {
             summary.unreachable,
             Severity::Warning,
             "unreachable",
-            "only on nodes that don't respond",
+            "only on nodes or in archives that don't respond",
         ),
         (
             summary.at_risk,
@@ -280,13 +280,15 @@ fn uploads(waiting: u64, held: u64) -> Vec<Finding> {
 /// A warning if `node` has less than twice its reserve free. Reports of offline nodes are outdated.
 fn low_disk(node: &Node) -> Option<Finding> {
     let (free_bytes, reserve_bytes) = node.disk_free_bytes.zip(node.disk_reserve_bytes)?;
-    let is_low = free_bytes < reserve_bytes.saturating_mul(2);
+    let room_bytes = free_bytes.saturating_sub(reserve_bytes);
+    // A node's capacity can be smaller than its reserve.
+    let size_bytes = (node.disk_total_bytes.unwrap_or(u64::MAX)).saturating_sub(reserve_bytes);
+    let is_low = room_bytes < reserve_bytes && room_bytes <= size_bytes / 2;
     (is_low && node.state == "up" && node.pool.is_none()).then(|| {
         let text = format!(
-            "node {} has only {} of disk space left, and refuses uploads and renders below {}",
+            "node {} has only {} of disk space left, and refuses larger uploads",
             node.name,
-            table::bytes(free_bytes),
-            table::bytes(reserve_bytes)
+            table::bytes(room_bytes)
         );
         let hint = "add disk space, or delete videos permanently with `reelmesh trash rm`";
         Finding::new("disk", Severity::Warning, text, hint)

@@ -457,6 +457,8 @@ fn row(node: &Node) -> [String; 11] {
     if node.leader {
         role.push_str(", leader");
     }
+    let reserve_bytes = node.disk_reserve_bytes.unwrap_or(0);
+    let usable_bytes = (node.disk_free_bytes).map(|it| it.saturating_sub(reserve_bytes));
     [
         node.name.clone(),
         node.site.clone(),
@@ -472,7 +474,7 @@ fn row(node: &Node) -> [String; 11] {
         node.lag.to_string(),
         slots(node),
         node.cpu_permille.map_or_else(String::new, table::percent),
-        node.disk_free_bytes.map_or_else(String::new, table::bytes),
+        usable_bytes.map_or_else(String::new, table::bytes),
         node.encoders.join(" "),
         node.sandbox.clone(),
     ]

@@ -116,8 +116,8 @@ fn node_row(node: &NodeStorage) -> [String; NODE_HEAD.len()] {
         of_disk(|disk| disk.cache_bytes),
         of_disk(|disk| disk.scratch_bytes),
         of_disk(|disk| disk.other_bytes),
-        of_disk(|disk| disk.free_bytes),
-        of_disk(|disk| disk.total_bytes),
+        of_disk(|disk| disk.free_bytes.saturating_sub(disk.reserve_bytes)),
+        of_disk(|disk| disk.total_bytes.saturating_sub(disk.reserve_bytes)),
         size(node.growth_bytes_per_day),
         match node.full_at {
             _ if is_full(node) => "now".to_owned(),

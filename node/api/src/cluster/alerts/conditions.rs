@@ -12,9 +12,10 @@ use catalog::Catalog;
 use catalog::archive::Tier;
 use catalog::render::job::Phase;
 use protocol::cluster::alert::Condition;
-use protocol::cluster::node_status::StatusReport;
+use protocol::cluster::node_status::{ArchiveReport, StatusReport};
 use protocol::format_level::FormatLevel;
 use protocol::http::cluster::node::Node;
+use protocol::http::library::original::SafetyState;
 use protocol::id::NodeId;
 use protocol::time::Timestamp;
 
@@ -120,7 +121,9 @@ impl Cluster<'_> {
         let originals = catalog.safety_summary(|_| true, |node| live.reachable.contains(&node));
         let not_safe = originals.at_risk + originals.unreachable + originals.lost;
         found.add("ReelmeshOriginalsUnderReplicated", "", not_safe);
-        found.add("ReelmeshOriginalsUnreachable", "", originals.unreachable);
+        if originals.unreachable > 0 {
+            self.check_unreachable(found, originals.unreachable);
+        }
         found.add("ReelmeshOriginalsLost", "", originals.lost);
         let held = catalog.held_uploads().count() as u64;
         found.add("ReelmeshUploadsHeld", "", held);
@@ -132,32 +135,64 @@ impl Cluster<'_> {
         found.add("ReelmeshWaitingForSpace", "restores", restores);
     }
 
+    /// Reports offline nodes and unavailable archives separately, because their advice differs.
+    fn check_unreachable(self, found: &mut Found, originals: u64) {
+        let is_online = |node: NodeId| self.live.reachable.contains(&node);
+        let (mut on_nodes, mut in_archives) = (0_u64, BTreeMap::<&str, u64>::new());
+        for (holding, files) in self.catalog.holdings() {
+            if self.catalog.safety_state(holding, &is_online) != SafetyState::Unreachable {
+                continue;
+            }
+            if holding.intact.is_empty() {
+                for name in &holding.archives {
+                    *in_archives.entry(name.as_str()).or_default() += files.len() as u64;
+                }
+            } else {
+                on_nodes += files.len() as u64;
+            }
+        }
+        // An image sequence is one original, but has several files.
+        found.add("ReelmeshOriginalsUnreachable", "", on_nodes.min(originals));
+        for (name, files) in in_archives {
+            let count = files.min(originals);
+            found.add("ReelmeshOriginalsArchiveUnreachable", name, count);
+        }
+    }
+
     fn check_archives(self, found: &mut Found) {
         let Self { catalog, live, .. } = self;
-        let mut problems = BTreeMap::<&str, Vec<(&Node, &String)>>::new();
+        let mut problems = BTreeMap::<&str, Vec<(&Node, &ArchiveReport)>>::new();
         problems.extend(catalog.archives().map(|it| (it.name.as_str(), Vec::new())));
         for node in self.nodes.iter().filter(|node| node.state == "up") {
             let report = live.vitals.get(&node.id);
             for archive in report.into_iter().flat_map(|report| &report.archives) {
                 let known = problems.entry(archive.name.as_str()).or_default();
-                known.extend(archive.problem.as_ref().map(|problem| (node, problem)));
+                known.extend(archive.problem.is_some().then_some((node, archive)));
             }
         }
         for (name, problems) in problems {
             let archive = catalog.archive(name);
             let can_use = |id: &NodeId| archive.is_some_and(|it| it.nodes.contains(id));
             if live.reachable.iter().any(can_use) {
-                // The problem isn't quoted, because it can name the files of a restricted project.
-                if let Some((node, _)) = problems.iter().find(|(node, _)| can_use(&node.id)) {
-                    let cause = format!("node {} reports errors", node.name);
-                    found.add_because("ReelmeshArchiveFailing", name, Some(cause));
+                match problems.iter().find(|(node, _)| can_use(&node.id)) {
+                    Some((node, report)) if report.is_blocked => {
+                        let problem = report.problem.as_deref().unwrap_or_default();
+                        let cause = format!("on {}, {problem}", node.name);
+                        found.add_because("ReelmeshArchiveNotWritable", name, Some(cause));
+                    }
+                    // Other problems aren't quoted: they can name the files of a restricted project.
+                    Some((node, _)) => {
+                        let cause = format!("node {} reports errors", node.name);
+                        found.add_because("ReelmeshArchiveFailing", name, Some(cause));
+                    }
+                    None => {}
                 }
                 continue;
             }
             let is_configured = !problems.is_empty() || archive.is_some_and(|it| it.is_used);
             let is_cold = archive.is_some_and(|it| it.details.is_cold);
             if (is_configured && !is_cold) || has_work(catalog, name) {
-                let cause = problems.first().map(|(_, problem)| String::clone(problem));
+                let cause = problems.first().and_then(|(_, it)| it.problem.clone());
                 found.add_because("ReelmeshArchiveUnavailable", name, cause);
             }
         }
@@ -198,22 +233,26 @@ fn check_report(found: &mut Found, node: &Node, report: &StatusReport) {
     let Some(room_bytes) = report.room_bytes() else {
         return;
     };
-    let (free_bytes, total_bytes) = (report.disk_free_bytes, report.disk_total_bytes);
-    let is_tight = room_bytes <= report.disk_reserve_bytes;
+    // A small capacity doesn't make the disk tight, so this uses the file system's free space.
+    let (free_bytes, reserve_bytes) = (report.free_for_renders_bytes(), report.disk_reserve_bytes);
+    let is_tight = free_bytes <= reserve_bytes.saturating_mul(2);
     if is_worker {
         if is_tight {
             found.add("ReelmeshWorkerDiskFull", name, free_bytes.max(1));
         }
         return;
     }
+    let size_bytes = report.disk_total_bytes.saturating_sub(reserve_bytes);
     for (alert, below_bytes) in [
-        ("ReelmeshDiskLow", (total_bytes / 10).min(2 * TERABYTE)),
-        ("ReelmeshDiskNearlyFull", (total_bytes / 20).min(TERABYTE)),
+        ("ReelmeshDiskLow", (size_bytes / 10).min(2 * TERABYTE)),
+        ("ReelmeshDiskNearlyFull", (size_bytes / 20).min(TERABYTE)),
     ] {
-        if is_tight || free_bytes < below_bytes {
-            found.add(alert, name, free_bytes.max(1));
+        if is_tight || room_bytes < below_bytes {
+            found.add(alert, name, room_bytes.max(1));
         }
     }
-    let is_full = is_tight && room_bytes < FULL_BELOW_BYTES;
-    found.add("ReelmeshDiskFull", name, is_full);
+    // A node refuses exactly the files that are larger than its room.
+    if room_bytes <= FULL_BELOW_BYTES.min(size_bytes / 100).min(reserve_bytes) {
+        found.add("ReelmeshDiskFull", name, room_bytes.max(1));
+    }
 }

@@ -161,8 +161,10 @@ fn own_conditions(api: &Api, live: &LiveStats, history: &mut History) -> Vec<Con
             at: now(),
             readings: readings::current(),
             failed_jobs: api.catalog.read(|it| it.count_of_jobs(Phase::Failed)),
-            disk_free_bytes: report.map_or(0, |report| report.disk_free_bytes),
-            disk_total_bytes: report.map_or(0, |report| report.disk_total_bytes),
+            disk_free_bytes: report.map_or(0, |it| it.room_bytes().unwrap_or(0)),
+            disk_total_bytes: report.map_or(0, |it| {
+                it.disk_total_bytes.saturating_sub(it.disk_reserve_bytes)
+            }),
         };
         history.check(&mut found, sample);
     }

@@ -5,7 +5,7 @@ use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::cluster::node::Role;
 use protocol::cluster::alert::{Alert, Condition};
-use protocol::cluster::node_status::{ArchiveReport, StatusReport};
+use protocol::cluster::node_status::{ArchiveReport, Capacity, StatusReport};
 use protocol::http::Page;
 use protocol::http::library::video::Video;
 use protocol::id::NodeId;
@@ -54,6 +54,16 @@ fn disk(free_gb: u64, total_gb: u64) -> StatusReport {
     }
 }
 
+/// A large disk with a capacity of 9 MB.
+fn limited(used_bytes: u64) -> StatusReport {
+    let mut report = disk(200, 252);
+    report.limit_to(Capacity {
+        size_bytes: 9_000_000,
+        used_bytes,
+    });
+    report
+}
+
 #[tokio::test]
 async fn a_filling_disk_raises_one_alert_at_a_time() {
     let mut node = Node::new().await;
@@ -62,10 +72,13 @@ async fn a_filling_disk_raises_one_alert_at_a_time() {
         (disk(3000, 100_000), None),
         (
             disk(1500, 100_000),
-            Some("low on disk space, with 1.5 TB left"),
+            Some("low on disk space, with 1.4 TB left"),
         ),
-        (disk(10, 252), Some("only 10.0 GB")),
+        (disk(10, 252), Some("only 9.0 GB")),
         (disk(1, 8), Some("refuses uploads")),
+        (limited(2_500_000), None),
+        (limited(8_700_000), Some("only 0.3 MB")),
+        (limited(9_000_000), Some("refuses uploads")),
     ] {
         let found = alerts(&mut node, report, "beta").await;
         assert_eq!(found.len(), usize::from(expected.is_some()), "{found:?}");
