@@ -49,16 +49,13 @@ pub(crate) async fn original(
     Id(id): Id<VideoId>,
     headers: HeaderMap,
 ) -> Result<Response, Error> {
-    if caller
-        .by()
-        .is_some_and(|by| needs_entry(&api, by.who, id, &headers))
+    let response = send(&api, id, &headers).await?;
+    if response.status().is_success()
+        && (caller.by()).is_some_and(|by| needs_entry(&api, by.who, id, &headers))
     {
-        if !is_sequence(&api, id) {
-            find(&api, id).await?;
-        }
         audit_log::record(&api, caller, AuditCommand::Original { video: id }).await?;
     }
-    send(&api, id, &headers).await
+    Ok(response)
 }
 
 /// Whether a request starts a new download. A download gets one audit log entry, however many
@@ -139,16 +136,12 @@ pub(crate) async fn find(api: &Api, id: VideoId) -> Result<OpenOriginal, Error> 
 /// The error for a request that needs `file` of `video`, which is only in a cold archive. Reading it
 /// would cost money or load a tape, so it is refused even during a restore.
 pub(crate) fn cold(video: &Video, file: &Video) -> Error {
-    let (name, id) = (&video.filename, video.id);
-    let restore = match video.slots.first().filter(|_| video.is_sidecar()) {
-        Some(slot) => format!("--card {}", slot.card),
-        None => id.to_string(),
-    };
+    let name = &video.filename;
     let detail = if file.tier() == Tier::Restoring {
         format!("The original of {name:?} is being restored from a cold archive. Try again later.")
     } else {
         format!(
-            "The original of {name:?} is in a cold archive. Restore it with `reelmesh originals restore {restore}`, then try again."
+            "The original of {name:?} is in a cold archive. A manager of its project must restore the original first."
         )
     };
     Error::conflict("original_archived", detail)

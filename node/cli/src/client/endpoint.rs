@@ -20,6 +20,9 @@ const BODY_MAX: usize = 64 << 20;
 const AUTHORITIES: &str =
     "add the CA certificate to this system's trust store, or set SSL_CERT_FILE to its path";
 
+/// Hint for an original that is only in a cold archive.
+const RESTORE_HINT: &str = "a manager can run `reelmesh originals restore VIDEO --wait`, or use --card for a card's other files";
+
 /// A request that can be sent to several nodes.
 #[derive(Debug)]
 pub(super) struct Request<'a> {
@@ -241,6 +244,7 @@ impl Endpoint {
                         Error::new(kind, message).hint(SIGN_IN_HINT)
                     }
                     "token_unknown" => Error::new(kind, problem.detail).hint(SIGN_IN_HINT),
+                    "original_archived" => Error::new(kind, problem.detail).hint(RESTORE_HINT),
                     _ => Error::new(kind, problem.detail),
                 };
                 error.coded(problem.code)

@@ -63,12 +63,13 @@ pub(super) async fn original(
     let video = guest.video_with_part(&api, file).unwrap_or(file);
     guest.check(&api, video)?;
     guest.check_download(&api, Download::Original, video)?;
-    if original::needs_entry(&api, guest.who(), video, &headers) {
+    let sent = original::send(&api, file, &headers).await;
+    let has_started = sent.as_ref().is_ok_and(|it| it.status().is_success());
+    if has_started && original::needs_entry(&api, guest.who(), video, &headers) {
         let audit = Command::AuditCommand(AuditCommand::Original { video });
         let recorded = guest.propose(&api, audit).await;
         recorded.map_err(|error| error.during(Blocked::Download))?;
     }
-    let sent = original::send(&api, file, &headers).await;
     if is_sequence(&api, file) {
         return sent.map_err(super::sequence::without_details);
     }

@@ -207,6 +207,32 @@ async fn a_cold_restore_needs_a_manager_who_confirms_its_size() {
 }
 
 #[tokio::test]
+async fn a_refused_download_is_not_in_the_audit_log() {
+    let studio = Studio::new(true).await;
+    studio.archive_and_free().await;
+    let entries = studio.audit_log_len();
+    let path = format!("/api/v1/videos/{}/original", studio.video);
+    let refused = studio.node.by("editor", "GET", &path, "").await;
+    refused.check_problem(409, "original_archived");
+    assert_eq!(studio.audit_log_len(), entries);
+}
+
+#[tokio::test]
+async fn an_unmounted_archive_is_not_blamed_on_the_nodes() {
+    let studio = Studio::new(false).await;
+    studio.archive_and_free().await;
+    let unmount = Mount {
+        archive: "vault".to_owned(),
+        node: NodeId(1),
+        details: None,
+    };
+    studio.propose(ArchiveCommand::Mount(unmount)).await;
+    let alerts = studio.get("admin", "/api/v1/alerts").await.to_string();
+    assert!(alerts.contains("until the archive vault"), "{alerts}");
+    assert!(!alerts.contains("--lost"), "{alerts}");
+}
+
+#[tokio::test]
 async fn roles_and_restricted_projects_apply() {
     let studio = Studio::new(false).await;
     studio.archive_and_free().await;
