@@ -262,7 +262,7 @@ async fn readable_frames(api: &Api, id: VideoId) -> Result<Frames, Error> {
 }
 
 fn missing_list(missing: &[(String, Error)], now: Timestamp) -> Option<File> {
-    let mut text = "These files could not be included in the archive.\n".to_owned();
+    let mut text = "These files could not be included in the ZIP file.\n".to_owned();
     for (path, error) in missing {
         text.extend(["\n", path.as_str(), "\n    ", error.detail(), "\n"]);
     }

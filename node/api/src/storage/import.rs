@@ -29,6 +29,8 @@ const WORK_FOR: Duration = Duration::from_secs(5);
 const WORK_PER_LISTING: u32 = 4;
 /// Number of reasons in a response.
 const ERRORS_LISTED: usize = 20;
+/// Number of missing files among them.
+const MISSING_LISTED: u64 = 5;
 
 /// The state of one request.
 struct Import<'a> {
@@ -153,7 +155,7 @@ impl Import<'_> {
         let sizes = try_join_all(sizes).await.map_err(|it| unreadable(&it))?;
         for ((key, file), size_bytes) in new.into_iter().zip(sizes) {
             match size_bytes {
-                None => self.result.missing += 1,
+                None => self.count_missing(&key),
                 Some(size_bytes) if size_bytes == file.size_bytes => part.files.push(file),
                 Some(_) => self.fail(&key, &"its size differs from that in the index"),
             }
@@ -195,6 +197,18 @@ impl Import<'_> {
 
     fn fail(&mut self, key: &str, reason: &dyn std::fmt::Display) {
         self.result.failed += 1;
+        self.explain(key, reason);
+    }
+
+    fn count_missing(&mut self, key: &str) {
+        self.result.missing += 1;
+        if self.result.missing <= MISSING_LISTED {
+            let reason = "it is missing, which is expected only if it was deleted permanently";
+            self.explain(key, &reason);
+        }
+    }
+
+    fn explain(&mut self, key: &str, reason: &dyn std::fmt::Display) {
         if self.result.errors.len() < ERRORS_LISTED {
             self.result.errors.push(format!("{key:.2000}: {reason}"));
         }

@@ -392,8 +392,10 @@ impl Client {
                 if !Box::pin(self.answers()).await {
                     return Err(error);
                 }
-                let message = "the node is online but stopped sending the original, which is probably damaged";
-                let hint = format!("run `reelmesh originals verify {id}` to check and repair it");
+                let message = "the download stopped although the node is online, so the stored original is probably damaged";
+                let hint = format!(
+                    "run `reelmesh originals verify {id}` to check and repair it; if it is archived, a manager must add --include-archives"
+                );
                 // Scripts rely on the exit code that earlier releases gave for this.
                 Err(Error::new(Kind::Unreachable, message).hint(hint))
             }

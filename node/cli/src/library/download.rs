@@ -206,16 +206,17 @@ async fn save(
     check_complete(&headers)
 }
 
-/// Fails if the response headers of an archive say that it lacks originals.
+/// Fails if the response headers of a ZIP file say that it lacks originals.
 pub(crate) fn check_complete(headers: &HeaderMap) -> Result<(), Error> {
     let Some(count) = headers.get(MISSING_FILES_HEADER) else {
         return Ok(());
     };
     let count = count.to_str().ok().and_then(|count| count.parse().ok());
     let files = table::count(count.unwrap_or(1), "file");
-    let message = format!("the archive is incomplete: {files} could not be read");
+    let message = format!("the ZIP file is incomplete: {files} could not be read");
     Err(Error::new(Kind::Failed, message)
-        .hint("see `MISSING FILES.txt` in the archive, or run `reelmesh ls --original unsafe`"))
+        .hint("see `MISSING FILES.txt` in it for the reasons")
+        .hint("a manager can restore files from a cold archive with `reelmesh originals restore`"))
 }
 
 /// Returns the project in `filter`, and refuses all other filters.

@@ -8,6 +8,7 @@ use crate::{Error, Kind, Shared, prompt, table};
 
 /// Number of errors that are kept.
 const ERRORS_LISTED: usize = 100;
+const NOT_IMPORTED: &str = "Warning: an archive has no members or roles, and its restrictions and locks can be outdated. Check them in each imported project.";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -61,6 +62,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if !shared.json {
         for error in &total.errors {
             print_notice(&table::printable(error));
+        }
+        if total.files > 0 {
+            print_notice(NOT_IMPORTED);
         }
         if let Some(problem) = &total.archive_problem {
             print_notice(&table::printable(&format!(

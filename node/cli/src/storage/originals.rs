@@ -289,7 +289,7 @@ fn check_skipped(change: &OriginalsChange, is_named: bool) -> Result<(), Error> 
 async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let page: Page<ArchiveInfo> = client.fetch("/originals/archives", &[]).await?;
     let head = ["NAME", "TYPE", "STATE", "SITE", "FILES", "SIZE", "NODES"];
-    let empty = "No archives that you can use. Add an [[archive]] section to cluster.toml.";
+    let empty = "No archives to show. Only managers and administrators can list archives, which are configured in cluster.toml.";
     table::print_list(shared, &page.items, empty, head, |archive| {
         let details = archive.details.as_ref();
         let kind = if archive.is_cold { "cold" } else { "online" };

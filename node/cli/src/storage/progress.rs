@@ -135,7 +135,10 @@ pub(super) async fn wait(
     bar.clear();
     let status = result?;
     bars.event("done", serde_json::json!(status));
+    let (done, _) = goal.split(&status);
     bars.say(match goal {
+        Goal::Archive | Goal::Copy if done.files == 0 => "No originals were archived.",
+        Goal::Restore if done.files == 0 => "No originals were restored.",
         Goal::Archive => "The originals are archived and verified.",
         Goal::Copy => "The originals are copied and verified.",
         Goal::Restore => "The originals are restored.",

@@ -56,7 +56,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if state.archive_bytes > 0 && !json {
         let verb = if state.dry_run { "would read" } else { "reads" };
         print_notice(&format!(
-            "The verification {verb} up to {} from archives. Copies in Glacier only get a size check.",
+            "The verification {verb} up to {} from archives.",
             table::bytes(state.archive_bytes)
         ));
     }
@@ -177,7 +177,7 @@ const fn name(result: CopyResult) -> &'static str {
         CopyResult::Intact => "intact",
         CopyResult::Repaired => "repaired",
         CopyResult::Damaged => "damaged",
-        CopyResult::Offline => "offline",
+        CopyResult::Offline => "unavailable",
         CopyResult::SizeChecked => "checked by size only",
     }
 }
@@ -191,9 +191,10 @@ fn outcome(state: &Verification) -> Result<(), Error> {
         let error = failed("some copies are damaged, and no other copy could repair them");
         Err(error.hint("upload the files again, or restore them if they are in a cold archive"))
     } else if state.results.offline > 0 && !state.dry_run {
-        let error =
-            failed("some copies couldn't be read, because their node or archive is offline");
-        Err(error.hint("check `reelmesh status`, and run the command again"))
+        let error = failed(
+            "some copies couldn't be verified, because their node is offline, or their archive is unreachable or read-only",
+        );
+        Err(error.hint("check `reelmesh status` and `reelmesh originals archives`"))
     } else {
         Ok(())
     }

@@ -139,6 +139,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
             Err(error) if is_one && !has_skipped => return Err(error),
             // The next file would fail for the same reason.
             Err(error) if error.kind() == Kind::Unreachable => return Err(error),
+            Err(error) if error.has_hint(SIGN_IN_HINT) => return Err(error),
             Err(error) => {
                 ends.failed.push(error.kind());
                 // Ignore this file's exit code, because the command returns one code for all files.
@@ -151,7 +152,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         if let Err(error) =
             send::empty(statuses, &folder.empty, login::token(shared), project).await
         {
-            ends.failed.push(error.kind());
+            (ends.failed).extend(folder.empty.iter().map(|_| error.kind()));
             let _code_of_one = bars.suspend(|| error.report(shared));
         }
     }
@@ -174,7 +175,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
             ends.failed.push(Kind::Failed);
         }
     }
-    ends.result(count)?;
+    ends.result(count + folders.iter().map(files_without_item).sum::<usize>())?;
     let checked = reupload_damaged(shared, statuses, &bars, stored, project, args);
     let mut uploaded = Box::pin(checked).await?;
     uploaded.extend(shots.iter().map(|(path, video)| (path.as_path(), *video)));
@@ -334,6 +335,12 @@ fn report_card(bars: &Bars, folder: &Folder, card: Option<&Card>) {
         table::count(videos as u64, "video"),
         table::count(others as u64, "other file"),
     ));
+}
+
+/// Counts the empty and the unreadable files, which can fail although they aren't sent.
+fn files_without_item(folder: &Folder) -> usize {
+    let skipped = folder.skipped.iter();
+    folder.empty.len() + skipped.filter(|(_, it)| *it == Reason::Unreadable).count()
 }
 
 /// The error kinds of the files that failed.

@@ -37,11 +37,11 @@ pub(super) type Hashed = (BlobHash, Vec<ChunkHash>);
 /// Why an object cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    #[error("the file in the bucket has changed")]
+    #[error("the file has changed on its storage")]
     Changed,
-    #[error("cannot read the file from the bucket: {}", .0.reason())]
+    #[error("cannot read the file from its storage: {}", .0.reason())]
     Store(#[from] origin::Error),
-    #[error("the download from the bucket was interrupted: {0}")]
+    #[error("reading the file from its storage was interrupted: {0}")]
     Broken(String),
     #[error("cannot write the downloaded file: {0}")]
     Disk(#[from] std::io::Error),
