@@ -22,6 +22,7 @@ test("archives an original, plays the video, restores it, and adds a policy", as
   await expectAccessible(page);
   await button(dialog, "Archive").click();
   await expectText(dialog, "Only in archives: 1 file");
+  await expectText(dialog, "Finished.");
   await button(dialog, "Close").click();
 
   await navigate(page, "/?archived=true");
@@ -41,10 +42,11 @@ test("archives an original, plays the video, restores it, and adds a policy", as
   await open("Verify");
   await expectText(dialog, "2 copies");
   await button(dialog, "Verify now").click();
-  await expectText(dialog, "Intact: 1");
+  await expectText(dialog, "Intact: 2");
 
   await navigate(page, "/nodes/storage");
   await expectText(page.getByRole("table", { name: "Archives" }), /^1 file/);
+  await expectText(page.getByRole("table", { name: "Archives" }), "Available");
   await button(page, "New policy").click();
   await dialog.getByLabel("Name", { exact: true }).fill("Unused");
   await expectText(dialog, "Would archive 0 videos now");

@@ -7,7 +7,8 @@ import { useTopic } from "../api/connection";
 import { useAlerts, useLevel, useNodes } from "./queries";
 import { UNNAMED_SITE } from "../api/types";
 import type { ClusterAlert, ClusterLevel, Gpu, Node, SafetySummary } from "../api/types";
-import { alertsFor, bySite } from "./alerts";
+import { AlertBox } from "./AlertBox";
+import { alertsFor, bySite, isAboutStorage } from "./alerts";
 import { roundTrip, siteLinks, type SiteLink } from "./networkLinks";
 import { NodeActions, TokenForm } from "./NodeActions";
 import { Snippet } from "../ui/Snippet";
@@ -16,10 +17,13 @@ import { upgradeOf, upgradeState } from "./upgrade";
 import { Chip } from "../ui/StateChip";
 import { Meter, permilleOf } from "./Meter";
 import { NodeChip } from "./NodeChip";
+import { usableSpace } from "./nodeStatus";
 import { usePools } from "./pools/api";
 import { AddPool, Pools } from "./pools/Pools";
 import { ago, byteRate, bytes, percent } from "../lib/format";
 import { useNow, usePageTitle } from "../lib/hooks";
+import { Link } from "../lib/router";
+import { STORAGE } from "../storage/strings";
 import { ADD_NODE, NODES } from "./strings";
 import { Icon } from "../ui/Icon";
 import { Failed } from "../ui/states";
@@ -137,14 +141,10 @@ function Alerts({ nodes, level, safety, reported, now }: AlertsProps) {
           {NODES.noProblems}
         </p>
       ) : (
-        alerts.map(({ key, tone, text, advice }) => (
-          <div key={key} className={`alert alert-${tone}`}>
-            <Icon name="alert" />
-            <div>
-              <p className="alert-text">{text}</p>
-              <p className="hint">{advice}</p>
-            </div>
-          </div>
+        alerts.map((alert) => (
+          <AlertBox key={alert.key} alert={alert}>
+            {isAboutStorage(alert) && <Link to="/nodes/storage">{STORAGE.open}</Link>}
+          </AlertBox>
         ))
       )}
       {safety && <SafetyAlert summary={safety} />}
@@ -213,12 +213,10 @@ function NodeCard({ node, now, allNodes }: NodeCardProps) {
   const up = node.state === "up";
   const slots = node.gpus.reduce((sum, gpu) => sum + gpu.slots, node.slots);
   const memory = permilleOf(node.memory_used_bytes, node.memory_total_bytes);
-  const disk = permilleOf(
-    node.disk_total_bytes !== null && node.disk_free_bytes !== null
-      ? node.disk_total_bytes - node.disk_free_bytes
-      : null,
-    node.disk_total_bytes,
-  );
+  const disk =
+    node.disk_total_bytes && node.disk_free_bytes !== null
+      ? usableSpace(node.disk_total_bytes, node.disk_free_bytes, node.disk_reserve_bytes)
+      : null;
   return (
     <li className={up ? "node" : "node node-away"}>
       <div className="node-head">
@@ -267,8 +265,8 @@ function NodeCard({ node, now, allNodes }: NodeCardProps) {
           {disk !== null && (
             <Meter
               name={NODES.disk}
-              value={NODES.free(bytes(node.disk_free_bytes ?? 0), bytes(node.disk_total_bytes ?? 0))}
-              permille={disk}
+              value={NODES.free(bytes(disk.free), bytes(disk.total))}
+              permille={disk.usedPermille}
               warnAt={900}
             />
           )}

@@ -5,8 +5,9 @@ import {
   ReelmeshUpgradeUnfinished,
 } from "../../../monitoring/alerts.json";
 import type { Node } from "../api/types";
-import { alertsFor, bySite } from "./alerts";
+import { alertsFor, bySite, isAboutStorage, splitCommands } from "./alerts";
 import { siteLinks } from "./networkLinks";
+import { usableSpace } from "./nodeStatus";
 import { upgradeOf } from "./upgrade";
 
 const NOW = Date.parse("2026-11-24T12:00:00Z");
@@ -111,6 +112,19 @@ it("warns about little disk space, and reports an error when it is almost gone",
   expect(keys(node("a", { disk_free_bytes: null }))).toEqual([]);
   expect(keys(node("a", { disk_reserve_bytes: 3e11 }))).toEqual(["warn disk-a"]);
   expect(keys(node("a", { disk_reserve_bytes: 6e11 }))).toEqual(["bad disk-a"]);
+});
+
+it("doesn't count the reserve as usable space", () => {
+  expect(usableSpace(1090, 1003, 1000)).toEqual({ total: 90, free: 3, usedPermille: 966 });
+  expect(usableSpace(900, 500, 1000)).toEqual({ total: 0, free: 0, usedPermille: 1000 });
+  expect(usableSpace(100, 40, null).free).toBe(40);
+});
+
+it("finds the alerts about storage, and the commands in advice", () => {
+  const names = ["ReelmeshDiskFull-a", "ReelmeshOriginalDamaged-", "ReelmeshOriginDown-a"];
+  expect(names.map((key) => isAboutStorage({ key }))).toEqual([true, true, false]);
+  const parts = splitCommands("Run reelmesh ls --original lost to list them, reelmesh storage, or `df -h`.");
+  expect(parts.join("|")).toBe("Run |reelmesh ls --original lost| to list them, |reelmesh storage|, or |df -h|.");
 });
 
 it("checks each node itself only for users who don't get the alerts of the node", () => {

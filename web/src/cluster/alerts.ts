@@ -3,7 +3,7 @@
 import type { ClusterAlert, Node } from "../api/types";
 import { ago, bytes, percent, timeOfDay } from "../lib/format";
 import { ALERTS } from "./strings";
-import { isOfflineWorker } from "./nodeStatus";
+import { isOfflineWorker, usableSpace } from "./nodeStatus";
 import { siteLinks } from "./networkLinks";
 import type { Upgrade } from "./upgrade";
 
@@ -45,8 +45,7 @@ export function alertsFor(
   const up = voters.filter(isUp).length;
   const needed = Math.floor(voters.length / 2) + 1;
   if (reported) {
-    for (const { name, subject, severity, summary, advice } of reported)
-      add(severity === "critical" ? "bad" : "warn", `${name}-${subject}`, summary, advice);
+    alerts.push(...reported.map(fromReported));
   } else if (voters.length > 0 && up < needed) {
     add("bad", "majority", ALERTS.noMajority(up, voters.length, needed), ALERTS.noLeaderAdvice);
   } else if (nodes.length > 0 && !nodes.some((node) => node.leader && isUp(node))) {
@@ -71,7 +70,9 @@ export function alertsFor(
         const reserve = node.disk_reserve_bytes ?? 0;
         if (used >= DISK_LOW_PERMILLE || free < 2 * reserve) {
           const tone = used >= DISK_FULL_PERMILLE || free < reserve ? "bad" : "warn";
-          add(tone, `disk-${name}`, ALERTS.disk(name, bytes(free), percent(1000 - used)), ALERTS.diskAdvice);
+          const space = usableSpace(disk, free, reserve);
+          const text = ALERTS.disk(name, bytes(space.free), percent(1000 - space.usedPermille));
+          add(tone, `disk-${name}`, text, ALERTS.diskAdvice);
         }
       }
       if (node.publish_problem) {
@@ -111,6 +112,20 @@ export function alertsFor(
   const rank = ({ key, tone }: Alert) =>
     tone === "warn" ? 3 : key.startsWith("away-") ? 1 : key.startsWith("disk-") ? 2 : 0;
   return alerts.sort((a, b) => rank(a) - rank(b));
+}
+
+export function fromReported({ name, subject, severity, summary, advice }: ClusterAlert): Alert {
+  return { key: `${name}-${subject}`, tone: severity === "critical" ? "bad" : "warn", text: summary, advice };
+}
+
+/** Whether the node's alert is about disk space, archives or the copies of originals. */
+export const isAboutStorage = ({ key }: Pick<Alert, "key">) =>
+  /^Reelmesh(Disk|WaitingForSpace|Archive|Restore|Original)/.test(key);
+
+/** Splits advice into text and, at the odd indexes, commands. The advice for Prometheus has no backticks. */
+export function splitCommands(advice: string): string[] {
+  const parts = advice.split(/(`[^`]+`|\breelmesh(?: (?!(?:to|on|and|or|for)\b)[\w-]+)+)/);
+  return parts.map((part, index) => (index % 2 === 1 ? part.replaceAll("`", "") : part));
 }
 
 /** Sites by name; in each, the leader first, then nodes by name. */

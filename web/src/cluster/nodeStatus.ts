@@ -16,3 +16,10 @@ export function statusOf(node: Node): { tone: Tone; icon: IconName; text: string
   if (pause) return { tone: "idle", icon: "pause", text: NODES.pauses[pause] ?? pause };
   return { tone: "good", icon: "check", text: NODES.up };
 }
+
+/** A disk without its reserve, which the node never fills. */
+export function usableSpace(totalBytes: number, freeBytes: number, reserveBytes: number | null) {
+  const usable = (size: number) => Math.max(0, size - (reserveBytes ?? 0));
+  const [total, free] = [usable(totalBytes), usable(freeBytes)];
+  return { total, free, usedPermille: total === 0 ? 1000 : Math.floor(((total - free) * 1000) / total) };
+}

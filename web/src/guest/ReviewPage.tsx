@@ -1,6 +1,7 @@
 // The page of an open link: one film with its notes, and a box to write in.
 
 import { useCallback, useEffect, useRef, useState } from "react";
+import { whyUnavailable } from "../lib/download";
 import { bytes, percent } from "../lib/format";
 import { Brand } from "../ui/Brand";
 import { Icon } from "../ui/Icon";
@@ -16,6 +17,7 @@ import { Notes } from "./comments/Comments";
 import { Player, Poster } from "./player/Player";
 import type { Session, State } from "./session";
 import { load, store } from "./storage";
+import { tell } from "./toast";
 import { Together } from "./live-review/LiveReview";
 import type { Review, ReviewNote, ReviewVideo } from "./types";
 import type { PlayerHandle } from "./player/usePlayer";
@@ -30,6 +32,10 @@ interface ReviewPageProps {
   session: Session;
   state: State;
   review: Review;
+}
+
+async function checkDownload(url: string) {
+  if (await whyUnavailable(url)) tell(W.originalUnavailable, null, true);
 }
 
 export function ReviewPage({ session, state, review, watermark }: ReviewPageProps & Pick<Film, "watermark">) {
@@ -290,7 +296,7 @@ function FilmView({ session, state, review, video, film, player, together, visit
           <section className="files" aria-label={W.downloads}>
             <h2>{W.downloads}</h2>
             {video.files.map(({ url, name, size_bytes }) => (
-              <a key={url} href={url} download={name}>
+              <a key={url} href={url} download={name} onClick={() => void checkDownload(url)}>
                 {name} <span className="hint">{bytes(size_bytes)}</span>
               </a>
             ))}

@@ -35,3 +35,23 @@ export function downloadPosted(url: string, fields: Readonly<Record<string, stri
   form.submit();
   form.remove();
 }
+
+/** Lets the download reach the node first, so that the check adds no entry to the audit log. */
+const CHECK_AFTER_MS = 1000;
+
+/** Browsers hide the response to a failed download. This requests one byte of an original to get the reason. */
+export async function whyUnavailable(url: string): Promise<string | null> {
+  await new Promise((resolve) => setTimeout(resolve, CHECK_AFTER_MS));
+  try {
+    const response = await fetch(url, { headers: { range: "bytes=1-1" }, cache: "no-store" });
+    if (!response.ok) {
+      const { code, detail } = (await response.json()) as { code: string; detail: string };
+      return code.startsWith("original_") ? detail : null;
+    }
+    // The ZIP archive of a sequence ignores the range.
+    await response.body?.cancel();
+  } catch {
+    // The download itself may still work.
+  }
+  return null;
+}

@@ -206,7 +206,7 @@ export function Library() {
             <List {...listing} sort={view.sort} onSort={(sort) => change({ sort })} />
           </Suspense>
         ) : (
-          <Grid {...listing} size={tileSize} />
+          <Grid {...listing} size={tileSize} showsBytes={view.sort.endsWith("size")} />
         )}
         {videos.isFetchNextPageError && (
           <p className="more-failed" role="alert">

@@ -12,6 +12,7 @@ import { Choice, Field } from "../ui/Field";
 import { FormDialog } from "../ui/FormDialog";
 import { Select } from "../ui/Select";
 import { savePolicy, UNCACHED, type ArchiveInfo, type PolicySettings, type StoragePolicy } from "./api";
+import { withLocalDates } from "./figures";
 import { Failure, Notes } from "./Notes";
 import { POLICIES as P, STORAGE as S } from "./strings";
 import { ArchiveField } from "./TransferDialog";
@@ -116,7 +117,7 @@ function Preview({ settings }: { settings: PolicySettings }) {
               (it) => `${S.skipped(S.files(it.files, bytes(it.size_bytes)))} (${it.reason})`,
             )}
           />
-          <Notes tone="warn" notes={data.notes} />
+          <Notes tone="warn" notes={data.notes.map(withLocalDates)} />
         </>
       ) : (
         S.calculating

@@ -14,12 +14,14 @@ export function Section({ video }: { video: Video }) {
   const { archive } = video;
   const can = usePermissions([video.project]);
   const isStored = hasOriginal(video) && !video.waiting_to_sync && !video.in_place;
+  const needsManager = Boolean(archive?.is_cold) && !can.move;
   const { items, dialog } = useOriginalActions({
     selection: { videos: [video.id] },
     name: video.filename,
     role: isStored && can.edit ? (can.move ? "manager" : "editor") : null,
     hasLocal: !isArchived(video) || Boolean(archive?.is_partial),
-    hasArchived: isArchived(video),
+    hasArchived: isArchived(video) && !needsManager,
+    omitsVersions: video.versions > 1,
   });
   if (!archive && items.length === 0) return null;
   return (
@@ -27,6 +29,7 @@ export function Section({ video }: { video: Video }) {
       <h2 id="storage-info-title">{S.title}</h2>
       <ArchiveChip archive={archive} />
       {archive && <p>{archive.detail}</p>}
+      {needsManager && archive?.state !== "restoring" && <p className="hint">{S.coldNeedsManager}</p>}
       {archive?.copies.map(({ archive: name, path, verified_at }) => (
         <p key={`${name} ${path}`} className="hint">
           {[name, path, verified_at && S.verifiedAt(dayAndTime(verified_at))].filter(Boolean).join(" · ")}

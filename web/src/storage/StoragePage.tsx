@@ -5,9 +5,15 @@ import { useState } from "react";
 import { useMe } from "../access/api";
 import { Settings } from "../access/Settings";
 import { ACCESS } from "../access/strings";
+import { AlertBox } from "../cluster/AlertBox";
+import { fromReported, isAboutStorage } from "../cluster/alerts";
+import { usableSpace } from "../cluster/nodeStatus";
+import { useAlerts } from "../cluster/queries";
 import { NODES } from "../cluster/strings";
 import { bytes, dayText } from "../lib/format";
 import { Link } from "../lib/router";
+import { useSafetySummary } from "../library/originals/api";
+import { hasUnsafe, SafetyAlert } from "../library/originals/SafetyAlert";
 import { ActionMenu } from "../ui/ActionMenu";
 import { LoadFailed } from "../ui/LoadFailed";
 import { Section } from "../ui/PageHeader";
@@ -49,6 +55,7 @@ export default function StoragePage() {
   return (
     <Settings title={ACCESS.storage} hint={isAdmin ? S.hint : S.managerHint}>
       <LoadFailed query={query} />
+      <Alerts isAdmin={isAdmin} />
       {report && (
         <>
           <dl className="storage-totals numeric">
@@ -76,9 +83,29 @@ export default function StoragePage() {
   );
 }
 
+function Alerts({ isAdmin }: { isAdmin: boolean }) {
+  const safety = useSafetySummary().data;
+  const isUnsafe = safety !== undefined && hasUnsafe(safety);
+  const alerts = (useAlerts(isAdmin).data?.items ?? [])
+    .map(fromReported)
+    // `SafetyAlert` shows those about originals with links to the videos.
+    .filter((alert) => isAboutStorage(alert) && !(isUnsafe && alert.key.startsWith("ReelmeshOriginals")));
+  if (alerts.length === 0 && !isUnsafe) return null;
+  return (
+    <section className="alerts" aria-label={NODES.alerts}>
+      {alerts.map((alert) => (
+        <AlertBox key={alert.key} alert={alert} />
+      ))}
+      {safety && <SafetyAlert summary={safety} />}
+    </section>
+  );
+}
+
 function Nodes({ nodes }: { nodes: readonly Node[] }) {
-  const detail = ({ is_online, disk }: Node) =>
-    is_online ? disk && NODES.free(bytes(disk.free_bytes), bytes(disk.total_bytes)) : NODES.offline;
+  const detail = ({ is_online, disk }: Node) => {
+    const space = disk && usableSpace(disk.total_bytes, disk.free_bytes, disk.reserve_bytes);
+    return is_online ? space && NODES.free(bytes(space.free), bytes(space.total)) : NODES.offline;
+  };
   const forecast = ({ disk, full_at, growth_bytes_per_day: growth }: Node) => {
     if (disk && disk.free_bytes <= disk.reserve_bytes) return <span className="bad">{S.fullNow}</span>;
     return full_at && growth ? S.fullAt(dayText(full_at), bytes(growth)) : S.noEstimate;
@@ -154,7 +181,7 @@ function Archives({ archives, report }: { archives: readonly ArchiveInfo[]; repo
     [is_cold && S.cold, details?.is_retained && S.retained, details?.site].filter(Boolean).join(" · ");
   const status = ({ is_available, details }: ArchiveInfo) =>
     is_available && !details?.problems.length ? (
-      NODES.up
+      S.available
     ) : (
       <Notes tone="warn" notes={[!is_available && S.unavailable, ...(details?.problems ?? [])]} />
     );

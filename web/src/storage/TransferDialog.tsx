@@ -16,6 +16,8 @@ import { Failure, Notes } from "./Notes";
 import { STORAGE as S } from "./strings";
 
 const POLL_MS = 1500;
+/** Longer lists of skipped files start collapsed. */
+const SKIPPED_OPEN_MAX = 5;
 const STATES = ["queued", "copying", "waiting", "restoring", "archived", "copied", "damaged"] as const;
 
 const total = ({ files, bytes: size }: OriginalsChange["changed"]) => S.files(files, bytes(size));
@@ -26,6 +28,7 @@ interface TransferDialogProps {
   name: string;
   archives: readonly ArchiveInfo[];
   isManager: boolean;
+  omitsVersions: boolean;
   onClose: () => void;
 }
 
@@ -60,6 +63,9 @@ export default function TransferDialog(props: TransferDialogProps) {
   const isStarted = start.isSuccess;
   const canStart =
     Boolean(plan.data?.changed.files) && !plan.isFetching && !start.isPending && !stop.isPending;
+  // The error code is the same for every missing permission.
+  const needsManager = isRestore && plan.error?.message.startsWith("Only managers");
+  const planError = needsManager ? new Error(S.coldNeedsManager) : plan.error;
   const submit = (event: FormEvent) => {
     event.preventDefault();
     if (isStarted) onClose();
@@ -70,6 +76,7 @@ export default function TransferDialog(props: TransferDialogProps) {
       <form className="form-stack" onSubmit={submit}>
         <p className="storage-name">{props.name}</p>
         {!isStarted && <p className="hint">{S.hints[direction]}</p>}
+        {!isStarted && <Notes tone="warn" notes={[props.omitsVersions && S.omitsVersions]} />}
         {!isStarted && !isRestore && (
           <>
             <ArchiveField archives={archives} value={archive} onChange={setArchive} />
@@ -79,7 +86,7 @@ export default function TransferDialog(props: TransferDialogProps) {
         <div className="storage-result" role="status">
           {!isStarted && plan.isPending && S.calculating}
           {!isStarted && plan.data && <Plan plan={plan.data} direction={direction} />}
-          {isStarted && (status.data?.is_working === false ? S.finished : S.inBackground)}
+          {isStarted && outcome(status.data)}
         </div>
         {!isStarted && plan.data && plan.data.cold_bytes > 0 && (
           <Choice key={plan.data.cold_bytes} label={S.confirmCold(bytes(plan.data.cold_bytes))} required />
@@ -87,7 +94,7 @@ export default function TransferDialog(props: TransferDialogProps) {
         {status.data && (isStarted || status.data.is_working) && (
           <Progress status={status.data} direction={direction} />
         )}
-        <Failure error={start.error ?? stop.error ?? plan.error ?? status.error} />
+        <Failure error={start.error ?? stop.error ?? planError ?? status.error} />
         <div className="dialog-actions">
           {props.isManager && status.data?.is_working && !start.isPending && (
             <button className="button" type="button" onClick={() => stop.isPending || stop.mutate()}>
@@ -107,6 +114,11 @@ export default function TransferDialog(props: TransferDialogProps) {
       </form>
     </Dialog>
   );
+}
+
+function outcome(status: OriginalsStatus | undefined): string {
+  if (!status || status.is_working) return S.inBackground;
+  return status.damaged.files + status.waiting.files > 0 ? S.needsAttention : S.finished;
 }
 
 function useStatus(selection: OriginalSelection, archive: string | null) {
@@ -165,7 +177,7 @@ function Plan({ plan, direction }: { plan: OriginalsChange; direction: Direction
       />
       <Notes tone="warn" notes={[...plan.kept_because.map(waitText), plan.has_room === false && S.noRoom]} />
       {skipped.files > 0 && (
-        <details>
+        <details open={skipped.files <= SKIPPED_OPEN_MAX}>
           <summary className="warn">{S.skipped(total(skipped))}</summary>
           <Notes tone="hint" notes={plan.skipped_files.map((it) => `${it.filename}: ${it.reason}`)} />
         </details>

@@ -10,7 +10,8 @@ import { Choice } from "../ui/Field";
 import { DialogActions } from "../ui/FormDialog";
 import { ProgressBar } from "../ui/ProgressBar";
 import { Table } from "../ui/Table";
-import { UNCACHED, type Verification, type VerifyTarget } from "./api";
+import { UNCACHED, useArchives, type Verification, type VerifyTarget } from "./api";
+import { avoidsCold } from "./figures";
 import { Failure, Notes } from "./Notes";
 import { STORAGE as S } from "./strings";
 
@@ -26,7 +27,8 @@ interface VerifyDialogProps {
 }
 
 export default function VerifyDialog({ target, name, isManager, onClose }: VerifyDialogProps) {
-  const [readsArchives, setReadsArchives] = useState("archive" in target);
+  const archives = useArchives(isManager);
+  const [choice, setChoice] = useState("selection" in target ? null : "archive" in target);
   const post = (options: object) =>
     request<Verification>("POST", "/originals/verify", { body: { ...target, ...options } });
   const dryRun = useQuery({
@@ -34,7 +36,11 @@ export default function VerifyDialog({ target, name, isManager, onClose }: Verif
     queryKey: ["verification", target],
     queryFn: () => post({ dry_run: true, include_archives: isManager }),
   });
-  const start = useMutation({ mutationFn: () => post({ include_archives: readsArchives }) });
+  const start = useMutation({
+    mutationFn: (include_archives: boolean) => post({ include_archives }),
+    // Keeps the default from changing while the results arrive.
+    onMutate: (reads) => setChoice(reads),
+  });
   const started = start.data ?? dryRun.data;
   const latest = useQuery({
     ...UNCACHED,
@@ -47,26 +53,30 @@ export default function VerifyDialog({ target, name, isManager, onClose }: Verif
   const run = latest.data ?? started;
   const isBusy = !run || start.isPending || (!run.dry_run && !run.is_finished && !latest.error);
   const archiveBytes = dryRun.data?.archive_bytes ?? 0;
+  const hasArchived = archiveBytes > 0 || Boolean(run?.copies.some(({ archive }) => archive !== null));
+  const readsArchives = choice ?? (isManager && run !== undefined && avoidsCold(run, archives));
   return (
     <Dialog title={S.titles.verify} onClose={onClose} wide>
       <p className="storage-name">{name}</p>
       <p className="hint">{S.hints.verify}</p>
-      {archiveBytes > 0 && (
+      {hasArchived && !isManager && <p className="hint">{S.archivesNeedManager}</p>}
+      {hasArchived && isManager && (
         <Choice
           label={S.readArchives(bytes(archiveBytes))}
           checked={readsArchives}
           disabled={isBusy || "archive" in target}
-          onChange={() => setReadsArchives(!readsArchives)}
+          onChange={() => setChoice(!readsArchives)}
         />
       )}
       {run && <Results run={run} />}
+      {isManager && hasArchived && start.data && !start.variables && <p className="hint">{S.archivesNotRead}</p>}
       <Failure error={start.error ?? dryRun.error ?? latest.error} />
       <DialogActions close={ACCESS.close} onClose={onClose}>
         <button
           className="button button-primary"
           type="button"
           aria-disabled={isBusy}
-          onClick={() => isBusy || start.mutate()}
+          onClick={() => isBusy || start.mutate(readsArchives)}
         >
           {S.buttons.verify}
         </button>
@@ -95,7 +105,7 @@ function Results({ run }: { run: Verification }) {
               tone="hint"
               notes={[oldest !== null && S.oldest(dayAndTime(oldest)), never > 0 && S.never(never)]}
             />
-            <Notes tone="warn" notes={[run.error ?? false]} />
+            <Notes tone="warn" notes={[run.error ?? false, results.damaged > 0 && S.afterDamage, results.offline > 0 && S.afterOffline]} />
           </>
         )}
       </div>

@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
+import { dayAndTime } from "../lib/format";
 import { parseView } from "../library/search/viewUrl";
-import type { OriginalsStatus } from "./api";
-import { linePoints, progressPermille, selectionOf } from "./figures";
+import type { ArchiveInfo, OriginalsStatus, Verification } from "./api";
+import { avoidsCold, linePoints, progressPermille, selectionOf, withLocalDates } from "./figures";
 
 test("a view selects its place, and searches only if it has other filters", () => {
   const of = (query: string) => selectionOf(parseView(query));
@@ -17,6 +18,20 @@ test("progress counts only the files that move in its direction", () => {
   const status = { ...Object.fromEntries(totals), transferred_bytes: 50 } as OriginalsStatus;
   expect(progressPermille(status, "archive")).toBe(550);
   expect(progressPermille(status, "restore")).toBe(1000);
+});
+
+test("a verification reads archives by default only if none of its copies can be cold", () => {
+  const archives = ["nas", "tape"].map((name) => ({ name, is_cold: name === "tape" }) as ArchiveInfo);
+  const run = (archive: string, files = 1) => ({ copies: [{ archive }], total: { files } }) as Verification;
+  expect(avoidsCold(run("nas"), archives)).toBe(true);
+  expect(avoidsCold(run("tape"), archives)).toBe(false);
+  expect(avoidsCold(run("nas", 2), archives)).toBe(false);
+  expect(avoidsCold(run("nas"), [])).toBe(false);
+});
+
+test("timestamps in notes become local times", () => {
+  const time = "2026-11-24T12:00:00.123Z";
+  expect(withLocalDates(`Since ${time}.`)).toBe(`Since ${dayAndTime(time)}.`);
 });
 
 test("the chart places samples by time, and handles an empty cluster", () => {

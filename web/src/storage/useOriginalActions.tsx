@@ -16,6 +16,8 @@ export interface Originals {
   /** Whether some are on the nodes, and whether some are only in archives. Leave these out if they are unknown. */
   hasLocal?: boolean;
   hasArchived?: boolean;
+  /** Whether a video has other versions that may not be selected. */
+  omitsVersions?: boolean;
 }
 
 /** `items` lists only the actions that the role allows. The caller renders `dialog`. */
@@ -48,7 +50,7 @@ export function useOriginalActions(originals: Originals) {
       {open.action === "verify" ? (
         <VerifyDialog {...shared} target={{ selection: open.selection }} />
       ) : (
-        <TransferDialog {...shared} direction={open.action} selection={open.selection} archives={archives} />
+        <TransferDialog {...shared} direction={open.action} selection={open.selection} archives={archives} omitsVersions={open.omitsVersions ?? false} />
       )}
     </Suspense>
   );

@@ -8,7 +8,9 @@ import { orderClips, clipUrl, deleteClip, renameClip, renderClip } from "./api";
 import type { Clip, ClipStatus, Video } from "../../api/types";
 import { Chip, type Tone } from "../../ui/StateChip";
 import { bytes, percent } from "../../lib/format";
+import { totalBytes } from "../../library/parts";
 import { moveToTrash } from "../../library/trash/moveToTrash";
+import { STORAGE } from "../../storage/strings";
 import { notify } from "../../ui/notify";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
 import { SUBCLIPS } from "./strings";
@@ -93,6 +95,9 @@ export default function Subclips({ video, editor, player, label }: SubclipsProps
         {announcement}
       </span>
       <div className="panel-scroll">
+        {can.edit && video.archive?.is_cold && (
+          <p className="panel-empty hint">{STORAGE.renderRestores(bytes(totalBytes(video)))}</p>
+        )}
         {can.edit && isArranged && (
           <button
             className="button button-small button-quiet"

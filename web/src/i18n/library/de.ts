@@ -384,7 +384,7 @@ export default {
     purgeLabel: (name) => `Endgültig löschen: ${name}`,
     purgeTitle: (name) => `${name} endgültig löschen?`,
     purgeHint:
-      "Das Original und alle daraus gerenderten Dateien werden gelöscht. Das lässt sich nicht rückgängig machen.",
+      "Das Original und alle daraus gerenderten Dateien werden gelöscht. Das gilt auch für Kopien in Archiven, sofern das Archiv gelöschte Dateien nicht behält. Das lässt sich nicht rückgängig machen.",
     videos: "Videos",
     quoted: (text) => `„${text}“`,
     reply: "Antwort",
@@ -399,7 +399,7 @@ export default {
     purgedItems: (number) => `${n(number, "Element", "Elemente")} endgültig gelöscht.`,
     skipped: (number) => `${n(number, "Element ist", "Elemente sind")} noch im Papierkorb.`,
     purgeItemsHint:
-      "Die Originale und alle daraus gerenderten Dateien werden gelöscht. Das lässt sich nicht rückgängig machen.",
+      "Die Originale und alle daraus gerenderten Dateien werden gelöscht. Das gilt auch für Kopien in Archiven, sofern das Archiv gelöschte Dateien nicht behält. Das lässt sich nicht rückgängig machen.",
     purgeCommentsHint:
       "Die Kommentare werden samt Antworten und Zeichnungen gelöscht. Das lässt sich nicht rückgängig machen.",
     purgeOthersHint: "Dies kann nicht rückgängig gemacht werden. Es werden keine Videos gelöscht.",

@@ -380,7 +380,7 @@ export default {
     purgeLabel: (name) => `Supprimer définitivement : ${name}`,
     purgeTitle: (name) => `Supprimer ${name} définitivement ?`,
     purgeHint:
-      "L’original et tous les fichiers générés à partir de celui-ci seront supprimés. Cette action est irréversible.",
+      "L’original et tous les fichiers générés à partir de celui-ci seront supprimés. Les copies en archive le seront aussi, sauf si l’archive conserve les fichiers supprimés. Cette action est irréversible.",
     videos: "Vidéos",
     quoted: (text) => `« ${text} »`,
     reply: "Réponse",
@@ -395,7 +395,7 @@ export default {
     purgedItems: (number) => `${n(number, "élément supprimé", "éléments supprimés")} définitivement.`,
     skipped: (number) => `${n(number, "élément est", "éléments sont")} encore dans la corbeille.`,
     purgeItemsHint:
-      "Les originaux et tous les fichiers générés à partir de ceux-ci seront supprimés. Cette action est irréversible.",
+      "Les originaux et tous les fichiers générés à partir de ceux-ci seront supprimés. Les copies en archive le seront aussi, sauf si l’archive conserve les fichiers supprimés. Cette action est irréversible.",
     purgeCommentsHint:
       "Les commentaires seront supprimés avec leurs réponses et leurs dessins. Cette action est irréversible.",
     purgeOthersHint: "Cette action est irréversible. Aucune vidéo n’est supprimée.",

@@ -87,6 +87,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
     name,
     role: allowed.edit && originals.length > 0 ? (allowed.move ? "manager" : "editor") : null,
     hasArchived: originals.some(isArchived),
+    omitsVersions: originals.some(({ versions }) => versions > 1),
   });
 
   // Preloaded, so that text typed right after T goes into the dialog.

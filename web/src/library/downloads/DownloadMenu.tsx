@@ -17,6 +17,7 @@ import { notify } from "../../ui/notify";
 import { downloadArchive, originalUrl } from "../api";
 import { filesOf, totalBytes } from "../parts";
 import { Mp4Files } from "./Mp4Files";
+import { OriginalLink } from "./OriginalLink";
 
 export interface StillProps {
   video: Video;
@@ -76,7 +77,7 @@ function Original({ video }: { video: Video }) {
       {isSpanned ? (
         <AllFiles video={video} />
       ) : (
-        <a className="download" href={originalUrl(video.id)} download={video.sequence ? "" : video.filename}>
+        <OriginalLink className="download" id={video.id} download={video.sequence ? "" : video.filename}>
           <Icon name="download" />
           <span>
             {VIDEO.original}
@@ -85,7 +86,7 @@ function Original({ video }: { video: Video }) {
             </span>
           </span>
           <span className="hint numeric">{bytes(video.size_bytes)}</span>
-        </a>
+        </OriginalLink>
       )}
       <a className="download" href={`${originalUrl(video.id)}.mhl`} download>
         <Icon name="download" />

@@ -15,7 +15,7 @@ import { FACTS as F } from "./factStrings";
 import { VIDEO } from "../../playback/video-page/strings";
 import { describeColour } from "./colour";
 import { Copies } from "../originals/Copies";
-import { originalUrl } from "../api";
+import { OriginalLink } from "../downloads/OriginalLink";
 import { filesOf, totalBytes, type VideoFile } from "../parts";
 import { timecodeAt } from "../../playback/timecode";
 
@@ -115,9 +115,9 @@ function Files({ files, isCold }: { files: readonly VideoFile[]; isCold: boolean
           {isCold ? (
             filename
           ) : (
-            <a href={originalUrl(id)} download={filename}>
+            <OriginalLink id={id} download={filename}>
               {filename}
-            </a>
+            </OriginalLink>
           )}{" "}
           <span className="hint">{bytes(size_bytes)}</span>
         </li>

@@ -2,7 +2,7 @@
 
 import { useQuery } from "@tanstack/react-query";
 import type { CardFile, Video } from "../../api/types";
-import { originalUrl } from "../api";
+import { OriginalLink } from "../downloads/OriginalLink";
 import { bytes } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { CARD } from "./cardStrings";
@@ -56,9 +56,9 @@ function Sidecar({ file: { id, path, size_bytes, status }, isCold }: { file: Car
       ) : status && status !== "kept" ? (
         <Link to={`/videos/${id}`}>{nameOf(path)}</Link>
       ) : (
-        <a href={originalUrl(id)} download={nameOf(path)}>
+        <OriginalLink id={id} download={nameOf(path)}>
           {nameOf(path)}
-        </a>
+        </OriginalLink>
       )}{" "}
       <span className="hint">{bytes(size_bytes)}</span>
     </div>

@@ -1,6 +1,6 @@
 // The grid layout, and the size of its tiles, which is kept in the browser.
 
-import { useCallback, useState } from "react";
+import { useCallback, useMemo, useState } from "react";
 import { gridLayout } from "../../lib/virtualRows";
 import { Browser, type ListingProps } from "./Browser";
 import { CardSkeleton, VideoCard } from "./VideoCard";
@@ -29,8 +29,9 @@ export function useTileSize() {
   return [size, choose] as const;
 }
 
-export function Grid({ size, ...listing }: ListingProps & { size: number }) {
+export function Grid({ size, showsBytes, ...listing }: ListingProps & { size: number; showsBytes: boolean }) {
   const minimumPx = TILE_SIZES_PX[size] ?? 250;
+  const options = useMemo(() => ({ minimumPx, showsBytes }), [minimumPx, showsBytes]);
   const layoutFor = useCallback(
     (width: number, text: number) =>
       width < 480
@@ -45,7 +46,7 @@ export function Grid({ size, ...listing }: ListingProps & { size: number }) {
       layoutFor={layoutFor}
       Item={VideoCard}
       Skeleton={CardSkeleton}
-      options={minimumPx}
+      options={options}
     />
   );
 }

@@ -18,7 +18,7 @@ const layoutFor = (width: number, text: number) => ({
 });
 
 export default function List({ sort, onSort, ...listing }: ListProps) {
-  const { columns, template } = useColumns();
+  const { columns, template } = useColumns(sort.endsWith("size"));
   return (
     <div style={{ "--columns": template } as CSSProperties}>
       <ListHead columns={columns} sort={sort} onSort={onSort} />

@@ -1,10 +1,11 @@
 // One video in the grid.
 
 import { lazy, Suspense, useState, type PointerEvent } from "react";
-import { ago, grouped } from "../../lib/format";
+import { ago, bytes, grouped } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { loadVideoPage } from "../../playback/video-page/load";
 import { waitingText } from "../../render/waiting";
+import { totalBytes } from "../parts";
 import { LIBRARY } from "../strings";
 import { STATUS_WORDS } from "../../ui/statusStrings";
 import { Poster } from "./Poster";
@@ -21,8 +22,10 @@ import { bestMatch, durationOf, resultUrl } from "./summary";
 
 const Scrub = lazy(() => import("./Scrub"));
 
-/** `options` is the minimum width of a tile. */
-export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }: ItemProps<number>) {
+type CardProps = ItemProps<{ minimumPx: number; showsBytes: boolean }>;
+
+export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }: CardProps) {
+  const { minimumPx, showsBytes } = options;
   // Hover scrubbing, only with a mouse: a finger scrolls the page.
   const [position, setPosition] = useState<number | null>(null);
   const scrub = (event: PointerEvent<HTMLElement>) => {
@@ -38,7 +41,7 @@ export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }
   const note =
     waitingText(video, nowMs) ||
     (status !== "uploading" && at_work.length > 0 ? LIBRARY.activeNodes(at_work) : "");
-  const facts = [sequenceSummary(video), project, ago(video.created_at, nowMs)];
+  const facts = [showsBytes && bytes(totalBytes(video)), sequenceSummary(video), project, ago(video.created_at, nowMs)];
   return (
     <Link
       className="card"
@@ -53,7 +56,7 @@ export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }
             <span>{error.message}</span>
           </span>
         ) : (
-          <Poster video={video} sizes={options > 250 ? `${options * 1.3}px` : CARD_SIZES} eager={index < 2} />
+          <Poster video={video} sizes={minimumPx > 250 ? `${minimumPx * 1.3}px` : CARD_SIZES} eager={index < 2} />
         )}
         {position !== null && video.status === "ready" && video.sprites_url && (
           <Suspense fallback={null}>

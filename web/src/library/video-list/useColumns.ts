@@ -40,9 +40,9 @@ export function useChosenColumns(): readonly Column[] {
 }
 
 /** The columns that are shown, and their `grid-template-columns`. */
-export function useColumns() {
+export function useColumns(isBySize: boolean) {
   const all = useChosenColumns();
-  // Must match `list.css`: each video has two lines there, with its status and length in the second one.
+  // Must match `list.css`: each video has two lines there, with its status and length or size in the second one.
   const isPhone = useMedia("(max-width: 560px)");
   const [width, setWidth] = useState(pageWidth);
   const [text, setText] = useState(1);
@@ -56,7 +56,8 @@ export function useColumns() {
     return () => removeEventListener("resize", measure);
   }, []);
   return useMemo(() => {
-    const columns: Column[] = isPhone ? ["state", "duration"] : fitting(all, width, text);
+    const wanted: readonly Column[] = isBySize ? [...all.filter((it) => it !== "size"), "size"] : all;
+    const columns: Column[] = isPhone ? ["state", isBySize ? "size" : "duration"] : fitting(wanted, width, text);
     return { columns, template: templateOf(columns, width, text) };
-  }, [all, isPhone, width, text]);
+  }, [all, isBySize, isPhone, width, text]);
 }
