@@ -260,13 +260,13 @@ await steps.run("`originals verify` repairs a copy on a node", [restored], async
   assertIsSource(blob, SMALL);
 });
 
-await steps.run("uploading a card again replaces a file whose copies are all damaged", [], async () => {
+await steps.run("uploading a card again repairs a file whose copies are all damaged", [], async () => {
   const path = "B001/data.bin";
   writeInFolder(source(path), randomBytes(MIB));
   const upload = async (option) => {
     const events = await cli("upload", option, source("B001"));
-    // A sidecar file gets a new ID when it is sent again.
-    ids[path] = events.findLast(({ event }) => event === "uploaded").video;
+    const { video } = events.findLast(({ event }) => event === "uploaded");
+    assert.equal(video, (ids[path] ??= video), "the file keeps its ID");
     return events;
   };
   await upload("--wait-safe");
@@ -279,6 +279,25 @@ await steps.run("uploading a card again replaces a file whose copies are all dam
     if (option === "--wait-safe") for (const blob of await blobsOf(path)) assertIsSource(blob, path);
   }
   await assertOnAllNodes([path]);
+});
+
+await steps.run("uploading a card again repairs undetected damage in the bucket", [], async () => {
+  const path = "C001/index.bin";
+  // The whole file is in the sample that identifies its card.
+  writeInFolder(source(path), randomBytes(1000));
+  const upload = async () => {
+    const events = await cli("upload", "--wait-safe", source("C001"));
+    return [events.findLast(({ event }) => event === "uploaded").video, events.at(-1).card];
+  };
+  const first = await upload();
+  ids[path] = first[0];
+  await archive("bucket", "--card", "C001");
+  await assertFreed([path]);
+  const file = join(await downloadFromBucket(`Library/${path}`), "index.bin");
+  damage(file);
+  await store.rclone("copyto", "--ignore-times", file, `store:archive/studio/Library/${path}`);
+  assert.deepEqual(await upload(), first);
+  await untilPasses(async () => assertIsSource(join(await downloadFromBucket(`Library/${path}`), "index.bin"), path));
 });
 
 const frozen = await steps.run("a video moves to the cold folder", [uploaded], async () => {

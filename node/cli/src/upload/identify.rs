@@ -1,6 +1,6 @@
 //! Asks a node which card a folder belongs to.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::path::Path;
 
@@ -83,6 +83,9 @@ pub(super) async fn identify(
     for path in &found.unreachable_paths {
         stored.remove(path.as_str());
     }
+    // The node leaves out the recordings that it found damaged, or couldn't compare.
+    let matched: BTreeSet<&str> = found.stored_paths.iter().map(String::as_str).collect();
+    stored.retain(|path, _| !is_recording(path) || matched.contains(path));
     if finds_stored && !found.stored_paths.is_empty() {
         for item in &mut folder.items {
             item.stored =

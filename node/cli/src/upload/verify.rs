@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use protocol::http::storage::originals::OriginalSelection;
-use protocol::http::storage::verify::{CopyResult, VerifyOriginals};
+use protocol::http::storage::verify::{CopyResult, Verification, VerifyOriginals};
 use protocol::id::VideoId;
 use serde_json::json;
 
@@ -12,12 +12,12 @@ use crate::progress::Bars;
 use crate::storage::verify::{start, wait};
 use crate::{Error, Kind, table};
 
-/// Files per verification, so that its list of problems is complete.
+/// Files per verification, so that its lists of copies are usually complete.
 const BATCH: usize = 100;
 
-/// Verifies and repairs the copies of `videos`, and returns those that stay damaged. A copy that
-/// can't be read is an error if `is_required`, and a warning otherwise.
-pub(super) async fn damaged(
+/// Verifies and repairs the nodes' copies of `videos`, and returns those that must be sent again.
+/// A copy that can't be read is an error if `is_required`, and a warning otherwise.
+pub(super) async fn to_send(
     client: &Client,
     bars: &Bars,
     videos: &[VideoId],
@@ -25,7 +25,7 @@ pub(super) async fn damaged(
 ) -> Result<BTreeSet<VideoId>, Error> {
     let files = table::count(videos.len() as u64, "file");
     bars.say(&format!("Verifying the stored copies of {files}"));
-    let (mut damaged, mut failure) = (BTreeSet::new(), None);
+    let (mut found, mut failure) = (BTreeSet::new(), None);
     for batch in videos.chunks(BATCH) {
         let request = VerifyOriginals {
             selection: Some(OriginalSelection {
@@ -41,9 +41,8 @@ pub(super) async fn damaged(
                 if state.results.offline > 0 {
                     failure = Some("a node with a copy is offline".to_owned());
                 }
-                let copies = state.problems.into_iter();
-                let copies = copies.filter(|copy| copy.result == CopyResult::Damaged);
-                damaged.extend(copies.filter_map(|copy| copy.video));
+                let videos = batch.iter().copied();
+                found.extend(videos.filter(|video| must_send(&state, *video)));
             }
             Err(error) => failure = Some(error.to_string()),
         }
@@ -56,5 +55,53 @@ pub(super) async fn damaged(
         Some(why) => bars.warn(&format!("Not all stored copies could be verified: {why}")),
         None => {}
     }
-    Ok(damaged)
+    Ok(found)
+}
+
+/// Whether no intact copy of `video` was read, and it has a damaged copy or one in an archive.
+///
+/// Archives aren't read here, because that needs a manager and they can be cold. A node that
+/// receives an archived file keeps it until the archives have checked their copies.
+fn must_send(state: &Verification, video: VideoId) -> bool {
+    let listed = state.copies.iter().chain(&state.problems);
+    let copies: Vec<_> = listed.filter(|copy| copy.video == Some(video)).collect();
+    let has = |result| copies.iter().any(|copy| copy.result == result);
+    if has(CopyResult::Intact) || has(CopyResult::Repaired) {
+        return false;
+    }
+    let is_truncated = (state.copies.len() as u64) < state.done.files;
+    has(CopyResult::Damaged)
+        || copies.iter().any(|copy| copy.archive.is_some())
+        || (is_truncated && state.results.not_read > 0)
+}
+
+#[cfg(test)]
+mod tests {
+    use protocol::http::storage::verify::VerifiedCopy;
+
+    use super::*;
+
+    #[test]
+    fn a_file_is_sent_unless_an_intact_copy_was_read() {
+        let video: VideoId = "01a2c3be-5d9f-71e3-87a3-872e938b9ea1".parse().unwrap();
+        let is_sent = |on_node: Option<CopyResult>, in_archive: Option<CopyResult>| {
+            let mut state = Verification::default();
+            for (result, archive) in [(on_node, None), (in_archive, Some("nas".to_owned()))] {
+                let Some(result) = result else { continue };
+                state.add(VerifiedCopy {
+                    video: Some(video),
+                    archive,
+                    result,
+                    ..VerifiedCopy::default()
+                });
+            }
+            must_send(&state, video)
+        };
+        let (intact, damaged) = (Some(CopyResult::Intact), Some(CopyResult::Damaged));
+        assert!(is_sent(None, Some(CopyResult::NotRead)));
+        assert!(is_sent(damaged, None));
+        assert!(!is_sent(intact, damaged));
+        // In-place media has no copies.
+        assert!(!is_sent(None, None));
+    }
 }

@@ -379,8 +379,8 @@ impl Handle {
     }
 
     /// Whether an earlier upload of the same file is obsolete: its video was deleted, its original
-    /// is damaged, lost or unreachable, it was aborted or finished on another node, or it is a
-    /// superseded pack.
+    /// is damaged, lost, unreachable or only in archives, it was aborted or finished on another
+    /// node, or it is a superseded pack.
     async fn is_stale(&self, live: &ActiveUpload) -> Result<bool, Error> {
         let catalogue = &self.inner().catalogue;
         let (upload, video) = (live.upload(), live.video());
@@ -394,6 +394,7 @@ impl Handle {
                 found.is_none_or(|video| {
                     all.lacks_original(video)
                         || is_unreachable(video, &offline)
+                        || video.is_only_in_archives()
                         || is_superseded(all, video.id)
                 })
             }),

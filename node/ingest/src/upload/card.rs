@@ -59,7 +59,9 @@ impl Handle {
             first_chunk,
         };
         let matcher = self.matcher(stored.project);
-        if self.catalogue().level().checks_card_contents() && matcher.needs_hash(&location, file) {
+        if self.catalogue().level().checks_card_contents()
+            && Box::pin(matcher.needs_hash(&location, file)).await
+        {
             let live = Arc::clone(live);
             return blocking(move || {
                 live.change_meta(|meta| meta.deferred_location = Some(location))

@@ -163,30 +163,48 @@ impl Matcher<'_> {
         }
     }
 
-    /// Whether [`Self::destination`] needs the hash of `file`, because a recording of the same size
-    /// is at its path and can't be read. Guessing would split a card whose original is lost.
-    /// Any archived file needs it too, so that the same content doesn't replace its record.
-    pub(super) fn needs_hash(&self, location: &CardLocation, file: Incoming) -> bool {
+    /// Whether `file` needs its hash before it is added to its card, because a file of the same size
+    /// is at its path. Guessing would split a card whose recording is damaged or can't be read, or
+    /// replace the record of an unchanged sidecar file.
+    pub(super) async fn needs_hash(&self, location: &CardLocation, file: Incoming) -> bool {
         if file.blob.is_some() {
             return false;
         }
         let (offline, is_protected) = (offline_nodes(self.catalog), is_recording(&location.path));
-        let occupants: Vec<(BlobHash, bool)> = self.catalog.read(|all| {
+        let occupants: Vec<(Arc<Video>, bool)> = self.catalog.read(|all| {
             let cards = std::iter::successors(Some(location.card), |card| Some(successor(*card)));
             (cards.map(|card| stored_id(all, card, self.project)))
                 .take_while(|card| all.card(*card).is_some())
                 .filter_map(|card| file_at(all, card, &location.path))
                 .filter(|video| video.size_bytes == file.size_bytes)
-                .filter(|video| is_protected || video.is_only_in_archives())
-                .filter_map(|video| {
-                    let is_gone = all.lacks_original(&video)
-                        || video.is_only_in_archives()
-                        || is_unreachable(&video, &offline);
-                    Some((video.blob?, is_gone))
+                .map(|video| {
+                    let is_lost = all.lacks_original(&video);
+                    (video, is_lost)
                 })
                 .collect()
         });
-        (occupants.iter()).any(|(blob, is_gone)| *is_gone || self.is_out_of_reach(blob))
+        for (video, is_lost) in occupants {
+            let Some(blob) = video.blob else { continue };
+            let is_damaged =
+                is_lost || !video.damaged_copies.is_empty() || self.blobs.is_damaged(&blob);
+            let is_archived = video.is_only_in_archives()
+                || (!is_protected && video.archive_copies().next().is_some());
+            let is_needed = if is_damaged || is_archived {
+                true
+            } else if is_unreachable(&video, &offline) || self.is_out_of_reach(&blob) {
+                is_protected
+            } else if let Some(first) = file.first_chunk {
+                let is_same = self.starts_with(&video, first).await;
+                is_same.is_none_or(|is_same| is_same && !is_protected)
+            } else {
+                let ranges = sample_ranges(file.size_bytes);
+                is_protected && self.read_verified(&video, &ranges).await.is_none()
+            };
+            if is_needed {
+                return true;
+            }
+        }
+        false
     }
 
     /// Whether reading an original would probably have to wait for a node that is unreachable.
@@ -246,13 +264,15 @@ impl Matcher<'_> {
             if is_unreachable(&video, &offline) || video.is_cold() {
                 continue;
             }
-            let sample = self.read(blob, sample_ranges(file.size_bytes)).await;
-            // The size alone doesn't show that an unreadable archive has this recording.
-            if sample.is_none() && video.is_only_in_archives() {
-                continue;
-            }
-            if sample.is_some_and(|bytes| BlobHash::of(&bytes) != file.sample) {
-                return None;
+            let (ranges, sample) = (sample_ranges(file.size_bytes), file.sample);
+            let is_sample = move |bytes: &[u8]| BlobHash::of(bytes) == sample;
+            match self.has_bytes(&video, &ranges, is_sample).await {
+                Some(true) => {}
+                Some(false) => return None,
+                // The file isn't sent again only because this node is disconnected.
+                None if self.is_out_of_reach(&blob) && !video.is_only_in_archives() => {}
+                // A damaged or unreadable original is sent again.
+                None => continue,
             }
             // A lost original must be uploaded again, which repairs it.
             if is_recording(&file.path) && !self.catalog.read(|all| all.lacks_original(&video)) {
@@ -290,11 +310,56 @@ impl Matcher<'_> {
         if let Some(incoming) = file.blob {
             return incoming == blob;
         }
-        let (Some(first), Some(layout)) = (file.first_chunk, Layout::new(file.size_bytes)) else {
+        let Some(first) = file.first_chunk else {
             return false;
         };
-        let stored = self.read(blob, vec![(0, layout.length(0))]).await;
-        stored.is_some_and(|bytes| ChunkHash::of(layout, 0, &bytes) == first)
+        self.starts_with(occupant, first).await == Some(true)
+    }
+
+    /// Whether the original of `video` has this first chunk; `None` if it can't be compared.
+    async fn starts_with(&self, video: &Video, first: ChunkHash) -> Option<bool> {
+        let layout = Layout::new(video.size_bytes)?;
+        let ranges = [(0, layout.length(0))];
+        let is_first = move |bytes: &[u8]| ChunkHash::of(layout, 0, bytes) == first;
+        self.has_bytes(video, &ranges, is_first).await
+    }
+
+    /// Whether `ranges` of an original satisfy `is_expected`; `None` if they are damaged or can't be
+    /// read. Only verified bytes count as a difference. Verifying reads whole chunks, so it is done
+    /// only after a mismatch.
+    async fn has_bytes(
+        &self,
+        video: &Video,
+        ranges: &[(u64, u32)],
+        is_expected: impl Fn(&[u8]) -> bool + Send + Sync,
+    ) -> Option<bool> {
+        let blob = video.blob?;
+        match self.read(blob, ranges.to_vec()).await {
+            Some(bytes) if is_expected(&bytes) => return Some(true),
+            // In-place media may have no hashes yet.
+            Some(_) if video.is_unread() => return Some(false),
+            None if !self.blobs.contains(&blob) => return None,
+            _ => {}
+        }
+        let bytes = self.read_verified(video, ranges).await?;
+        Some(is_expected(&bytes))
+    }
+
+    /// Reads `ranges` of an original from an intact copy, and reports the damaged copies it finds.
+    async fn read_verified(&self, video: &Video, ranges: &[(u64, u32)]) -> Option<Vec<u8>> {
+        let blob = video.blob?;
+        let remote = self.remote.filter(|_| !self.catalog.is_disconnected());
+        let fetcher = match remote {
+            Some(remote) => remote.clone(),
+            None => blob::Fetcher::alone(self.blobs.clone(), self.catalog.clone()),
+        };
+        let read = Box::pin(async {
+            let original = fetcher.open(blob, video.size_bytes).await?;
+            original.verified_ranges(ranges).await
+        });
+        read.await
+            .inspect_err(|error| warn!(%blob, %error, "cannot verify an original to identify a card"))
+            .ok()
     }
 
     async fn read(&self, blob: BlobHash, ranges: Vec<(u64, u32)>) -> Option<Vec<u8>> {

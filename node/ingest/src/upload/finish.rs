@@ -5,6 +5,7 @@
 use std::sync::Arc;
 
 use catalog::access::caller::Caller;
+use catalog::archive::{ArchiveCommand, FILES_AT_ONCE};
 use catalog::cluster::membership::{AddCopy, ClusterCommand};
 use catalog::command::CompleteUpload;
 use catalog::{Catalog, Command};
@@ -39,6 +40,7 @@ pub(super) async fn finish(
     check_hash(hash, expected)?;
     adopt(handle, live, hash).await?;
     handle.promote(live).await?;
+    verify_archived(handle, live.video(), hash).await?;
     if !repair_unreachable(handle, live, hash).await? {
         handle.file_deferred(live, hash).await?;
         announce(handle, live, hash).await?;
@@ -114,6 +116,24 @@ async fn adopt(handle: &Handle, live: &Arc<ActiveUpload>, hash: BlobHash) -> Res
     .await
 }
 
+/// Has the archives verify the originals that the upload of `own` repeats. Otherwise the new copy
+/// could be removed at once, in favour of a copy that was damaged after its last verification.
+async fn verify_archived(handle: &Handle, own: VideoId, blob: BlobHash) -> Result<(), Error> {
+    let archived: Vec<VideoId> = handle.replica().read(|all| {
+        let project = all.video(own).map(|video| video.project);
+        let videos = all.originals_of_blob(&blob);
+        videos
+            .filter(|video| Some(video.project) == project && video.is_only_in_archives())
+            .map(|video| video.id)
+            .collect()
+    });
+    for batch in archived.chunks(FILES_AT_ONCE) {
+        let verify = Command::Archive(ArchiveCommand::Verify(batch.to_vec(), None));
+        handle.try_propose(Caller::Node, verify).await?;
+    }
+    Ok(())
+}
+
 /// Gives a copy to the videos whose original is `blob` and is only on offline nodes. If the upload
 /// is a file that its card already has, that video replaces the upload's own, and this returns true.
 async fn repair_unreachable(
@@ -155,7 +175,8 @@ async fn repair_unreachable(
 }
 
 /// The video with this content at the card path that an upload is waiting to get. `None` if users
-/// have already worked with the upload's own video. The catalogue itself repairs a lost original.
+/// have already worked with the upload's own video. The catalogue itself repairs a lost original,
+/// but a sidecar file would be replaced on its card before that.
 fn same_file_on_card(catalog: &Catalog, meta: &Meta, blob: BlobHash) -> Option<VideoId> {
     let (location, own) = (meta.deferred_location.as_ref()?, catalog.video(meta.video)?);
     let card = stored_id(catalog, location.card, own.project);
@@ -166,8 +187,9 @@ fn same_file_on_card(catalog: &Catalog, meta: &Meta, blob: BlobHash) -> Option<V
         && own.fields.is_empty()
         && own.annotation.is_empty()
         && !catalog.has_user_work(own.id);
+    let takes_copy = file.is_sidecar() || !catalog.lacks_original(&file);
     // After a crash, the upload may already point to the card's video.
-    (file.id == own.id || (is_unused && !catalog.lacks_original(&file))).then_some(file.id)
+    (file.id == own.id || (is_unused && takes_copy)).then_some(file.id)
 }
 
 /// Records the complete upload in the catalogue, or else as a pending item.

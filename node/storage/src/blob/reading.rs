@@ -129,6 +129,38 @@ impl Original {
         Ok(chunks.stream(range, is_whole && !self.is_unread).boxed())
     }
 
+    /// Reads ranges, given as offsets and lengths, and verifies the chunks that they are in. Unlike
+    /// [`Self::bytes`], it never reads the whole file. Damage is reported.
+    ///
+    /// # Errors
+    /// No intact copy of a chunk can be read, or the chunk hashes are unknown.
+    pub async fn verified_ranges(&self, ranges: &[(u64, u32)]) -> Result<Vec<u8>, Error> {
+        let mut hashes = self.hashes().await;
+        if hashes.is_none() {
+            hashes = self.fetcher.hashes_of(self.hash).await?;
+        }
+        let hashes = hashes.filter(|_| !self.is_unread).ok_or(Error::Unread)?;
+        let chunks = Chunks {
+            fetcher: self.fetcher.clone(),
+            hash: self.hash,
+            layout: hashes.layout(),
+            file: self.file.clone(),
+            hashes: Some(hashes),
+        };
+        let mut bytes = Vec::new();
+        for &(offset, length) in ranges {
+            if length == 0 {
+                continue;
+            }
+            let range = offset..offset + u64::from(length);
+            let mut parts = chunks.clone().stream(range, false).boxed();
+            while let Some(part) = parts.next().await {
+                bytes.extend_from_slice(&part?);
+            }
+        }
+        Ok(bytes)
+    }
+
     async fn hashes(&self) -> Option<Arc<ChunkHashes>> {
         let (store, hash, size_bytes) = (self.fetcher.store().clone(), self.hash, self.size_bytes);
         blocking(move || store.chunk_hashes(&hash, size_bytes)).await

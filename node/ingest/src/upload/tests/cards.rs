@@ -1,7 +1,13 @@
 //! Tests of camera cards, which are uploaded as whole folders.
 
+use std::os::unix::fs::PermissionsExt as _;
+
+use catalog::Command;
+use catalog::cluster::membership::ClusterCommand;
+use catalog::placement::MarkDamaged;
 use node_base::card_manifest::id_of_key;
 use node_base::card_manifest::{CardManifest, ManifestFile};
+use node_storage::blob::fixture::{announce, propose};
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::upload::card::CardLocation;
 use testkit::samples;
@@ -137,6 +143,38 @@ async fn a_card_is_identified_by_its_recordings() {
     let unrelated = upload_card(&node, &[("C9.MP4", "nine")], false).await;
     assert!(second != card && unrelated != card && unrelated != second);
     assert_eq!(files_of(&world, card), before);
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn damaged_files_are_repaired_on_their_card() {
+    let world = World::new();
+    let node = world.start();
+    propose(&world.catalogue, announce(NodeId(1), "")).await;
+    let files = [("C1.MP4", "one"), ("C1.XML", "two")];
+    let blobs = files.map(|(_, content)| BlobHash::of(content.as_bytes()));
+    let card = upload_card(&node, &files, false).await;
+    let before = files_of(&world, card);
+    for is_known in [false, true] {
+        for blob in &blobs {
+            let path = node.blobs.path(blob);
+            std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o644)).unwrap();
+            std::fs::write(path, "bad").unwrap();
+        }
+        // Matching the card reads only its recordings.
+        node.blobs.report_damage(&blobs[1]);
+        if is_known {
+            let damaged = ClusterCommand::MarkDamaged(MarkDamaged {
+                node: NodeId(1),
+                blobs: blobs.into(),
+            });
+            propose(&world.catalogue, Command::Cluster(damaged)).await;
+        }
+        assert_eq!(upload_card(&node, &files, false).await, card);
+        assert_eq!(files_of(&world, card), before, "{is_known}");
+        assert_eq!(world.catalogue.read(|all| all.cards().count()), 1);
+        assert!(blobs.iter().all(|blob| node.blobs.verify(blob).unwrap()));
+    }
     node.stop().await;
 }
 
