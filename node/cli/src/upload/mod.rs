@@ -78,7 +78,7 @@ pub(crate) struct Args {
     #[arg(long)]
     wait_safe: bool,
     /// Read the stored copies of the files that were already uploaded, and upload a file again if
-    /// its copies can't be repaired. Fails if a copy can't be read.
+    /// its copies can't be repaired or are only in archives. Fails if a copy can't be read.
     #[arg(long)]
     verify: bool,
     /// Name or ID of the project to upload to. Defaults to the project named "Library" if you can
@@ -192,8 +192,8 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
     Ok(())
 }
 
-/// Verifies the files that weren't sent, if requested, and sends the damaged ones. `files` has each
-/// file's video, and whether it was sent. Returns the videos of all files.
+/// Verifies the files that weren't sent, if requested, and sends those without an intact copy on a
+/// node. `files` has each file's video, and whether it was sent. Returns the videos of all files.
 async fn reupload_damaged<'a>(
     shared: &Shared,
     statuses: &KnownNodes,
@@ -204,26 +204,39 @@ async fn reupload_damaged<'a>(
 ) -> Result<Vec<(&'a Path, VideoId)>, Error> {
     let old = files.iter().filter(|(_, _, is_new)| !is_new);
     let old: Vec<VideoId> = old.map(|(_, video, _)| *video).collect();
-    let mut damaged = BTreeSet::new();
+    let client = Client::of(statuses.http(), shared)?;
+    let mut to_send = BTreeSet::new();
     if (args.verify || args.wait_safe) && !old.is_empty() {
-        let client = Client::of(statuses.http(), shared)?;
-        damaged = verify::damaged(&client, bars, &old, args.verify).await?;
+        to_send = verify::to_send(&client, bars, &old, args.verify).await?;
     }
-    let mut videos = Vec::new();
+    let (mut videos, mut unsent) = (Vec::new(), Vec::new());
     for (item, mut video, _) in files {
-        if damaged.contains(&video) {
+        if to_send.contains(&video) {
             let path = item.path.display();
             bars.warn(&format!(
-                "The stored copies of {path} are damaged, so it is uploaded again."
+                "The stored copies of {path} are damaged or only in archives, so it is uploaded again."
             ));
             let unknown = Item {
                 stored: None,
                 ..item.clone()
             };
             let sent = Box::pin(one(shared, statuses, bars, &unknown, project, args));
-            video = sent.await?.0;
+            let (stored, is_new) = sent.await?;
+            video = stored;
+            if !is_new {
+                unsent.push(video);
+            }
         }
         videos.push((item.path.as_path(), video));
+    }
+    // A node declines a file if it believes that it has it, for example from an identical file.
+    if !unsent.is_empty() {
+        let left = verify::to_send(&client, bars, &unsent, args.verify).await?;
+        if !left.is_empty() {
+            let files = table::count(left.len() as u64, "file");
+            let message = format!("{files} could be neither verified nor uploaded again");
+            return Err(Error::new(Kind::Failed, message).hint("keep the files, and try again"));
+        }
     }
     Ok(videos)
 }

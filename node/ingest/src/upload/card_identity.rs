@@ -358,7 +358,9 @@ impl Matcher<'_> {
             original.verified_ranges(ranges).await
         });
         read.await
-            .inspect_err(|error| warn!(%blob, %error, "cannot verify an original to identify a card"))
+            .inspect_err(
+                |error| warn!(%blob, %error, "cannot verify an original to identify a card"),
+            )
             .ok()
     }
 
