@@ -5,14 +5,22 @@ import type { ReactNode } from "react";
 import { Icon } from "../ui/Icon";
 import { splitCommands, type Alert } from "./alerts";
 
-export function AlertBox({ alert: { tone, text, advice }, children }: { alert: Alert; children?: ReactNode }) {
+export function AlertBox({
+  alert: { tone, text, advice },
+  children,
+}: {
+  alert: Alert;
+  children?: ReactNode;
+}) {
   return (
     <div className={`alert alert-${tone}`}>
       <Icon name="alert" />
       <div>
         <p className="alert-text">{text}</p>
         <p className="hint">
-          {splitCommands(advice).map((part, index) => (index % 2 === 1 ? <code key={part}>{part}</code> : part))}
+          {splitCommands(advice).map((part, index) =>
+            index % 2 === 1 ? <code key={part}>{part}</code> : part,
+          )}
         </p>
         {children}
       </div>

@@ -124,7 +124,9 @@ it("finds the alerts about storage, and the commands in advice", () => {
   const names = ["ReelmeshDiskFull-a", "ReelmeshOriginalDamaged-", "ReelmeshOriginDown-a"];
   expect(names.map((key) => isAboutStorage({ key }))).toEqual([true, true, false]);
   const parts = splitCommands("Run reelmesh ls --original lost to list them, reelmesh storage, or `df -h`.");
-  expect(parts.join("|")).toBe("Run |reelmesh ls --original lost| to list them, |reelmesh storage|, or |df -h|.");
+  expect(parts.join("|")).toBe(
+    "Run |reelmesh ls --original lost| to list them, |reelmesh storage|, or |df -h|.",
+  );
 });
 
 it("checks each node itself only for users who don't get the alerts of the node", () => {

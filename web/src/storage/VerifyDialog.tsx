@@ -69,7 +69,9 @@ export default function VerifyDialog({ target, name, isManager, onClose }: Verif
         />
       )}
       {run && <Results run={run} />}
-      {isManager && hasArchived && start.data && !start.variables && <p className="hint">{S.archivesNotRead}</p>}
+      {isManager && hasArchived && start.data && !start.variables && (
+        <p className="hint">{S.archivesNotRead}</p>
+      )}
       <Failure error={start.error ?? dryRun.error ?? latest.error} />
       <DialogActions close={ACCESS.close} onClose={onClose}>
         <button
@@ -105,7 +107,14 @@ function Results({ run }: { run: Verification }) {
               tone="hint"
               notes={[oldest !== null && S.oldest(dayAndTime(oldest)), never > 0 && S.never(never)]}
             />
-            <Notes tone="warn" notes={[run.error ?? false, results.damaged > 0 && S.afterDamage, results.offline > 0 && S.afterOffline]} />
+            <Notes
+              tone="warn"
+              notes={[
+                run.error ?? false,
+                results.damaged > 0 && S.afterDamage,
+                results.offline > 0 && S.afterOffline,
+              ]}
+            />
           </>
         )}
       </div>

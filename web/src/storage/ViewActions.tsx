@@ -20,7 +20,8 @@ export default function ViewActions({ view, videos: placed }: { view: View; vide
     selection: selection ?? {},
     name: S.inView,
     role: has("manager") ? "manager" : has("editor") ? "editor" : null,
-    omitsVersions: Boolean(selection?.search?.includes("versions=newest")) && videos.some((it) => it.versions > 1),
+    omitsVersions:
+      Boolean(selection?.search?.includes("versions=newest")) && videos.some((it) => it.versions > 1),
     // Videos that aren't loaded yet may be archived too.
     ...(videos.some(isArchived) && { hasArchived: true }),
   });

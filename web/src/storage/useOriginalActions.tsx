@@ -50,7 +50,13 @@ export function useOriginalActions(originals: Originals) {
       {open.action === "verify" ? (
         <VerifyDialog {...shared} target={{ selection: open.selection }} />
       ) : (
-        <TransferDialog {...shared} direction={open.action} selection={open.selection} archives={archives} omitsVersions={open.omitsVersions ?? false} />
+        <TransferDialog
+          {...shared}
+          direction={open.action}
+          selection={open.selection}
+          archives={archives}
+          omitsVersions={open.omitsVersions ?? false}
+        />
       )}
     </Suspense>
   );

@@ -353,7 +353,7 @@ fn report_card(bars: &Bars, folder: &Folder, card: Option<&Card>) {
 /// Counts the empty and the unreadable files, which can fail although they aren't sent.
 fn files_without_item(folder: &Folder) -> usize {
     let skipped = folder.skipped.iter();
-    folder.empty.len() + skipped.filter(|(_, it)| *it == Reason::Unreadable).count()
+    folder.empty.len() + skipped.filter(|(_, it)| **it == Reason::Unreadable).count()
 }
 
 /// The error kinds of the files that failed.

@@ -131,7 +131,8 @@ export default {
   failedOnce: "Ein Fehler ist aufgetreten. Versuchen Sie es erneut.",
   sharedBy: (name) => `Geteilt von ${name}`,
   watermarkHint: "Geben Sie zum Ansehen Ihren Namen ein. Er wird als Wasserzeichen über dem Video angezeigt.",
-  originalUnavailable: "Das Original kann gerade nicht heruntergeladen werden. Bitten Sie den Absender, es bereitzustellen.",
+  originalUnavailable:
+    "Das Original kann gerade nicht heruntergeladen werden. Bitten Sie den Absender, es bereitzustellen.",
   downloadMp4: "MP4 herunterladen",
   preparing: "Dieses Video wird vorbereitet…",
   notPrepared: "Dieses Video ist nicht verfügbar. Wenden Sie sich an den Absender.",

@@ -138,7 +138,8 @@ export default {
 
   sharedBy: (name) => `Partagé par ${name}`,
   watermarkHint: "Saisissez votre nom pour visionner. Il sera affiché en filigrane sur la vidéo.",
-  originalUnavailable: "L’original ne peut pas être téléchargé pour le moment. Demandez à l’expéditeur de le rendre disponible.",
+  originalUnavailable:
+    "L’original ne peut pas être téléchargé pour le moment. Demandez à l’expéditeur de le rendre disponible.",
   downloadMp4: "Télécharger le MP4",
   preparing: "Préparation de la vidéo…",
   notPrepared: "Cette vidéo n’est pas disponible. Contactez l’expéditeur.",

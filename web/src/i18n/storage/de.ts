@@ -8,8 +8,8 @@ export default {
     title: "Speicher",
     hint: "Der Speicherplatz, den der Cluster belegt. Jede Kopie eines Originals zählt.",
     managerHint: "Der Speicherplatz der Projekte, die Sie verwalten. Jede Kopie eines Originals zählt.",
-  open: "Speicher öffnen",
-  kinds: {
+    open: "Speicher öffnen",
+    kinds: {
       originals: "Originale",
       trash: "Papierkorb",
       archived: "In Archiven",
@@ -36,8 +36,8 @@ export default {
     cold: "Cold Storage",
     retained: "Behält gelöschte Dateien",
     coldHint: "Das Wiederherstellen aus diesem Archiv kann Stunden dauern und Kosten verursachen.",
-  available: "Verfügbar",
-  unavailable: "Kein erreichbarer Knoten kann auf dieses Archiv zugreifen.",
+    available: "Verfügbar",
+    unavailable: "Kein erreichbarer Knoten kann auf dieses Archiv zugreifen.",
     originalsOf: (name) => `Originale: ${name}`,
     inView: "Alle Videos in dieser Ansicht",
     titles: {
@@ -53,8 +53,9 @@ export default {
       verify:
         "Liest jede Kopie und repariert beschädigte aus einer anderen. Der Vorgang läuft weiter, wenn Sie den Dialog schließen.",
     },
-  omitsVersions: "Dies betrifft nur die ausgewählten Versionen. Wählen Sie die anderen Versionen eines Videos aus, um sie einzuschließen.",
-  keepLocal: "Kopien auf den Knoten behalten",
+    omitsVersions:
+      "Dies betrifft nur die ausgewählten Versionen. Wählen Sie die anderen Versionen eines Videos aus, um sie einzuschließen.",
+    keepLocal: "Kopien auf den Knoten behalten",
     calculating: "Wird berechnet…",
     files: (number, size) => `${files(number)} (${size})`,
     planned: { archive: (all) => `Zu archivieren: ${all}`, restore: (all) => `Wiederherzustellen: ${all}` },
@@ -69,8 +70,8 @@ export default {
       `${size} aus Cold Storage wiederherstellen. Das kann Stunden dauern und Kosten verursachen.`,
     inBackground: "Der Vorgang läuft, auch wenn Sie den Dialog schließen.",
     finished: "Abgeschlossen.",
-  needsAttention: "Abgeschlossen, aber einige Dateien erfordern Ihre Aufmerksamkeit.",
-  stop: "Übertragungen abbrechen",
+    needsAttention: "Abgeschlossen, aber einige Dateien erfordern Ihre Aufmerksamkeit.",
+    stop: "Übertragungen abbrechen",
     states: {
       queued: QUEUED,
       copying: "Wird kopiert",
@@ -80,9 +81,10 @@ export default {
       copied: "Im Archiv und auf den Knoten",
       damaged: "Beschädigt",
     },
-  coldNeedsManager: "Nur ein Manager des Projekts kann Originale aus Cold Storage wiederherstellen.",
-renderRestores: (size) => `Das Original liegt im Cold Storage. Das Rendern eines Subclips stellt es wieder her (${size}). Das kann Stunden dauern und Kosten verursachen.`,
-  coldOriginal:
+    coldNeedsManager: "Nur ein Manager des Projekts kann Originale aus Cold Storage wiederherstellen.",
+    renderRestores: (size) =>
+      `Das Original liegt im Cold Storage. Das Rendern eines Subclips stellt es wieder her (${size}). Das kann Stunden dauern und Kosten verursachen.`,
+    coldOriginal:
       "Das Original liegt im Cold Storage. Ein Manager muss es vor dem Download im Tab „Info“ wiederherstellen.",
     coldOriginals: (number) =>
       `Die Auswahl enthält ${n(number, "Original", "Originale")} im Cold Storage. Stellen Sie diese Videos wieder her oder wählen Sie sie ab.`,
@@ -96,11 +98,13 @@ renderRestores: (size) => `Das Original liegt im Cold Storage. Das Rendern eines
       size_checked: "Nur Größe geprüft",
       not_read: "Nicht gelesen",
     },
-  archivesNeedManager: "Nur ein Manager des Projekts kann die Kopien in Archiven verifizieren.",
-archivesNotRead: "Die Kopien in Archiven wurden nicht gelesen. Wählen Sie dafür die Option oben und verifizieren Sie erneut.",
-afterDamage: "Prüfen Sie den Datenträger oder das Archiv mit den beschädigten Kopien. Hat eine Datei keine intakte Kopie mehr, laden Sie sie erneut hoch.",
-afterOffline: "Verifizieren Sie erneut, sobald die Knoten oder Archive wieder erreichbar sind.",
-  location: "Speicherort",
+    archivesNeedManager: "Nur ein Manager des Projekts kann die Kopien in Archiven verifizieren.",
+    archivesNotRead:
+      "Die Kopien in Archiven wurden nicht gelesen. Wählen Sie dafür die Option oben und verifizieren Sie erneut.",
+    afterDamage:
+      "Prüfen Sie den Datenträger oder das Archiv mit den beschädigten Kopien. Hat eine Datei keine intakte Kopie mehr, laden Sie sie erneut hoch.",
+    afterOffline: "Verifizieren Sie erneut, sobald die Knoten oder Archive wieder erreichbar sind.",
+    location: "Speicherort",
     lastVerified: "Zuletzt verifiziert",
     verifiedAt: (time) => `verifiziert am ${time}`,
     oldest: (time) => `Älteste Verifizierung: ${time}`,

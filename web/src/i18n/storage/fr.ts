@@ -8,8 +8,8 @@ export default {
     title: "Stockage",
     hint: "L’espace utilisé par le cluster. Chaque copie d’un original compte.",
     managerHint: "L’espace utilisé par les projets que vous gérez. Chaque copie d’un original compte.",
-  open: "Ouvrir le stockage",
-  kinds: {
+    open: "Ouvrir le stockage",
+    kinds: {
       originals: "Originaux",
       trash: "Corbeille",
       archived: "En archive",
@@ -36,8 +36,8 @@ export default {
     cold: "Stockage froid",
     retained: "Conserve les fichiers supprimés",
     coldHint: "Une restauration depuis cette archive peut prendre des heures et être facturée.",
-  available: "Disponible",
-  unavailable: "Aucun nœud en ligne ne peut accéder à cette archive.",
+    available: "Disponible",
+    unavailable: "Aucun nœud en ligne ne peut accéder à cette archive.",
     originalsOf: (name) => `Originaux : ${name}`,
     inView: "Toutes les vidéos de cette vue",
     titles: {
@@ -53,8 +53,9 @@ export default {
       verify:
         "Lit chaque copie et répare celles qui sont endommagées à partir d’une autre. L’opération continue si vous fermez cette fenêtre.",
     },
-  omitsVersions: "Seules les versions sélectionnées sont concernées. Sélectionnez les autres versions d’une vidéo pour les inclure.",
-  keepLocal: "Conserver les copies sur les nœuds",
+    omitsVersions:
+      "Seules les versions sélectionnées sont concernées. Sélectionnez les autres versions d’une vidéo pour les inclure.",
+    keepLocal: "Conserver les copies sur les nœuds",
     calculating: "Calcul en cours…",
     files: (number, size) => `${files(number)} (${size})`,
     planned: { archive: (all) => `À archiver : ${all}`, restore: (all) => `À restaurer : ${all}` },
@@ -69,8 +70,8 @@ export default {
       `Restaurer ${size} depuis le stockage froid. Cela peut prendre des heures et être facturé.`,
     inBackground: "L’opération est en cours et continue si vous fermez cette fenêtre.",
     finished: "Terminé.",
-  needsAttention: "Terminé, mais certains fichiers demandent votre attention.",
-  stop: "Annuler les transferts",
+    needsAttention: "Terminé, mais certains fichiers demandent votre attention.",
+    stop: "Annuler les transferts",
     states: {
       queued: QUEUED,
       copying: "Copie en cours",
@@ -80,9 +81,10 @@ export default {
       copied: "En archive et sur les nœuds",
       damaged: "Endommagés",
     },
-  coldNeedsManager: "Seul un gestionnaire du projet peut restaurer des originaux depuis le stockage froid.",
-renderRestores: (size) => `L’original est en stockage froid. Le rendu d’un sous-clip le restaure (${size}), ce qui peut prendre des heures et être facturé.`,
-  coldOriginal:
+    coldNeedsManager: "Seul un gestionnaire du projet peut restaurer des originaux depuis le stockage froid.",
+    renderRestores: (size) =>
+      `L’original est en stockage froid. Le rendu d’un sous-clip le restaure (${size}), ce qui peut prendre des heures et être facturé.`,
+    coldOriginal:
       "L’original est en stockage froid. Un gestionnaire doit le restaurer dans l’onglet Infos avant son téléchargement.",
     coldOriginals: (number) =>
       `La sélection contient ${n(number, "original", "originaux")} en stockage froid. Restaurez ou désélectionnez d’abord ces vidéos.`,
@@ -96,11 +98,13 @@ renderRestores: (size) => `L’original est en stockage froid. Le rendu d’un s
       size_checked: "Seule la taille est vérifiée",
       not_read: "Non lue",
     },
-  archivesNeedManager: "Seul un gestionnaire du projet peut vérifier les copies en archive.",
-archivesNotRead: "Les copies en archive n’ont pas été lues. Cochez l’option ci-dessus et relancez la vérification.",
-afterDamage: "Contrôlez le disque ou l’archive contenant les copies endommagées. Si un fichier n’a plus de copie intacte, importez-le à nouveau.",
-afterOffline: "Relancez la vérification quand les nœuds ou les archives hors ligne seront disponibles.",
-  location: "Emplacement",
+    archivesNeedManager: "Seul un gestionnaire du projet peut vérifier les copies en archive.",
+    archivesNotRead:
+      "Les copies en archive n’ont pas été lues. Cochez l’option ci-dessus et relancez la vérification.",
+    afterDamage:
+      "Contrôlez le disque ou l’archive contenant les copies endommagées. Si un fichier n’a plus de copie intacte, importez-le à nouveau.",
+    afterOffline: "Relancez la vérification quand les nœuds ou les archives hors ligne seront disponibles.",
+    location: "Emplacement",
     lastVerified: "Dernière vérification",
     verifiedAt: (time) => `vérifié le ${time}`,
     oldest: (time) => `Vérification la plus ancienne : ${time}`,

@@ -15,7 +15,8 @@ export const TRASH = texts("TRASH", {
   purge: "Delete permanently",
   purgeLabel: (name: string) => `Delete permanently: ${name}`,
   purgeTitle: (name: string) => `Delete ${name} permanently?`,
-  purgeHint: "This deletes the original and all files rendered from it. Copies in archives are deleted too, unless the archive keeps deleted files. It can’t be undone.",
+  purgeHint:
+    "This deletes the original and all files rendered from it. Copies in archives are deleted too, unless the archive keeps deleted files. It can’t be undone.",
   videos: "Videos",
   quoted: (text: string) => `“${text}”`,
   reply: "Reply",
@@ -28,7 +29,8 @@ export const TRASH = texts("TRASH", {
   restoredItems: (number: number) => `${count(number, "item")} restored.`,
   purgedItems: (number: number) => `${count(number, "item")} deleted permanently.`,
   skipped: (number: number) => `${count(number, "item is", "items are")} still in the trash.`,
-  purgeItemsHint: "This deletes the originals and all files rendered from them. Copies in archives are deleted too, unless the archive keeps deleted files. It can’t be undone.",
+  purgeItemsHint:
+    "This deletes the originals and all files rendered from them. Copies in archives are deleted too, unless the archive keeps deleted files. It can’t be undone.",
   purgeCommentsHint: "This deletes the comments along with their replies and drawings. It can’t be undone.",
   purgeOthersHint: "This can’t be undone. No videos are deleted.",
 } as const);

@@ -41,7 +41,12 @@ export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }
   const note =
     waitingText(video, nowMs) ||
     (status !== "uploading" && at_work.length > 0 ? LIBRARY.activeNodes(at_work) : "");
-  const facts = [showsBytes && bytes(totalBytes(video)), sequenceSummary(video), project, ago(video.created_at, nowMs)];
+  const facts = [
+    showsBytes && bytes(totalBytes(video)),
+    sequenceSummary(video),
+    project,
+    ago(video.created_at, nowMs),
+  ];
   return (
     <Link
       className="card"
@@ -56,7 +61,11 @@ export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }
             <span>{error.message}</span>
           </span>
         ) : (
-          <Poster video={video} sizes={minimumPx > 250 ? `${minimumPx * 1.3}px` : CARD_SIZES} eager={index < 2} />
+          <Poster
+            video={video}
+            sizes={minimumPx > 250 ? `${minimumPx * 1.3}px` : CARD_SIZES}
+            eager={index < 2}
+          />
         )}
         {position !== null && video.status === "ready" && video.sprites_url && (
           <Suspense fallback={null}>

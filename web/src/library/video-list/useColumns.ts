@@ -57,7 +57,9 @@ export function useColumns(isBySize: boolean) {
   }, []);
   return useMemo(() => {
     const wanted: readonly Column[] = isBySize ? [...all.filter((it) => it !== "size"), "size"] : all;
-    const columns: Column[] = isPhone ? ["state", isBySize ? "size" : "duration"] : fitting(wanted, width, text);
+    const columns: Column[] = isPhone
+      ? ["state", isBySize ? "size" : "duration"]
+      : fitting(wanted, width, text);
     return { columns, template: templateOf(columns, width, text) };
   }, [all, isBySize, isPhone, width, text]);
 }

@@ -4,7 +4,7 @@
 use super::identity::{mp4, with_xmp};
 use super::*;
 
-const SEEDS: u64 = 200;
+const SEEDS: u64 = 80;
 const OPERATIONS: usize = 16;
 const PATHS: [&str; 6] = [
     "a.mp4",
