@@ -18,6 +18,7 @@ use super::numbered::{NUMBERS, Numbered, read, set};
 use super::probe::probe;
 use super::render::joined;
 use super::subclips::{audio_of, cut, grey};
+use super::{first_or_all, named_or_all};
 
 type Checked = Result<(), String>;
 
@@ -397,7 +398,7 @@ fn check_clips(case: &Numbered, path: &Path, source: &Probe, map: Option<&[u32]>
         if worker::subclip::pipeline::offered(mode, source).is_err() {
             continue;
         }
-        for frames in ranges(case.frames) {
+        for frames in first_or_all(1, ranges(case.frames)) {
             let label = format!("{mode} {}-{}", frames.start, frames.end);
             let (_folder, file) = cut(path, source, frames, mode)
                 .map_err(|failure| format!("{label}: {} {}", failure.code, failure.message))?;
@@ -470,14 +471,23 @@ fn check(case: &Numbered, presets: &[Preset]) -> Vec<String> {
     complaints
 }
 
-/// Checks the files that are marked `core`. Each file uses one preset, taken in turn.
+/// Checks some of the files that are marked `core`. Each file uses one preset, taken in turn.
 #[test]
 fn every_frame_of_proxies_renditions_and_subclips_shows_its_number() {
     gst::init().expect("GStreamer is installed");
     let all = presets();
     let mut complaints = Vec::new();
-    for (number, case) in set().iter().filter(|case| case.core).enumerate() {
-        complaints.extend(check(case, &all[number % all.len()..][..1]));
+    let names = [
+        "n-5994-df.mov",
+        "n-rtmd.mp4",
+        "n-variable.mp4",
+        "n-tff.mov",
+        "n-open-gop.mp4",
+        "n-mkv.mkv",
+    ];
+    let cases = set().into_iter().filter(|case| case.core).enumerate();
+    for (number, case) in named_or_all(&names, cases, |(_, case)| case.name) {
+        complaints.extend(check(&case, &all[number % all.len()..][..1]));
     }
     assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
 }

@@ -13,6 +13,7 @@ use worker::container::recorder::RecorderMetadata;
 
 use super::render::{amplitude, audio, ladder, left_channel, probe, rendered, stills};
 use super::subclips::cut;
+use super::{first_or_all, named_or_all};
 
 /// Tones of 440 and 880 Hz for 2.01 s, so that the last frame is partial.
 const TONES: &str = "-f lavfi -i aevalsrc=0.5*sin(2*PI*440*t)|0.5*sin(2*PI*880*t):s=48000:d=2.01";
@@ -58,7 +59,7 @@ fn audio_of_every_format_is_rendered() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let folder = folder.path();
     let make = |name: &str, options: &str| made(folder, name, &format!("{TONES} {options}"));
-    for (name, options, expected) in [
+    let cases = [
         ("16.wav", "-c:a pcm_s16le", "wav 51 pcm/2"),
         ("24.wav", "-c:a pcm_s24le -write_bext 1", "wav 51 pcm/2"),
         ("float.wav", "-c:a pcm_f32le", "wav 51 pcm/2"),
@@ -72,11 +73,14 @@ fn audio_of_every_format_is_rendered() {
         ("a.m4a", "-c:a aac", "mp4 51 aac/2"),
         ("a.mov", "-c:a pcm_s24le", "mov 51 pcm/2"),
         ("a.mka", "-c:a flac", "mkv 51 flac/2"),
-    ] {
+    ];
+    let names = ["24.wav", "16.aiff", "a.opus", "a.m4a"];
+    for (name, options, expected) in named_or_all(&names, cases, |case| case.0) {
         check(&make(name, options), expected, 440.0);
     }
     // These formats pad the end to a whole codec frame.
-    for (name, options) in [("a.mp3", "-c:a libmp3lame"), ("a.aac", "-c:a aac")] {
+    let padded = [("a.mp3", "-c:a libmp3lame"), ("a.aac", "-c:a aac")];
+    for (name, options) in first_or_all(1, padded) {
         let input = make(name, options);
         let source = probe(&input).expect("readable");
         assert!(

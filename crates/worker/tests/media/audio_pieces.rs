@@ -13,6 +13,7 @@ use worker::audio::pipeline::first_frame;
 
 use super::audio_files::made;
 use super::render::{amplitude, audio, left_channel, probe, rendered};
+use super::{first_or_all, named_or_all};
 
 const VIDEO: &str = "-f lavfi -i color=s=64x36:r=25:d=9";
 /// Where pieces start, in seconds.
@@ -98,13 +99,14 @@ fn pieces_and_single_pass(input: &Path) -> (Vec<f32>, Vec<f32>) {
 fn the_error_at_a_seam_is_no_larger_than_in_a_single_pass() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let make = |name: &str, arguments: &str| made(folder.path(), name, arguments);
-    for (expression, codec) in [
+    let cases = [
+        (BURSTS, "aac"),
         (TONES, "pcm_s16le"),
         (NOISE, "pcm_s16le"),
         (BURSTS, "pcm_s16le"),
-        (BURSTS, "aac"),
         ("0", "aac"),
-    ] {
+    ];
+    for (expression, codec) in first_or_all(1, cases) {
         let signal = signal(expression, 48_000, 9);
         let input = make("in.mov", &format!("{VIDEO} {signal} -c:a {codec}"));
         let source = make("in.raw", &format!("-i {} -f f32le", input.display()));
@@ -132,7 +134,7 @@ fn pieces_place_every_sample_where_a_single_pass_does() {
     let (usual, cd, short) = (tones(48_000), tones(44_100), signal(TONES, 48_000, 3));
     let jitter = "-bsf:a setts=ts=TS+gt(N\\,1)*(mod(N\\,3)-1)*20+gt(N\\,100)*N";
     let gap = "-bsf:a setts=ts=TS+gt(N\\,100)*4410";
-    for (name, arguments) in [
+    let cases = [
         ("resampled.mp4", format!("{VIDEO} {cd}")),
         ("resampled.mov", format!("{VIDEO} {cd} -c:a pcm_s24be")),
         (
@@ -151,7 +153,9 @@ fn pieces_place_every_sample_where_a_single_pass_does() {
             "fragments.mp4",
             format!("{VIDEO} {usual} -movflags frag_keyframe+empty_moov"),
         ),
-    ] {
+    ];
+    let names = ["resampled.mp4", "gap.mp4"];
+    for (name, arguments) in named_or_all(&names, cases, |case| case.0) {
         check_placement(&made(folder.path(), name, &arguments), name);
     }
 }
@@ -177,7 +181,7 @@ fn pieces_of_mxf_files_and_transport_streams_match_a_single_pass() {
     let delayed = |rate| format!("-itsoffset 0.1 {}", signal(TONES, rate, 9));
     let (cd, delayed) = (delayed(44_100), delayed(48_000));
     let late = format!("-itsoffset 4.5 {}", signal(TONES, 48_000, 2));
-    for (name, audio, codec, is_seeked) in [
+    let cases = [
         ("pcm.mxf", &usual, "pcm_s24le", true),
         ("aac.ts", &usual, "aac", true),
         ("resampled.ts", &cd, "aac", true),
@@ -192,7 +196,9 @@ fn pieces_of_mxf_files_and_transport_streams_match_a_single_pass() {
         ),
         ("eac3.ts", &usual, "eac3", false),
         ("flac.mkv", &usual, "flac", false),
-    ] {
+    ];
+    let names = ["pcm.mxf", "resampled.ts"];
+    for (name, audio, codec, is_seeked) in named_or_all(&names, cases, |case| case.0) {
         let arguments = format!("{video} {audio} -c:v mpeg2video -c:a {codec}");
         let input = made(folder.path(), name, &arguments);
         let found = probe(&input).expect("readable");

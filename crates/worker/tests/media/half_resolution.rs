@@ -5,6 +5,7 @@ use std::path::Path;
 use protocol::preset::{Lut, Preset};
 
 use crate::acceptance::proxy_with_lut;
+use crate::first_or_all;
 use crate::probe::probe;
 use crate::render::ffmpeg;
 
@@ -51,7 +52,7 @@ fn proxies_have_the_same_colours_with_and_without_a_lut() {
         table: (0..8).flat_map(inverted).collect(),
     };
     // These presets have different pixel formats.
-    for mut preset in Preset::built_in().into_iter().take(3) {
+    for mut preset in first_or_all(1, Preset::built_in().into_iter().take(3)) {
         preset.lines = 360;
         let [plain, graded] = [None, Some(&negative)].map(|lut| {
             preset.lut = lut.map(Lut::hash);

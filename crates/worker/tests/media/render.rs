@@ -14,7 +14,8 @@ use protocol::worker::{
 };
 use testkit_base::samples;
 
-use super::cases::{Case, Expect, Recipe, for_each};
+use super::cases::{Case, Expect, Recipe, cases, for_each_of};
+use super::named_or_all;
 use super::pull::pull_all;
 
 pub(super) fn render(input: &Path, output: &Path, task: Task) -> Result<Output, String> {
@@ -358,7 +359,21 @@ pub(super) fn difference(one: &[u8], other: &[u8]) -> u64 {
 #[test]
 fn every_kind_of_file_is_rendered_with_all_its_frames() {
     gst::init().expect("GStreamer is installed");
-    for_each(|case| {
+    // Each container once.
+    let names = [
+        "h264-aac.flv",
+        "hevc-pq.mkv",
+        "vp9-opus.webm",
+        "mpeg2.mpg",
+        "mpeg4-mp3.avi",
+        "prores-pcm.mov",
+        "dnxhr.mxf",
+        "windows.wmv",
+        "theora.ogg",
+        "interlaced-tff.ts",
+        "edit-list.mp4",
+    ];
+    for_each_of(&named_or_all(&names, cases(), |case| case.name), |case| {
         if !matches!(case.expect, Expect::Probe(_)) {
             return None;
         }

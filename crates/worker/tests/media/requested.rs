@@ -8,6 +8,7 @@ use protocol::media::manifest::Track;
 use protocol::media::{FrameRange, Rendition, Resolution};
 use protocol::worker::{LadderTask, Task, Urgency};
 
+use crate::first_or_all;
 use crate::render::{ffmpeg, ladder, probe, rendered};
 
 const GOP_FRAMES: u32 = 48;
@@ -57,7 +58,7 @@ fn piece(source: &Path, renditions: Vec<Rendition>) -> LadderTask {
 fn requested_segments_have_the_parameter_sets_of_the_pieces() {
     gst::init().unwrap();
     let folder = tempfile::tempdir().unwrap();
-    for (name, codec) in [
+    let cases = [
         (
             "8-bit.mp4",
             "-c:v libx264 -preset ultrafast -pix_fmt yuv420p",
@@ -66,7 +67,8 @@ fn requested_segments_have_the_parameter_sets_of_the_pieces() {
             "10-bit.mov",
             "-c:v prores_aw -profile:v 0 -pix_fmt yuv422p10le",
         ),
-    ] {
+    ];
+    for (name, codec) in first_or_all(1, cases) {
         let source = folder.path().join(name);
         generate(&source, "1280x720", codec);
         // The smallest rendition has a quarter of the frames, which leaves just enough for B-frames.
@@ -96,8 +98,8 @@ fn threads_lose_no_keyframe_of_a_task_with_several_gops() {
     let folder = tempfile::tempdir().unwrap();
     let source = folder.path().join("source.mp4");
     generate(&source, "320x180", "-c:v libx264 -pix_fmt yuv420p");
-    // These GOPs allow 1, 2, 5 and 8 threads.
-    for frames in [28, 34, 37, 40] {
+    // These GOPs allow 2, 8, 1 and 5 threads.
+    for frames in first_or_all(2, [34, 40, 28, 37]) {
         let starts = vec![0, frames, 2 * frames];
         let task = LadderTask {
             cuts: starts.clone(),

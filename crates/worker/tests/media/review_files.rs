@@ -11,6 +11,7 @@ use protocol::preset::{EditCodec, Overlays, Preset};
 use protocol::worker::{ProxyTask, Recording, Request, Task};
 
 use super::probe::probe;
+use super::{first_or_all, named_or_all};
 
 /// One second of mono audio with a click at sample 12,000.
 const CLICK: &str = "-f lavfi -i aevalsrc=0.9*eq(n\\,12000):s=48000:d=1";
@@ -107,7 +108,7 @@ fn assert_near(found: [u8; 3], expected: [u8; 3]) {
 
 #[test]
 fn a_slate_shifts_neither_timecode_nor_audio() {
-    for (codec, rate, start, slate, silence) in [
+    let cases = [
         (EditCodec::H264, "24", "00:00:00:00", "23:59:59:23", 2000),
         (
             EditCodec::H264,
@@ -137,7 +138,9 @@ fn a_slate_shifts_neither_timecode_nor_audio() {
             "23:59:59;29",
             1602,
         ),
-    ] {
+    ];
+    let starts = ["00:01:00;02", "01:00:00:00"];
+    for (codec, rate, start, slate, silence) in named_or_all(&starts, cases, |case| case.2) {
         // Each frame is brighter than the one before.
         let source = Source::new(&format!(
             "-f lavfi -i color=s=320x180:r={rate},trim=end_frame=20,geq=60+8*N:128:128 {CLICK} -af atrim=end=0.6 -c:v libx264 -c:a pcm_s16le -timecode {start}"
@@ -161,8 +164,9 @@ fn a_review_file_is_plain_whatever_the_source() {
     let gap = "-vf select=not(between(n\\,3\\,4)) -vsync vfr";
     let pq =
         "-pix_fmt yuv420p10le -color_primaries bt2020 -color_trc smpte2084 -colorspace bt2020nc";
-    for (options, size, is_red) in [
+    let cases = [
         ("-vf setsar=2 -colorspace smpte170m", "640,180", true),
+        (pq, "320,180", false),
         (
             "-flags +ildct+ilme -top 1 -colorspace smpte170m",
             "320,180",
@@ -170,8 +174,8 @@ fn a_review_file_is_plain_whatever_the_source() {
         ),
         ("-pix_fmt yuvj422p -colorspace smpte170m", "320,180", true),
         (gap, "320,180", false),
-        (pq, "320,180", false),
-    ] {
+    ];
+    for (options, size, is_red) in first_or_all(2, cases) {
         let source = Source::new(&format!("{red} -c:v libx264 {options}"));
         let (file, _) = source.render(&review(EditCodec::H264), |_| ());
         assert_eq!(file.extension().unwrap(), "mp4");
@@ -237,7 +241,7 @@ fn overlays_are_upright_and_in_place_in_a_rotated_video() {
         ..Overlays::default()
     };
     overlays.text.top_right = "{shot} {frame}".to_owned();
-    for degrees in [90, 270] {
+    for degrees in first_or_all(1, [90, 270]) {
         let path = stored.path.display();
         let source = Source::new(&format!("-i {path} -c copy -metadata:s:v rotate={degrees}"));
         for codec in [EditCodec::H264, EditCodec::ProresLt] {

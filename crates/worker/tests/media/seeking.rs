@@ -12,6 +12,7 @@ use protocol::worker::{LadderTask, Task, Urgency};
 
 use super::audio_files::made;
 use super::render::{joined, ladder, probe, rendered};
+use super::{first_or_all, named_or_all};
 
 /// Eight bars that show the frame number in binary.
 const NUMBERED: &str = "geq=lum=40+160*mod(floor(N/pow(2\\,floor(X/16)))\\,2):cb=128:cr=128";
@@ -74,7 +75,7 @@ fn check_ranges(input: &Path) -> Probe {
         found.video.variable_frame_rate || whole.iter().copied().eq(0..84),
         "{name}"
     );
-    for range in [0..12_usize, 29..41, 59..71, 72..84] {
+    for range in first_or_all(2, [29..41_usize, 72..84, 0..12, 59..71]) {
         let (start, end) = (range.start as u64, range.end as u64);
         let piece = numbers(input, task(&found, Some(FrameRange { start, end })));
         let map = map.get(range.clone()).unwrap_or_default().to_vec();
@@ -83,9 +84,10 @@ fn check_ranges(input: &Path) -> Probe {
     found
 }
 
-fn check_all(cases: &[(&str, String)]) {
+/// Checks the cases with these `names`, or all of them in a long run.
+fn check_all(names: &[&str], cases: &[(&str, String)]) {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    for (name, rest) in cases {
+    for (name, rest) in named_or_all(names, cases, |case| case.0) {
         let found = check_ranges(&numbered(folder.path(), name, 84, rest));
         let is_interlaced = found.video.field_order != "progressive";
         assert_eq!(is_interlaced, name.contains("interlaced"), "{name}");
@@ -96,7 +98,7 @@ fn check_all(cases: &[(&str, String)]) {
 
 #[test]
 fn ranges_of_long_gop_mxf_files_match_the_whole() {
-    check_all(&[
+    let cases = [
         ("h264.mxf", format!(" {X264}")),
         ("open.mxf", format!(" {X264}:open-gop=1")),
         ("mpeg2.mxf", format!(" {MPEG2}")),
@@ -104,12 +106,13 @@ fn ranges_of_long_gop_mxf_files_match_the_whole() {
             "interlaced.mxf",
             format!(" {MPEG2} {INTERLACED} -pix_fmt yuv422p"),
         ),
-    ]);
+    ];
+    check_all(&["open.mxf", "interlaced.mxf"], &cases);
 }
 
 #[test]
 fn ranges_of_intra_frame_mxf_files_match_the_whole() {
-    check_all(&[
+    let cases = [
         (
             "h264.mxf",
             " -c:v libx264 -g 1 -pix_fmt yuv422p10le".to_owned(),
@@ -124,12 +127,13 @@ fn ranges_of_intra_frame_mxf_files_match_the_whole() {
             "interlaced-dv.mxf",
             ",scale=720:576:flags=neighbor -c:v dvvideo".to_owned(),
         ),
-    ]);
+    ];
+    check_all(&["dnxhr.mxf"], &cases);
 }
 
 #[test]
 fn ranges_of_transport_streams_match_the_whole() {
-    check_all(&[
+    let cases = [
         ("h264.ts", format!(" {X264}")),
         ("open.ts", format!(" {X264}:open-gop=1")),
         (
@@ -139,12 +143,13 @@ fn ranges_of_transport_streams_match_the_whole() {
         ("hevc.ts", format!(" {X265}")),
         ("mpeg2.ts", format!(" {MPEG2}")),
         ("variable.ts", format!("{UNEVEN} {X264}")),
-    ]);
+    ];
+    check_all(&["interlaced.m2ts", "hevc.ts"], &cases);
 }
 
 #[test]
 fn ranges_of_interlaced_and_variable_rate_files_match_the_whole() {
-    check_all(&[
+    let cases = [
         ("interlaced.mp4", format!(" {X264} {INTERLACED}")),
         ("interlaced.mkv", format!(" {X264} {INTERLACED}")),
         ("mpeg2.mov", format!(" {MPEG2}")),
@@ -155,7 +160,8 @@ fn ranges_of_interlaced_and_variable_rate_files_match_the_whole() {
             format!("{UNEVEN} -c:v libvpx-vp9 -g 15"),
         ),
         ("av1.mp4", " -c:v libaom-av1 -cpu-used 8 -g 15".to_owned()),
-    ]);
+    ];
+    check_all(&["interlaced.mp4", "variable.mkv"], &cases);
 }
 
 /// Encodes 84 numbered frames as pairs of H.264 fields, which x264 cannot write. All macroblocks are
@@ -237,12 +243,14 @@ fn a_long_transport_stream_keeps_its_exact_frame_rate() {
 fn a_range_of_a_long_file_needs_only_its_own_bytes() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let folder = folder.path();
-    for (name, codec) in [
+    let cases = [
         ("h264.mxf", X264),
         ("mpeg2.mxf", MPEG2),
         ("prores.mxf", "-c:v prores"),
         ("h264.ts", X264),
-    ] {
+    ];
+    let names = ["mpeg2.mxf", "h264.ts"];
+    for (name, codec) in named_or_all(&names, cases, |case| case.0) {
         let clip = numbered(folder, &format!("clip-{name}"), 256, &format!(" {codec}"));
         let looped = format!("-stream_loop 12 -i {} -c copy", clip.display());
         let input = made(folder, name, &looped);

@@ -18,6 +18,7 @@ use super::audio_files::made;
 use super::numbered::{read, set};
 use super::render::{joined, ladder, probe, rendered};
 use super::subclips::grey;
+use super::{first_or_all, named_or_all};
 
 const SIZE: Resolution = samples::resolution(128, 72);
 
@@ -114,7 +115,9 @@ fn rate(text: &str) -> FrameRate {
 #[test]
 fn pieces_show_the_conformed_frames_of_the_renditions() {
     gst::init().unwrap();
-    for case in set().into_iter().filter(|case| case.core) {
+    let names = ["n-variable.mp4", "n-tff.mov", "n-90.mp4", "n-open-gop.mp4"];
+    let cases = set().into_iter().filter(|case| case.core);
+    for case in named_or_all(&names, cases, |case| case.name) {
         let path = case.file();
         let mut probe = probe(&path).unwrap();
         let end = probe.video.frames;
@@ -195,7 +198,7 @@ fn audio_has_exactly_the_samples_of_the_item() {
     let counted = |range: Range<i32>| range.map(|at| i16::try_from(at % 30_000).unwrap());
     let silence = |count| std::iter::repeat_n(0, count);
     let recording = made(folder.path(), "a.wav", counting);
-    for name in ["a.mov", "a.mkv", "a.mxf"] {
+    for name in first_or_all(1, ["a.mov", "a.mkv", "a.mxf"]) {
         let options = format!("-f lavfi -i color=gray:s=128x72:d=4 {counting}");
         let path = made(folder.path(), name, &options);
         // Three frames last 5,760 samples, and are conformed to 6,000.

@@ -18,6 +18,7 @@ use worker::container::mp4::layout::Layout;
 use worker::container::mp4::movie::Movie;
 
 use super::cases::{Case, case, cases};
+use super::first_or_all;
 use super::probe::probe;
 use super::pull::pull_all;
 use super::render::difference;
@@ -276,19 +277,19 @@ fn decode<T: Send + 'static>(
     pull_all(&pipeline, &sink, take).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// The subclip ranges to test: at the start, in the middle and at the end of the video.
+/// The subclip ranges to test: in the middle and at the end, and in a long run at the start too.
 fn ranges(frames: u64) -> Vec<FrameRange> {
     let range = |start, end| FrameRange { start, end };
     let mut ranges = vec![
+        range(frames / 3, 2 * frames / 3 + 1),
+        range(frames - 1, frames),
         range(0, 1),
         range(0, frames),
-        range(frames - 1, frames),
-        range(frames / 3, 2 * frames / 3 + 1),
         range(1, 2),
     ];
     ranges.retain(|range| range.is_within(frames));
     ranges.dedup();
-    ranges
+    first_or_all(2, ranges)
 }
 
 fn check(case: &Case, mode: Mode) -> Result<(), String> {

@@ -5,4 +5,4 @@
 # @build none
 set -euo pipefail
 
-tests/support/rust-test.sh --package worker --test media --run-ignored only the_whole_acceptance_set
+REELMESH_ALL_CASES=1 tests/support/rust-test.sh --package worker --test media --run-ignored only the_whole_acceptance_set

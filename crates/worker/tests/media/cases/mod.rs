@@ -296,7 +296,11 @@ fn with_edit(mut bytes: Vec<u8>, from: u32, duration: u32) -> Vec<u8> {
 /// Runs the check `complaint` on every case in parallel. If it returns any errors, the test fails
 /// and lists them all.
 pub(crate) fn for_each(complaint: impl Fn(&Case) -> Option<String> + Sync) {
-    let cases = cases();
+    for_each_of(&cases(), complaint);
+}
+
+/// Like [`for_each`], for a selection of cases.
+pub(crate) fn for_each_of(cases: &[Case], complaint: impl Fn(&Case) -> Option<String> + Sync) {
     let next = AtomicUsize::new(0);
     let complaints = Mutex::new(Vec::new());
     let cores = std::thread::available_parallelism().map_or(1, usize::from);

@@ -44,7 +44,8 @@ fn all_videos_are_rendered_as_ffmpeg_reads_them() {
 /// Three in four have the irregularities of real recordings.
 #[test]
 fn random_videos_are_rendered_as_ffmpeg_reads_them() {
-    let seeds = std::env::var("REELMESH_SEEDS").unwrap_or_else(|_| "0..8".to_owned());
+    let default = if crate::is_long_run() { "0..8" } else { "0..4" };
+    let seeds = std::env::var("REELMESH_SEEDS").unwrap_or_else(|_| default.to_owned());
     let (from, to) = seeds.split_once("..").expect("FROM..TO");
     let seeds = from.parse::<u64>().expect("a number")..to.parse().expect("a number");
     let checks = seeds.map(|seed| {

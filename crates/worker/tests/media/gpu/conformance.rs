@@ -57,10 +57,15 @@ pub(super) fn check(
     task: &LadderTask,
     gpu: Option<&Gpu>,
 ) -> Rendered {
+    let ladder = Task::Ladder(task.clone());
+    let found = machine.render(input, &ladder, gpu);
+    compare(input, task, &found, &machine.render(input, &ladder, None));
+    found
+}
+
+/// Checks the conformance of `found`, given the result of the same task in `software`.
+pub(super) fn compare(input: &Path, task: &LadderTask, found: &Rendered, software: &Rendered) {
     let gops = task.frames.len().div_ceil(task.gop_frames.into());
-    let task = Task::Ladder(task.clone());
-    let found = machine.render(input, &task, gpu);
-    let software = machine.render(input, &task, None);
     for (track, expected) in found.manifest.tracks.iter().zip(&software.manifest.tracks) {
         let what = format!("{} of {}", track.name, input.display());
         let whole = joined(&found.folder, track);
@@ -94,8 +99,7 @@ pub(super) fn check(
             .map(|it| it.cells.clone())
             .collect()
     };
-    assert_eq!(cells(&found), cells(&software));
-    found
+    assert_eq!(cells(found), cells(software));
 }
 
 /// Counts the sync samples in a fragmented file, and checks that exactly these are IDR frames.

@@ -14,8 +14,9 @@ use protocol::subclip::Mode;
 use protocol::worker::{ClipTask, Encoder, LadderTask, Output, Task};
 use testkit_base::samples;
 
-use self::conformance::{assert_similar, check, decode, source};
+use self::conformance::{assert_similar, check, compare, decode, source};
 use self::machine::{Machine, Rendered};
+use crate::named_or_all;
 use crate::render::{ladder, probe};
 
 const X264: &str = "x264enc speed-preset=superfast key-int-max=20 ! h264parse";
@@ -114,9 +115,13 @@ fn every_encoder_conforms() {
         rendition.resolution = Resolution { width, height };
     }
     task.renditions[1].skipped = 1;
-    check(&nvidia, &input, &task, None);
+    let ladder_task = Task::Ladder(task.clone());
+    let software = nvidia.render(&input, &ladder_task, None);
+    compare(&input, &task, &software, &software);
     for (machine, gpu) in [(&nvidia, nv_gpu), (&nvidia, cuda_gpu), (&va, va_gpu)] {
-        let [decoded, uploaded, encoded] = usage(&check(machine, &input, &task, Some(&gpu)));
+        let found = machine.render(&input, &ladder_task, Some(&gpu));
+        compare(&input, &task, &found, &software);
+        let [decoded, uploaded, encoded] = usage(&found);
         // The opening piece adds some frames.
         assert!(
             decoded >= 48 && encoded >= 48 + 24 && uploaded == 0,
@@ -133,7 +138,7 @@ fn check_sources_and_tasks(machine: &Machine, gpu: &Gpu) {
     } else {
         frames
     };
-    for (name, caps, encoder, decoded, uploaded) in [
+    let cases = [
         (
             "sdr.mov",
             "format=I420_10LE,colorimetry=bt709",
@@ -157,7 +162,9 @@ fn check_sources_and_tasks(machine: &Machine, gpu: &Gpu) {
         ),
         ("rotated.mov", "format=I420", X264, frames, rotation_uploads),
         ("prores.mov", "format=I422_10LE", "avenc_prores", 0, frames),
-    ] {
+    ];
+    let names = ["sdr.mov", "hdr.mov", "rotated.mov"];
+    for (name, caps, encoder, decoded, uploaded) in named_or_all(&names, cases, |case| case.0) {
         let (input, task) = short(machine, name, caps, encoder);
         let rendered = check(machine, &input, &task, Some(gpu));
         assert_eq!(usage(&rendered), [decoded, uploaded, 2 * frames], "{name}");

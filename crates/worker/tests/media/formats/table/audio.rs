@@ -28,7 +28,7 @@ pub(super) const AUDIO: &[Row] = &[
         "layouts=5.1 sides=l",
     ),
     (
-        true,
+        false,
         "96-khz.mov",
         "out $SMALL -f lavfi -i sine=r=96000:d=4 $AVC -c:a pcm_s24le",
         "rates=96000 bits=24 tones=440",
@@ -136,7 +136,7 @@ pub(super) const AUDIO: &[Row] = &[
         "audio=mp2/1 frames=3",
     ),
     (
-        true,
+        false,
         "sound-without-a-frame.mkv",
         "out -f lavfi -i testsrc2=s=320x240:r=25:d=0.12 $TONE $AVC -c:a flac -bsf:a noise=drop=1",
         "audio= frames=3",

@@ -4,7 +4,7 @@ use super::Row;
 
 pub(super) const TRACKS: &[Row] = &[
     (
-        true,
+        false,
         "still-in-front.mov",
         "out -f lavfi -i color=red:s=640x360:r=1:d=1 $SMALL -map 0 -map 1 -c:v:0 mjpeg -c:v:1 libx264 -pix_fmt:v:1 yuv420p",
         "codec=h264 size=320x180 frames=100",
@@ -104,7 +104,7 @@ pub(super) const EDITS: &[Row] = &[
     ),
     (
         // The first block in the file is a frame that is shown after the audio starts.
-        true,
+        false,
         "sound-before-pictures.mkv",
         "out -f lavfi -i testsrc2=s=640x360:r=10:d=4 -itsoffset -0.15 $BEEP $AVC -bf 2 -c:a pcm_s16le",
         "frames=40 pieces=true",
@@ -125,13 +125,13 @@ pub(super) const EDITS: &[Row] = &[
 
 pub(super) const TIMECODES: &[Row] = &[
     (
-        true,
+        false,
         "drop-frame-at-30.mov",
         r#"out -f lavfi -i testsrc2=s=320x180:r=30:d=2 $AVC -timecode "'16:37:10;02'""#,
         "timecode=16:37:10;02 rate=30/1",
     ),
     (
-        true,
+        false,
         "counts-30-at-60.mov",
         r#"ff -f lavfi -i testsrc2=s=320x180:r=60000/1001:d=2 $AVC -timecode 00:30:00:00 a.mov; perl -0777 -pe 's/(tmcd\0{7}\x01\0{4}.{12})\x3c/$1\x1e/s' a.mov > "$OUT""#,
         "timecode=01:00:00:00 frames=120",

@@ -89,7 +89,7 @@ pub(super) const BROADCASTS: &[Row] = &[
     ),
     (
         // The first PMT lists only the video.
-        true,
+        false,
         "reported-audio-added-by-pmt.ts",
         small!(
             r#"ff $V -t 0.4 $AVC -bf 0 a.ts; ff $V $TONE -t 2 $AVC -bf 0 -c:a mp2 -output_ts_offset 0.4 -tables_version 1 b.ts; cat a.ts b.ts > "$OUT""#
@@ -98,7 +98,7 @@ pub(super) const BROADCASTS: &[Row] = &[
     ),
     (
         // A recording of one channel that kept the programme table of the whole multiplex.
-        true,
+        false,
         "reported-empty-first-programme.ts",
         small!(
             r#"ff $V $A -map 0 -map 0 -map 1 $AVC -c:a mp2 -program st=0 -program st=1:st=2 a.ts; perl -0777 -ne 'print grep { (unpack("xn", $_) & 0x1fff) != 256 } /.{188}/gs' a.ts > "$OUT""#
@@ -224,13 +224,13 @@ pub(super) const EXPORTS: &[Row] = &[
         "audio=aac/1,aac/1 tones=880,440",
     ),
     (
-        true,
+        false,
         "reported-mp3.mp4",
         small!("out $V $A $AVC -c:a libmp3lame"),
         "audio=mp3/1",
     ),
     (
-        true,
+        false,
         "reported-ac3-5.1.mp4",
         small!(
             r#"out $V -f lavfi -i "'aevalsrc=0|0|0|0|0.5*sin(2*PI*440*t)|0:c=5.1:s=48000:d=2'" $AVC -c:a ac3"#

@@ -34,7 +34,7 @@ pub(super) const COLOURS: &[Row] = &[
         "full=true codec=hevc",
     ),
     (
-        true,
+        false,
         "rgb-matrix-on-420.mp4",
         "out -f lavfi -i smptebars=s=640x352:r=25:d=2 $AVC -bsf:v h264_metadata=matrix_coefficients=0",
         "frames=50",
@@ -104,7 +104,7 @@ pub(super) const COLOURS: &[Row] = &[
 
 pub(super) const CODECS: &[Row] = &[
     (
-        true,
+        false,
         "animation.mov",
         "out $SMALL -c:v qtrle",
         "codec=qtrle frames=100",
@@ -188,7 +188,7 @@ pub(super) const CODECS: &[Row] = &[
         "codec=dv frames=50",
     ),
     (
-        true,
+        false,
         "raw.dv",
         "out -f lavfi -i testsrc2=s=720x576:r=25:d=2 -f lavfi -i sine=d=2:r=48000 -ac 2 -c:v dvvideo -pix_fmt yuv420p -f dv",
         "codec=dv frames=50 tones=440",
@@ -230,7 +230,7 @@ pub(super) const CODECS: &[Row] = &[
         "codec=raw frames=100",
     ),
     (
-        true,
+        false,
         "wmv.wmv",
         "out $SMALL $TONE -c:v wmv2 -b:v 4M -c:a wmav2",
         "codec=wmv2 tones=440",
@@ -299,7 +299,7 @@ pub(super) const CODECS: &[Row] = &[
 
 pub(super) const RATES: &[Row] = &[
     (
-        true,
+        false,
         "gaps.mp4",
         r#"out $FLASH $BEEP -vf "\"select='lt(mod(n,7),4)'\"" -vsync vfr $AVC -c:a aac"#,
         "variable=true rate=25/1 frames=100 pictures=58 pieces=true",
@@ -346,13 +346,13 @@ pub(super) const SHAPES: &[Row] = &[
     // ProRes that is large enough to be decoded at half resolution, and other sources that are
     // converted while they are scaled.
     (
-        true,
+        false,
         "scaled-uhd.mov",
         "out -f lavfi -i testsrc2=s=3840x2160:r=25:d=0.08 -c:v prores_aw -pix_fmt yuv422p10le",
         "size=3840x2160 frames=2",
     ),
     (
-        true,
+        false,
         "scaled-rotated-anamorphic.mov",
         "ff -f lavfi -i testsrc2=s=1440x1080:r=25:d=0.2 -aspect 16:9 -c:v prores_aw -pix_fmt yuv422p10le a.mov; out -i a.mov -c copy -metadata:s:v rotate=90",
         "size=1080x1920",
@@ -365,7 +365,7 @@ pub(super) const SHAPES: &[Row] = &[
     ),
     // The noisy frames have too much detail for half resolution, so the decoder's caps alternate.
     (
-        true,
+        false,
         "scaled-alternating.mov",
         r#"out -f lavfi -i testsrc2=s=1280x720:r=25:d=1.2 -vf "\"noise=c0s=60:enable='eq(mod(n,7),3)'\"" -c:v prores_ks -q:v 6 -pix_fmt yuv422p10le"#,
         "frames=30 pieces=true",
