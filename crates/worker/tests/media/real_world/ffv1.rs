@@ -2,6 +2,7 @@
 
 use std::process::Command;
 
+use crate::first_or_all;
 use crate::probe::probe;
 
 #[test]
@@ -17,8 +18,10 @@ fn only_pixel_formats_that_gstreamer_lacks_are_refused() {
         "gray",
     ];
     let lacking = ["yuva444p", "yuva422p", "yuv440p", "gray10le", "gbrp16le"];
+    let mut versions = [("1", "range_tab"), ("3", "rice")];
     for format in supported.iter().chain(&lacking) {
-        for (level, coder) in [("1", "range_tab"), ("3", "rice")] {
+        versions.reverse();
+        for (level, coder) in first_or_all(1, versions) {
             let path = folder.path().join(format!("{format}-{level}.mkv"));
             let status = Command::new("ffmpeg")
                 .args("-v error -f lavfi -i testsrc2=s=64x64:d=0.08 -c:v ffv1".split(' '))

@@ -15,6 +15,7 @@ use super::timing::outputs::{BEEP_FRAME, FRAMES, SYNC_MS, Source, warns};
 use super::timing::{MPEG2, MPEG4, X264, X265};
 use crate::acceptance::proxy;
 use crate::false_index::{Defect, box_start, set_word, word};
+use crate::first_or_all;
 use crate::formats::reference::{Decoded, SAMPLE_RATE, Streams, decode};
 use crate::pieces::{self, Plan, Renditions};
 use crate::render::{audio, joined, probe, rendered};
@@ -205,15 +206,16 @@ fn numbers(decoded: &Decoded) -> Vec<u8> {
 #[test]
 fn decoding_never_starts_at_a_false_keyframe() {
     let every_fourth = Defect::Keyframes(0x1111_1111_1111_1111);
-    for (name, codec, defect) in [
+    let cases = [
         ("in.mp4", X264, Defect::AllKeyframes),
         ("in.mov", X265, every_fourth),
-        ("in.mp4", VP9, Defect::Keyframes(0)),
         ("in.mkv", VP9, Defect::AllKeyframes),
+        ("in.mp4", VP9, Defect::Keyframes(0)),
         ("in.mkv", MPEG2, every_fourth),
         ("in.mp4", MPEG4, Defect::AllKeyframes),
         ("in.mkv", "-c:v ffv1 -g 15", Defect::AllKeyframes),
-    ] {
+    ];
+    for (name, codec, defect) in first_or_all(3, cases) {
         Case::falsified(name, &format!("{codec} -an"), defect).check();
     }
 }
@@ -317,12 +319,13 @@ fn packet_offset(file: &Path, number: usize) -> usize {
 
 #[test]
 fn local_damage_is_concealed_and_reported_at_its_frame() {
-    for (name, codec, options) in [
+    let cases = [
         ("in.mxf", MPEG2, ""),
         ("in.mp4", X264, "-qp 10"),
         ("in.mkv", MPEG4, "-c:a pcm_s16le"),
         ("in.mov", "-c:v prores_aw", ""),
-    ] {
+    ];
+    for (name, codec, options) in first_or_all(3, cases) {
         // The noise makes each frame larger than the damage.
         let source = Source::new(name, &format!(",noise=alls=6:allf=t {codec} {options}"));
         // This packet is frame 20 or 21.

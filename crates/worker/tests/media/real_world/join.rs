@@ -2,7 +2,7 @@
 
 use std::fs;
 use std::ops::Range;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use protocol::failure::{Failure, FailureClass};
 use protocol::media::FrameRange;
@@ -14,6 +14,7 @@ use protocol::worker::{ClipTask, Output, Request, Task, Urgency};
 use tempfile::TempDir;
 use testkit_base::samples;
 
+use super::{AUDIO_STREAM, VIDEO_STREAM, convert_all};
 use crate::audio_files::made;
 use crate::render::{audio, joined, ladder};
 
@@ -24,6 +25,9 @@ const CLICKS: &str = "aevalsrc=0.8*sin(6283*t)*between(mod(n\\,19200)\\,4800\\,4
 const X264: &str = "-c:v libx264 -preset veryfast -x264-params keyint=10:scenecut=0:b-adapt=0";
 const MPEG2: &str = "-c:v mpeg2video -g 10 -bf 2 -q:v 2 -sc_threshold 1000000000";
 const DV: &str = "-s 720x576 -sws_flags neighbor -pix_fmt yuv420p -c:v dvvideo";
+/// Output options for [`numbers`] and [`clicks`].
+const TO_BARS: &str = "-vf scale=8:1:flags=area -fps_mode passthrough -pix_fmt gray -f rawvideo";
+const TO_PCM: &str = "-ac 1 -f s16le";
 const TIMECODE: &str = "10:11:12:13";
 const FRAMES: u64 = 60;
 /// The frames in each file.
@@ -149,31 +153,12 @@ impl Card {
         (media::verify::unit(&folder, task).expect("valid"), folder)
     }
 
-    /// The numbers in the frames of `file`.
-    fn numbers(&self, file: &Path) -> Vec<u64> {
-        let bars = "-vf scale=8:1:flags=area -fps_mode passthrough -pix_fmt gray -f rawvideo";
-        let arguments = format!("-i {} {bars}", file.display());
-        let bars = fs::read(made(self.folder.path(), "bars", &arguments)).expect("decoded");
-        let bit = |sum: u64, bar: &u8| sum << 1 | u64::from(*bar > 120);
-        let numbers = bars.chunks(8).map(|bars| bars.iter().rfold(0, bit));
-        numbers.collect()
-    }
-
-    /// The samples at which clicks start in the first audio track of `file`.
-    fn clicks(&self, file: &Path) -> Vec<u64> {
-        let arguments = format!("-i {} -map 0:a:0 -ac 1 -f s16le", file.display());
-        let bytes = fs::read(made(self.folder.path(), "pcm", &arguments)).expect("decoded");
-        let mut clicks: Vec<u64> = Vec::new();
-        for (at, sample) in (0..).zip(bytes.as_chunks().0) {
-            let is_loud = i16::from_le_bytes(*sample).unsigned_abs() > 6000;
-            if is_loud && clicks.last().is_none_or(|last| at > last + 2400) {
-                clicks.push(at);
-            }
-        }
-        clicks
-    }
-
     fn ladder_numbers(&self, probe: &Probe, frames: FrameRange) -> Vec<u64> {
+        let file = self.rendition(probe, frames);
+        numbers(&convert_all(&[(file.as_path(), VIDEO_STREAM, TO_BARS)])[0])
+    }
+
+    fn rendition(&self, probe: &Probe, frames: FrameRange) -> PathBuf {
         let mut task = ladder(probe, frames);
         task.renditions.truncate(1);
         task.renditions[0].resolution.width = 128;
@@ -184,7 +169,7 @@ impl Card {
             task.first_segment = 1;
         }
         let (manifest, folder) = self.render(&Task::Ladder(task));
-        self.numbers(&joined(&folder, &manifest.tracks[0]))
+        joined(&folder, &manifest.tracks[0])
     }
 
     /// Checks a ladder, a piece, a proxy and subclips. Clicks can be off by `tolerance` samples.
@@ -210,22 +195,16 @@ impl Card {
                 found.len() == expected.len() && found.iter().zip(&expected).all(is_near);
             assert!(is_equal, "{found:?} instead of {expected:?}");
         };
-        for frames in [all, part] {
-            assert_eq!(self.ladder_numbers(&probe, frames), expected(frames));
-        }
+        let [whole, piece] = [all, part].map(|frames| self.rendition(&probe, frames));
         let (manifest, folder) = self.render(&audio(&probe).expect("it has audio"));
-        let clicks = self.clicks(&joined(&folder, &manifest.tracks[0]));
-        // Remove the delay of the AAC encoder, which depends on the player.
-        let delayed = clicks.iter().map(|at| at + 4800 - clicks[0]);
-        check_clicks(delayed.collect(), all);
+        let track = joined(&folder, &manifest.tracks[0]);
 
         let mut presets = Preset::built_in().into_iter();
         let preset = presets.find(|preset| preset.name == "prores-proxy");
         let task = worker::proxy::pipeline::task(&probe, &preset.expect("built in"), None, 1);
         let (manifest, folder) = self.render(&Task::Proxy(Box::new(task.expect("offered"))));
         let proxy = folder.join(manifest.proxy.expect("a proxy").object.name);
-        assert_eq!(self.numbers(&proxy), expected(all));
-        check_clicks(self.clicks(&proxy), all);
+        let mut files = vec![("proxy".to_owned(), proxy, all)];
 
         let is_copyable = video.codec == "h264";
         let modes = [Mode::Smart, Mode::Instant, Mode::Encode];
@@ -235,8 +214,30 @@ impl Card {
                 ..samples::clip_task(probe.clone(), part, mode)
             }));
             let clip = folder.join(manifest.clip.expect("a subclip").name);
-            assert_eq!(self.numbers(&clip), expected(part), "{mode:?}");
-            check_clicks(self.clicks(&clip), part);
+            files.push((format!("{mode:?}"), clip, part));
+        }
+
+        let mut jobs = vec![
+            (whole.as_path(), VIDEO_STREAM, TO_BARS),
+            (piece.as_path(), VIDEO_STREAM, TO_BARS),
+            (track.as_path(), AUDIO_STREAM, TO_PCM),
+        ];
+        for (_, file, _) in &files {
+            jobs.push((file.as_path(), VIDEO_STREAM, TO_BARS));
+            jobs.push((file.as_path(), AUDIO_STREAM, TO_PCM));
+        }
+        let mut decoded = convert_all(&jobs).into_iter();
+        let mut next = || decoded.next().expect("each job has an output");
+        for frames in [all, part] {
+            assert_eq!(numbers(&next()), expected(frames));
+        }
+        let found = clicks(&next());
+        // Remove the delay of the AAC encoder, which depends on the player.
+        let delayed = found.iter().map(|at| at + 4800 - found[0]);
+        check_clicks(delayed.collect(), all);
+        for (kind, _, frames) in &files {
+            assert_eq!(numbers(&next()), expected(*frames), "{kind}");
+            check_clicks(clicks(&next()), *frames);
         }
         probe
     }
@@ -247,6 +248,25 @@ impl Card {
         assert_eq!(kind, (FailureClass::Input, "parts_mismatch"));
         assert!(failure.detail.contains(reason), "{failure:?}");
     }
+}
+
+/// The numbers that the frames show.
+fn numbers(bars: &[u8]) -> Vec<u64> {
+    let bit = |sum: u64, bar: &u8| sum << 1 | u64::from(*bar > 120);
+    let numbers = bars.chunks(8).map(|bars| bars.iter().rfold(0, bit));
+    numbers.collect()
+}
+
+/// The samples at which clicks start.
+fn clicks(pcm: &[u8]) -> Vec<u64> {
+    let mut clicks: Vec<u64> = Vec::new();
+    for (at, sample) in (0..).zip(pcm.as_chunks().0) {
+        let is_loud = i16::from_le_bytes(*sample).unsigned_abs() > 6000;
+        if is_loud && clicks.last().is_none_or(|last| at > last + 2400) {
+            clicks.push(at);
+        }
+    }
+    clicks
 }
 
 fn timecode(probe: &Probe) -> Option<&str> {

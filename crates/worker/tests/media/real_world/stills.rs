@@ -20,6 +20,7 @@ use testkit_base::samples;
 
 use crate::acceptance::proxy;
 use crate::audio_files::made;
+use crate::first_or_all;
 use crate::render::{joined, ladder, probe, rendered};
 use crate::subclips::cut;
 
@@ -172,16 +173,17 @@ fn every_sample_format_has_the_right_colours() {
     let folder = folder();
     let source = write(&folder, "in", &encoded("png", &quartered(66, 50), &[], &[]));
     let palette = "-vf split[a][b];[a]palettegen[p];[b][p]paletteuse";
-    for (name, options) in [
+    let cases = [
         ("a.jpg", "-q:v 1 -pix_fmt yuvj420p"),
         ("48.png", "-pix_fmt rgb48be"),
+        ("palette.tiff", palette),
+        ("a.webp", "-lossless 1 -pix_fmt bgra"),
         ("palette.png", palette),
         ("lzw.tiff", "-pix_fmt rgb24 -compression_algo lzw"),
         ("48.tiff", "-pix_fmt rgb48le"),
-        ("palette.tiff", palette),
-        ("a.webp", "-lossless 1 -pix_fmt bgra"),
         ("a.gif", palette),
-    ] {
+    ];
+    for (name, options) in first_or_all(4, cases) {
         let options = format!("-i {} {options}", source.display());
         let found = check(&made(folder.path(), name, &options), &[QUARTERS]);
         assert!(found.is_still() && found.notices.is_empty(), "{found:?}");

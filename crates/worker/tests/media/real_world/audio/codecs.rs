@@ -7,6 +7,7 @@ use protocol::format_level::FormatLevel;
 use protocol::subclip::Mode;
 
 use super::{H264, MODES, RATE, Source, VIDEO, decoded, floats, peak, samples, tone};
+use crate::first_or_all;
 use crate::render::amplitude;
 
 pub(super) fn position(bytes: &[u8], mark: &[u8]) -> usize {
@@ -38,15 +39,17 @@ fn to_iso_pcm(bytes: &mut [u8], format: &str) {
 
 #[test]
 fn ipcm_and_fpcm_are_decoded_at_all_sizes_and_byte_orders() {
-    let integers = ["s16be", "s16le", "s24be", "s24le", "s32be", "s32le"];
-    let plain = integers
-        .into_iter()
-        .chain(["f32be", "f32le", "f64be", "f64le"]);
-    let unusual = [
+    let first = [
+        ("s16be", ""),
+        ("f32le", ""),
         ("s24le", "-ar 96000"),
         ("s24be", "-movflags frag_keyframe+empty_moov"),
     ];
-    for (format, options) in plain.map(|format| (format, "")).chain(unusual) {
+    let others = [
+        "s16le", "s24be", "s24le", "s32be", "s32le", "f32be", "f64be", "f64le",
+    ];
+    let cases = first.into_iter().chain(others.map(|format| (format, "")));
+    for (format, options) in first_or_all(first.len(), cases) {
         let audio = format!(
             "{} -af pan=stereo|c0=c0 -c:a pcm_{format}",
             tone("0.5", "1")
@@ -78,7 +81,8 @@ fn ipcm_and_fpcm_are_decoded_at_all_sizes_and_byte_orders() {
 
 #[test]
 fn blu_ray_pcm_with_24_bits_is_decoded_exactly() {
-    for (layout, channels) in [("mono", 1), ("stereo", 2), ("5.1(side)", 6), ("7.1", 8)] {
+    let layouts = [("mono", 1), ("stereo", 2), ("5.1(side)", 6), ("7.1", 8)];
+    for (layout, channels) in first_or_all(3, layouts) {
         let tones = (1..=channels).map(|number| format!("0.1*sin(2*PI*{number}*440*t)"));
         let tones = tones.collect::<Vec<_>>().join("|");
         let audio = format!("-f lavfi -i aevalsrc={tones}:c={layout}:s=48000:d=1");
@@ -167,8 +171,8 @@ fn with_tracks(tracks: u16) -> String {
 
 #[test]
 fn a_track_with_an_unsupported_codec_is_skipped() {
-    for (name, codec) in [("a.mkv", "tta"), ("a.mov", "nellymoser")] {
-        for (tracks, skipped) in [(1, 0), (3, 0), (3, 1)] {
+    for (name, codec, count) in [("a.mkv", "tta", 2), ("a.mov", "nellymoser", 1)] {
+        for (tracks, skipped) in first_or_all(count, [(3, 1), (1, 0), (3, 0)]) {
             let arguments = format!(
                 "{} -c:a:{skipped} {codec} -ar:a:{skipped} 44100",
                 with_tracks(tracks)
@@ -238,14 +242,15 @@ fn a_track_that_tsdemux_does_not_expose_causes_a_warning() {
     let unknown = "A track in an unknown format was skipped. It may contain audio.";
     // The first programme has no video, so the stream is rewritten with other PIDs.
     let rewritten = "-map 1 -program st=3 -program st=0:st=1:st=2 -mpegts_start_pid 0x300";
-    for (codec, options, warning) in [
+    let cases = [
         ("dca", "", Some(unsupported)),
-        ("dca", rewritten, Some(unsupported)),
         ("flac", "", Some(unknown)),
+        ("ac3", rewritten, None),
+        ("dca", rewritten, Some(unsupported)),
         ("pcm_s16le", "", Some(unknown)),
         ("ac3", "", None),
-        ("ac3", rewritten, None),
-    ] {
+    ];
+    for (codec, options, warning) in first_or_all(3, cases) {
         let arguments = format!("{} -strict -2 -c:a:0 {codec} {options}", with_tracks(2));
         let source = Source::new("a.ts", arguments.trim_end());
         assert_eq!(source.probe.warnings, warning.as_slice(), "{arguments}");

@@ -3,6 +3,7 @@
 use super::{H264, RATE, Source, peak, samples};
 use crate::audio_files::made;
 use crate::audio_pieces::{played, render_pieces};
+use crate::first_or_all;
 use crate::render::probe;
 
 const VIDEO: &str = "-f lavfi -i color=s=256x144:r=5:d=10";
@@ -55,15 +56,16 @@ fn pieces_within_damage_are_silent_and_the_probe_warns() {
 
 #[test]
 fn audio_after_damage_stays_in_sync() {
-    for (name, codec, to) in [
+    let cases = [
         // One packet, in a track that is resampled.
         ("a.mp4", "aac -ar 44100", "3.02"),
+        ("a.mkv", "flac", "7.5"),
+        ("a.ts", "ac3", "7.5"),
         ("a.mov", "alac", "7.5"),
         ("a.mkv", "aac", "7.5"),
-        ("a.mkv", "flac", "7.5"),
         ("a.mkv", "libvorbis", "7.5"),
-        ("a.ts", "ac3", "7.5"),
-    ] {
+    ];
+    for (name, codec, to) in first_or_all(3, cases) {
         let source = damaged(name, codec, "3", to);
         let found = resumes_ms(&source.rendition());
         let is_near = found.is_some_and(|ms| ms.abs_diff(9000) <= 3);

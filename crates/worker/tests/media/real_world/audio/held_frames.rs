@@ -6,6 +6,7 @@ use protocol::subclip::Mode;
 use protocol::worker::{AudioTask, Task};
 
 use super::{H264, MODES, RATE, Source, VIDEO, frame_numbers, peak, samples, tone};
+use crate::first_or_all;
 use crate::render::{audio, joined, ladder, rendered, stills};
 
 /// One second of video with three seconds of audio.
@@ -45,18 +46,19 @@ fn the_last_flac_block_of_matroska_counts_towards_the_length() {
 #[test]
 fn the_last_frame_is_held_in_every_container() {
     let interlaced = "-vf setfield=tff -flags +ildct+ilme -c:v mpeg2video -q:v 2 -c:a mp2";
-    for (name, options) in [
+    let cases = [
         ("a.mp4", format!("{H264} -c:a aac")),
+        ("a.mkv", format!("{H264} -c:a flac")),
+        ("interlaced.ts", interlaced.to_owned()),
         ("a.mov", "-c:v prores_ks -c:a pcm_s24le".to_owned()),
         (
             "fragments.mp4",
             format!("{H264} -movflags frag_keyframe+empty_moov"),
         ),
-        ("a.mkv", format!("{H264} -c:a flac")),
         ("a.ts", format!("{H264} -c:a ac3")),
-        ("interlaced.ts", interlaced.to_owned()),
         ("a.avi", "-c:v mpeg4 -q:v 2 -c:a pcm_s16le".to_owned()),
-    ] {
+    ];
+    for (name, options) in first_or_all(3, cases) {
         let source = longer(name, &options);
         let (probe, frames) = (&source.probe, source.probe.video.frames);
         // Codec padding can add a frame.
@@ -143,7 +145,8 @@ fn proxies_and_subclips_contain_the_held_frames_and_their_audio() {
         assert_eq!(frame_numbers(&proxy), held(0, source.probe.video.frames));
         check_tone_until(&samples(&proxy, 0), 3 * RATE);
         for mode in MODES {
-            for (start, end) in [(10, 20), (20, 30), (60, 70)] {
+            let count = if mode == Mode::Smart { 2 } else { 1 };
+            for (start, end) in first_or_all(count, [(20, 30), (60, 70), (10, 20)]) {
                 let (_folder, file) = source.subclip(start, end, mode);
                 assert_eq!(frame_numbers(&file), held(start, end), "{name} {mode:?}");
                 check_tone_until(&samples(&file, 0), RATE * 2 / 5);

@@ -2,6 +2,7 @@
 
 use super::codecs::position;
 use super::{H264, MODES, RATE, Source, VIDEO, decoded, floats, peak};
+use crate::first_or_all;
 use crate::render::probe;
 
 /// Rewrites the tables of the last track, which has `per_packet` samples in each of its entries.
@@ -29,18 +30,19 @@ fn to_legacy(bytes: &mut [u8], per_packet: u32) {
 
 #[test]
 fn subclips_copy_legacy_audio_exactly() {
-    for (codec, per_packet, channels) in [
+    let cases = [
         ("adpcm_ima_qt", 64, 1),
-        ("adpcm_ima_qt", 64, 2),
         ("adpcm_ms", 1, 2),
-        ("pcm_mulaw", 1, 1),
         ("pcm_mulaw", 1, 2),
+        ("adpcm_ima_qt", 64, 2),
+        ("pcm_mulaw", 1, 1),
         ("pcm_alaw", 1, 2),
         ("pcm_u8", 1, 2),
         ("pcm_s16be", 1, 2),
         ("pcm_s24le", 1, 2),
         ("adpcm_ima_wav", 1, 2),
-    ] {
+    ];
+    for (codec, per_packet, channels) in first_or_all(3, cases) {
         let sweep = "-f lavfi -i aevalsrc=0.5*sin(2*PI*(200+300*t)*t):s=48000:d=1";
         let arguments = format!("{VIDEO} {sweep} {H264} -ac {channels} -c:a {codec}");
         let name = format!("{codec}-{channels}.mov");

@@ -7,6 +7,7 @@ use protocol::preset::Preset;
 use protocol::subclip::Mode;
 
 use super::{H264, Source, VIDEO, decoded, floats, peak, tone};
+use crate::first_or_all;
 use crate::render::{amplitude, audio, joined, rendered};
 
 /// A tone of 440 Hz in the notation of `aevalsrc`.
@@ -64,19 +65,20 @@ fn only_tracks_that_belong_together_are_mixed() {
     let second = "-disposition:a:0 0 -disposition:a:1 default";
     let surround = "-ac:a:0 2 -c:a:1 ac3 -ac:a:1 6 -metadata:s:a language=eng";
     let described = "-disposition:a:0 visual_impaired+descriptions -metadata:s:a language=eng";
-    for (name, options, expected) in [
+    let cases = [
         ("a.mkv", second, &[1][..]),
+        ("a.mp4", surround, &[0]),
+        ("a.mp4", "-disposition:a:0 default+comment", &[1]),
+        ("a.ts", described, &[1]),
+        ("a.mov", "-c:a pcm_s16le", &[0, 1]),
         ("a.mp4", second, &[1]),
         ("a.mov", second, &[1]),
         ("a.mkv", surround, &[0]),
-        ("a.mp4", surround, &[0]),
         ("a.ts", surround, &[0]),
         ("a.mkv", "-disposition:a:0 default+comment", &[1]),
-        ("a.mp4", "-disposition:a:0 default+comment", &[1]),
-        ("a.ts", described, &[1]),
         ("a.mp4", "-ac 2", &[0]),
-        ("a.mov", "-c:a pcm_s16le", &[0, 1]),
-    ] {
+    ];
+    for (name, options, expected) in first_or_all(5, cases) {
         let inputs = format!("{VIDEO} {} -map 0 -map 1 -map 1", tone("0.2", "1"));
         let source = Source::new(name, &format!("{inputs} {H264} -c:a aac {options}"));
         let plan = decide(&source.probe);

@@ -3,7 +3,8 @@
 use protocol::media::probe::Alpha;
 use protocol::subclip::Mode;
 
-use super::{Video, check_grid, find, probe_of, prores_proxy};
+use super::{Video, check_grid, check_grids, find, probe_of, prores_proxy};
+use crate::first_or_all;
 
 /// White, with alpha 0, ½ and 1 from left to right. The first frame is fully transparent.
 const TITLE: &str =
@@ -26,31 +27,26 @@ fn every_output_is_composited() {
         );
         let [rendition, _, poster] = video.playback(&probe);
         let proxy = video.proxy(&probe, &prores_proxy());
-        for file in [
-            rendition,
-            poster,
-            proxy,
-            video.subclip(&probe, 1, Mode::Encode),
-        ] {
-            check_grid(&file, "null", &COMPOSITE);
-        }
+        let subclip = video.subclip(&probe, 1, Mode::Encode);
+        check_grids([rendition, poster, proxy, subclip], "null", &COMPOSITE);
     }
 }
 
 #[test]
 fn every_format_with_alpha_is_composited() {
-    for (name, options) in [
+    let cases = [
         ("vp8.webm", "-c:v libvpx -auto-alt-ref 0 -pix_fmt yuva420p"),
         ("png.mov", "-c:v png"),
+        ("ffv1-10.mkv", "-c:v ffv1 -pix_fmt yuva422p10le"),
         ("png-16.mov", "-c:v png -pix_fmt rgba64be"),
         ("ffv1.mkv", "-c:v ffv1 -pix_fmt yuva420p"),
-        ("ffv1-10.mkv", "-c:v ffv1 -pix_fmt yuva422p10le"),
         ("ffv1-rgb.mkv", "-c:v ffv1 -pix_fmt bgra"),
         ("huffyuv.avi", "-c:v huffyuv -pix_fmt bgra"),
         ("raw.avi", "-c:v rawvideo -pix_fmt bgra"),
         ("raw.mov", "-c:v rawvideo -pix_fmt argb"),
         ("cineform.mov", "-c:v cfhd -pix_fmt gbrap12le"),
-    ] {
+    ];
+    for (name, options) in first_or_all(3, cases) {
         let video = Video::new(name, TITLE, options);
         let probe = video.probe();
         assert_eq!(probe.video.alpha, Alpha::Straight, "{name}");

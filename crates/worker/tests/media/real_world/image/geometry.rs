@@ -5,7 +5,8 @@ use std::path::Path;
 use protocol::media::probe::Probe;
 use protocol::subclip::Mode;
 
-use super::{Video, boxed, check_grid, ffmpeg, probe_of, prores_proxy};
+use super::{Video, boxed, check_grid, check_grids, ffmpeg, probe_of, prores_proxy};
+use crate::first_or_all;
 
 const H264: &str = "-c:v libx264 -preset ultrafast -pix_fmt yuv420p -g 3";
 /// Four grey quadrants.
@@ -28,9 +29,8 @@ fn check_rendered(video: &Video, display: &str, expected: &[&[u8]]) -> Probe {
     );
     let subclip = video.subclip(&probe, 1, Mode::Encode);
     assert_eq!(probe_of(&subclip).video.coded, probe.video.display.even());
-    for file in video.playback(&probe).into_iter().chain([subclip]) {
-        check_grid(&file, "null", expected);
-    }
+    let files = video.playback(&probe).into_iter().chain([subclip]);
+    check_grids(files, "null", expected);
     probe
 }
 
@@ -38,19 +38,19 @@ fn check_rendered(video: &Video, display: &str, expected: &[&[u8]]) -> Probe {
 fn all_orientations_apply_to_every_output() {
     let cases: [(_, _, [&[u8]; 2]); 7] = [
         ([0, ONE, -ONE, 0], "64x128", CLOCKWISE),
+        ([-ONE, 0, 0, ONE], "128x64", MIRRORED),
+        ([0, ONE, ONE, 0], "64x128", [&[40, 160], &[100, 220]]),
         ([-ONE, 0, 0, -ONE], "128x64", [&[220, 160], &[100, 40]]),
         ([0, -ONE, ONE, 0], "64x128", ANTICLOCKWISE),
-        ([-ONE, 0, 0, ONE], "128x64", MIRRORED),
         ([ONE, 0, 0, -ONE], "128x64", [&[160, 220], &[40, 100]]),
-        ([0, ONE, ONE, 0], "64x128", [&[40, 160], &[100, 220]]),
         ([0, -ONE, -ONE, 0], "64x128", [&[220, 100], &[160, 40]]),
     ];
-    for (matrix, display, expected) in cases {
+    for (matrix, display, expected) in first_or_all(3, cases) {
         let video = Video::new("a.mp4", QUADRANTS, H264).with_matrix("tkhd", matrix);
-        check_grid(&video.path, "null", &expected);
         let probe = check_rendered(&video, display, &expected);
-        check_grid(&video.proxy(&probe, &prores_proxy()), "null", &expected);
-        check_grid(&video.subclip(&probe, 1, Mode::Smart), "null", &expected);
+        let proxy = video.proxy(&probe, &prores_proxy());
+        let subclip = video.subclip(&probe, 1, Mode::Smart);
+        check_grids([video.path.clone(), proxy, subclip], "null", &expected);
     }
 }
 

@@ -17,6 +17,7 @@ use protocol::subclip::Mode;
 use protocol::worker::Task;
 
 use crate::acceptance::proxy_with_lut;
+use crate::real_world::{VIDEO_STREAM, convert_all};
 use crate::render::ffmpeg;
 use crate::render::{joined, ladder, rendered, stills};
 use crate::subclips::cut;
@@ -186,17 +187,28 @@ fn find(bytes: &[u8], needle: &[u8]) -> usize {
 /// it after `filter`.
 #[track_caller]
 fn check_grid(file: &Path, filter: &str, expected: &[&[u8]]) {
+    check_grids([file.to_owned()], filter, expected);
+}
+
+/// Like [`check_grid`], for several files.
+#[track_caller]
+fn check_grids(files: impl IntoIterator<Item = PathBuf>, filter: &str, expected: &[&[u8]]) {
     let (columns, rows) = (expected[0].len(), expected.len());
     let options = format!(
         "-vf {filter},format=rgb24,scale={columns}:{rows}:flags=area -pix_fmt gray -f rawvideo"
     );
-    let input = ["-i", file.to_str().expect("a plain path")];
-    let frames = ffmpeg(&input, &options, Path::new("-"));
-    let found = &frames[frames.len() - columns * rows..];
-    let is_near = (found.iter().zip(expected.concat())).all(|(a, b)| a.abs_diff(b) <= 8);
-    assert!(
-        is_near,
-        "{}: {found:?} instead of {expected:?}",
-        file.display()
-    );
+    let files: Vec<PathBuf> = files.into_iter().collect();
+    let jobs: Vec<_> = files
+        .iter()
+        .map(|file| (file.as_path(), VIDEO_STREAM, options.as_str()))
+        .collect();
+    for (file, frames) in files.iter().zip(convert_all(&jobs)) {
+        let found = &frames[frames.len() - columns * rows..];
+        let is_near = (found.iter().zip(expected.concat())).all(|(a, b)| a.abs_diff(b) <= 8);
+        assert!(
+            is_near,
+            "{}: {found:?} instead of {expected:?}",
+            file.display()
+        );
+    }
 }

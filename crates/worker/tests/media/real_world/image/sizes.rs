@@ -4,7 +4,8 @@ use std::fs;
 
 use protocol::subclip::Mode;
 
-use super::{Video, check_grid, ffmpeg, prores_proxy};
+use super::{Video, check_grid, check_grids, ffmpeg, prores_proxy};
+use crate::first_or_all;
 use crate::render::{rendered, stills};
 
 /// Joins white videos of two formats, each given as a size and a pixel aspect ratio.
@@ -40,16 +41,16 @@ fn a_change_of_shape_is_padded() {
             pillarbox,
         ),
         (
-            "wider.ts",
-            "-c:v libx264",
-            ("256x64", "1"),
-            &[&[0], &[255], &[255], &[0]],
-        ),
-        (
             "aspect.ts",
             "-c:v libx264",
             ("128x64", "1/2"),
             &[&[0, 255, 255, 0]],
+        ),
+        (
+            "wider.ts",
+            "-c:v libx264",
+            ("256x64", "1"),
+            &[&[0], &[255], &[255], &[0]],
         ),
         (
             "same-shape.ts",
@@ -58,29 +59,27 @@ fn a_change_of_shape_is_padded() {
             &[&[255; 8]],
         ),
     ];
-    for (name, options, second, expected) in cases {
+    for (name, options, second, expected) in first_or_all(3, cases) {
         let video = changing(name, options, [landscape, second]);
         let probe = video.probe();
         let [rendition, ..] = video.playback(&probe);
         let proxy = video.proxy(&probe, &prores_proxy());
-        for file in [rendition, proxy, video.subclip(&probe, 5, Mode::Encode)] {
-            check_grid(&file, "null", expected);
-        }
+        let subclip = video.subclip(&probe, 5, Mode::Encode);
+        check_grids([rendition, proxy, subclip], "null", expected);
     }
 }
 
 #[test]
 fn extreme_sizes_get_renditions_sprites_and_posters() {
-    for size in [
-        "1920x64", "2x2", "16x16", "8192x16", "16x4096", "33x17", "3x3", "1x1",
-    ] {
+    let sizes = [
+        "1920x64", "16x4096", "1x1", "2x2", "16x16", "8192x16", "33x17", "3x3",
+    ];
+    for size in first_or_all(3, sizes) {
         let source = format!("color=white:s=16x16:d=0.08,format=yuv444p,scale={size},setsar=1");
         let video = Video::new(&format!("{size}.mkv"), &source, "-c:v ffv1");
         let probe = video.probe();
         assert_eq!(probe.video.display.to_string(), size);
-        for file in video.playback(&probe) {
-            check_grid(&file, "null", &[&[255]]);
-        }
+        check_grids(video.playback(&probe), "null", &[&[255]]);
     }
 }
 

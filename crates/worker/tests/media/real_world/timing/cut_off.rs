@@ -35,8 +35,11 @@ fn at_packet_end(bytes: &[u8], from: usize, kept: usize) -> Vec<u8> {
 }
 
 /// Cuts a file at each of the first bytes of its last unit whose first bytes satisfy `is_unit`.
+///
+/// `make test` tries every third combination, which includes each length, cut and byte count.
 fn sweep(name: &str, codec: &str, is_unit: fn(&[u8]) -> bool, cuts: &[Cut]) {
     let mut failures = Vec::new();
+    let mut is_tried = [true, false, false].into_iter().cycle();
     for frames in LENGTHS {
         let rest = format!(",noise=alls=30:allf=t {codec}");
         let source = Source::at_rate(name, "25", frames, "", &rest);
@@ -44,6 +47,9 @@ fn sweep(name: &str, codec: &str, is_unit: fn(&[u8]) -> bool, cuts: &[Cut]) {
         let from = bytes.windows(5).rposition(is_unit).expect("a frame");
         for (number, cut) in cuts.iter().enumerate() {
             for kept in KEPT_BYTES {
+                if is_tried.next() == Some(false) && !crate::is_long_run() {
+                    continue;
+                }
                 fs::write(&source.path, cut(&bytes, from, kept)).expect("writable");
                 if let Err(error) = render(&source, frames.into()) {
                     failures.push(format!(

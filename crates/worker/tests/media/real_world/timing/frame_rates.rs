@@ -2,6 +2,7 @@
 
 use super::X264;
 use super::outputs::Source;
+use crate::first_or_all;
 use crate::render::probe;
 
 fn check(name: &str, rate: &str, frames: u8, codec: &str) {
@@ -112,12 +113,13 @@ fn ntsc_with_dropped_frames_keeps_its_rate_in_milliseconds() {
 fn unusual_rates_with_dropped_frames_keep_their_rate() {
     let rest = format!(",select=not(between(n\\,6\\,7)) -fps_mode passthrough {X264}");
     let held = |frame| if (6..8).contains(&frame) { 5 } else { frame };
-    for (name, rate) in [
+    let cases = [
         ("in.mov", "12"),
         ("in.mkv", "18"),
         ("in.ts", "5"),
         ("in.mp4", "90"),
-    ] {
+    ];
+    for (name, rate) in first_or_all(3, cases) {
         let source = Source::at_rate(name, rate, 20, "", &rest);
         let found = source.check(&(0..20).map(held).collect::<Vec<_>>());
         assert_eq!(found.video.frame_rate.to_string(), rate, "{name}");

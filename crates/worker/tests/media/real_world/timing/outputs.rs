@@ -12,11 +12,16 @@ use tempfile::TempDir;
 
 use crate::acceptance::proxy;
 use crate::audio_files::made;
+use crate::real_world::{AUDIO_STREAM, VIDEO_STREAM, convert_all};
 use crate::render::{audio, joined, ladder, probe, rendered, stills};
 use crate::subclips::cut;
 
 /// Eight bars that show the frame number in binary.
 const NUMBERED: &str = "geq=lum=40+160*mod(floor(N/pow(2\\,floor(X/32)))\\,2):cb=128:cr=128";
+/// Output options that give one byte for each bar.
+const BARS: &str = "-vf scale=8:1:flags=area -fps_mode passthrough -pix_fmt gray -f rawvideo";
+/// Output options that give eight bytes for each millisecond of audio.
+const SAMPLES: &str = "-ac 1 -ar 8000 -f s8";
 /// Number of frames that [`Source::new`] generates, at 25 fps.
 pub(crate) const FRAMES: u8 = 60;
 /// The frame at which the beep starts.
@@ -67,7 +72,7 @@ impl Source {
 
     /// The frame numbers that ffmpeg decodes.
     pub(super) fn decoded(&self) -> Vec<u8> {
-        numbers(&self.path)
+        numbers(&convert_all(&[(self.path.as_path(), VIDEO_STREAM, BARS)])[0])
     }
 
     /// Checks that every output shows the source frames `expected`, with its audio in sync.
@@ -82,18 +87,7 @@ impl Source {
             let manifest = manifest.unwrap_or_else(|error| panic!("{name}, {kind}: {error}"));
             manifest.tracks.first().map(|track| joined(&folder, track))
         };
-        let beep = |shown: &[u8]| {
-            let position = shown.iter().position(|number| *number == BEEP_FRAME);
-            position.filter(|_| !found.audio.is_empty())
-        };
-        let check = |kind: &str, video: &Path, audio: &Path, shown: &[u8]| {
-            assert_eq!(numbers(video), shown, "{name}, {kind}");
-            if let Some(frame) = beep(shown) {
-                let (heard, seen) = (beep_ms(audio), frame * 40);
-                let message = format!("{name}, {kind}: the beep is at {heard} ms, not {seen} ms");
-                assert!(heard.abs_diff(seen) <= SYNC_MS, "{message}");
-            }
-        };
+        let mut outputs = Vec::new();
         let range = |start: usize, end: usize| FrameRange {
             start: start as u64,
             end: end as u64,
@@ -108,7 +102,8 @@ impl Source {
             }
             render("audio", &task)
         });
-        check("rendition", &video, &track.unwrap_or_default(), expected);
+        let track = Some(track.unwrap_or_default());
+        outputs.push(Output::new("rendition", video, track, expected));
         if found.video.random_access && expected.len() > 24 {
             for (start, end) in [(0, 12), (12, 24)] {
                 let mut task = ladder(&found, range(start, end));
@@ -116,21 +111,20 @@ impl Source {
                 (task.cuts, task.keys) = (vec![start as u64], vec![start as u64]);
                 (task.cells, task.urgency) = (None, Urgency::Requested);
                 let piece = render(&format!("piece{start}"), &Task::Ladder(task));
-                let shown = numbers(&piece.expect("a track"));
-                assert_eq!(shown, expected[start..end], "{name}, piece");
+                let piece = piece.expect("a track");
+                outputs.push(Output::new("piece", piece, None, &expected[start..end]));
             }
         }
         let posters = folder.path().join("posters");
         let manifest = rendered(path, &posters, &stills(&found));
         let manifest = manifest.unwrap_or_else(|error| panic!("{name}, poster: {error}"));
-        let poster = numbers(&posters.join(&manifest.stills[0].object.name))[0];
-        assert!(expected.contains(&poster), "{name}, poster: frame {poster}");
+        let poster = posters.join(&manifest.stills[0].object.name);
 
         let mut presets = Preset::built_in().into_iter();
         let preset = presets.find(|preset| preset.name == "prores-proxy");
         let made = proxy(path, &found, &preset.expect("built in"));
         let (_folder, file, _) = made.unwrap_or_else(|error| panic!("{name}, proxy: {error}"));
-        check("proxy", &file, &file, expected);
+        outputs.push(Output::new("proxy", file.clone(), Some(file), expected));
 
         let (start, end) = (expected.len() / 8, expected.len());
         let is_offered = |mode: &Mode| worker::subclip::pipeline::offered(*mode, &found).is_ok();
@@ -139,31 +133,74 @@ impl Source {
             if mode == Mode::Smart || expected.is_sorted_by(|a, b| a < b) {
                 let made = cut(path, &found, range(start, end), mode);
                 let (_folder, file) = made.unwrap_or_else(|it| panic!("{name}, {mode:?}: {it:?}"));
-                check(&format!("{mode:?}"), &file, &file, &expected[start..]);
+                let (kind, shown) = (format!("{mode:?}"), &expected[start..]);
+                let kept = folder.path().join(&kind);
+                let kept = kept.with_extension(file.extension().unwrap_or_default());
+                fs::rename(file, &kept).expect("writable");
+                outputs.push(Output::new(&kind, kept.clone(), Some(kept), shown));
             }
         }
+        let poster = self.compare(&outputs, &poster, !found.audio.is_empty());
+        assert!(expected.contains(&poster), "{name}, poster: frame {poster}");
         found
+    }
+
+    /// Checks the frames and the beep of `outputs`, and returns the frame that `poster` shows.
+    fn compare(&self, outputs: &[Output], poster: &Path, has_audio: bool) -> u8 {
+        let mut jobs = vec![(poster, VIDEO_STREAM, BARS)];
+        for output in outputs {
+            jobs.push((output.video.as_path(), VIDEO_STREAM, BARS));
+            if let Some((audio, _)) = output.beep.as_ref().filter(|_| has_audio) {
+                jobs.push((audio.as_path(), AUDIO_STREAM, SAMPLES));
+            }
+        }
+        let mut decoded = convert_all(&jobs).into_iter();
+        let mut next = || decoded.next().expect("each job has an output");
+        let poster = numbers(&next())[0];
+        for output in outputs {
+            let name = format!("{}, {}", self.path.display(), output.kind);
+            assert_eq!(numbers(&next()), output.shown, "{name}");
+            if let Some((_, frame)) = output.beep.as_ref().filter(|_| has_audio) {
+                let (heard, seen) = (beep_ms(&next()), *frame * 40);
+                let message = format!("{name}: the beep is at {heard} ms, not {seen} ms");
+                assert!(heard.abs_diff(seen) <= SYNC_MS, "{message}");
+            }
+        }
+        poster
     }
 }
 
-/// Runs ffmpeg on `file`, and returns its output.
-fn converted(file: &Path, arguments: &str) -> Vec<u8> {
-    let folder = tempfile::tempdir().expect("a temporary folder");
-    let arguments = format!("-v fatal -i {} {arguments}", file.display());
-    fs::read(made(folder.path(), "raw", &arguments)).expect("decoded")
+/// A rendered file, and the source frames that it must show.
+struct Output {
+    kind: String,
+    video: PathBuf,
+    shown: Vec<u8>,
+    /// The file with the audio, and the output frame at which the beep must start.
+    beep: Option<(PathBuf, usize)>,
 }
 
-fn numbers(file: &Path) -> Vec<u8> {
-    let bars = "-vf scale=8:1:flags=area -fps_mode passthrough -pix_fmt gray -f rawvideo";
+impl Output {
+    fn new(kind: &str, video: PathBuf, audio: Option<PathBuf>, shown: &[u8]) -> Self {
+        Self {
+            kind: kind.to_owned(),
+            video,
+            shown: shown.to_vec(),
+            beep: audio.zip(shown.iter().position(|number| *number == BEEP_FRAME)),
+        }
+    }
+}
+
+/// The frame numbers in a video that was converted with [`BARS`].
+fn numbers(frames: &[u8]) -> Vec<u8> {
     let number = |bars: &[u8]| {
         let bits = bars.iter().map(|bar| u8::from(*bar > 120));
         bits.rfold(0, |sum, bit| sum << 1 | bit)
     };
-    converted(file, bars).chunks(8).map(number).collect()
+    frames.chunks(8).map(number).collect()
 }
 
-fn beep_ms(file: &Path) -> usize {
-    let samples = converted(file, "-ac 1 -ar 8000 -f s8");
+/// The start of the beep in audio that was converted with [`SAMPLES`].
+fn beep_ms(samples: &[u8]) -> usize {
     let is_loud = |sample: &u8| sample.cast_signed().unsigned_abs() > 16;
     samples.iter().position(is_loud).unwrap_or(0) / 8
 }
