@@ -227,7 +227,7 @@ async fn an_unmounted_archive_is_not_blamed_on_the_nodes() {
         details: None,
     };
     studio.propose(ArchiveCommand::Mount(unmount)).await;
-    let alerts = studio.get("admin", "/api/v1/alerts").await.to_string();
+    let alerts = studio.get("admin", "/alerts").await.to_string();
     assert!(alerts.contains("until the archive vault"), "{alerts}");
     assert!(!alerts.contains("--lost"), "{alerts}");
 }
