@@ -1,7 +1,7 @@
 // Archives or restores originals: shows a dry run first, and then the progress.
 
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
-import { useEffect, useState, type FormEvent } from "react";
+import { useMutation, useQuery } from "@tanstack/react-query";
+import { useState, type FormEvent } from "react";
 import { ACCESS } from "../access/strings";
 import { request } from "../api/client";
 import { bytes } from "../lib/format";
@@ -9,7 +9,7 @@ import { Dialog } from "../ui/Dialog";
 import { Choice, Field } from "../ui/Field";
 import { ProgressBar } from "../ui/ProgressBar";
 import { Select } from "../ui/Select";
-import { changeOriginals, UNCACHED } from "./api";
+import { changeOriginals, UNCACHED, useRefetchOnClose } from "./api";
 import type { ArchiveInfo, Direction, OriginalsChange, OriginalSelection, OriginalsStatus } from "./api";
 import { progressPermille } from "./figures";
 import { Failure, Notes } from "./Notes";
@@ -122,7 +122,6 @@ function outcome(status: OriginalsStatus | undefined): string {
 }
 
 function useStatus(selection: OriginalSelection, archive: string | null) {
-  const client = useQueryClient();
   const body = { selection, archive };
   const status = useQuery({
     ...UNCACHED,
@@ -130,13 +129,7 @@ function useStatus(selection: OriginalSelection, archive: string | null) {
     queryFn: ({ signal }) => request<OriginalsStatus>("POST", "/originals/status", { body, signal }),
     refetchInterval: ({ state }) => (state.data?.is_working || state.error ? POLL_MS : false),
   });
-  // Cards and the storage report have no events, so they are refetched when the dialog closes.
-  useEffect(
-    () => () => {
-      for (const key of ["card", "storage", "archives"]) void client.invalidateQueries({ queryKey: [key] });
-    },
-    [client],
-  );
+  useRefetchOnClose();
   return status;
 }
 

@@ -10,7 +10,7 @@ import { Choice } from "../ui/Field";
 import { DialogActions } from "../ui/FormDialog";
 import { ProgressBar } from "../ui/ProgressBar";
 import { Table } from "../ui/Table";
-import { UNCACHED, useArchives, type Verification, type VerifyTarget } from "./api";
+import { UNCACHED, useArchives, useRefetchOnClose, type Verification, type VerifyTarget } from "./api";
 import { avoidsCold } from "./figures";
 import { Failure, Notes } from "./Notes";
 import { STORAGE as S } from "./strings";
@@ -28,6 +28,7 @@ interface VerifyDialogProps {
 
 export default function VerifyDialog({ target, name, isManager, onClose }: VerifyDialogProps) {
   const archives = useArchives(isManager);
+  useRefetchOnClose();
   const [choice, setChoice] = useState("selection" in target ? null : "archive" in target);
   const post = (options: object) =>
     request<Verification>("POST", "/originals/verify", { body: { ...target, ...options } });

@@ -1,6 +1,7 @@
 // Requests for the storage report, archives, storage policies and verification.
 
-import { useQuery } from "@tanstack/react-query";
+import { useQuery, useQueryClient } from "@tanstack/react-query";
+import { useEffect } from "react";
 import { encode, request } from "../api/client";
 import type { Body, Page } from "../api/types";
 
@@ -38,6 +39,17 @@ export function useArchives(enabled: boolean, isPolled = false): ArchiveInfo[] {
     enabled,
   });
   return data?.items ?? [];
+}
+
+/** Cards and the storage report have no events, so they are refetched when a dialog that changes them closes. */
+export function useRefetchOnClose(): void {
+  const client = useQueryClient();
+  useEffect(
+    () => () => {
+      for (const key of ["card", "storage", "archives"]) void client.invalidateQueries({ queryKey: [key] });
+    },
+    [client],
+  );
 }
 
 /** Repeats the request until no files remain, because each one changes a limited number. */
