@@ -361,11 +361,11 @@ impl<'a> Rendered<'a> {
         };
         let (folder, file) = cut(self.path, self.found, range, mode)
             .map_err(|failure| format!("{} {}", failure.code, failure.detail))?;
-        let mut part = self.excerpt(range, file, folder);
-        // Copied frames keep their own timestamps.
+        let mut part = self.excerpt(range, file.clone(), folder);
+        // Copied frames keep their own timestamps, and may have no colour tags.
         if mode == Mode::Smart && self.found.video.variable_frame_rate {
-            let at_rate = |file: Streams| file.at_rate(self.found.video.frame_rate);
-            part.files = part.files.into_iter().map(at_rate).collect();
+            let copy = Streams::of_source(&file, Vec::new())?;
+            part.files = vec![copy.at_rate(self.found.video.frame_rate)];
         }
         Ok(Some(part))
     }
