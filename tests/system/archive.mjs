@@ -266,7 +266,8 @@ await steps.run("uploading a card again repairs a file whose copies are all dama
   const upload = async (option) => {
     const events = await cli("upload", option, source("B001"));
     const { video } = events.findLast(({ event }) => event === "uploaded");
-    assert.equal(video, (ids[path] ??= video), "the file keeps its ID");
+    ids[path] ??= video;
+    assert.equal(video, ids[path], "the file keeps its ID");
     return events;
   };
   await upload("--wait-safe");
