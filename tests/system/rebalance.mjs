@@ -17,8 +17,8 @@ import { Steps } from "../support/storage/steps.mjs";
 import { untilPasses } from "../support/wait.mjs";
 
 const [, program] = readArguments("rebalance.mjs PROGRAM");
-/** These fill 97 % of a small node. It has to give two away to get below 75 %. */
-const [FILES, FILE_BYTES] = [6, 3_400_000];
+/** These fill over 99 % of a small node, so it has an alert at once. It has to give two away to get below 75 %. */
+const [FILES, FILE_BYTES] = [6, 3_480_000];
 
 const cluster = await FarmCluster.create(program, ["one", "two", "three"], '[limits]\ndisk_reserve = "1MiB"');
 for (const node of cluster.nodes.slice(1)) node.role = "learner";
@@ -62,7 +62,7 @@ async function assertTwoCopies() {
 /** The nodes about whose disks `status` has an alert. */
 async function fullNodes() {
   const [{ alerts }] = await cli("status");
-  return alerts.flatMap((alert) => /^Node (\w+) [^.]*(disk|capacity)/.exec(alert)?.[1] ?? []).sort();
+  return alerts.flatMap((alert) => /^Node (\w+) .*(disk|capacity)/.exec(alert)?.[1] ?? []).sort();
 }
 
 const steps = new Steps(() => {
