@@ -174,6 +174,15 @@ impl<'a> Rendered<'a> {
             && option(self.expect, "sound_of") != Some("none")
     }
 
+    /// Generated content has been compressed twice, in the source and in the result. Its
+    /// neighbouring frames differ by over 9,000 in every channel, so a wrong frame still fails.
+    fn tolerance(self) -> u64 {
+        match self.truth {
+            Some(_) => COARSE_DIFFERENCE_MAX,
+            None => DIFFERENCE_MAX,
+        }
+    }
+
     /// Whether the source's own frames must look like the rendered ones. ffmpeg ignores the crop,
     /// the alpha channel or the colour tags of some copies.
     fn compares_copies(self) -> bool {
@@ -213,7 +222,7 @@ impl<'a> Rendered<'a> {
                     let (frames, shown) = (&source.frames, &result.frames);
                     counts(shown.len(), self.found.video.frames)?;
                     let source_frame = shows(map.as_deref());
-                    same_frames(self.found, frames, shown, DIFFERENCE_MAX, source_frame)
+                    same_frames(self.found, frames, shown, self.tolerance(), source_frame)
                 })
             }),
             _folder: made.folder,
@@ -405,7 +414,7 @@ impl<'a> Rendered<'a> {
                 let start = usize::try_from(range.start).expect("small");
                 let source_frame = |frame| start + frame;
                 let images = &source.frames;
-                same_frames(self.found, images, shown, DIFFERENCE_MAX, source_frame)
+                same_frames(self.found, images, shown, self.tolerance(), source_frame)
             }),
             _folder: folder,
         }
