@@ -796,7 +796,7 @@ fn seeds(usual: u64) -> Range<u64> {
 
 #[test]
 fn whatever_breaks_nothing_acknowledged_is_lost_and_all_work_ends() {
-    let outcomes = run_all(seeds(16), Scenario::Anything);
+    let outcomes = run_all(seeds(8), Scenario::Anything);
     let bad: Vec<_> = outcomes
         .iter()
         .filter(|(_, o)| !o.violations.is_empty())

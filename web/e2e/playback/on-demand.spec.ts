@@ -143,32 +143,31 @@ test.describe("a lazy video", () => {
     await poll(playlist).toContain("180p");
   });
 
-  test("plays its top rendition, and keeps the frame when all renditions are rendered", async ({
-    page,
-    api,
-    videos,
-    errors,
-  }) => {
-    // The old generation can be retired before the page has heard of the new one.
-    errors.allow(/404.*\/hls\//);
-    await openVideo(page, videos.main);
-    await chooseQuality(page, "180p");
-    await press(page, "7", "ArrowRight");
-    await expectExactFrame(page, 351);
-    await pollVideo(page, "videoHeight").toBe(180);
+  test(
+    "plays its top rendition, and keeps the frame when all renditions are rendered",
+    { tag: "@long" },
+    async ({ page, api, videos, errors }) => {
+      // The old generation can be retired before the page has heard of the new one.
+      errors.allow(/404.*\/hls\//);
+      await openVideo(page, videos.main);
+      await chooseQuality(page, "180p");
+      await press(page, "7", "ArrowRight");
+      await expectExactFrame(page, 351);
+      await pollVideo(page, "videoHeight").toBe(180);
 
-    await page.getByRole("tab", { name: "Info" }).click();
-    const marked = page.getByRole("listitem").filter({ hasText: "rendered when watched" });
-    await expect(marked).toHaveText([/^180p/, /^144p/]);
-    const reloaded = page.waitForRequest(/master\.m3u8$/);
-    await chooseFromMenu(page, "More actions", /^Render all renditions/);
-    await expectText(page, "Rendering all renditions.");
-    const request = await reloaded;
-    expect(request.url()).toContain((await api.get(`/videos/${videos.main.id}`)).generation);
-    await expect(marked).toHaveCount(0);
-    await playable(page);
-    await expectExactFrame(page, 351);
-  });
+      await page.getByRole("tab", { name: "Info" }).click();
+      const marked = page.getByRole("listitem").filter({ hasText: "rendered when watched" });
+      await expect(marked).toHaveText([/^180p/, /^144p/]);
+      const reloaded = page.waitForRequest(/master\.m3u8$/);
+      await chooseFromMenu(page, "More actions", /^Render all renditions/);
+      await expectText(page, "Rendering all renditions.");
+      const request = await reloaded;
+      expect(request.url()).toContain((await api.get(`/videos/${videos.main.id}`)).generation);
+      await expect(marked).toHaveCount(0);
+      await playable(page);
+      await expectExactFrame(page, 351);
+    },
+  );
 
   test("switches down if a rendition can't be rendered", async ({ page, api, videos, errors }) => {
     errors.allow(/503.*\/hls\//);

@@ -16,10 +16,10 @@ mmdebstrap --quiet --variant=apt --include="${packages[*]}" trixie "$root" || {
   echo "SKIPPED: the packages of Debian 13 cannot be installed"
   exit 3
 }
-mkdir -p "$root/reelmesh/tests/system"
+mkdir -p "$root/reelmesh/tests/system/long/media"
 cp -a scripts "$root/reelmesh/"
 cp -a tests/support "$root/reelmesh/tests/"
-cp tests/system/gpu.mjs "$root/reelmesh/tests/system/"
+cp tests/system/long/media/gpu.mjs "$root/reelmesh/tests/system/long/media/"
 cp "$REELMESH" "$root/usr/bin/reelmesh"
 
 # The root must be a mount point, because the stand-ins create mount namespaces inside it.
@@ -27,5 +27,5 @@ cp "$REELMESH" "$root/usr/bin/reelmesh"
 unshare --mount bash -ec '
   mount --bind "$1" "$1"
   for folder in dev proc sys; do mount --rbind "/$folder" "$1/$folder"; done
-  exec chroot "$1" env --chdir=/reelmesh TMPDIR=/tmp node tests/system/gpu.mjs /usr/bin/reelmesh --decode no --report yes
+  exec chroot "$1" env --chdir=/reelmesh TMPDIR=/tmp node tests/system/long/media/gpu.mjs /usr/bin/reelmesh --decode no --report yes
 ' - "$root"

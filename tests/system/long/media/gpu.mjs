@@ -1,29 +1,25 @@
 // Renders on stand-in GPUs with the real GStreamer elements and sandbox: detection, fallback and a mixed cluster.
 //
-//   node tests/system/gpu.mjs PROGRAM [--decode no] [--report yes] [--short]
+//   node tests/system/long/media/gpu.mjs PROGRAM [--decode no] [--report yes]
 //
 // With `--decode no`, the GPUs only encode. The stand-ins' decoders and scaler need GStreamer 1.22.
 // `--report yes` also runs `doctor --gpu`, which is slow because it renders 1080p samples.
-// `--short` leaves out the GPUs with a low session limit or a size limit, which the Rust tests cover too.
 //
 // @setup test gpu
-// @seconds 100
-// @args --short
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { readArguments } from "../support/arguments.mjs";
-import { makeFilm } from "../support/files.mjs";
-import { TestCluster, TestNode } from "../support/node.mjs";
-import { run, step, temporaryFolder } from "../support/process.mjs";
-import { createDriver, gpuInState, render } from "../support/standin-gpu.mjs";
-import { until } from "../support/wait.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { makeFilm } from "../../../support/files.mjs";
+import { TestCluster, TestNode } from "../../../support/node.mjs";
+import { run, step, temporaryFolder } from "../../../support/process.mjs";
+import { createDriver, gpuInState, render } from "../../../support/standin-gpu.mjs";
+import { until } from "../../../support/wait.mjs";
 
-const usage = "gpu.mjs PROGRAM [--decode no] [--report yes] [--short]";
-const [given, program] = readArguments(usage, { decode: "yes", report: "no", short: false });
+const [given, program] = readArguments("gpu.mjs PROGRAM [--decode no] [--report yes]", { decode: "yes", report: "no" });
 const decodes = given.decode === "yes";
 const FPS = 10;
 const work = temporaryFolder("gpu");
@@ -115,12 +111,10 @@ if (given.report === "yes") {
   assert.ok(report.gpus[0].comparisons.some(({ stages }) => stages.includes("encode")));
 }
 
-if (!given.short) {
-  await onNewNode(await driver("nvidia", { sessions: 1 }), async (node) => {
-    const { log } = await renderChecked(node, "session-limit", 2);
-    assert.match(log, /has reached its session limit: 1 of 1 free, 2 needed/);
-  });
-}
+await onNewNode(await driver("nvidia", { sessions: 1 }), async (node) => {
+  const { log } = await renderChecked(node, "session-limit", 2);
+  assert.match(log, /has reached its session limit: 1 of 1 free, 2 needed/);
+});
 
 // Another program takes the only session, until its standard input is closed.
 const shared = await driver("nvidia", { sessions: 1, devices: 2 });
@@ -133,6 +127,10 @@ await onNewNode(shared, async (node) => {
   await until("the session limit is lowered", isLowered, 120);
 });
 
+await gpuInState(late, "available");
+assert.match((await renderChecked(late, "late-driver", 2)).log, /Using GPU nvidia0 .*encode\./);
+await late.remove();
+
 const failing = await driver("nvidia");
 await onNewNode(failing, async (node) => {
   failing.configure({ fail_at: 5 });
@@ -142,7 +140,7 @@ await onNewNode(failing, async (node) => {
   assert.doesNotMatch(log, /damaged|Reason: .*\.c\(\d+\)/);
 });
 
-if (decodes && !given.short) {
+if (decodes) {
   await onNewNode(await driver("nvidia", { max_decode_size: 1024 }), async (node) => {
     const { log } = await renderChecked(node, "too-large", 1, "1280x720");
     assert.match(log, /1280.720.*1024/);
@@ -152,14 +150,10 @@ if (decodes && !given.short) {
 }
 
 await onNewNode(await driver("va"), async (node) => {
-  const { log } = await renderChecked(node, "va-api", given.short ? 10 : 50);
+  const { log } = await renderChecked(node, "va-api", 50);
   assert.match(log, /Using GPU renderD128 .*encode\./);
   assert.doesNotMatch(log, /Retrying/);
 });
-
-await gpuInState(late, "available");
-assert.match((await renderChecked(late, "late-driver", 2)).log, /Using GPU nvidia0 .*encode\./);
-await late.remove();
 
 const cluster = await TestCluster.create(program, ["gpu", "cpu1", "cpu2"], settings);
 const [first] = cluster.nodes;
