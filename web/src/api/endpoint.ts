@@ -21,6 +21,8 @@ export interface Answering extends Endpoint {
 /** Every node can answer this, from memory. */
 const PROBE_URL = withBase("/api/v1/nodes");
 const PROBE_MS = 3000;
+/** Nothing waits for the list of nodes, and it isn't loaded again until the page reconnects. */
+const LOAD_MS = 60_000;
 /** How often a page that went to another node looks for its own. */
 const RETURN_MS = 15_000;
 
@@ -76,7 +78,7 @@ export function movedTo(url: string, home: string, origin: string): string {
 
 /** Loads the list of nodes while the node of this page still responds. */
 export async function loadEndpoints() {
-  await probe(current).catch(() => undefined);
+  await probe(current, LOAD_MS).catch(() => undefined);
 }
 
 /** Whether the browser has no network and can't reach the node. A node on this machine needs no network. */
@@ -119,10 +121,13 @@ function isLoopback(hostname: string): boolean {
 }
 
 /** How a node answers: `closed` if the browser is not signed in there. */
-async function probe({ origin }: Endpoint): Promise<"open" | "closed" | "failed"> {
+async function probe(
+  { origin }: Endpoint,
+  timeoutMs: number = PROBE_MS,
+): Promise<"open" | "closed" | "failed"> {
   const response = await fetch(movedTo(PROBE_URL, home.origin, origin), {
     cache: "no-store",
-    signal: AbortSignal.timeout(PROBE_MS),
+    signal: AbortSignal.timeout(timeoutMs),
   });
   if (response.status === 401) return "closed";
   if (!response.ok) return "failed";

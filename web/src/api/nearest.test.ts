@@ -63,6 +63,28 @@ test.each([
   expect((await open()).nearestNode()?.node).toBe(expected);
 });
 
+test.each([
+  ["the other node responds late", { [HOME]: 80, [NEAR]: 70 }],
+  ["the other node doesn't respond", { [HOME]: 80, [NEAR]: null }],
+  ["the page's node doesn't respond", { [HOME]: null, [NEAR]: 2 }],
+])("it soon measures again if %s while the page loads", async (_, whileLoading) => {
+  const usual = delays;
+  delays = whileLoading;
+  const { nearestNode } = await open();
+  expect(nearestNode()).toBeNull();
+  delays = usual;
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(nearestNode()?.node).toBe("near");
+});
+
+test("a page whose own node is the nearest measures less and less often", async () => {
+  delays = { [HOME]: 2, [NEAR]: 80 };
+  await open(HOME, 15 * 60_000);
+  pings = [];
+  await vi.advanceTimersByTimeAsync(10 * 60_000);
+  expect(pings.filter((origin) => origin === NEAR)).toHaveLength(3);
+});
+
 test("a page behind a proxy contacts no node", async () => {
   expect((await open("http://localhost:9000")).nearestNode()).toBeNull();
   expect(pings).toEqual([]);

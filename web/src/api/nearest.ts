@@ -16,14 +16,20 @@ interface Choice {
   /** `null` if the page's node is the best. */
   nearest: Measured | null;
   atMs: number;
+  /** How long it is kept, also across page loads. */
+  keepMs: number;
 }
 
 /** Another node must save at least this much, and at least half of the round trip. */
 const GAIN_MIN_MS = 20;
 const SAMPLES = 3;
 const PING_TIMEOUT_MS = 2000;
-/** How long a choice is kept, also across page loads. */
 const CHOICE_MS = 10 * 60_000;
+/**
+ * A page that is still loading delays responses, which hides a nearer node. A measurement that finds none is therefore
+ * kept for only this long, and each later one for three times as long as the one before.
+ */
+const FIRST_RETRY_MS = 2000;
 /** How often the chosen node is checked. */
 const CHECK_MS = 15_000;
 const STORAGE_KEY = "reelmesh-nearest";
@@ -49,7 +55,7 @@ export function useNearestNode(): Measured | null {
 
 /** Stops using a node after a failure, until the next measurement. */
 export function dropNearest(origin: string) {
-  if (choice?.nearest?.origin === origin) remember(null);
+  if (choice?.nearest?.origin === origin) remember(null, CHOICE_MS);
 }
 
 /** Pure: the fastest candidate, if it is clearly better than the page's node. */
@@ -78,7 +84,7 @@ async function update(candidates: readonly Endpoint[]) {
   if (candidates.length === 0) return setConfirmed(null);
   choice ??= stored();
   const home = { node: null, origin: location.origin };
-  if (choice && Math.abs(Date.now() - choice.atMs) < CHOICE_MS) {
+  if (choice && Math.abs(Date.now() - choice.atMs) < choice.keepMs) {
     const { nearest } = choice;
     if (!nearest) return;
     const isListed = candidates.some(({ origin }) => origin === nearest.origin);
@@ -91,7 +97,11 @@ async function update(candidates: readonly Endpoint[]) {
   // At the same time, so that a busy browser slows all measurements alike.
   const [own, ...others] = await Promise.all([home, ...candidates].map(measure));
   const responding = others.filter((other) => other !== null);
-  remember(own ? clearlyNearest(own.roundTripMs, responding) : null);
+  const nearest = own ? clearlyNearest(own.roundTripMs, responding) : null;
+  const retryMs = choice?.nearest === null && choice.keepMs ? 3 * choice.keepMs : FIRST_RETRY_MS;
+  const keepMs = nearest ? CHOICE_MS : Math.min(retryMs, CHOICE_MS);
+  remember(nearest, keepMs);
+  if (keepMs < CHECK_MS) setTimeout(() => void refresh(), keepMs);
 }
 
 /** The shortest of a few round trips; the first also opens the connection. */
@@ -132,9 +142,9 @@ function setConfirmed(node: Measured | null) {
   for (const listener of listeners) listener();
 }
 
-function remember(nearest: Measured | null) {
+function remember(nearest: Measured | null, keepMs: number) {
   setConfirmed(nearest);
-  choice = { nearest, atMs: Date.now() };
+  choice = { nearest, atMs: Date.now(), keepMs };
   try {
     localStorage.setItem(STORAGE_KEY, JSON.stringify(choice));
   } catch {
