@@ -17,6 +17,7 @@ mod input;
 pub mod ladder;
 mod output;
 mod pipeline;
+pub mod preload;
 pub mod probe;
 pub mod proxy;
 pub mod sequence;
@@ -59,30 +60,6 @@ pub fn trust_index() {
 /// GStreamer cannot be loaded.
 pub fn prepare() -> Result<(), gst::glib::Error> {
     gst::init()
-}
-
-/// Plugins that nearly every task needs. `libav` alone loads a hundred libraries.
-const COMMON_PLUGINS: [&str; 8] = [
-    "app",
-    "coreelements",
-    "isomp4",
-    "libav",
-    "typefindfunctions",
-    "videoconvertscale",
-    "videoparsersbad",
-    "x264",
-];
-
-/// Preloads GStreamer, then waits for the sandbox policy. Returns `None` if the node exited without
-/// using this process.
-pub fn stand_by() -> Option<String> {
-    if gst::init().is_ok() {
-        for name in COMMON_PLUGINS {
-            // Ignore load errors here. A task that needs the missing plugin reports it.
-            drop(gst::Plugin::load_by_name(name));
-        }
-    }
-    worker::read_frame(&mut io::stdin().lock()).ok().flatten()
 }
 
 /// Runs the task that it reads from standard input, and writes events to standard output.

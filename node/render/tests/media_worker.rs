@@ -28,8 +28,9 @@ use libtest_mimic::{Arguments, Trial};
 use media::verify;
 use node_base::config::YieldPolicy;
 use node_render::gpu::pool::Sizing;
+use node_render::process::fork_server::{self, Role};
 use node_render::process::{
-    End, Frames, Launcher, Options, PREPARE_FLAG, Parts, SPARE_FLAG, SUBCOMMAND, Supplier,
+    End, FORK_SERVER_FLAG, Frames, Launcher, Options, PREPARE_FLAG, Parts, SUBCOMMAND, Supplier,
     TimeLimits,
 };
 use node_render::sandbox::{self, Enforcement, Limits};
@@ -78,7 +79,7 @@ fn main() -> ExitCode {
             "the_attempts_are_real",
             || Box::pin(the_attempts_are_real()),
         ),
-        ("spares_are_confined", || Box::pin(spares_are_confined())),
+        ("forked_workers", || Box::pin(forked_workers())),
         ("gpu_workers_are_confined", || {
             Box::pin(gpu_workers_are_confined())
         }),
@@ -343,21 +344,36 @@ async fn the_attempts_are_real() {
     }
 }
 
-/// A pre-started spare worker has the same sandbox. Its error output identifies it as a spare.
-async fn spares_are_confined() {
+/// A forked worker has the same sandbox. Its error output says that it was forked.
+async fn forked_workers() {
     let fixture = fixture(Limits::default());
-    fixture.launcher.stand_by().await.expect("started");
+    let is_forked = async || {
+        let failure = fixture.failure("exit 3").await;
+        failure.detail.contains("a forked worker's last words")
+    };
+    fixture.launcher.stand_by();
     let end = fixture.run("tries everything").await;
     assert_eq!(end, End::Done(Output::Manifest));
-    for _ in 0..4 {
-        let failure = fixture.failure("exit 3").await;
-        assert!(
-            failure.detail.contains("a spare's last words"),
-            "{failure:?}"
-        );
+    // A file that is refused doesn't cost a new server, but a crash does.
+    fixture.failure("fails").await;
+    assert!(is_forked().await);
+    assert!(!is_forked().await);
+    fixture.launcher.stand_by();
+    assert!(is_forked().await);
+
+    // If the server has died, the task still runs.
+    fixture.launcher.stand_by();
+    assert_eq!(fixture.run("reports").await, End::Done(Output::Manifest));
+    let threads = std::fs::read_dir("/proc/self/task").expect("listed");
+    let children = threads.map(|thread| thread.expect("a thread").path().join("children"));
+    let children: String = children.flat_map(std::fs::read_to_string).collect();
+    assert!(!children.is_empty());
+    for child in children.split_whitespace() {
+        let child = rustix::process::Pid::from_raw(child.parse().expect("a number"));
+        // The server before it may have been reaped meanwhile.
+        let _ = rustix::process::kill_process(child.expect("an ID"), Signal::KILL);
     }
-    let failure = fixture.failure("exit 3").await;
-    assert!(!failure.detail.contains("spare"), "{failure:?}");
+    assert!(!is_forked().await);
 }
 
 /// Only a worker with an NVIDIA GPU can do what CUDA needs, and no worker reaches the test's sockets.
@@ -388,8 +404,6 @@ async fn gpu_workers_are_confined() {
     } else {
         cuda.to_owned()
     };
-    // The first two workers are spares.
-    fixture.launcher.refill_reserve().await.expect("started");
     for (what, api, expected) in [
         ("lists its access", Some(Api::Nvidia), nvidia.as_str()),
         ("lists its access", Some(Api::Va), ""),
@@ -397,6 +411,7 @@ async fn gpu_workers_are_confined() {
         ("lists its access", Some(Api::Nvidia), nvidia.as_str()),
         ("lists its access, free", None, everything.as_str()),
     ] {
+        fixture.launcher.stand_by();
         let mut request = request(dir, what);
         request.gpu = api.map(|api| Gpu {
             id: "gpu0".to_owned(),
@@ -957,6 +972,7 @@ fn node_with_a_worker(dir: &Path) -> ExitCode {
         .build()
         .expect("a runtime");
     let launcher = launcher(dir, Limits::default());
+    launcher.stand_by();
     let request = request(dir, "never ends");
     let stop = CancellationToken::new();
     runtime.block_on(launcher.run(&request, LONG, |_| {}, &stop));
@@ -973,9 +989,12 @@ fn worker(flag: Option<&str>) -> ExitCode {
         std::fs::write(registry, b"list").expect("written");
         return ExitCode::from(u8::from(std::env::var_os(sandbox::POLICY_VAR).is_some()));
     }
-    let sent_policy: Option<String> = (flag == Some(SPARE_FLAG)).then(|| {
+    let sent_policy: Option<String> = (flag == Some(FORK_SERVER_FLAG)).then(|| {
+        if fork_server::serve().expect("forkable") == Role::Server {
+            std::process::exit(0);
+        }
         let policy = read_frame(&mut std::io::stdin()).expect("whole");
-        // The node ended without using this spare worker.
+        // The node ended without using this worker.
         policy.unwrap_or_else(|| std::process::exit(0))
     });
     let policy = std::env::var(sandbox::POLICY_VAR).unwrap_or_default();
@@ -1118,7 +1137,7 @@ fn worker(flag: Option<&str>) -> ExitCode {
             eprint!(
                 "{}last words",
                 if sent_policy.is_some() {
-                    "a spare's "
+                    "a forked worker's "
                 } else {
                     ""
                 }

@@ -10,7 +10,7 @@ import { processes, signalAll } from "./workers.mjs";
 
 /** `[render]` settings with which a suspended job keeps its slot. */
 export const PATIENT = 'lease = "10min"\nstall_timeout = "1h"';
-/** More CPU time than a spare worker or a short job uses, in ticks of 10 ms. */
+/** More CPU time than the fork server or a short job uses, in ticks of 10 ms. */
 const LONG_JOB_TICKS = 150;
 
 function cpuTicks({ pid }) {

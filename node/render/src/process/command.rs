@@ -3,9 +3,7 @@
 //! A worker inherits none of the node's environment variables except those listed here.
 
 use std::ffi::OsString;
-use std::process::Stdio;
-
-use tokio::process::Command;
+use std::process::Command;
 
 use super::{Options, SUBCOMMAND};
 
@@ -52,14 +50,13 @@ pub(super) fn unconfined(options: &Options) -> Command {
         .env("MALLOC_MMAP_THRESHOLD_", "1073741824")
         .env("MALLOC_TRIM_THRESHOLD_", "4294967296")
         .env("MALLOC_TOP_PAD_", "67108864")
+        // Huge pages save most page faults, and 7 % of the time for a short clip.
+        .env("GLIBC_TUNABLES", "glibc.malloc.hugetlb=1")
         // The frames of image sequences come from jemalloc, which would return every buffer of
         // 8 MiB or more at once. Page faults then took a fifth of the decoding time.
         .env("_RJEM_MALLOC_CONF", "oversize_threshold:0,thp:always")
         .env("GST_REGISTRY", &options.registry)
-        .current_dir("/")
-        .stdin(Stdio::piped())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped());
+        .current_dir("/");
     command
 }
 

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 pub(super) struct Contention {
     pub(super) is_paused: bool,
     /// Numbers of running workers with these urgencies.
-    pub(super) requested: u32,
+    requested: u32,
     prefetching: u32,
 }
 

@@ -1,95 +1,19 @@
 //! Spawns, kills and reaps a child together with its process group.
 
 use std::io;
-use std::process::ExitStatus;
-use std::sync::mpsc;
+use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
+use std::process::{Command, ExitStatus};
 use std::time::Duration;
 
-use nix::sys::signal::{self, SigSet};
-use rustix::process::{Pid, Signal, WaitId, WaitIdOptions};
-use tokio::process::{Child, Command};
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, WaitOptions};
 use tokio::sync::oneshot;
 use tokio::time::Instant;
-
-use crate::cpu_policy::CpuPolicy;
-
-/// Spawns children from a dedicated thread that lives as long as this value.
-///
-/// Children set `PR_SET_PDEATHSIG` to die with their parent. The kernel sends that signal when the
-/// spawning thread exits, and the async runtime's threads can exit at any time.
-///
-/// They also inherit the thread's signal mask. Slurm and systemd signal every process of a job or
-/// service, and a child that died of it would fail its job before the node could release it.
-#[derive(Debug)]
-pub(super) struct Spawner {
-    orders: mpsc::Sender<SpawnRequest>,
-}
-
-#[derive(Debug)]
-struct SpawnRequest {
-    command: Command,
-    runtime: tokio::runtime::Handle,
-    reply: oneshot::Sender<io::Result<Child>>,
-}
-
-impl Spawner {
-    pub(super) fn new() -> io::Result<Self> {
-        // The channel is unbounded, but each sender waits for its reply, so it holds at most one
-        // request per slot.
-        let (orders, received) = mpsc::channel::<SpawnRequest>();
-        std::thread::Builder::new()
-            .name("worker-spawner".to_owned())
-            .spawn(move || {
-                let blocked = [signal::SIGTERM, signal::SIGINT, signal::SIGHUP];
-                let blocked: SigSet = blocked.into_iter().collect();
-                blocked.thread_block().expect("the signals are valid");
-                // Workers must not inherit the short time slice of the node's threads.
-                CpuPolicy::Normal.apply();
-                for SpawnRequest {
-                    mut command,
-                    runtime,
-                    reply,
-                } in received
-                {
-                    let _context = runtime.enter();
-                    // If the requester is gone, the child is dropped and thereby killed.
-                    drop(reply.send(command.spawn()));
-                }
-            })?;
-        Ok(Self { orders })
-    }
-
-    /// Spawns `command` as the leader of a new process group.
-    pub(super) async fn spawn(&self, mut command: Command) -> io::Result<Group> {
-        command.process_group(0).kill_on_drop(true);
-        let (reply, answer) = oneshot::channel();
-        let order = SpawnRequest {
-            command,
-            runtime: tokio::runtime::Handle::current(),
-            reply,
-        };
-        let gone = || io::Error::other("the worker launcher thread has exited");
-        self.orders.send(order).map_err(|_| gone())?;
-        let child = answer.await.map_err(|_| gone())??;
-        let id = child
-            .id()
-            .and_then(|id| i32::try_from(id).ok())
-            .and_then(Pid::from_raw)
-            .ok_or_else(gone)?;
-        Ok(Group {
-            child,
-            id,
-            reaped: false,
-        })
-    }
-}
 
 /// A running child and its process group. Dropping it kills the whole group.
 #[derive(Debug)]
 pub(super) struct Group {
-    pub(super) child: Child,
     id: Pid,
-    reaped: bool,
+    is_killed: bool,
 }
 
 /// How a child ended.
@@ -107,6 +31,18 @@ const POLL: (Duration, Duration) = (Duration::from_millis(1), Duration::from_mil
 const REAP_MAX: Duration = Duration::from_secs(30);
 
 impl Group {
+    /// Spawns `command` as the leader of a new process group.
+    pub(super) fn spawn(mut command: Command) -> io::Result<Self> {
+        let child = command.process_group(0).spawn()?;
+        Ok(Self::of(Pid::from_child(&child)))
+    }
+
+    /// Takes charge of a child that leads its own process group.
+    pub(super) const fn of(id: Pid) -> Self {
+        let is_killed = false;
+        Self { id, is_killed }
+    }
+
     /// Waits up to `grace` for the child to exit, then kills the rest of the group and reaps the
     /// child.
     ///
@@ -121,11 +57,10 @@ impl Group {
             wait = (wait * 2).min(longest);
             by_itself = self.has_exited()?;
         }
-        self.kill();
-        let status = tokio::time::timeout(REAP_MAX, self.child.wait())
+        let status = tokio::time::timeout(REAP_MAX, self.kill())
             .await
-            .map_err(|_| io::Error::other("the worker is still running after being killed"))??;
-        self.reaped = true;
+            .map_err(|_| io::Error::other("the worker is still running after being killed"))?
+            .map_err(io::Error::other)??;
         Ok(Ended { status, by_itself })
     }
 
@@ -145,16 +80,32 @@ impl Group {
         Ok(rustix::process::waitid(WaitId::Pid(self.id), options)?.is_some())
     }
 
-    fn kill(&self) {
+    /// Kills the group. The child is reaped even if the result is dropped.
+    fn kill(&mut self) -> oneshot::Receiver<io::Result<ExitStatus>> {
+        self.is_killed = true;
+        let (id, (reply, status)) = (self.id, oneshot::channel());
         // This fails harmlessly if the whole group has exited.
-        let _ = rustix::process::kill_process_group(self.id, Signal::KILL);
+        let _ = rustix::process::kill_process_group(id, Signal::KILL);
+        let reaper = std::thread::Builder::new().name("worker-reaper".to_owned());
+        // If the thread can't start, `status` reports that the sender is gone.
+        drop(reaper.spawn(move || reply.send(reap(id)).is_ok()));
+        status
     }
 }
 
 impl Drop for Group {
     fn drop(&mut self) {
-        if !self.reaped {
-            self.kill();
+        if !self.is_killed {
+            drop(self.kill());
         }
     }
+}
+
+/// Waits for the killed leader of a group, and then for the members that this process has inherited.
+fn reap(id: Pid) -> io::Result<ExitStatus> {
+    let options = WaitOptions::empty();
+    let ended = rustix::io::retry_on_intr(|| rustix::process::waitpid(Some(id), options))?;
+    let (_, status) = ended.ok_or(io::ErrorKind::WouldBlock)?;
+    while matches!(rustix::process::waitpgid(id, options), Ok(Some(_))) {}
+    Ok(ExitStatus::from_raw(status.as_raw()))
 }

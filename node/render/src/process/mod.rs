@@ -11,10 +11,11 @@
 mod command;
 mod contention;
 mod exit;
+pub mod fork_server;
 mod group;
 mod parts;
 mod pipes;
-mod spares;
+mod spawner;
 mod starvation;
 mod task_profile;
 
@@ -22,18 +23,16 @@ use std::io;
 use std::os::unix::process::ExitStatusExt as _;
 use std::path::{Path, PathBuf};
 use std::pin::Pin;
-use std::process::ExitStatus;
+use std::process::{Command, ExitStatus};
 use std::sync::OnceLock;
 use std::time::Duration;
 
 use ::worker::cpu_wait::SAMPLE_EVERY;
 use node_base::runtime::blocking;
-use node_base::test_overrides::shares_machine;
 use protocol::failure::{Failure, FailureClass};
 use protocol::job::Progress;
-use protocol::worker::{self, Event, Output, Request, Urgency};
+use protocol::worker::{self, Event, Output, Request};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::process::Command;
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, Sleep};
 use tokio_util::sync::CancellationToken;
@@ -41,10 +40,10 @@ use tracing::{debug, info, warn};
 
 use self::contention::{Contender, Contention};
 use self::exit::Exit;
-use self::group::{Ended, Group, Spawner};
+use self::group::{Ended, Group};
 use self::parts::Item;
 use self::pipes::{Events, StderrTail};
-use self::spares::{RESERVE, SPARES, Spares};
+use self::spawner::{Child, Spawner};
 use self::starvation::Monitor;
 use super::sandbox::{self, Confinement, Enforcement, Limits, Policy, Purpose};
 
@@ -58,9 +57,9 @@ pub const SUBCOMMAND: &str = "__worker";
 /// plug-in registry. A sandboxed worker can neither write the registry nor start the plug-in
 /// scanner.
 pub const PREPARE_FLAG: &str = "--prepare";
-/// Makes the worker load GStreamer and then wait for its [`Policy`] on standard input, in a frame
-/// that precedes the request.
-pub const SPARE_FLAG: &str = "--spare";
+/// Makes the process load GStreamer and become the [`fork_server`]. Each of its workers reads its
+/// [`Policy`] from standard input, in a frame that precedes the request.
+pub const FORK_SERVER_FLAG: &str = "--fork-server";
 
 /// How a node starts its workers.
 #[derive(Debug, Clone)]
@@ -112,7 +111,6 @@ const OUTPUT_MAX: u64 = 8 << 10;
 #[derive(Debug)]
 pub struct Launcher {
     options: Options,
-    spares: Spares,
     spawner: Spawner,
     contention: watch::Sender<Contention>,
     gstreamer: OnceLock<String>,
@@ -131,7 +129,6 @@ impl Launcher {
         let spawner = Spawner::new().map_err(Error::Thread)?;
         Ok(Self {
             options,
-            spares: Spares::default(),
             spawner,
             contention: watch::Sender::default(),
             gstreamer: OnceLock::new(),
@@ -168,8 +165,8 @@ impl Launcher {
         drop(std::fs::remove_file(&fresh));
         self.write_registry(&fresh).await?;
         std::fs::rename(&fresh, &self.options.registry).map_err(Error::Registry)?;
-        // Spare workers have loaded the old registry.
-        self.spares.clear();
+        // It has loaded the old registry.
+        self.spawner.stop_fork_server();
         Ok(())
     }
 
@@ -191,35 +188,11 @@ impl Launcher {
         self.output_of(scan("yes")).await.map(drop)
     }
 
-    /// Starts spare workers, which have loaded GStreamer by the time they get a task. Call this
-    /// while the CPU is idle.
-    ///
-    /// # Errors
-    /// A worker could not be started.
-    pub async fn stand_by(&self) -> Result<(), Error> {
-        let spares = if shares_machine() { RESERVE } else { SPARES };
-        self.start_spares(spares).await
-    }
-
-    /// Starts only the spare workers that are reserved for urgent tasks. Does nothing while a
-    /// viewer is waiting for a worker, which would have to share the CPU with the new ones.
-    ///
-    /// # Errors
-    /// A worker could not be started.
-    pub async fn refill_reserve(&self) -> Result<(), Error> {
-        if self.contention.borrow().requested > 0 {
-            return Ok(());
-        }
-        self.start_spares(RESERVE).await
-    }
-
-    async fn start_spares(&self, target: usize) -> Result<(), Error> {
-        for _ in self.spares.count()..target {
-            let mut command = command::confined(&self.options);
-            command.arg(SPARE_FLAG);
-            self.spares.add(self.spawn(command).await?);
-        }
-        Ok(())
+    /// Starts the fork server, unless it is running. Without one, each worker loads GStreamer itself.
+    pub fn stand_by(&self) {
+        let mut command = command::confined(&self.options);
+        command.arg(FORK_SERVER_FLAG);
+        self.spawner.keep_fork_server(command);
     }
 
     /// Detects which sandbox features work on this machine, by starting a worker that only reports
@@ -265,7 +238,14 @@ impl Launcher {
             let log = on_stderr.clone();
             let run = self.try_run(request, supplier, clocks, &mut on_progress, log, stop);
             match Box::pin(run).await {
-                Ok(Some(end)) => return end,
+                Ok(Some(end)) => {
+                    if matches!(&end, End::Failed(it) if it.class != FailureClass::Input) {
+                        // Crashes must not help to find the workers' memory layout, and the
+                        // server's libraries may no longer match the installed plug-ins.
+                        self.spawner.stop_fork_server();
+                    }
+                    return end;
+                }
                 Ok(None) => {}
                 Err(error) => break error.to_string(),
             }
@@ -284,14 +264,13 @@ impl Launcher {
         ))
     }
 
-    /// Takes a spare worker or starts one, and returns it with the bytes for its standard input.
+    /// Starts a worker, and returns it with the bytes for its standard input.
     async fn start(
         &self,
         policy: &Policy,
         request: &Request,
         supplier: Option<Supplier<'_>>,
-        urgency: Urgency,
-    ) -> Result<(Group, Vec<u8>), Error> {
+    ) -> Result<(Child, Vec<u8>), Error> {
         let failed = |error: worker::Error| Error::Ended {
             reason: error.to_string(),
         };
@@ -300,18 +279,16 @@ impl Launcher {
             input.append(&mut worker::frame(&supplier.announcement()).map_err(failed)?);
         }
         // GStreamer creates a context on every visible GPU, and names its elements by those that
-        // work. A spare worker can't hide the others, because it has its environment already.
-        if let Some(device) = task_profile::cuda_device(request) {
-            let mut command = self.command_with(policy)?;
-            command.env("CUDA_VISIBLE_DEVICES", device);
-            return Ok((self.spawn(command).await?, input));
+        // work. A forked worker can't hide the others, because it has its environment already.
+        let device = task_profile::cuda_device(request);
+        let mut command = self.command_with(policy)?;
+        command.envs(device.map(|device| ("CUDA_VISIBLE_DEVICES", device)));
+        let child = self.spawn(command, device.is_none()).await?;
+        if child.is_forked {
+            let first = worker::frame(&self.policy_json(policy)?).map_err(failed)?;
+            input.splice(..0, first);
         }
-        let Some(spare) = self.spares.take(urgency) else {
-            return Ok((self.spawn(self.command_with(policy)?).await?, input));
-        };
-        let mut first = worker::frame(&self.policy_json(policy)?).map_err(failed)?;
-        first.append(&mut input);
-        Ok((spare, first))
+        Ok((child, input))
     }
 
     /// Runs one worker. Returns `None` if it was starved, and must start again.
@@ -327,23 +304,22 @@ impl Launcher {
         let policy = self.policy_for(request);
         let urgency = task_profile::urgency(&request.task);
         let mut contender = Contender::new(&self.contention, urgency);
-        let (mut group, input) = self.start(&policy, request, supplier, urgency).await?;
-        let stdin = group.child.stdin.take();
-        let mut events = Events::new(group.child.stdout.take());
-        let stderr = StderrTail::follow(group.child.stderr.take(), on_stderr);
+        let (child, input) = self.start(&policy, request, supplier).await?;
+        let (group, mut stdin) = (child.group, child.stdin);
+        let mut events = Events::new(child.stdout);
+        let stderr = StderrTail::follow(child.stderr, on_stderr);
 
         // Sending the request blocks if the child does not read its input, but the time limits
         // still apply.
         let (request_sender, mut requests) = mpsc::unbounded_channel::<Vec<Item>>();
         let arrived = Notify::new();
         let send = async {
-            if let Some(mut stdin) = stdin {
-                drop(stdin.write_all(&input).await);
-                if let Some(supplier) = supplier {
-                    parts::serve(supplier, &mut requests, &mut stdin, &arrived).await;
-                    return;
-                }
+            drop(stdin.write_all(&input).await);
+            if let Some(supplier) = supplier {
+                parts::serve(supplier, &mut requests, &mut stdin, &arrived).await;
+                return;
             }
+            drop(stdin);
             std::future::pending::<()>().await;
         };
         tokio::pin!(send);
@@ -422,16 +398,12 @@ impl Launcher {
 
     /// Runs a worker without a request, and returns what it writes to standard output.
     async fn output_of(&self, command: Command) -> Result<Vec<u8>, Error> {
-        let mut group = self.spawn(command).await?;
-        drop(group.child.stdin.take());
-        let stderr = StderrTail::follow(group.child.stderr.take(), |_| {});
+        let child = self.spawn(command, false).await?;
+        drop(child.stdin);
+        let stderr = StderrTail::follow(child.stderr, |_| {});
+        let (group, mut stdout) = (child.group, child.stdout.take(OUTPUT_MAX));
         let mut output = Vec::new();
-        let read = async {
-            if let Some(stdout) = group.child.stdout.take() {
-                let mut stdout = stdout.take(OUTPUT_MAX);
-                drop(stdout.read_to_end(&mut output).await);
-            }
-        };
+        let read = stdout.read_to_end(&mut output);
         let in_time = tokio::time::timeout(SETUP_MAX, read).await.is_ok();
         let grace = if in_time { GRACE } else { Duration::ZERO };
         match group.end(grace).await {
@@ -449,12 +421,12 @@ impl Launcher {
         }
     }
 
-    async fn spawn(&self, command: Command) -> Result<Group, Error> {
+    async fn spawn(&self, command: Command, may_fork: bool) -> Result<Child, Error> {
         let failed = |source| Error::Spawn {
             program: self.options.program.clone(),
             source,
         };
-        self.spawner.spawn(command).await.map_err(failed)
+        self.spawner.spawn(command, may_fork).await.map_err(failed)
     }
 
     /// The sandbox policy for the worker that runs `request`.

@@ -11,7 +11,7 @@ use protocol::preset::Lut;
 use protocol::sequence::FrameNumber;
 use protocol::worker::{self, AvailableChunks, FrameReply, Supply};
 use tokio::io::AsyncWriteExt as _;
-use tokio::process::ChildStdin;
+use tokio::net::unix::pipe;
 use tokio::sync::{Notify, mpsc};
 use tokio::time::{Instant, Sleep};
 
@@ -94,7 +94,7 @@ impl Supplier<'_> {
 pub(super) async fn serve(
     supplier: Supplier<'_>,
     requests: &mut mpsc::UnboundedReceiver<Vec<Item>>,
-    stdin: &mut ChildStdin,
+    stdin: &mut pipe::Sender,
     arrived: &Notify,
 ) {
     let items = stream::poll_fn(|context| requests.poll_recv(context)).flat_map(stream::iter);

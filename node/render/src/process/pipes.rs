@@ -16,13 +16,13 @@ const STDERR_MAX: usize = 8 << 10;
 /// Decodes the events that a worker writes to standard output.
 #[derive(Debug)]
 pub(super) struct Events<R> {
-    pipe: Option<R>,
+    pipe: R,
     /// Data not decoded yet. Never longer than one message frame plus one read.
     buffer: bytes::BytesMut,
 }
 
 impl<R: AsyncRead + Unpin> Events<R> {
-    pub(super) fn new(pipe: Option<R>) -> Self {
+    pub(super) fn new(pipe: R) -> Self {
         Self {
             pipe,
             buffer: bytes::BytesMut::new(),
@@ -42,11 +42,8 @@ impl<R: AsyncRead + Unpin> Events<R> {
                         .map_err(|error| error.to_string());
                 }
             }
-            let Some(pipe) = &mut self.pipe else {
-                return Ok(None);
-            };
             self.buffer.reserve(8 << 10);
-            match pipe.read_buf(&mut self.buffer).await {
+            match self.pipe.read_buf(&mut self.buffer).await {
                 Ok(0) if self.buffer.is_empty() => return Ok(None),
                 Ok(0) => return Err("its last message is truncated".to_owned()),
                 Ok(_) => {}
@@ -66,13 +63,12 @@ pub(super) struct StderrTail {
 impl StderrTail {
     /// `on_text` is called with all text as it arrives.
     pub(super) fn follow(
-        pipe: Option<impl AsyncRead + Unpin + Send + 'static>,
+        mut pipe: impl AsyncRead + Unpin + Send + 'static,
         mut on_text: impl FnMut(&str) + Send + 'static,
     ) -> Self {
         let kept = Arc::new(Mutex::new(Vec::new()));
         let to = Arc::clone(&kept);
         let task = tokio::spawn(async move {
-            let Some(mut pipe) = pipe else { return };
             let mut chunk = [0; 4096];
             while let Ok(read @ 1..) = pipe.read(&mut chunk).await {
                 on_text(&String::from_utf8_lossy(&chunk[..read]));
@@ -111,7 +107,7 @@ mod tests {
     use super::*;
 
     async fn read_all(bytes: &[u8]) -> Result<Vec<Event>, String> {
-        let mut events = Events::new(Some(bytes));
+        let mut events = Events::new(bytes);
         let mut all = Vec::new();
         while let Some(event) = events.next().await? {
             all.push(event);
@@ -135,7 +131,7 @@ mod tests {
     async fn only_the_end_of_standard_error_is_kept() {
         let mut text = vec![b'a'; 50_000];
         text.extend_from_slice(b"\x1b[31mthe end");
-        let tail = StderrTail::follow(Some(io::Cursor::new(text)), |_| {})
+        let tail = StderrTail::follow(io::Cursor::new(text), |_| {})
             .text()
             .await;
         assert!(tail.ends_with("a[31mthe end"));

@@ -309,6 +309,7 @@ impl Service {
             let held = *hold.borrow_and_update();
             self.yield_machine(why, held);
             self.monitor_gpus();
+            self.stand_by();
             self.reconcile();
             let is_idle = self.running.is_empty();
             self.idle
@@ -317,11 +318,7 @@ impl Service {
             tokio::select! {
                 biased;
                 () = shutdown.cancelled() => {}
-                Some(ended) = self.attempts.join_next() => {
-                    self.attempt_ended(ended);
-                    // More jobs or a publication usually follow, so the node isn't idle yet.
-                    self.start_spares(false).await;
-                }
+                Some(ended) = self.attempts.join_next() => self.attempt_ended(ended),
                 Some(renewal) = self.renewals.join_next() => self.renewed(renewal),
                 Some(ended) = self.trials.join_next() => self.trial_ended(ended),
                 changed = changes.changed() => {
@@ -333,7 +330,7 @@ impl Service {
                 }
                 Ok(()) = rest.changed() => {}
                 Ok(()) = hold.changed() => {}
-                () = tokio::time::sleep(tick) => self.start_spares(self.running.is_empty()).await,
+                () = tokio::time::sleep(tick) => {}
             }
         }
         self.shut_down().await;
@@ -583,20 +580,10 @@ impl Service {
         self.context.now_ms()
     }
 
-    /// Starts spare workers, so that the next job begins sooner. A busy node only refills the
-    /// reserve for urgent jobs.
-    async fn start_spares(&self, is_idle: bool) {
-        if !self.trials.is_empty() || self.resources.encoder.is_none() {
-            return;
-        }
-        let launcher = &self.context.launcher;
-        let started = if is_idle {
-            launcher.stand_by().await
-        } else {
-            launcher.refill_reserve().await
-        };
-        if let Err(error) = started {
-            warn!(%error, "cannot start a spare worker");
+    /// Keeps the fork server running, once the node knows that it can render.
+    fn stand_by(&self) {
+        if self.trials.is_empty() && self.resources.encoder.is_some() {
+            self.context.launcher.stand_by();
         }
     }
 

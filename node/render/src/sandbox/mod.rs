@@ -270,7 +270,7 @@ pub fn confine(policy: &Policy) -> Result<Confinement, Error> {
     Ok(Confinement { missing })
 }
 
-fn count_threads() -> Result<usize, Error> {
+pub(crate) fn count_threads() -> Result<usize, Error> {
     let path = Path::new("/proc/self/task");
     std::fs::read_dir(path)
         .map(Iterator::count)

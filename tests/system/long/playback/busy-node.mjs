@@ -35,7 +35,7 @@ const freeSlots = await occupySlots(cluster, renderer);
 
 const children = () => processes().filter(({ parent }) => parent === renderer.child.pid);
 const occupying = children().filter(({ isStopped }) => isStopped);
-/** The spare workers and those of on-demand renders. */
+/** The fork server and the workers of on-demand renders. */
 const workers = () => children().filter(({ pid }) => !occupying.some((it) => it.pid === pid));
 atExit(() => signalAll(workers(), "SIGCONT"));
 
