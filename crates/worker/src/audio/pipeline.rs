@@ -128,9 +128,12 @@ fn decode_with(
 /// By default the encoder forces mid/side coding, which leaks audio from one channel into the
 /// other. `0` turns it off in all versions: the property is a boolean up to GStreamer 1.24 and an
 /// enum after that.
+///
+/// The `fast` coder takes about half the time, and is only worse below 64 kbit/s per channel.
 pub(crate) fn encode(kbps: u32) -> Pipeline {
+    let coder = if kbps >= 128 { "fast" } else { "twoloop" };
     let text = format!(
-        "appsrc name={} format=time block=true max-bytes=1048576 caps={} ! avenc_aac bitrate={} aac-ms=0 ! audio/mpeg,mpegversion=4,stream-format=raw ! appsink name={} sync=false async=false max-buffers=32",
+        "appsrc name={} format=time block=true max-bytes=1048576 caps={} ! avenc_aac bitrate={} aac-ms=0 aac-coder={coder} ! audio/mpeg,mpegversion=4,stream-format=raw ! appsink name={} sync=false async=false max-buffers=32",
         Pipeline::SOURCE,
         pcm_caps(),
         u64::from(kbps) * 1000,
