@@ -20,6 +20,7 @@ import { seeded } from "../support/chance.mjs";
 import { run } from "../support/process.mjs";
 import { pause } from "../support/wait.mjs";
 import { FaultCluster } from "../support/fault/cluster.mjs";
+import * as cards from "../support/fault/cards.mjs";
 import * as crashes from "../support/fault/crashes.mjs";
 import * as network from "../support/fault/network.mjs";
 import * as rendering from "../support/fault/rendering.mjs";
@@ -64,7 +65,7 @@ const quantiles = (what, numbers, limit) => {
   figures.push(`${what}: ${sorted.length} times, p50 ${at(0.5)} ms, p95 ${at(0.95)} ms, most ${at(1)} ms${limit}`);
 };
 
-const scenarios = { ...crashes, ...network, ...rendering, ...surroundings };
+const scenarios = { ...crashes, ...cards, ...network, ...rendering, ...surroundings };
 const unknown = only.filter((name) => !(name in scenarios));
 if (unknown.length > 0) {
   console.error(`no such fault: ${unknown.join(", ")} (there are ${Object.keys(scenarios).join(", ")})`);

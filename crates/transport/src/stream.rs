@@ -63,7 +63,8 @@ pub async fn write_frame_at<T: Encode>(
     Ok(())
 }
 
-async fn read_exact(stream: &mut RecvStream, buffer: &mut [u8]) -> Result<(), Error> {
+/// Fills `buffer`.
+pub async fn read_exact(stream: &mut RecvStream, buffer: &mut [u8]) -> Result<(), Error> {
     stream
         .read_exact(buffer)
         .await

@@ -1,7 +1,7 @@
 //! Progress of long commands: a bar on a terminal, JSON lines with `--json`, otherwise nothing.
 
 use std::io::IsTerminal;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
@@ -90,6 +90,18 @@ impl Bars {
         }
     }
 
+    /// Like [`Self::event`], for an event about the file at `path`.
+    pub(crate) fn file_event(&self, path: &Path, event: &str, fields: Value) {
+        if self.is_json {
+            let path = path.display().to_string();
+            print_event(json!({ "event": event, "path": path }), fields);
+        }
+    }
+
+    pub(crate) const fn is_json(&self) -> bool {
+        self.is_json
+    }
+
     /// Runs `print` while the bars are hidden, so that they do not mix.
     pub(crate) fn suspend<T>(&self, print: impl FnOnce() -> T) -> T {
         self.group.suspend(print)
@@ -101,7 +113,7 @@ impl Bars {
 pub(crate) struct Progress {
     bars: Bars,
     /// Path of the file in JSON lines.
-    path: String,
+    path: PathBuf,
     bar: ProgressBar,
     is_json: bool,
     is_watched: bool,
@@ -133,7 +145,7 @@ impl Progress {
         }
         Self {
             bars,
-            path: path.display().to_string(),
+            path: path.to_owned(),
             bar,
             is_json,
             is_watched,
@@ -212,9 +224,7 @@ impl Progress {
 
     /// Prints a JSON line, if the output is JSON.
     pub(crate) fn event(&self, event: &str, fields: Value) {
-        if self.is_json {
-            print_event(json!({ "event": event, "path": self.path }), fields);
-        }
+        self.bars.file_event(&self.path, event, fields);
     }
 
     /// Like [`Self::event`], for frequent events: prints at most one line per [`LINE_EVERY`].

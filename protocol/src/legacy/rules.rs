@@ -156,6 +156,8 @@ rules! {
     has_audio_roles = 4,
     /// Originals can be archived, verified on request, and moved by storage policies.
     manages_storage = 4,
+    /// A client can upload the small files of a card in batches.
+    uploads_batches = 4,
 }
 
 impl FormatLevel {

@@ -4,11 +4,13 @@
 //! that the node already has. Each `Put` sends one chunk on its own stream, and is acknowledged
 //! once the chunk is on disk. `Finish` verifies the file and creates the video. Before an upload,
 //! `QueryStatus` queries a node's status, and `Known` checks whether the cluster already has the file.
+//! A [`batch`] sends many small files at once.
 //!
 //! The hash of a chunk is the chaining value of its subtree in the file's BLAKE3 tree (BLAKE3
 //! paper, 5.1), so the hash of the whole file is computed from the chunk hashes, and nothing is
 //! hashed twice.
 
+pub mod batch;
 pub mod card;
 mod card_rules;
 mod chunk;
@@ -49,6 +51,9 @@ pub enum Request {
     Known(Known),
     /// Adds an empty file to a card, without any data.
     Empty(Empty),
+    /// Followed by a list of [`batch::File`].
+    #[since(4)]
+    Batch(batch::Sender),
 }
 
 /// Starts an upload, or resumes the one with the same key.
@@ -207,6 +212,12 @@ pub enum Answer {
     Unknown,
     /// The empty file was added to the card.
     Filed,
+    /// For each file of a batch, whether to send its content.
+    #[since(4)]
+    Wanted(Vec<bool>),
+    /// The result for each file of a batch.
+    #[since(4)]
+    Batched(Vec<batch::Outcome>),
 }
 
 /// A node's status, which a client uses to choose where to upload.

@@ -131,6 +131,31 @@ fn upload_requests(golden: &mut Golden) {
     ] {
         golden.check(&format!("upload_request_{name}"), &request);
     }
+    batches(golden);
+}
+
+fn batches(golden: &mut Golden) {
+    use upload::batch::{File, Outcome, Sender};
+    use upload::{Answer, Request};
+    let sender = Sender {
+        secret: Some(Secret::from_bytes([7; 32])),
+        project: None,
+    };
+    let file = File {
+        location: location(),
+        size_bytes: 300,
+        hash: hash(),
+    };
+    let stored = Outcome::Stored {
+        video: video(),
+        upload: Some(upload_id()),
+        storage: None,
+    };
+    golden.check("upload_request_batch", &Request::Batch(sender));
+    golden.check_since(4, "upload_batch_files", &vec![file]);
+    golden.check("upload_answer_wanted", &Answer::Wanted(vec![true, false]));
+    let batched = Answer::Batched(vec![stored, Outcome::Declined]);
+    golden.check("upload_answer_batched", &batched);
 }
 
 fn upload_answers(golden: &mut Golden) {

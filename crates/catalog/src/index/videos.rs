@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use protocol::id::{BlobHash, ProjectId, UploadId, VideoId};
+use protocol::id::{BlobHash, CardId, ProjectId, UploadId, VideoId};
 use protocol::media::probe::Probe;
 
 use super::facet::facets;
@@ -28,6 +28,8 @@ pub(crate) struct VideoIndex {
     pub(crate) by_upload: BTreeMap<UploadId, VideoId>,
     /// Files of cards, grouped by card and sorted by path.
     pub(crate) by_slot: BTreeMap<Slot, VideoId>,
+    /// The number of entries that each card has in `by_slot`.
+    pub(crate) files_on_card: BTreeMap<CardId, usize>,
     /// Audio-only files.
     pub(crate) recordings: BTreeSet<VideoId>,
     pub(crate) tags: TagIndex,
@@ -150,10 +152,17 @@ impl VideoIndex {
             return;
         }
         for slot in old.iter().flat_map(|old| &old.slots) {
-            self.by_slot.remove(slot);
+            if self.by_slot.remove(slot).is_some()
+                && let Some(files) = self.files_on_card.remove(&slot.card)
+                && files > 1
+            {
+                self.files_on_card.insert(slot.card, files - 1);
+            }
         }
         for (slot, id) in (new.iter()).flat_map(|new| new.slots.iter().map(|slot| (slot, new.id))) {
-            self.by_slot.insert(slot.clone(), id);
+            if self.by_slot.insert(slot.clone(), id).is_none() {
+                *self.files_on_card.entry(slot.card).or_default() += 1;
+            }
         }
     }
 

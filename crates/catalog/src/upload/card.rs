@@ -140,7 +140,7 @@ impl Catalog {
     }
 
     /// The file at a path of a card.
-    pub(crate) fn file_at(&self, slot: &Slot) -> Option<VideoId> {
+    pub fn file_at(&self, slot: &Slot) -> Option<VideoId> {
         self.index.videos.by_slot.get(slot).copied()
     }
 
@@ -295,9 +295,9 @@ impl Catalog {
     }
 
     /// Number of files on a card, including empty ones.
-    fn count_paths(&self, card: CardId) -> usize {
+    pub fn count_paths(&self, card: CardId) -> usize {
         let empty = self.card(card).map_or(0, |card| card.empty.len());
-        self.files_of_card(card).count() + empty
+        self.index.videos.files_on_card.get(&card).unwrap_or(&0) + empty
     }
 
     /// Applies the file count that came with a file that the card already has.

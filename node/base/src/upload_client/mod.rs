@@ -3,6 +3,7 @@
 //! The node reports which chunks are missing; the client stores no state. Reconnecting after a lost
 //! connection is up to the caller.
 
+pub mod batch;
 pub mod pack;
 mod source;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use node_base::card_manifest::{CardManifest, ManifestFile, file_count};
+use node_base::card_manifest::{CardManifest, ManifestFile, file_count, is_recording};
 use node_base::checksum_files::{ChecksumEntry, ChecksumFiles};
 use node_base::listing::skipped::Reason;
 use node_base::listing::stable_files::FileStamp;
@@ -20,6 +20,8 @@ use super::sequence::find::{self, Shot};
 #[derive(Debug, Clone)]
 pub(super) struct Item {
     pub(super) path: PathBuf,
+    /// As listed in its folder. `None` for a file that was named on the command line.
+    pub(super) size_bytes: Option<u64>,
     /// `None` for a file that was named on the command line.
     pub(super) location: Option<CardLocation>,
     /// The id of its card in the API. In a project, it can differ from the id in `place`.
@@ -37,6 +39,7 @@ impl Item {
     pub(super) const fn single(path: PathBuf) -> Self {
         Self {
             path,
+            size_bytes: None,
             location: None,
             card: None,
             checksum: None,
@@ -170,6 +173,9 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
     // A fallback id, for nodes that cannot identify a card by its content.
     let card = CardId::of_key(&card::key(&name, known));
     let clips = Clips::of(named.iter().map(|(_, text, _)| &**text));
+    // Other files don't identify a card that has recordings, so they needn't be read.
+    let has_recordings =
+        (named.iter()).any(|(_, text, stamp)| stamp.size_bytes > 0 && is_recording(text));
     let mut lists = ChecksumFiles::default();
     let warnings = lists.refresh(root, &files);
     let mut folder = Folder {
@@ -200,12 +206,15 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
             folder.empty.push(location);
         } else {
             // A file that cannot be read is reported when its upload fails.
-            let sampled = ManifestFile::read(root, &text, stamp.size_bytes);
-            folder.manifest.files.extend(sampled);
+            if !has_recordings || is_recording(&text) {
+                let sampled = ManifestFile::read(root, &text, stamp.size_bytes);
+                folder.manifest.files.extend(sampled);
+            }
             folder.items.push(Item {
                 stored: None,
                 card: Some(card),
                 path: root.join(path),
+                size_bytes: Some(stamp.size_bytes),
                 location: Some(location),
                 checksum: lists.checksum(path),
                 is_kept: !(card::is_video(&text)

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -53,6 +54,7 @@ struct Inner {
     base: String,
     /// Whether `--server` chose the nodes.
     is_fixed: bool,
+    has_connected: AtomicBool,
     endpoints: Mutex<BTreeMap<bool, Endpoint>>,
     nodes: Mutex<BTreeMap<String, Entry>>,
     /// Counts responses, to wake up waiting tasks.
@@ -164,6 +166,7 @@ impl KnownNodes {
                             page,
                             base,
                             is_fixed: shared.to.is_some(),
+                            has_connected: AtomicBool::new(false),
                             endpoints: Mutex::default(),
                             nodes: Mutex::default(),
                             answers: watch::channel(0).0,
@@ -375,6 +378,7 @@ impl KnownNodes {
         let seen = tokio::time::timeout(ANSWER_WITHIN, exchange)
             .await
             .unwrap_or_else(|_| Err(ConnectError::new(&NO_ANSWER)))?;
+        self.inner.has_connected.store(true, Ordering::Relaxed);
         if !self.inner.is_fixed {
             for peer in &seen.outlook.peers {
                 self.know(peer.address.clone());
@@ -440,8 +444,12 @@ impl KnownNodes {
             .collect()
     }
 
-    /// Whether any node was reachable but refused the connection.
-    pub(crate) fn is_any_refusing(&self) -> bool {
+    /// Whether to retry after `error`, because a node has responded earlier or is only refusing
+    /// connections for now.
+    pub(crate) fn may_return(&self, error: &Error) -> bool {
+        if error.kind() == Kind::Unreachable && self.inner.has_connected.load(Ordering::Relaxed) {
+            return true;
+        }
         let nodes = self.nodes();
         let mut troubles = nodes.values().filter_map(|entry| entry.trouble.as_ref());
         troubles.any(|trouble| trouble.is_refusing)
@@ -518,6 +526,7 @@ mod tests {
                 page: String::new(),
                 base: String::new(),
                 is_fixed: false,
+                has_connected: AtomicBool::new(false),
                 endpoints: Mutex::default(),
                 nodes: Mutex::default(),
                 answers: watch::channel(0).0,
@@ -528,6 +537,6 @@ mod tests {
 
         let error = nodes.choose(1).await.err().unwrap();
         assert_eq!(error.kind(), Kind::Unreachable);
-        assert!(nodes.is_any_refusing(), "{error}");
+        assert!(nodes.may_return(&error), "{error}");
     }
 }

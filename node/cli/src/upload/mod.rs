@@ -2,6 +2,7 @@
 //!
 //! It resumes interrupted uploads, and optionally waits until the videos are ready or safe.
 
+mod batch;
 pub(crate) mod cards;
 mod folder;
 mod identify;
@@ -11,6 +12,7 @@ mod safety;
 mod send;
 mod sequence;
 mod verify;
+mod wait;
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal;
@@ -21,19 +23,21 @@ use std::time::{Duration, Instant};
 use folder::{Folder, Item};
 use futures::{FutureExt, StreamExt};
 use known_nodes::{ConnectedNode, KnownNodes};
-use node_base::checksum_files::{self, ChecksumEntry};
+use node_base::checksum_files;
 use node_base::listing::skipped::Reason;
 use node_base::runtime::blocking;
 use node_base::upload_client::{self, Finished, Source};
 use protocol::api_token::Secret;
 use protocol::error_code::ErrorCode;
 use protocol::fields::Fields;
-use protocol::http::library::video::{Video, VideoStatus};
 use protocol::http::upload::card::Card;
 use protocol::id::{ProjectId, VideoId};
+use protocol::upload::batch::Sender;
 use reqwest::Method;
 use sequence::{SequenceOptions, Sequences};
 use serde_json::json;
+use tokio::sync::Semaphore;
+use wait::Waiter;
 
 use super::client::{Client, SIGN_IN_HINT, addresses};
 use super::progress::{Bars, Progress};
@@ -51,9 +55,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(5);
 
 /// Number of files sent in parallel.
 const FILES_AT_ONCE: usize = 4;
-
-/// Limits of the time between two polls of a video's status with `--wait`.
-const POLL_EVERY: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
+/// With `--wait`, no further file is sent while this many are not ready.
+const UNFINISHED_MAX: usize = 1024;
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
@@ -123,15 +126,18 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         bars.count(items.len());
     }
     let mut ends = FailedKinds::default();
+    let secret = login::token(shared);
+    let batched = batch::send(statuses, &bars, Sender { secret, project }, &items);
+    let (mut stored, single) = partition(&items, Box::pin(batched).await?);
     // Send in parallel over one connection: small files do not wait for each other's round trips,
     // and no file waits for a large one.
-    let mut running = futures::stream::iter(&items)
+    let turns = Turns::new();
+    let mut running = futures::stream::iter(single)
         .map(|item| {
-            let end = one(shared, statuses, &bars, item, project, args);
+            let end = one(shared, statuses, &bars, item, project, args, &turns);
             end.map(move |end| (item, end))
         })
-        .buffer_unordered(FILES_AT_ONCE);
-    let mut stored = Vec::new();
+        .buffer_unordered(UNFINISHED_MAX);
     while let Some((item, end)) = running.next().await {
         bars.one_more();
         match end {
@@ -149,9 +155,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
     }
     drop(running);
     for folder in &folders {
-        if let Err(error) =
-            send::empty(statuses, &folder.empty, login::token(shared), project).await
-        {
+        if let Err(error) = send::empty(statuses, &folder.empty, secret, project).await {
             (ends.failed).extend(folder.empty.iter().map(|_| error.kind()));
             let _code_of_one = bars.suspend(|| error.report(shared));
         }
@@ -192,13 +196,31 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
     Ok(())
 }
 
+/// A stored file with its video, and whether it was sent now.
+type Stored<'a> = (&'a Item, VideoId, bool);
+
+/// Separates the items that batches have stored from the others.
+fn partition(
+    items: &[Item],
+    batched: Vec<Option<(VideoId, bool)>>,
+) -> (Vec<Stored<'_>>, Vec<&Item>) {
+    let (mut stored, mut others) = (Vec::new(), Vec::new());
+    for (item, result) in items.iter().zip(batched) {
+        match result {
+            Some((video, is_new)) => stored.push((item, video, is_new)),
+            None => others.push(item),
+        }
+    }
+    (stored, others)
+}
+
 /// Verifies the files that weren't sent, if requested, and sends those without an intact copy on a
-/// node. `files` has each file's video, and whether it was sent. Returns the videos of all files.
+/// node. Returns the videos of all files.
 async fn reupload_damaged<'a>(
     shared: &Shared,
     statuses: &KnownNodes,
     bars: &Bars,
-    files: Vec<(&'a Item, VideoId, bool)>,
+    files: Vec<Stored<'a>>,
     project: Option<ProjectId>,
     args: &Args,
 ) -> Result<Vec<(&'a Path, VideoId)>, Error> {
@@ -220,7 +242,8 @@ async fn reupload_damaged<'a>(
                 stored: None,
                 ..item.clone()
             };
-            let sent = Box::pin(one(shared, statuses, bars, &unknown, project, args));
+            let turns = Turns::new();
+            let sent = Box::pin(one(shared, statuses, bars, &unknown, project, args, &turns));
             let (stored, is_new) = sent.await?;
             video = stored;
             if !is_new {
@@ -374,6 +397,21 @@ impl FailedKinds {
     }
 }
 
+/// Limits how many files are sent at a time, and how many are polled.
+struct Turns {
+    sending: Semaphore,
+    waiter: Waiter,
+}
+
+impl Turns {
+    fn new() -> Self {
+        Self {
+            sending: Semaphore::new(FILES_AT_ONCE),
+            waiter: Waiter::new(),
+        }
+    }
+}
+
 /// Uploads one file. Returns its video, and whether the file was sent and stored now.
 async fn one(
     shared: &Shared,
@@ -382,7 +420,9 @@ async fn one(
     item: &Item,
     project: Option<ProjectId>,
     args: &Args,
+    turns: &Turns,
 ) -> Result<(VideoId, bool), Error> {
+    let turn = turns.sending.acquire().await;
     let path = item.path.as_path();
     if let Some(checksum) = item.checksum.clone() {
         let owned = item.path.clone();
@@ -405,53 +445,34 @@ async fn one(
     let sent = result.inspect_err(|_| progress.clear())?;
     let (finished, node) = (sent.finished, sent.node);
     let (video, is_new) = (finished.video, finished.was_sent && !finished.was_there);
-    progress.event(
-        "uploaded",
-        json!({
-            "video": video, "blake3": finished.hash,
-            "size_bytes": source.size_bytes(), "was_there": finished.was_there,
-            "was_sent": finished.was_sent, "node": node.outlook.node,
-            "hash_list": item.checksum.as_ref().and_then(ChecksumEntry::compared),
-            "card": item.card, "is_video": !is_kept, "storage": finished.storage,
-        }),
-    );
+    let fields = send::uploaded_event(item, source.size_bytes(), &finished, &node);
+    progress.event("uploaded", fields);
     if !args.fields.is_empty() && !is_kept {
         let set =
             async { set_fields(&client_near(shared, &node).await?, video, &args.fields).await };
         Box::pin(set).await.inspect_err(|_| progress.clear())?;
     }
-    if !args.wait || is_kept {
-        progress.clear();
+    progress.clear();
+    // A card has many small files, so only the complete card is reported.
+    if is_kept {
+        return Ok((video, is_new));
+    }
+    if !args.wait {
         let how = match (finished.was_there, finished.was_sent) {
             (true, _) => "was already uploaded",
             (false, true) => "was uploaded",
             (false, false) => "was already stored in the cluster, and was added without a transfer",
         };
-        // A card has many small files, so only the complete card is reported.
-        if !is_kept {
-            progress.notice(&format!("{} {how} as video {video}", path.display()));
-            report_storage(&progress, &finished);
-        }
-        return Ok((video, is_new));
+        progress.notice(&format!("{} {how} as video {video}", path.display()));
     }
     report_storage(&progress, &finished);
-    let client = client_near(shared, &node).await?;
-    let result = watch(&client, &finished, &progress).await;
-    progress.clear();
-    let video = result?;
-    match video.error {
-        // A photo stays a card file if it was stored below format level 3.
-        None if video.status == VideoStatus::Kept => Ok((video.id, is_new)),
-        None => {
-            report_ready(&progress, path, &video, video.id != finished.video);
-            Ok((finished.video, is_new))
-        }
-        Some(error) => Err(Error::new(
-            Kind::Failed,
-            format!("{} cannot be rendered: {}", path.display(), error.message),
-        )
-        .hint(format!("run `reelmesh show {}` for details", video.id))),
+    // The next file is sent while this one renders.
+    drop((turn, source));
+    if args.wait {
+        let ready = turns.waiter.until_ready(shared, bars, path, (video, &node));
+        Box::pin(ready).await?;
     }
+    Ok((video, is_new))
 }
 
 /// A client of the node that received a file, if that is possible.
@@ -495,19 +516,6 @@ async fn set_fields(
             }
             Ok(()) => return Ok(()),
         }
-    }
-}
-
-/// Says that a file is ready, by itself or as a part of `video`, and prints the video's warnings.
-fn report_ready(progress: &Progress, path: &Path, video: &Video, is_part: bool) {
-    let (path, id) = (path.display(), video.id);
-    if is_part {
-        progress.notice(&format!("{path} is ready as part of video {id}"));
-        return;
-    }
-    progress.notice(&format!("{path} is ready as video {id}"));
-    for warning in &video.warnings {
-        progress.notice(&format!("Warning: {path}: {}", table::printable(warning)));
     }
 }
 
@@ -594,62 +602,6 @@ fn reported(error: &upload_client::Error) -> Error {
     Error::new(kind, error.to_string())
 }
 
-/// Polls the video until it is ready or has failed.
-async fn watch(client: &Client, finished: &Finished, progress: &Progress) -> Result<Video, Error> {
-    let began = Instant::now();
-    let mut backoff = RetryTimer::new();
-    let mut id = finished.video;
-    loop {
-        let path = format!("/videos/{id}");
-        match client.fetch::<Video>(&path, &[]).await {
-            Ok(Video {
-                part_of: Some(whole),
-                ..
-            }) => id = whole,
-            Ok(video) => {
-                backoff = RetryTimer::new();
-                let status = json!(video.status);
-                let fields = json!({
-                    "video": video.id, "status": status,
-                    "progress_permille": video.progress_permille, "error": video.error,
-                    "warnings": video.warnings,
-                });
-                let has_ended = matches!(
-                    video.status,
-                    VideoStatus::Ready | VideoStatus::Failed | VideoStatus::Kept
-                );
-                if has_ended && !video.joining {
-                    progress.event("status", fields);
-                    return Ok(video);
-                }
-                progress.frequent("status", || fields);
-                let stage = match status.as_str().unwrap_or_default() {
-                    "probing" => "analysing",
-                    stage => stage,
-                };
-                progress.work(stage, video.progress_permille);
-                tokio::time::sleep(poll_pause(began.elapsed())).await;
-            }
-            Err(error) if error.kind() == Kind::Unreachable && backoff.is_left() => {
-                if backoff.is_first() {
-                    progress.notice(&format!(
-                        "Lost the connection to the node; retrying ({error})"
-                    ));
-                }
-                progress.event("retry", json!({ "message": error.to_string() }));
-                backoff.pause().await;
-            }
-            Err(error) => return Err(error),
-        }
-    }
-}
-
-/// The time until the next poll. Polling adds at most 1 % to the wait. The reported progress isn't
-/// used, because it jumps when the last pieces finish.
-fn poll_pause(waited: Duration) -> Duration {
-    (waited / 100).clamp(POLL_EVERY.0, POLL_EVERY.1)
-}
-
 /// Exponential backoff with a time limit, for retrying an unreachable node.
 #[derive(Debug)]
 struct RetryTimer {
@@ -676,16 +628,5 @@ impl RetryTimer {
     async fn pause(&mut self) {
         tokio::time::sleep(self.pause).await;
         self.pause = (self.pause * 2).min(PAUSE_MAX);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn polls_become_rarer_as_the_wait_grows() {
-        let ms = |waited_s| poll_pause(Duration::from_secs(waited_s)).as_millis();
-        assert_eq!([ms(1), ms(10), ms(600)], [20, 100, 500]);
     }
 }

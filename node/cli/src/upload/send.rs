@@ -3,15 +3,17 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 
+use node_base::checksum_files::ChecksumEntry;
 use node_base::upload_client::{self, Begin, Event, Finished, Source};
 use protocol::api_token::Secret;
 use protocol::error_code::ErrorCode;
 use protocol::id::ProjectId;
 use protocol::upload::card::CardLocation;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::super::progress::Progress;
 use super::super::{Error, table};
+use super::folder::Item;
 use super::known_nodes::{ConnectedNode, KnownNodes};
 use super::{RetryTimer, reported};
 
@@ -87,25 +89,35 @@ pub(super) async fn send(
             }
             Err(error) => error,
         };
-        if statuses.is_any_refusing() {
+        if statuses.may_return(&error) {
             retry.backoff.get_or_insert_with(RetryTimer::new);
         }
         // Do not wait for a node that was never reachable.
         let Some(backoff) = &mut retry.backoff else {
             return Err(error);
         };
-        if !backoff.is_left() {
-            return Err(error.hint("run the command again later to resume the upload"));
-        }
-        progress.say("reconnecting");
-        if backoff.is_first() {
-            progress.notice(&format!(
-                "Lost the connection to the node; retrying ({error})"
-            ));
-        }
-        progress.event("retry", json!({ "message": error.to_string() }));
-        backoff.pause().await;
+        wait_to_retry(backoff, progress, error).await?;
     }
+}
+
+/// Reports `error` and pauses, or returns it if the retry time is over.
+pub(super) async fn wait_to_retry(
+    backoff: &mut RetryTimer,
+    progress: &Progress,
+    error: Error,
+) -> Result<(), Error> {
+    if !backoff.is_left() {
+        return Err(error.hint("run the command again later to resume the upload"));
+    }
+    progress.say("reconnecting");
+    if backoff.is_first() {
+        progress.notice(&format!(
+            "Lost the connection to the node; retrying ({error})"
+        ));
+    }
+    progress.event("retry", json!({ "message": error.to_string() }));
+    backoff.pause().await;
+    Ok(())
 }
 
 /// The result for a file that is already on its card.
@@ -166,16 +178,32 @@ fn show_node(progress: &Progress, retry: &mut RetryState, node: &ConnectedNode, 
         return;
     }
     let is_first = retry.reported.replace(name.clone()).is_none();
-    let rtt_us = u64::try_from(node.connection.rtt().as_micros()).unwrap_or(u64::MAX);
-    progress.event(
-        "node",
-        json!({ "node": name, "site": node.outlook.site, "why": why, "rtt_us": rtt_us }),
-    );
+    progress.event("node", node_event(node, why));
     // Do not name the node if there is only one.
     if !is_first || !node.outlook.peers.is_empty() {
         let rtt_ms = node.connection.rtt().as_secs_f64() * 1000.0;
         progress.detail(&format!("Uploading to {name} (latency {rtt_ms:.1} ms)."));
     }
+}
+
+pub(super) fn node_event(node: &ConnectedNode, why: &str) -> Value {
+    let rtt_us = u64::try_from(node.connection.rtt().as_micros()).unwrap_or(u64::MAX);
+    json!({ "node": node.outlook.node, "site": node.outlook.site, "why": why, "rtt_us": rtt_us })
+}
+
+pub(super) fn uploaded_event(
+    item: &Item,
+    size_bytes: u64,
+    finished: &Finished,
+    node: &ConnectedNode,
+) -> Value {
+    json!({
+        "video": finished.video, "blake3": finished.hash,
+        "size_bytes": size_bytes, "was_there": finished.was_there,
+        "was_sent": finished.was_sent, "node": node.outlook.node,
+        "hash_list": item.checksum.as_ref().and_then(ChecksumEntry::compared),
+        "card": item.card, "is_video": !item.is_kept, "storage": finished.storage,
+    })
 }
 
 async fn attempt(

@@ -18,7 +18,7 @@ use super::offline::{add_to_card, uploader};
 use super::registry::Handle;
 
 /// Maximum length of a card name, in characters.
-const NAME_CHARS_MAX: usize = 255;
+pub(super) const NAME_CHARS_MAX: usize = 255;
 
 impl Handle {
     /// Checks the path of a file on its card.

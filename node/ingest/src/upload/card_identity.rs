@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use catalog::Catalog;
 use catalog::library::video::Video;
+use catalog::upload::card::Slot;
 use coordinator::raft;
 use node_base::card_manifest::{
     CardManifest, CardMatch, ID_PREFIX, ManifestFile, is_recording, sample_ranges,
@@ -39,9 +40,9 @@ fn is_in_project(catalog: &Catalog, card: CardId, project: ProjectId) -> bool {
 
 /// The file that is stored at `path` on a card.
 pub fn file_at(catalog: &Catalog, card: CardId, path: &str) -> Option<Arc<Video>> {
-    let mut files = catalog.files_of_card(card);
-    let found = files.find(|(stored, _)| *stored == path);
-    found.map(|(_, file)| Arc::clone(file))
+    let path = path.to_owned();
+    let id = catalog.file_at(&Slot { card, path })?;
+    catalog.video(id).cloned()
 }
 
 /// The nodes that are offline. It is empty while this node is disconnected, because it can't add a

@@ -16,6 +16,7 @@ mod limits;
 pub mod registry;
 pub mod writer;
 
+mod batch;
 mod card;
 pub mod card_identity;
 pub mod cluster;

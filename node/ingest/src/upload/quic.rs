@@ -12,7 +12,7 @@ use protocol::error_code::ErrorCode;
 use protocol::id::UploadId;
 use protocol::upload::{
     Answer, CHUNK_SIZE, Finish, Known, Open, Opened, PROOF_LABEL, Put, REQUEST_MAX, Refused,
-    Request,
+    Request, batch,
 };
 use quinn::{Connection, RecvStream, SendStream, VarInt};
 use tokio_util::sync::CancellationToken;
@@ -105,7 +105,8 @@ struct Peer {
 
 impl Peer {
     async fn serve(&self, mut send: SendStream, mut recv: RecvStream) {
-        let answer = match self.read_request(&mut recv).await {
+        let request = read_frame(&mut recv, REQUEST_MAX, Duration::MAX);
+        let answer = match self.patiently(request).await {
             Ok(Request::Open(open)) => self.open(open).await,
             Ok(Request::Put(put)) => self.put(put, &mut recv).await,
             Ok(Request::Finish(finish)) => self.finish(finish, &mut send).await,
@@ -113,6 +114,7 @@ impl Peer {
                 self.handle.outlook(query.size_bytes).map(Answer::Seen)
             }
             Ok(Request::Known(known)) => self.known(&known).await,
+            Ok(Request::Batch(sender)) => self.batch(sender, &mut send, &mut recv).await,
             Ok(Request::Empty(empty)) => {
                 let owner = empty.secret.map(|secret| self.handle.token_of(&secret));
 
@@ -147,11 +149,14 @@ impl Peer {
         }
     }
 
-    /// Waits for a request as long as the connection receives data. On a slow link, the request is
-    /// queued behind the chunks of other streams.
-    async fn read_request(&self, recv: &mut RecvStream) -> Result<Request, stream::Error> {
+    /// Waits for a read as long as the connection receives data. On a slow link, a request is queued
+    /// behind the chunks of other streams.
+    async fn patiently<T>(
+        &self,
+        read: impl Future<Output = Result<T, stream::Error>>,
+    ) -> Result<T, stream::Error> {
         let received = || self.connection.stats().frame_rx.stream;
-        let mut request = std::pin::pin!(read_frame(recv, REQUEST_MAX, Duration::MAX));
+        let mut request = std::pin::pin!(read);
         loop {
             let before = received();
             match tokio::time::timeout(FRAME_DEADLINE, &mut request).await {
@@ -218,6 +223,29 @@ impl Peer {
         let copies = writer::put(&live, &ticket, put.index, put.hash, bytes).await?;
         let index = put.index;
         Ok(Answer::Stored { index, copies })
+    }
+
+    async fn batch(
+        &self,
+        sender: batch::Sender,
+        send: &mut SendStream,
+        recv: &mut RecvStream,
+    ) -> Result<Answer, Error> {
+        let owner = sender.secret.map(|secret| self.handle.token_of(&secret));
+        let caller = self.handle.caller(owner, sender.project)?;
+        self.handle.check_quota(owner, 0)?;
+        let list = read_frame(recv, batch::LIST_BYTES_MAX, Duration::MAX);
+        let files = self.patiently(list).await?;
+        let batch = self.handle.begin_batch(caller, owner, files).await?;
+        let wanted = Answer::Wanted(batch.wanted());
+        write_frame_at(level(&self.connection), send, &wanted, FRAME_DEADLINE).await?;
+        let mut contents = vec![0; batch.wanted_bytes()];
+        let read = stream::read_exact(recv, &mut contents);
+        self.patiently(read).await?;
+        // It must not stop halfway if the client disconnects.
+        let finished = tokio::spawn(self.handle.clone().finish_batch(batch, contents));
+        let outcomes = finished.await.unwrap_or(Err(Error::ShuttingDown))?;
+        Ok(Answer::Batched(outcomes))
     }
 
     async fn known(&self, known: &Known) -> Result<Answer, Error> {

@@ -151,10 +151,14 @@ impl Service {
         }
         for upload in theirs {
             // Check again: an upload that was being opened during the first listing is registered
-            // by now.
+            // by now, and one of a batch is complete.
+            if self.handle.find(upload).is_ok() {
+                continue;
+            }
+            drop(inner.opening.lock().await);
             let video = replica.read(|catalogue| Some(catalogue.upload(upload)?.video));
-            let has_item = video.is_some_and(|video| self.handle.has_item(video));
-            if self.handle.find(upload).is_err() && !has_item {
+            let lacks_item = video.is_some_and(|video| !self.handle.has_item(video));
+            if self.handle.find(upload).is_err() && lacks_item {
                 info!(%upload, "cancelled an upload whose data is missing");
                 match self
                     .handle

@@ -24,6 +24,8 @@ use super::{Error, Options, finish};
 
 /// Number of files that are read back and verified concurrently.
 const VERIFIED_AT_ONCE: usize = 2;
+/// Number of batches that are received concurrently. Each is held in memory.
+const BATCHES_AT_ONCE: usize = 8;
 
 /// Progress of an upload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -56,8 +58,10 @@ pub struct Inner {
     /// more files would only use more memory.
     pub(super) verifying: Semaphore,
     /// Held while an upload is opened, so that two requests for the same file find the same
-    /// session.
+    /// session. A batch holds it while its uploads are open, because they have no session.
     pub(super) opening: tokio::sync::Mutex<()>,
+    /// Limits the memory and the open files of all batches.
+    pub(super) batches: Arc<Semaphore>,
     progress: watch::Sender<Arc<BTreeMap<UploadId, Progress>>>,
 }
 
@@ -115,6 +119,7 @@ impl Handle {
                 buffers: Arc::default(),
                 verifying: Semaphore::new(VERIFIED_AT_ONCE),
                 opening: tokio::sync::Mutex::default(),
+                batches: Arc::new(Semaphore::new(BATCHES_AT_ONCE)),
                 progress: watch::channel(Arc::default()).0,
             }),
         };

@@ -1,6 +1,5 @@
 //! Writes an original that this node produces itself: a frame list or a merged pack.
 
-use std::fs;
 use std::io::Write as _;
 
 use bytes::Bytes;
@@ -9,9 +8,9 @@ use futures::stream::BoxStream;
 use node_base::runtime::blocking;
 use protocol::id::BlobHash;
 
+use super::Fetcher;
 use super::file_hash::FileHasher;
 use super::transfer::{Error, io};
-use super::{Fetcher, partial};
 
 impl Fetcher {
     /// Stores the bytes of `parts` as a new original, and returns its hash.
@@ -23,17 +22,8 @@ impl Fetcher {
         size_bytes: u64,
         mut parts: BoxStream<'_, std::io::Result<Bytes>>,
     ) -> Result<BlobHash, Error> {
-        let folder = self.store().root().join("incoming");
-        let mut file = blocking(move || {
-            // The next start deletes a file with this extension.
-            let suffix = format!(".{}", partial::EXTENSION);
-            let create = || {
-                fs::create_dir_all(&folder)?;
-                tempfile::NamedTempFile::with_suffix_in(suffix, &folder)
-            };
-            create().map_err(io("cannot create a file in", &folder))
-        })
-        .await?;
+        let store = self.store().clone();
+        let mut file = blocking(move || store.temporary_file()).await?;
         let (path, mut hasher) = (file.path().to_owned(), FileHasher::new(size_bytes));
         while let Some(part) = parts.next().await {
             let write = move || {

@@ -197,10 +197,8 @@ impl Catalog {
 
     /// Whether a card has as many files as its client has announced.
     fn is_full(&self, id: CardId) -> bool {
-        self.card(id).is_some_and(|card| {
-            let stored = || count(self.files_of_card(id).count() + card.empty.len());
-            card.files.is_some_and(|files| u64::from(files) == stored())
-        })
+        let files = self.card(id).and_then(|card| card.files);
+        files.is_some_and(|files| u64::from(files) == count(self.count_paths(id)))
     }
 
     fn joins_recordings(&self) -> bool {

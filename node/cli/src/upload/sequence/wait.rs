@@ -14,7 +14,8 @@ use super::send::Frame;
 use crate::client::Client;
 use crate::library::sequence::frames::{self, contains, format_ranges};
 use crate::progress::{Bars, Progress};
-use crate::upload::{RetryTimer, poll_pause};
+use crate::upload::RetryTimer;
+use crate::upload::wait::poll_pause;
 use crate::{Error, Kind, table};
 
 /// How long an idle sequence can lack the frames: the polled node may not know their pack yet.
@@ -108,7 +109,7 @@ pub(super) async fn wait(
             fields
         });
         progress.work("rendering", video.progress_permille);
-        tokio::time::sleep(poll_pause(began.elapsed()).max(POLL_MIN)).await;
+        tokio::time::sleep(poll_pause(began.elapsed(), 1).max(POLL_MIN)).await;
     };
     progress.clear();
     result

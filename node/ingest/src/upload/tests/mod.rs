@@ -26,6 +26,7 @@ use super::active_upload::{ActiveUpload, WriterToken};
 use super::spool::Spool;
 use super::{Begin, Handle, Options, Service, quic, writer};
 
+mod batches;
 mod cards;
 mod drain;
 mod generated;

@@ -12,13 +12,13 @@ use testkit::commands;
 use super::*;
 
 impl World {
-    async fn users(&self, command: UserCommand) {
+    pub(super) async fn users(&self, command: UserCommand) {
         let command = Command::Users(command);
         self.catalogue.propose(Caller::Node, command).await.unwrap();
     }
 
     /// Adds a signed-in user with the editor role in a project of their own.
-    async fn editor(&self, number: u8) -> Secret {
+    pub(super) async fn editor(&self, number: u8) -> Secret {
         let at = Timestamp::from_millis(1);
         let user = UserId::derived(at, number.into(), 1);
         let project = ProjectId::derived(at, number.into(), 2);
@@ -115,7 +115,7 @@ async fn a_user_cannot_resume_another_users_upload() {
 }
 
 /// The project that [`World::editor`] creates.
-fn project(number: u64) -> ProjectId {
+pub(super) fn project(number: u64) -> ProjectId {
     ProjectId::derived(Timestamp::from_millis(1), number, 2)
 }
 

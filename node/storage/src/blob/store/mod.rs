@@ -6,6 +6,7 @@
 //! Each original has a label file next to it. The chunk hashes of the originals and the list of
 //! damaged ones are stored beside the folder.
 
+mod add;
 mod capacity;
 mod verified;
 
@@ -30,8 +31,8 @@ use tracing::error;
 use super::bucket::Object;
 use super::chunk_hashes::ChunkHashStore;
 use super::damage::Damage;
-use super::file_hash::{FileHasher, hash_file};
-use super::frame_lists::{FrameLists, is_frame_list};
+use super::file_hash::FileHasher;
+use super::frame_lists::FrameLists;
 use super::in_place::InPlace;
 use super::labels::Label;
 use super::labels::named_folder::{self, Method};
@@ -161,75 +162,6 @@ impl Store {
     /// Lets the store also read originals from archives. Call it once, when the node starts.
     pub fn read_archives(&self, archives: Archives) {
         self.archives.get_or_init(|| archives);
-    }
-
-    /// Moves the file at `from`, whose verified hash is `hash`, into the store: makes it read-only,
-    /// syncs it and renames it. `from` must be on the same file system.
-    ///
-    /// Idempotent: if the blob exists, it is verified, and `from` replaces it only if it is
-    /// damaged. An intact file stays, because a sandboxed worker can open only the inode that it
-    /// started with. The blob's age, which the garbage collector uses, is reset.
-    ///
-    /// # Errors
-    /// The disk fails, or the existing file under this name has a different size and a different
-    /// hash.
-    pub fn adopt(&self, from: &Path, hash: &BlobHash) -> Result<PathBuf, Error> {
-        let to = self.path(hash);
-        let folder = to.parent().expect("a blob is in a subfolder");
-        let file = File::open(from).map_err(Error::io("cannot open", from))?;
-        let size_bytes = file
-            .metadata()
-            .map_err(Error::io("cannot read the metadata of", from))?
-            .len();
-        file.set_permissions(Permissions::from_mode(0o444))
-            .map_err(Error::io("cannot set the permissions of", from))?;
-        file.sync_all().map_err(Error::io("cannot sync", from))?;
-        if is_frame_list(&file) {
-            self.frame_lists.record(*hash);
-        }
-        drop(file);
-        durable::create_dir_all(folder, 0o777).map_err(Error::io("cannot create", folder))?;
-        let mut entrance = self.entrance();
-        match self.counting(hash, || rename_new(from, &to)) {
-            Ok(()) => {}
-            Err(Errno::EXIST) => {
-                let found_bytes = fs::metadata(&to)
-                    .map_err(Error::io("cannot read the metadata of", &to))?
-                    .len();
-                if found_bytes != size_bytes && hash_of(from)? != *hash {
-                    return Err(Error::Damaged {
-                        path: to,
-                        found_bytes,
-                        expected_bytes: size_bytes,
-                    });
-                }
-                // Release the lock, so that verifying a large file doesn't block other blobs.
-                drop(entrance);
-                let is_intact = self.verify(hash).unwrap_or(false);
-                entrance = self.entrance();
-                // Renewing fails if the garbage collector has removed the blob meanwhile.
-                if is_intact && self.renew(hash).is_ok() {
-                    fs::remove_file(from).map_err(Error::io("cannot remove", from))?;
-                } else {
-                    let replaced = self.counting(hash, || fs::rename(from, &to));
-                    replaced.map_err(Error::io("cannot store", from))?;
-                }
-            }
-            Err(errno) => return Err(Error::io("cannot store", from)(errno.into())),
-        }
-        self.unlabelled().insert(*hash);
-        drop(entrance);
-        sync_dir(folder)?;
-        if let Some(parent) = from.parent() {
-            sync_dir(parent)?;
-        }
-        self.damage.record(hash, false);
-        self.record_verified(hash);
-        if let Some(labelling) = self.labelling.get() {
-            let mut adopted = labelling.adopted.lock().expect("no holder panics");
-            adopted.push(*hash);
-        }
-        Ok(to)
     }
 
     /// Starts recording new blobs for [`Self::take_adopted`].
@@ -608,12 +540,6 @@ pub(super) fn list(root: &Path) -> Result<Vec<BlobHash>, Error> {
     }
     hashes.sort_unstable();
     Ok(hashes)
-}
-
-fn hash_of(path: &Path) -> Result<BlobHash, Error> {
-    let mut file = File::open(path).map_err(Error::io("cannot open", path))?;
-    let hashed = hash_file(&mut file).map_err(Error::io("cannot read", path));
-    Ok(hashed?.0)
 }
 
 /// Renames unless the target exists.

@@ -24,8 +24,11 @@ impl Store {
     pub(super) fn record_verified(&self, hash: &BlobHash) {
         let path = self.verified_path(hash);
         let touch = || {
-            fs::create_dir_all(path.parent().expect("it is in a subfolder"))?;
-            File::create(&path)?.set_modified(SystemTime::now())
+            let file = File::create(&path).or_else(|_| {
+                fs::create_dir_all(path.parent().expect("it is in a subfolder"))?;
+                File::create(&path)
+            });
+            file?.set_modified(SystemTime::now())
         };
         if let Err(error) = touch() {
             debug!(blob = %hash, %error, "cannot record the time of a verification");

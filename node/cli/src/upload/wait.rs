@@ -1,0 +1,169 @@
+//! `upload --wait`: polls uploaded videos until they are ready.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use protocol::http::library::video::{Video, VideoStatus};
+use protocol::id::VideoId;
+use serde_json::json;
+use tokio::sync::{Mutex, Semaphore};
+
+use super::known_nodes::ConnectedNode;
+use super::{RetryTimer, client_near};
+use crate::client::Client;
+use crate::progress::{Bars, Progress};
+use crate::{Error, Kind, Shared, table};
+
+/// Number of videos that are polled and shown at a time. The others queue in order of upload.
+const POLLED_AT_ONCE: usize = 4;
+
+/// Limits of the time between two polls of a video's status with `--wait`.
+const POLL_EVERY: (Duration, Duration) = (Duration::from_millis(20), Duration::from_millis(500));
+
+/// Waits for the videos of one command.
+#[derive(Debug)]
+pub(super) struct Waiter {
+    began: Instant,
+    turns: Semaphore,
+    /// By the address of the node that has received the file. Connecting costs more than a poll.
+    clients: Mutex<BTreeMap<String, Arc<Client>>>,
+}
+
+impl Waiter {
+    pub(super) fn new() -> Self {
+        Self {
+            began: Instant::now(),
+            turns: Semaphore::new(POLLED_AT_ONCE),
+            clients: Mutex::default(),
+        }
+    }
+
+    /// Waits until the file at `path`, which `node` has received as `id`, is ready or has failed.
+    pub(super) async fn until_ready(
+        &self,
+        shared: &Shared,
+        bars: &Bars,
+        path: &Path,
+        (id, node): (VideoId, &ConnectedNode),
+    ) -> Result<(), Error> {
+        let _turn = self.turns.acquire().await;
+        let client = self.client(shared, node).await?;
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let progress = Progress::new(bars, path, &name, 0);
+        let result = self.watch(&client, id, &progress).await;
+        progress.clear();
+        let video = result?;
+        match video.error {
+            // A photo stays a card file if it was stored below format level 3.
+            None if video.status == VideoStatus::Kept => Ok(()),
+            None => {
+                report_ready(&progress, path, &video, video.id != id);
+                Ok(())
+            }
+            Some(error) => Err(Error::new(
+                Kind::Failed,
+                format!("{} cannot be rendered: {}", path.display(), error.message),
+            )
+            .hint(format!("run `reelmesh show {}` for details", video.id))),
+        }
+    }
+
+    async fn client(&self, shared: &Shared, node: &ConnectedNode) -> Result<Arc<Client>, Error> {
+        let mut clients = self.clients.lock().await;
+        if let Some(client) = clients.get(&node.address) {
+            return Ok(Arc::clone(client));
+        }
+        let client = Arc::new(client_near(shared, node).await?);
+        clients.insert(node.address.clone(), Arc::clone(&client));
+        drop(clients);
+        Ok(client)
+    }
+
+    /// Polls the video until it is ready or has failed.
+    async fn watch(
+        &self,
+        client: &Client,
+        mut id: VideoId,
+        progress: &Progress,
+    ) -> Result<Video, Error> {
+        let mut backoff = RetryTimer::new();
+        loop {
+            let path = format!("/videos/{id}");
+            match client.fetch::<Video>(&path, &[]).await {
+                Ok(Video {
+                    part_of: Some(whole),
+                    ..
+                }) => id = whole,
+                Ok(video) => {
+                    backoff = RetryTimer::new();
+                    let status = json!(video.status);
+                    let fields = json!({
+                        "video": video.id, "status": status,
+                        "progress_permille": video.progress_permille, "error": video.error,
+                        "warnings": video.warnings,
+                    });
+                    let has_ended = matches!(
+                        video.status,
+                        VideoStatus::Ready | VideoStatus::Failed | VideoStatus::Kept
+                    );
+                    if has_ended && !video.joining {
+                        progress.event("status", fields);
+                        return Ok(video);
+                    }
+                    progress.frequent("status", || fields);
+                    let stage = match status.as_str().unwrap_or_default() {
+                        "probing" => "analysing",
+                        stage => stage,
+                    };
+                    progress.work(stage, video.progress_permille);
+                    let polled = POLLED_AT_ONCE - self.turns.available_permits();
+                    tokio::time::sleep(poll_pause(self.began.elapsed(), polled)).await;
+                }
+                Err(error) if error.kind() == Kind::Unreachable && backoff.is_left() => {
+                    if backoff.is_first() {
+                        progress.notice(&format!(
+                            "Lost the connection to the node; retrying ({error})"
+                        ));
+                    }
+                    progress.event("retry", json!({ "message": error.to_string() }));
+                    backoff.pause().await;
+                }
+                Err(error) => return Err(error),
+            }
+        }
+    }
+}
+
+/// The time until the next poll of one of `videos`. Polling adds about 1 % to the wait for the last
+/// one. The reported progress isn't used, because it jumps when the last pieces finish.
+pub(super) fn poll_pause(waited: Duration, videos: usize) -> Duration {
+    let videos = u32::try_from(videos).unwrap_or(u32::MAX);
+    ((waited / 100).max(POLL_EVERY.0) * videos).min(POLL_EVERY.1)
+}
+
+/// Says that a file is ready, by itself or as a part of `video`, and prints the video's warnings.
+fn report_ready(progress: &Progress, path: &Path, video: &Video, is_part: bool) {
+    let (path, id) = (path.display(), video.id);
+    if is_part {
+        progress.notice(&format!("{path} is ready as part of video {id}"));
+        return;
+    }
+    progress.notice(&format!("{path} is ready as video {id}"));
+    for warning in &video.warnings {
+        progress.notice(&format!("Warning: {path}: {}", table::printable(warning)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn polls_become_rarer_as_the_wait_and_the_number_of_videos_grow() {
+        let ms = |waited_s, videos| poll_pause(Duration::from_secs(waited_s), videos).as_millis();
+        assert_eq!([ms(1, 1), ms(10, 1), ms(600, 1)], [20, 100, 500]);
+        assert_eq!([ms(1, 4), ms(10, 4), ms(600, 4)], [80, 400, 500]);
+    }
+}
