@@ -16,7 +16,7 @@ packages_run=(
 )
 packages_media=(e2fsprogs ffmpeg gstreamer1.0-tools iproute2 mount xz-utils)
 packages_test=("${packages_media[@]}" chromium chromium-headless-shell jq nginx openssl)
-packages_bench=(chromium ffmpeg nghttp2-client nginx openssl varnish wrk)
+packages_bench=(rsync chromium ffmpeg nghttp2-client nginx openssl varnish wrk)
 # ffmpeg brings the library by which Firefox decodes H.264.
 packages_browsers=(chromium ffmpeg firefox-esr gstreamer1.0-tools)
 packages_faults=(libfaketime)

@@ -1,7 +1,7 @@
 // Compares the time from the start of an upload until the video is ready with the time that tuned ffmpeg takes for
 // the same four renditions, and then their SSIM and bit rate. Run it on an idle machine.
 //
-//   node bench/scripts/render.mjs PROGRAM CLIP [--sources NAME,NAME] [--rounds 3] [--no-floor] [--no-quality]
+//   node bench/scripts/render.mjs PROGRAM CLIP [--sources NAME,NAME] [--rounds 3] [--no-floor] [--no-lazy] [--no-quality]
 //
 // The sources are h264, prores and hevc, and h264-60, prores-60 and hevc-60, which last 60 s. The H.264 sources
 // get a second row for `render.lazy = "always"`, which renders only the smallest rendition in advance.
@@ -26,7 +26,13 @@ import { floor, lazyFloor, RENDITIONS, render } from "../support/tuned-ffmpeg.mj
 const TIMED_SOURCE = "h264-60";
 const TARGET_SECONDS = 30;
 
-const defaults = { sources: Object.keys(SOURCES).join(), rounds: 3, "no-floor": false, "no-quality": false };
+const defaults = {
+  sources: Object.keys(SOURCES).join(),
+  rounds: 3,
+  "no-floor": false,
+  "no-lazy": false,
+  "no-quality": false,
+};
 const [options, program, clip] = readArguments("render.mjs PROGRAM CLIP [OPTIONS]", defaults);
 const names = options.sources.split(",");
 if (!names.every((name) => Object.hasOwn(SOURCES, name)) || !(options.rounds >= 1)) {
@@ -66,7 +72,8 @@ async function measure(name, source) {
     ["ffmpeg", () => render(source, join(folder, name))],
   ];
   if (name === TIMED_SOURCE) programs.push(["copied", () => reelmesh(source, { keepTop: "auto" })]);
-  if (SOURCES[name].lazyTarget) programs.push(["lazy", () => reelmesh(source, { isLazy: true })]);
+  if (SOURCES[name].lazyTarget && !options["no-lazy"])
+    programs.push(["lazy", () => reelmesh(source, { isLazy: true })]);
   const rounds = [];
   while (rounds.length < options.rounds) {
     const round = {};

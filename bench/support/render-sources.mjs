@@ -22,8 +22,8 @@ const X265 = "-c:v libx265 -preset ultrafast -b:v 50M -x265-params keyint=60:ope
  * `target` is the highest acceptable ratio to ffmpeg's time, and `lazyTarget` the same with `render.lazy = "always"`.
  * `make` returns ffmpeg's arguments.
  */
-const H264 = { title: "H.264 1080p30, 14 Mbit/s", target: 0.98, lazyTarget: 0.25, extension: "mp4" };
-const PRORES = { title: "ProRes 422 2160p30", target: 0.7, extension: "mov" };
+const H264 = { title: "H.264 1080p30, 14 Mbit/s", target: 0.9, lazyTarget: 0.25, extension: "mp4" };
+const PRORES = { title: "ProRes 422 2160p30", target: 0.55, extension: "mov" };
 const HEVC = { title: "HEVC 10-bit 2160p30, 50 Mbit/s", target: 0.92, extension: "mp4" };
 
 export const SOURCES = {

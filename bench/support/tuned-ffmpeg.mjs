@@ -41,12 +41,21 @@ export const encoder = ({ crf, maxKbps, x264 }) => [
   ...`-maxrate ${maxKbps}k -bufsize ${2 * maxKbps}k -x264-params ${X264}:${x264}`.split(" "),
 ];
 
+const playlistIn = (folder) => (name) => {
+  mkdirSync(join(folder, name), { recursive: true });
+  return join(folder, name, "media.m3u8");
+};
+
+/** Like `render`, for the smallest rendition alone. */
+export function renderSmallest(source, folder) {
+  const [smallest, playlist] = [RENDITIONS.at(-1), playlistIn(folder)];
+  const video = ["-map", "0:v", "-vf", `scale=${smallest.size},format=yuv420p`, ...encoder(smallest)];
+  return timed(source, [...video, ...HLS, playlist(smallest.name), ...AUDIO, ...HLS, playlist("audio")]);
+}
+
 /** Renders `source` as HLS into `folder`. Returns the times, and the playlist of each rendition as `files`. */
 export async function render(source, folder) {
-  const playlist = (name) => {
-    mkdirSync(join(folder, name), { recursive: true });
-    return join(folder, name, "media.m3u8");
-  };
+  const playlist = playlistIn(folder);
   const files = RENDITIONS.map(({ name }) => playlist(name));
   const videos = RENDITIONS.flatMap((rendition, at) => ["-map", `[v${at}]`, ...encoder(rendition), ...HLS, files[at]]);
   const times = await timed(source, ["-filter_complex", CASCADE, ...videos, ...AUDIO, ...HLS, playlist("audio")]);

@@ -1,0 +1,168 @@
+// Compares the fixed costs of a shoot day with the strongest peer: many short clips with tuned ffmpeg, and a card of
+// small files and one large file with `rsync --fsync`. Run it on an idle machine.
+//
+//   node bench/scripts/shoot-day.mjs PROGRAM [--parts clips,card,large] [--rounds 3] [--scale 1] [--no-peer]
+//
+// `--scale 10` uses ten times as many clips and small files, which shows whether the time per item stays the same.
+//
+// @setup bench
+// @build release
+
+import { randomBytes } from "node:crypto";
+import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { fetchJson } from "../../tests/support/api.mjs";
+import { readArguments } from "../../tests/support/arguments.mjs";
+import { TestNode } from "../../tests/support/node.mjs";
+import { freePort, removeFolder, run, start, stop, temporaryFolder } from "../../tests/support/process.mjs";
+import { median, sum } from "../../tests/support/statistics.mjs";
+import { pause, until } from "../../tests/support/wait.mjs";
+import { watchMemory } from "../support/process-usage.mjs";
+import { renderSmallest } from "../support/tuned-ffmpeg.mjs";
+
+const CLIPS = 40;
+const SMALL_FILES = 2000;
+/** A card has at most 10,000 files. */
+const CARD_FILES_MAX = 8000;
+const SMALL_FILE_BYTES = 64 << 10;
+const FFMPEG_PROCESSES = 2;
+/** A new node measures its own speed after it has started. */
+const SETTLE_MS = 4000;
+const SETTINGS = `[render]
+keep_top = "never"
+hardware = "never"
+ladder = [{ height = 360, video_kbps = 800 }]`;
+
+const defaults = { parts: "clips,card,large", rounds: 3, scale: 1, "no-peer": false };
+const [options, program] = readArguments("shoot-day.mjs PROGRAM [OPTIONS]", defaults);
+const scratch = temporaryFolder("shoot-day");
+
+const seconds = async (work) => {
+  // Otherwise the first fsync would also write what the run before has left in the page cache.
+  await run("sync", []);
+  const began = performance.now();
+  await work();
+  return (performance.now() - began) / 1000;
+};
+
+/** Creates the folder of a card in `folder`. */
+const cardIn = (folder, number = 0) => {
+  mkdirSync(join(folder, `A00${number}`), { recursive: true });
+  return join(folder, `A00${number}`);
+};
+const filesIn = (folder) =>
+  readdirSync(folder).flatMap((card) => readdirSync(join(folder, card)).map((name) => join(folder, card, name)));
+
+/** Runs `work` on each item, `width` at a time. */
+async function inParallel(items, width, work) {
+  const queue = items.values();
+  const worker = async () => {
+    for (const item of queue) await work(item);
+  };
+  await Promise.all(Array.from({ length: width }, worker));
+}
+
+/** Writes `count` clips of 2 s. They share their video stream, but differ in their audio and so in their hash. */
+async function writeClips(folder, count) {
+  const video = join(scratch, "video.mp4");
+  const source = "testsrc2=size=1920x1080:rate=25:duration=2";
+  await run("ffmpeg", ["-y", "-f", "lavfi", "-i", source, ..."-c:v libx264 -preset superfast".split(" "), video]);
+  await inParallel([...Array(count).keys()], FFMPEG_PROCESSES, (number) => {
+    const tone = `sine=frequency=${200 + number}:sample_rate=48000:duration=2`;
+    const file = join(folder, `take-${String(number).padStart(4, "0")}.mp4`);
+    return run("ffmpeg", ["-i", video, "-f", "lavfi", "-i", tone, ..."-c:v copy -c:a aac -ac 2".split(" "), file]);
+  });
+}
+
+async function ffmpeg(folder) {
+  const output = temporaryFolder("hls");
+  const render = (file) => renderSmallest(file, join(output, basename(file)));
+  const time = await seconds(() => inParallel(filesIn(folder), FFMPEG_PROCESSES, render));
+  removeFolder(output);
+  return time;
+}
+
+async function rsync(folder) {
+  const [output, port] = [temporaryFolder("rsync"), await freePort()];
+  const config = join(scratch, "rsyncd.conf");
+  const owner = process.getuid() === 0 ? "uid = 0\ngid = 0\n" : "";
+  writeFileSync(config, `use chroot = no\n${owner}[copy]\npath = ${output}\nread only = no\n`);
+  const words = ["--daemon", "--no-detach", "--address=127.0.0.1", `--port=${port}`, `--config=${config}`];
+  const daemon = start("rsync", words, { stdio: "ignore" });
+  const url = `rsync://127.0.0.1:${port}/`;
+  await until("rsync listens", () => run("rsync", [url]).catch(() => false));
+  const time = await seconds(() => run("rsync", ["-r", "--fsync", folder, `${url}copy`]));
+  await stop(daemon);
+  removeFolder(output);
+  return time;
+}
+
+/** Uploads the cards in `folder` to a new node. Returns the time, and the node's peak memory. */
+async function reelmesh(folder, flags) {
+  const node = await TestNode.create(program, "bench", { settings: SETTINGS });
+  await node.start();
+  await node.encoders();
+  await pause(SETTLE_MS);
+  const peakMemory = watchMemory(node.child.pid);
+  const cards = readdirSync(folder).map((name) => join(folder, name));
+  const time = await seconds(() => run(program, ["upload", ...flags, "--to", node.url, ...cards]));
+  const mebibytes = peakMemory().node;
+  const { items } = await fetchJson(`${node.url}/api/v1/cards`);
+  const [stored, files] = [sum(items.map((card) => card.videos + card.other_files)), filesIn(folder).length];
+  if (stored !== files) throw new Error(`the node has ${stored} of ${files} files`);
+  await node.remove();
+  return { time, mebibytes };
+}
+
+const PARTS = {
+  clips: {
+    title: `${CLIPS * options.scale} clips of 2 s, upload to ready`,
+    flags: ["--wait"],
+    peer: ffmpeg,
+    write: (folder) => writeClips(cardIn(folder), CLIPS * options.scale),
+  },
+  card: {
+    title: `${SMALL_FILES * options.scale} files of 64 KiB on cards`,
+    flags: [],
+    peer: rsync,
+    async write(folder) {
+      await writeClips(cardIn(folder), 1);
+      for (let number = 0; number < SMALL_FILES * options.scale; number += 1) {
+        const card = cardIn(folder, Math.floor(number / CARD_FILES_MAX));
+        writeFileSync(join(card, `file-${number}.bin`), randomBytes(SMALL_FILE_BYTES));
+      }
+    },
+  },
+  large: {
+    title: "one file of 1 GiB",
+    flags: [],
+    peer: rsync,
+    write: (folder) => run("dd", ["if=/dev/urandom", `of=${join(cardIn(folder), "large.bin")}`, "bs=4M", "count=256"]),
+  },
+};
+
+const rows = [];
+for (const name of options.parts.split(",")) {
+  if (!Object.hasOwn(PARTS, name)) throw new Error(`--parts must be a list of: ${Object.keys(PARTS).join(", ")}`);
+  const { title, flags, peer, write } = PARTS[name];
+  const folder = join(scratch, name);
+  await write(folder);
+  const programs = [["ours", () => reelmesh(folder, flags)]];
+  if (!options["no-peer"]) programs.push(["theirs", () => peer(folder)]);
+  const rounds = [];
+  while (rounds.length < options.rounds) {
+    const round = { theirs: Number.NaN };
+    // The order alternates, because the speed of a machine drifts.
+    for (const [key, measure] of rounds.length % 2 ? programs.toReversed() : programs) round[key] = await measure();
+    rounds.push(round);
+    const [ours, theirs] = [round.ours.time.toFixed(2), round.theirs.toFixed(2)];
+    console.log(`${name}, round ${rounds.length}: Reelmesh ${ours} s, ${peer.name} ${theirs} s`);
+  }
+  removeFolder(folder);
+  const middle = (value) => median(rounds.map(value)).toFixed(2);
+  const memory = Math.max(...rounds.map(({ ours }) => ours.mebibytes)).toFixed(0);
+  const times = [`${middle(({ ours }) => ours.time)} s`, `${peer.name}, ${middle(({ theirs }) => theirs)} s`];
+  rows.push([title, ...times, middle(({ ours, theirs }) => ours.time / theirs), `${memory} MiB`]);
+}
+const head = ["Work", "Reelmesh", "Peer", "Ratio", "Node's peak memory"];
+console.log(`\n${[head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n")}`);
