@@ -35,9 +35,12 @@ test("the web UI fails over to another node during playback, and returns", async
   const { id } = await api.waitForVideo(await api.upload(file));
 
   // On a busy machine, the node at the other site can seem nearer, and would serve the video from the start.
-  await page.addInitScript(() =>
-    localStorage.setItem("reelmesh-nearest", JSON.stringify({ nearest: null, atMs: Date.now() })),
-  );
+  await page.addInitScript(() => {
+    const choice = { nearest: null, atMs: Date.now(), keepMs: 600_000 };
+    localStorage.setItem("reelmesh-nearest", JSON.stringify(choice));
+    // By default, the browser lists only the first 250 requests.
+    performance.setResourceTimingBufferSize(10_000);
+  });
   const servedElsewhere = [];
   page.on("response", (response) => {
     if (response.ok() && !response.url().startsWith(home.url) && !response.url().endsWith("/ping"))
