@@ -166,7 +166,8 @@ const storage = async (videos) => {
   const url = `${node.url}/api/v1/storage`;
   await until("the library is loaded", () => isOk(`${node.url}${PATHS[0]}`), 300, 10);
   const { total } = await fetchJson(url);
-  assert.ok(total.originals_bytes > videos * 3e9 && total.renditions_bytes > 0, "the whole library is counted");
+  // The library is restored from a backup, so no node has its originals.
+  assert.ok(total.renditions_bytes > videos * 7e7, "the whole library is counted");
   console.log(`Storage report with ${videos} videos, in ms (goal: 200)`);
   const requests = {
     "GET /storage": () => fetchJson(url),
