@@ -5,7 +5,7 @@ import { Icon } from "../../ui/Icon";
 import { LUTS } from "./strings";
 import type { Look } from "./useLook";
 
-const LutPopup = lazy(() => import("./LutPopup"));
+const LutPopup = lazy(() => import("./menu/LutPopup"));
 
 export function LutControls({ look }: { look: Look }) {
   const [isOpen, setOpen] = useState(false);

@@ -15,7 +15,7 @@ import { saveFrame, useEngine, useEngineValue } from "./player/useEngine";
 import { STRINGOUTS as S } from "./strings";
 import { useComments } from "./useComments";
 import { firstNumberOf } from "../../playback/sequence/numbers";
-import { useEdits } from "./useEdits";
+import { useEdits } from "./undo/useEdits";
 
 export type Workspace = ReturnType<typeof useWorkspace>;
 export type DialogName = "share" | "export" | "format" | "download" | "saveAsVideo" | "trash";

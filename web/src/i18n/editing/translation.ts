@@ -5,7 +5,7 @@ import type { STRINGOUTS } from "../../editing/stringouts/strings";
 import type { SUBCLIPS } from "../../editing/subclips/strings";
 import type { GRADES } from "../../editing/grades/strings";
 import type { LUTS } from "../../editing/luts/strings";
-import type { LUT_MENU } from "../../editing/luts/menuStrings";
+import type { LUT_MENU } from "../../editing/luts/menu/strings";
 import type { PROXIES, REPORT, RELINK_RULES } from "../../editing/edit-proxies/strings";
 import type { PROXY_RULES } from "../../editing/proxy-rules/strings";
 import type { FORMATS } from "../../editing/timeline-export/strings";

@@ -1,10 +1,10 @@
 // The undo and redo stacks of a string-out, which other users may edit at the same time.
 
-import { ApiError, isConflict, newIdempotencyKey } from "../../api/client";
-import type { Attempt } from "./api";
-import { inverseOf, overwrites, rebased, withNewIds, type Edit, type Result } from "./edits";
-import { STRINGOUTS as S } from "./strings";
-import type { Timeline } from "./timeline";
+import { ApiError, isConflict, newIdempotencyKey } from "../../../api/client";
+import type { Attempt } from "../api";
+import { inverseOf, overwrites, rebased, withNewIds, type Edit, type Result } from "../edits";
+import { STRINGOUTS as S } from "../strings";
+import type { Timeline } from "../timeline";
 
 export type Direction = "undo" | "redo";
 

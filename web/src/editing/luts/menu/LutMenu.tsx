@@ -2,18 +2,18 @@
 
 import { useQueryClient } from "@tanstack/react-query";
 import { useEffect, useLayoutEffect, useRef, useState } from "react";
-import { useMe } from "../../access/api";
-import { addLut, chooseLook, cubeUrl, useLuts } from "./api";
-import type { ChosenFor } from "../../api/types";
-import { notify } from "../../ui/notify";
-import { LUT_MENU } from "./menuStrings";
-import { LUTS } from "./strings";
-import { Icon } from "../../ui/Icon";
-import { focusChosen, Options, type MenuControls } from "../../ui/Menu";
-import { CURVES, isCurve, OFF, type Footage } from "./selection";
-import { partsOf } from "./graded";
+import { useMe } from "../../../access/api";
+import { addLut, chooseLook, cubeUrl, useLuts } from "../api";
+import type { ChosenFor } from "../../../api/types";
+import { notify } from "../../../ui/notify";
+import { LUT_MENU } from "./strings";
+import { LUTS } from "../strings";
+import { Icon } from "../../../ui/Icon";
+import { focusChosen, Options, type MenuControls } from "../../../ui/Menu";
+import { CURVES, isCurve, OFF, type Footage } from "../selection";
+import { partsOf } from "../graded";
 import { ScopeMenu } from "./ScopeMenu";
-import type { Look } from "./useLook";
+import type { Look } from "../useLook";
 
 interface LookMenuProps extends MenuControls {
   look: Look;

@@ -1,6 +1,6 @@
 // Texts of the LUT menu, which load with it.
 
-import { texts } from "../../i18n/language";
+import { texts } from "../../../i18n/language";
 
 export const LUT_MENU = texts("LUT_MENU", {
   off: "Off",

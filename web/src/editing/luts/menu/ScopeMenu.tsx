@@ -1,9 +1,9 @@
 // The menu that asks for which clips a look counts.
 
 import { useLayoutEffect, useRef } from "react";
-import type { ChosenFor } from "../../api/types";
-import { LUT_MENU } from "./menuStrings";
-import { focusChosen, Options, type MenuControls } from "../../ui/Menu";
+import type { ChosenFor } from "../../../api/types";
+import { LUT_MENU } from "./strings";
+import { focusChosen, Options, type MenuControls } from "../../../ui/Menu";
 
 interface ScopeMenuProps extends MenuControls {
   title: string;

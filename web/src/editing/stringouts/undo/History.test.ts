@@ -1,10 +1,10 @@
 import { expect, it, vi } from "vitest";
-import { ApiError } from "../../api/client";
-import type { StringoutItem } from "../../api/types";
-import type { Attempt } from "./api";
-import { applyEdit, type Edit } from "./edits";
+import { ApiError } from "../../../api/client";
+import type { StringoutItem } from "../../../api/types";
+import type { Attempt } from "../api";
+import { applyEdit, type Edit } from "../edits";
 import { History } from "./History";
-import type { Timeline } from "./timeline";
+import type { Timeline } from "../timeline";
 
 const frame_rate = { num: 25, den: 1 };
 

@@ -2,13 +2,13 @@
 
 import { useLayoutEffect, useMemo, useRef, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import type { Stringout } from "../../api/types";
-import { SHELL } from "../../app/strings";
-import { notify, notifyUntil, runLatestAction } from "../../ui/notify";
-import { cacheStringout, fetchStringout, sendEdit } from "./api";
-import { applyEdit, inverseOf, type Edit } from "./edits";
+import type { Stringout } from "../../../api/types";
+import { SHELL } from "../../../app/strings";
+import { notify, notifyUntil, runLatestAction } from "../../../ui/notify";
+import { cacheStringout, fetchStringout, sendEdit } from "../api";
+import { applyEdit, inverseOf, type Edit } from "../edits";
 import { History, isRefusal, type Direction } from "./History";
-import { STRINGOUTS as S } from "./strings";
+import { STRINGOUTS as S } from "../strings";
 
 export interface Edits {
   /** Includes the edits that aren't saved yet. */
