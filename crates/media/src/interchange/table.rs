@@ -1,6 +1,6 @@
 //! Pure: reads an ALE or a CSV as named columns of text.
 
-use super::read::rows::{self, SEPARATORS, TITLES_MAX, filled};
+use super::read::rows::{self, TITLES_MAX, filled};
 use super::read::{self, Error};
 use crate::text::{self, Legacy};
 
@@ -39,8 +39,10 @@ impl Table {
             _ => Legacy::Refused,
         };
         let text = text::decode(bytes, legacy)?;
-        let mut rows = ale_rows(&text).unwrap_or_else(|| csv_rows(&text));
-        rows.retain(|row| filled(&row.cells) > 0);
+        let ale = read::ale::sections(&text, &is_heading);
+        let rows = ale.map_or_else(|| csv_rows(&text), |ale| ale.rows);
+        let rows = rows.into_iter().filter(|(cells, _)| filled(cells) > 0);
+        let mut rows: Vec<Row> = rows.map(|(cells, number)| Row { number, cells }).collect();
         let top = || rows.iter().take(TITLES_MAX).map(|row| &row.cells);
         let width = top().map(|cells| filled(cells)).max().ok_or(Error::Empty)?;
         let header = top().position(|cells| {
@@ -72,30 +74,9 @@ impl Row {
     }
 }
 
-fn csv_rows(text: &str) -> Vec<Row> {
+fn csv_rows(text: &str) -> Vec<(Vec<String>, usize)> {
     let (separator, text) = rows::separated(text);
-    let rows = rows::split(text, separator).into_iter().zip(1..);
-    rows.map(|(cells, number)| Row { number, cells }).collect()
-}
-
-/// The header and the clips of an ALE; `None` if `text` is not an ALE.
-fn ale_rows(text: &str) -> Option<Vec<Row>> {
-    // A spreadsheet that saves an ALE adds empty cells and quotation marks, and can replace the tabs.
-    let is_padding = |c: char| c.is_whitespace() || c == '"' || SEPARATORS.contains(&c);
-    let is = |line: &str, word: &str| line.trim_matches(is_padding).eq_ignore_ascii_case(word);
-    let mut lines = text.lines().zip(1..).filter(|(line, _)| !is(line, ""));
-    lines.find(|(line, _)| is(line, "column"))?;
-    let header = lines.next()?;
-    lines.next().filter(|(line, _)| is(line, "data"))?;
-    let count = |mark: &char| header.0.matches(*mark).count();
-    let separator = SEPARATORS.into_iter().max_by_key(count)?;
-    // Split line by line, so that a stray quotation mark can't join two clips.
-    let rows = std::iter::once(header).chain(lines);
-    let rows = rows.map(|(line, number)| Row {
-        number,
-        cells: rows::split(line, separator).pop().unwrap_or_default(),
-    });
-    Some(rows.collect())
+    rows::split(text, separator).into_iter().zip(1..).collect()
 }
 
 #[cfg(test)]

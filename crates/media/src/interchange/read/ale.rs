@@ -27,15 +27,16 @@ pub(super) fn is_one(text: &str) -> bool {
     has("heading", 1) || (has("heading", TITLES_MAX) && has("column", usize::MAX))
 }
 
-/// Whether the first non-empty cell of `line` is `word`. Spreadsheets add empty cells and quotation
-/// marks.
+/// The non-empty cells of a line, without the quotation marks that spreadsheets add.
+fn cells(line: &str) -> impl Iterator<Item = &str> {
+    let cells = line.split(SEPARATORS);
+    let cells = cells.map(|cell| cell.trim().trim_matches('"'));
+    cells.filter(|cell| !cell.is_empty())
+}
+
+/// Whether the first non-empty cell of `line` is `word`.
 fn is(line: &str, word: &str) -> bool {
-    let mut cells = line
-        .split(SEPARATORS)
-        .map(|cell| cell.trim().trim_matches('"'));
-    cells
-        .find(|cell| !cell.is_empty())
-        .is_some_and(|cell| cell.eq_ignore_ascii_case(word))
+    (cells(line).next()).is_some_and(|cell| cell.eq_ignore_ascii_case(word))
 }
 
 /// Whether a cell is the heading of a column that identifies a clip.
@@ -45,19 +46,46 @@ fn is_heading(cell: &str) -> bool {
     known.any(|name| heading(name) == cell)
 }
 
-/// The non-empty rows; `None` if there are no column names.
-fn rows(text: &str) -> Option<Vec<Row>> {
-    let lines = text.lines().skip_while(|line| !is(line, "column"));
-    let names = lines
-        .take(TITLES_MAX)
-        .find(|line| line.split(SEPARATORS).any(is_heading))?;
+/// The cells of an ALE.
+pub(crate) struct Sections {
+    /// The keys and values above the `Column` line. Some applications put several on one line.
+    settings: Vec<String>,
+    /// The column names and then the clips, each with its line number.
+    pub(crate) rows: Vec<(Row, usize)>,
+}
+
+/// Splits an ALE. Its column names are the first line below `Column` with a cell that `is_heading`
+/// accepts. `None` if there is no such line, or if `text` is not an ALE.
+pub(crate) fn sections(text: &str, is_heading: impl Fn(&str) -> bool) -> Option<Sections> {
+    let lines: Vec<&str> = text.lines().collect();
+    let column = lines.iter().position(|line| is(line, "column"))?;
+    let mut below = lines.iter().enumerate().skip(column + 1).take(TITLES_MAX);
+    let (header, names) = below.find(|(_, line)| cells(line).any(&is_heading))?;
     // A spreadsheet may have replaced the tabs when it saved the file.
     let separator = SEPARATORS
         .into_iter()
         .max_by_key(|mark| names.matches(*mark).count())?;
-    let mut rows = rows::split(text, separator);
-    rows.retain(|row| filled(row) > 0);
-    Some(rows)
+    // Split line by line, so that a stray quotation mark can't join two clips.
+    let split = |line: &&str| rows::split(line, separator).pop().unwrap_or_default();
+    let rows = lines[header..].iter().map(split).zip(header + 1..);
+    let mut rows: Vec<(Row, usize)> = rows.filter(|(row, _)| filled(row) > 0).collect();
+    if (rows.get(1)).is_some_and(|(_, number)| is(lines[number - 1], "data")) {
+        rows.remove(1);
+    } else if !is_one(text) {
+        return None;
+    }
+    let settings = lines[..column].iter().flat_map(split).collect();
+    Some(Sections { settings, rows })
+}
+
+/// Whether a column identifies a clip's media, so that a custom field must not have its name.
+pub(crate) fn identifies_media(name: &str) -> bool {
+    let mut others = REELS.into_iter().chain(["Episode"]);
+    is_heading(name) || is_date(name) || others.any(|other| heading(other) == heading(name))
+}
+
+fn is_date(name: &str) -> bool {
+    column(name).is_some_and(|column| column.role == Role::Date)
 }
 
 fn point(text: String) -> Point {
@@ -88,21 +116,13 @@ fn native(listed: &Points, [start, end, rate]: [Option<String>; 3]) -> Option<Po
 pub(super) fn read(text: &str) -> Result<List, Error> {
     let no_columns = || Error::Column("\"Name\" or \"Start\" below a \"Column\" line");
     let mut list = List::new(Kind::Ale);
-    let mut rows = rows(text).ok_or_else(no_columns)?.into_iter().peekable();
-    // The lines `Column` and `Data` precede the column names and the clips.
-    let settings = rows
-        .by_ref()
-        .take_while(|row| !is(&row.join("\t"), "column"));
-    // Some applications put several key-value pairs on one line.
-    let settings: Vec<String> = settings.flatten().collect();
+    let Sections { settings, rows } = sections(text, is_heading).ok_or_else(no_columns)?;
+    let mut rows = rows.into_iter().map(|(row, _)| row);
     let rate = rows::position(&settings, "fps").map(|index| index + 1);
     let per_second = rows::cell(&settings, rate).and_then(table::rate);
-    let head = rows.find(|row| row.iter().any(|cell| is_heading(cell)));
-    let head = head.ok_or_else(no_columns)?;
-    let is_date = |name: &String| column(name).is_some_and(|column| column.role == Role::Date);
-    let date = head.iter().position(is_date);
+    let head = rows.next().ok_or_else(no_columns)?;
+    let date = head.iter().position(|name| is_date(name));
     let head: Row = head.iter().map(|name| heading(name)).collect();
-    rows.next_if(|row| is(&row.join("\t"), "data"));
     let rows = rows.filter(|row| {
         let is_total = is_total(row) && !row.iter().any(|cell| fields(cell).is_some());
         list.left_out.rows += usize::from(is_total);

@@ -1,6 +1,6 @@
 //! Pure: timeline import: reads EDLs, timelines and tables, and matches them to videos.
 
-mod ale;
+pub(super) mod ale;
 mod cells;
 mod columns;
 mod conflict;

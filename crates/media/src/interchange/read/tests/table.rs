@@ -150,6 +150,16 @@ fn row_numbers_and_empty_first_cells_do_not_shift_columns() {
 }
 
 #[test]
+fn a_stray_quotation_mark_in_a_log_exchange_file_joins_no_clips() {
+    let row = |name: &str| format!("{name}\tA001R1AB\t01:00:01:00\t01:00:02:00\n");
+    let rows = ["\"wide", "5\""].map(row).concat();
+    let list = format!("Heading\nFPS\t25\nColumn\nName\tTape\tStart\tEnd\nData\n{rows}");
+    let cuts = super::super::ale::read(&list).unwrap().cuts;
+    let names: Vec<_> = cuts.iter().map(|cut| cut.name.as_deref()).collect();
+    assert_eq!(names, [Some("\"wide"), Some("5\"")]);
+}
+
+#[test]
 fn quoted_cells_of_a_log_exchange_file_stay_whole() {
     let list = "sep=,\nHeading,,,\nFPS,25,,\n,,,\nColumn,,,\nDay 1,,,\nEnd,name,Start,source_file\nData,,,\n\
         01:00:02:00,\"wide, 5\"\" lens\",01:00:01:00,A001C003.mov\n";
