@@ -1,5 +1,5 @@
 // Exports a string-out of 100 items with mixed frame rates and gaps, and compares the cuts that OpenTimelineIO reads
-// with those in the API. Then imports the exports again.
+// with those in the API, and the logging with what was set. Then imports the exports again.
 //
 //     node tests/system/stringout-exports.mjs target/debug/reelmesh
 //
@@ -69,6 +69,10 @@ assert.equal(created.item_count, 100, JSON.stringify(created));
 cli("comments", "create", "secret.mov", "secret comment", "--at", "1");
 cli("comments", "create", "50.mov", "secret, because no item shows it", "--at", "89");
 cli("comments", "create", "50.mov", "darker", "--at", "30");
+cli("set", "50", "--rating", "4", "--description", '=Marta & "Åsa"\n<on\tdeck>');
+cli("tags", "add", "50.mov", "boats", "dawn");
+cli("fields", "set", "50.mov", "scene=12A", "shot=sh010", "tape=T9");
+cli("tags", "add", "secret.mov", "secret");
 const removal = await run(program, ["rm", "secret.mov", "--to", node.url]);
 assert.match(removal.stderr, /leaves a gap in the string-out "Selects"/);
 

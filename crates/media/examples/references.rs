@@ -122,6 +122,7 @@ fn source(rate: FrameRate, drop_frame: bool) -> anyhow::Result<Source> {
         }],
         approvals: Vec::new(),
         grade: None,
+        logging: interchange::Logging::default(),
         sequence: None,
     })
 }

@@ -116,3 +116,33 @@ check("ale", ale_cuts(), 0.99)
 check("csv", csv_cuts())
 for variant in ("fcpxml", "fcpxml-resolve"):
     check(variant, fcpxml_cuts(variant))
+
+
+def logged_clip(name: str, adapter: str, **options: float) -> otio.schema.Clip:
+    """A clip of 50.mov, the only video with logging."""
+    found = otio.adapters.read_from_file(str(FOLDER / f"export.{name}"), adapter, **options)
+    take = next(item["source"]["name"] for item in ITEMS if item["source"]["filename"] == "50.mov")
+    return next(clip for clip in found.find_clips() if clip.name in (take, "50.mov"))
+
+
+DESCRIPTION = '=Marta & "Åsa" <on deck>'
+LABELLED = ["Keywords: boats, dawn", "Rating: 4", "scene=12A", "shot=sh010", "tape=T9"]
+CELLS = ["boats, dawn", "4", "12A", "sh010", "T9"]
+own = logged_clip("otio", "otio_json").metadata["reelmesh"]
+assert (own["description"], own["rating"]) == ('=Marta & "Åsa"\n<on\tdeck>', 4), own
+assert (list(own["tags"]), own["fields"]["tape"]) == (["boats", "dawn"], "T9"), own
+own = logged_clip("edl", "cmx_3600", rate=RATE).metadata["cmx_3600"]["comments"]
+assert {f"COMMENT: {text}" for text in [f"Description: {DESCRIPTION}", *LABELLED]} <= set(own), own
+own = logged_clip("fcp7xml", "fcp_xml").metadata["fcp_xml"]["logginginfo"]
+assert [own[key] for key in ("description", "scene", "good")] == [DESCRIPTION, "12A", "TRUE"], own
+assert own["lognote"] == "; ".join(LABELLED), own
+own = logged_clip("ale", "ale").metadata["ALE"]
+assert [own[key] for key in ("DESCRIPT", "Keywords", "Rating", "Scene", "shot", "field_tape")] == [DESCRIPTION, *CELLS]
+own = next(row for row in csv.reader((FOLDER / "export.csv").read_text().splitlines()) if row[0] == "50.mov")
+assert own[-6:] == [f"'{DESCRIPTION}", *CELLS], own
+# The FCPXML adapter reads no metadata from version 1.9.
+for variant in ("fcpxml", "fcpxml-resolve"):
+    own = ElementTree.parse(FOLDER / f"export.{variant}").find(".//spine/asset-clip[keyword]")
+    values = [node.get("value") for node in own.iter() if node.tag in ("rating", "keyword", "md")]
+    assert values == ["favorite", CELLS[0], DESCRIPTION, *CELLS[1:]], values
+print("ok: every export has the logging")

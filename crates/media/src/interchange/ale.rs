@@ -6,6 +6,9 @@ use std::fmt::Write as _;
 
 use protocol::grade::Cdl;
 
+use super::logging::{FIELD_PREFIX, field_names};
+use super::read::ale::identifies_media;
+use super::read::rows::heading;
 use super::recording::warn_left_out;
 use super::timeline_markers::text_with_author;
 use super::track::{Event, Track, fps};
@@ -14,8 +17,19 @@ use super::{Location, one_line, warn_loose_markers};
 /// The columns with a clip's own timecodes and frame rate, if that differs from the file's.
 pub(super) const NATIVE: [&str; 3] = ["Native Start", "Native End", "Native FPS"];
 
-/// Maximum length of the comments of a clip, so that they fit into a bin column.
-const COMMENT_CHARS: usize = 250;
+/// Maximum length of a clip's comments and of each logged value, so that they fit into a bin column.
+const CELL_CHARS: usize = 250;
+
+/// Media Composer reads 64 headings, including the four in the `Heading` section.
+const COLUMNS_MAX: usize = 60;
+
+/// The standard columns that a field of the same name fills. Their case matters.
+const SLATE: [&str; 5] = ["Scene", "Take", "Camera", "Camroll", "Soundroll"];
+
+/// Normalised headings that this export or Media Composer gives a meaning of their own.
+const RESERVED: &str = "tracks end duration fps videoid nativestart nativeend nativefps recordin \
+    recordout comments ascsop ascsat descript description keywords rating markin markout inout \
+    video audioformat audiosr audiobitdepth color creationdate drive format offline project";
 
 const AUDIO_TRACKS_MAX: u64 = 64;
 
@@ -54,9 +68,33 @@ impl VideoFormat {
 
 pub(super) fn write(track: &Track<'_>, format: VideoFormat, warnings: &mut Vec<String>) -> String {
     let format = format.as_str().to_uppercase();
-    let rows: Vec<_> = track.events.iter().map(|it| row(track, it)).collect();
+    let fields = field_names(track.sources);
+    let mut headings = Vec::from(["DESCRIPT", "Keywords", "Rating"].map(str::to_owned));
+    headings.extend(fields.iter().map(|name| field_heading(name)));
+    let mut is_shortened = false;
+    let mut rows: Vec<Vec<(&str, String)>> = Vec::new();
+    for event in &track.events {
+        let logged = event.named.logging.cells(&fields);
+        is_shortened |= logged.iter().any(|text| text.chars().count() > CELL_CHARS);
+        let logged = logged.iter().map(|text| shortened(text));
+        let mut row: Vec<(&str, String)> = row(track, event);
+        row.extend(headings.iter().map(String::as_str).zip(logged));
+        rows.push(row);
+    }
     let is_used = |column: &usize| rows.iter().any(|row| !row[*column].1.is_empty());
-    let columns: Vec<usize> = (0..rows[0].len()).filter(is_used).collect();
+    let mut columns: Vec<usize> = (0..rows[0].len()).filter(is_used).collect();
+    if columns.len() > COLUMNS_MAX {
+        let first = rows[0][columns[COLUMNS_MAX]].0;
+        warnings.push(format!(
+            "An ALE can have {COLUMNS_MAX} columns, so the fields from {first:?} on were left out."
+        ));
+        columns.truncate(COLUMNS_MAX);
+    }
+    if is_shortened {
+        warnings.push(format!(
+            "Descriptions, tags and fields were shortened to {CELL_CHARS} characters. The other formats have their full text."
+        ));
+    }
     let names: Vec<&str> = columns.iter().map(|column| rows[0][*column].0).collect();
     let mut text = format!(
         "Heading\r\nFIELD_DELIM\tTABS\r\nVIDEO_FORMAT\t{format}\r\nAUDIO_FORMAT\t48khz\r\nFPS\t{}\r\n\r\nColumn\r\n{}\r\n\r\nData\r\n",
@@ -71,12 +109,27 @@ pub(super) fn write(track: &Track<'_>, format: VideoFormat, warnings: &mut Vec<S
     warn_loose_markers(track.sources, "with the video's last subclip", warnings);
     let why = "An ALE cannot include separately recorded audio";
     warn_left_out(track.sources, why, warnings);
-    if (track.events.iter()).any(|event| comments(event).chars().count() > COMMENT_CHARS) {
+    if (track.events.iter()).any(|event| comments(event).chars().count() > CELL_CHARS) {
         warnings.push(format!(
-            "Comments were shortened to {COMMENT_CHARS} characters per clip. Export markers to get their full text."
+            "Comments were shortened to {CELL_CHARS} characters per clip. Export markers to get their full text."
         ));
     }
     text
+}
+
+/// The heading of a custom field. It gets a prefix if it could be taken for another column.
+fn field_heading(name: &str) -> String {
+    let normalised = heading(name);
+    let mut reserved = RESERVED.split(' ');
+    if reserved.any(|it| it == normalised) || identifies_media(name) || name.starts_with(FIELD_PREFIX) {
+        return format!("{FIELD_PREFIX}{name}");
+    }
+    let standard = SLATE.into_iter().find(|it| it.eq_ignore_ascii_case(name));
+    standard.unwrap_or(name).to_owned()
+}
+
+fn shortened(text: &str) -> String {
+    text.chars().take(CELL_CHARS).collect()
 }
 
 /// The column names and cells of a clip.
@@ -95,7 +148,7 @@ fn row(track: &Track<'_>, event: &Event<'_>) -> Vec<(&'static str, String)> {
     let record = |frame| only_if(track.is_stringout, track.clock.at(frame).to_string());
     let has_path = !matches!(source.location, Location::Name(_));
     let video_id = source.reel.video_id().unwrap_or_default();
-    let comments = comments(event).chars().take(COMMENT_CHARS).collect();
+    let comments = shortened(&comments(event));
     let grade = |text: fn(&Cdl) -> String| source.grade.as_ref().map(text).unwrap_or_default();
     vec![
         ("Name", event.clip.name.clone()),

@@ -4,13 +4,14 @@ use std::fmt::Write as _;
 
 use protocol::media::FrameRange;
 
-use super::{Event, Item, Marker, Named, Track, counting, one_line};
+use super::logging::{FIELD_PREFIX, field_names};
+use super::{Event, Item, Logging, Marker, Named, Track, counting, one_line};
 
 const HEAD: &str = "video,reel,subclip,in,out,in_frame,out_frame,duration_frames,frame_rate,counting,kind,marker,colour,author,resolved";
 
 pub(super) fn write(track: &Track<'_>) -> String {
     let sources = track.sources;
-    // The last column tells apart videos that have the same name and no reel.
+    // The ID tells apart videos that have the same name and no reel.
     let has_ids = (sources.iter()).any(|named| named.source.reel.video_id().is_some());
     let has_numbers = sources.iter().any(|named| named.source.sequence.is_some());
     let mut text = HEAD.to_owned();
@@ -43,47 +44,88 @@ pub(super) fn write(track: &Track<'_>) -> String {
         let rest = ["marker", &marker.text, colour, &marker.author, resolved];
         row(named, "", marker.frames, rest)
     };
+    let logged = LoggingColumns::of(sources);
     if track.is_stringout {
-        return with_record_columns(track, &text, subclip, marker);
+        return with_record_columns(track, &text, &logged, subclip, marker);
     }
-    let mut lines = vec![text];
-    // A source with markers but no subclips contributes no subclip row.
-    let events = track.events.iter();
-    lines.extend(
-        events
-            .filter(|event| !event.named.source.clips.is_empty())
-            .map(subclip),
-    );
+    let mut lines = vec![text + &logged.head()];
+    let mut add = |named: &Named<'_>, row: String| lines.push(row + &logged.cells(&named.logging));
+    for event in &track.events {
+        // A source with markers but no subclips contributes no subclip row.
+        if !event.named.source.clips.is_empty() {
+            add(event.named, subclip(event));
+        }
+    }
     for named in sources {
-        lines.extend(named.markers.iter().map(|it| marker(named, &it.marker)));
-        for approval in &named.source.approvals {
-            let whole = FrameRange {
-                start: 0,
-                end: named.source.frames,
-            };
+        let source = named.source;
+        let whole = FrameRange {
+            start: 0,
+            end: source.frames,
+        };
+        if source.clips.is_empty() && source.markers.is_empty() && source.approvals.is_empty() {
+            add(named, row(named, "", whole, ["video", "", "", "", ""]));
+        }
+        for placed in &named.markers {
+            add(named, marker(named, &placed.marker));
+        }
+        for approval in &source.approvals {
             let name = one_line(&approval.name);
             let said = if approval.is_approved {
                 "approved"
             } else {
                 "needs changes"
             };
-            lines.push(row(named, "", whole, ["verdict", said, "", &name, ""]));
+            add(named, row(named, "", whole, ["verdict", said, "", &name, ""]));
         }
     }
     lines.join("\r\n") + "\r\n"
+}
+
+/// The last columns. They are left out if no video has any logging.
+struct LoggingColumns<'a> {
+    is_used: bool,
+    fields: Vec<&'a str>,
+}
+
+impl<'a> LoggingColumns<'a> {
+    fn of(sources: &'a [Named<'_>]) -> Self {
+        Self {
+            is_used: sources.iter().any(|named| !named.logging.is_empty()),
+            fields: field_names(sources),
+        }
+    }
+
+    fn head(&self) -> String {
+        let own = ["description", "tags", "rating"].map(str::to_owned);
+        let fields = (self.fields.iter()).map(|name| format!("{FIELD_PREFIX}{name}"));
+        self.appended(own.into_iter().chain(fields))
+    }
+
+    fn cells(&self, logging: &Logging) -> String {
+        self.appended(logging.cells(&self.fields).into_iter())
+    }
+
+    /// Puts a comma before each cell.
+    fn appended(&self, cells: impl Iterator<Item = String>) -> String {
+        let cells = cells.filter(|_| self.is_used);
+        cells.fold(String::new(), |text, cell| text + "," + &quoted(&cell))
+    }
 }
 
 /// Writes the items, gaps and markers of a string-out in timeline order, with their positions.
 fn with_record_columns(
     track: &Track<'_>,
     head: &str,
+    logged: &LoggingColumns<'_>,
     subclip: impl Fn(&Event<'_>) -> String,
     marker: impl Fn(&Named<'_>, &Marker) -> String,
 ) -> String {
-    let mut text = format!("{head},record_in,record_out,record_in_frame,record_out_frame\r\n");
-    let mut add = |row: &str, FrameRange { start, end }: FrameRange| {
+    let last = logged.head();
+    let mut text = format!("{head},record_in,record_out,record_in_frame,record_out_frame{last}\r\n");
+    let mut add = |row: &str, FrameRange { start, end }: FrameRange, logging: &Logging| {
+        let last = logged.cells(logging);
         let (from, to) = (track.clock.at(start), track.clock.at(end));
-        let _ = write!(text, "{row},{from},{to},{start},{end}\r\n");
+        let _ = write!(text, "{row},{from},{to},{start},{end}{last}\r\n");
     };
     let gap = head
         .split(',')
@@ -91,11 +133,12 @@ fn with_record_columns(
     let gap = gap.collect::<Vec<_>>().join(",");
     for item in track.items() {
         match item {
-            Item::Gap(record) => add(&gap, record),
+            Item::Gap(record) => add(&gap, record, &Logging::default()),
             Item::Event(event) => {
-                add(&subclip(event), event.record);
+                let logging = &event.named.logging;
+                add(&subclip(event), event.record, logging);
                 for (own, placed) in event.markers().zip(event.markers_from(event.record.start)) {
-                    add(&marker(event.named, own), placed.frames);
+                    add(&marker(event.named, own), placed.frames, logging);
                 }
             }
         }

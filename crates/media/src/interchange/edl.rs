@@ -155,6 +155,12 @@ fn details(text: &mut String, event: &Event<'_>, listed: Timecode, record: &Cloc
     if let Some(id) = named.source.reel.video_id() {
         let _ = write!(text, "* COMMENT: VIDEO ID {id}\r\n");
     }
+    let description = Some(&named.logging.description).filter(|it| !it.is_empty());
+    let description = description.map(|it| format!("Description: {it}"));
+    for line in description.into_iter().chain(named.logging.labelled()) {
+        // In Resolve's notation, a bar starts the values of a marker.
+        let _ = write!(text, "* COMMENT: {}\r\n", line.replace('|', "/"));
+    }
     if let Some(grade) = &named.source.grade {
         let (sop, saturation) = (grade.sop(), grade.saturation);
         let _ = write!(text, "*ASC_SOP {sop}\r\n*ASC_SAT {saturation}\r\n");

@@ -14,7 +14,7 @@ use super::recording::{Overlap, Recording};
 use super::track::clock_from;
 use super::xml::Xml;
 use super::{
-    Error, Event, FrameFormat, Marker, Named, Subclip, Track, counting, fps, one_line,
+    Error, Event, FrameFormat, Logging, Marker, Named, Subclip, Track, counting, fps, one_line,
     timeline_markers, warn_loose_markers, warn_mixed,
 };
 
@@ -144,6 +144,7 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]
             xml.text("startoffset", frames.start);
             xml.text("endoffset", named.source.frames.saturating_sub(frames.end));
         });
+        logging_info(xml, &named.logging);
         // Marker positions count from the first frame of the subclip.
         markers(xml, event.markers(), frames.start);
         xml.element("media", &[], |xml| {
@@ -179,6 +180,7 @@ fn whole(xml: &mut Xml, index: usize, named: &Named<'_>, described: &mut [bool])
         xml.text("duration", named.source.frames);
         rate(xml, named.clock().rate());
         xml.text("ismasterclip", "TRUE");
+        logging_info(xml, &named.logging);
         markers(xml, named.loose_markers(), 0);
         xml.element("media", &[], |xml| {
             xml.element("video", &[], |xml| {
@@ -317,10 +319,11 @@ fn item(
             xml.text("pproTicksOut", start + in_ticks(frames.len(), event.rate));
         }
         file(xml, named, event.source, described);
-        // Write markers only once: with the video, relative to its in point.
+        // Write markers and logging only once, with the video. Markers count from its in point.
         if matches!(track, Media::Video) && at.is_some() {
             let placed: Vec<Marker> = event.markers_from(frames.start).collect();
             markers(xml, placed.iter(), 0);
+            logging_info(xml, &named.logging);
         }
         if let Media::Audio(channel) = track {
             xml.element("sourcetrack", &[], |xml| {
@@ -329,6 +332,21 @@ fn item(
             });
         }
         links(xml);
+    });
+}
+
+/// Writes the values of Premiere's Description, Scene, Shot, Log Note and Good columns.
+fn logging_info(xml: &mut Xml, logging: &Logging) {
+    if logging.is_empty() {
+        return;
+    }
+    let good = if logging.is_favourite() { "TRUE" } else { "FALSE" };
+    xml.element("logginginfo", &[], |xml| {
+        xml.text("description", &logging.description);
+        xml.text("scene", logging.field("scene"));
+        xml.text("shottake", logging.field("take"));
+        xml.text("lognote", logging.labelled().join("; "));
+        xml.text("good", good);
     });
 }
 

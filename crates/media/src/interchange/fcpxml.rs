@@ -9,12 +9,15 @@ use protocol::media::{FrameRange, FrameRate};
 use super::recording::Recording;
 use super::xml::Xml;
 use super::{
-    Event, FrameFormat, Item, Location, Marker, Named, TimecodeOrigin, Track, counting, one_line,
+    Event, FrameFormat, Item, Location, Logging, Marker, Named, TimecodeOrigin, Track, counting, one_line,
     warn_loose_markers, warn_mixed,
 };
 
 /// The ID of a string-out's own format.
 const TIMELINE_FORMAT: &str = "r0";
+
+/// Metadata key of the description.
+pub(super) const DESCRIPTION: &str = "com.apple.proapps.spotlight.kMDItemDescription";
 
 /// The values of `srcFrameRate` that the DTD allows.
 const SOURCE_RATES: [&str; 10] = [
@@ -279,7 +282,10 @@ fn clip<'a>(
     let attributes = borrowed(attributes);
     let mut markers = markers.peekable();
     let on_track = on_track.filter(|event| event.is_conformed() || event.recording().is_some());
-    if note.is_none() && on_track.is_none() && markers.peek().is_none() {
+    let logging = &named.logging;
+    let description = Some(logging.description.as_str()).filter(|it| !it.is_empty());
+    let note = note.or(description);
+    if note.is_none() && on_track.is_none() && markers.peek().is_none() && logging.is_empty() {
         xml.empty("asset-clip", &attributes);
         return;
     }
@@ -295,6 +301,47 @@ fn clip<'a>(
         }
         for marker in markers {
             self::marker(xml, marker, reader.start(named), named.clock().rate());
+        }
+        if !logging.is_empty() {
+            write_logging(xml, logging);
+        }
+    });
+}
+
+/// Writes the last children of a clip. Without a range, ratings and keywords cover all of it.
+fn write_logging(xml: &mut Xml, logging: &Logging) {
+    if logging.is_favourite() {
+        xml.empty("rating", &[("value", "favorite")]);
+    }
+    if !logging.tags.is_empty() {
+        xml.empty("keyword", &[("value", &logging.keywords())]);
+    }
+    let custom = |xml: &mut Xml, key: &str, name: &str, value: &str| {
+        let attributes = [
+            ("key", key),
+            ("value", value),
+            ("type", "string"),
+            ("editable", "1"),
+            ("displayName", name),
+        ];
+        xml.empty("md", &attributes);
+    };
+    let standard = |xml: &mut Xml, key: &str, value: &str| {
+        xml.empty("md", &[("key", key), ("value", value)]);
+    };
+    xml.element("metadata", &[], |xml| {
+        if !logging.description.is_empty() {
+            standard(xml, DESCRIPTION, &logging.description);
+        }
+        if logging.rating > 0 {
+            custom(xml, "com.reelmesh.rating", "Stars", &logging.stars());
+        }
+        for (name, value) in &logging.fields {
+            match name.as_str() {
+                "scene" => standard(xml, "com.apple.proapps.studio.scene", value),
+                "take" => standard(xml, "com.apple.proapps.studio.shot", value),
+                _ => custom(xml, &format!("com.reelmesh.field.{name}"), name, value),
+            }
         }
     });
 }

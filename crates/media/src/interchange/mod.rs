@@ -27,6 +27,7 @@ pub mod resolve_markers;
 pub mod table;
 
 mod frame_format;
+mod logging;
 mod recording;
 mod sequence;
 mod stringout;
@@ -47,6 +48,7 @@ use protocol::subclip::Clock;
 
 pub use frame_format::FrameFormat;
 pub use location::Location;
+pub use logging::Logging;
 pub use recording::{AudioFile, Recording};
 pub use reel::Reel;
 pub use sequence::Sequence;
@@ -79,6 +81,7 @@ pub struct Source {
     pub markers: Vec<Marker>,
     pub approvals: Vec<Approval>,
     pub grade: Option<Cdl>,
+    pub logging: Logging,
 }
 
 /// Where a file stores its start timecode. This determines which NLEs can read it.
@@ -250,7 +253,7 @@ impl Format {
 /// Writes the subclips and markers of `sources` as a document in `format`, named `title`.
 ///
 /// # Errors
-/// There are no subclips or markers, or the format cannot represent them.
+/// There are no subclips, markers or logging, or the format cannot represent them.
 pub fn write(format: Format, title: &str, sources: &[Source]) -> Result<Document, Error> {
     let sources: Vec<Named<'_>> = named(sources, format);
     let track = Track::of(&sources).ok_or(Error::Empty)?;
@@ -294,6 +297,8 @@ struct Named<'a> {
     filename: String,
     clips: Vec<Subclip>,
     markers: Vec<Placed>,
+    /// Empty in a marker list.
+    logging: Logging,
 }
 
 /// A marker with its text on one line.
@@ -330,14 +335,18 @@ impl Named<'_> {
     }
 }
 
-/// Prepares the sources that have subclips, markers or approvals. A source without subclips is
-/// included whole.
+/// Prepares the sources that have subclips, markers, approvals or logging. A source without subclips
+/// is included whole.
 fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
+    let is_marked = |source: &Source| {
+        !source.clips.is_empty() || !source.markers.is_empty() || !source.approvals.is_empty()
+    };
+    // An EDL can't mix frame rates, so a video that only has logging must not make a cut fail.
+    let is_cut = format == Format::Edl && sources.iter().any(is_marked);
+    let includes_logged = !is_cut && !format.is_marker_list();
     sources
         .iter()
-        .filter(|source| {
-            !source.clips.is_empty() || !source.markers.is_empty() || !source.approvals.is_empty()
-        })
+        .filter(|source| is_marked(source) || (includes_logged && !source.logging.is_empty()))
         .map(|source| {
             let filename = one_line(&source.filename);
             let mut clips: Vec<Subclip> = (source.clips.iter())
@@ -375,6 +384,11 @@ fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
                 markers: markers.collect(),
                 filename,
                 clips,
+                logging: if format.is_marker_list() {
+                    Logging::default()
+                } else {
+                    source.logging.on_one_line()
+                },
             }
         })
         .collect()
@@ -435,9 +449,6 @@ fn one_hour(clock: &Clock) -> Timecode {
 
 /// Replaces line breaks and other control characters in `text`.
 fn one_line(text: &str) -> String {
-    let text: String = text
-        .chars()
-        .map(|c| if c.is_control() { ' ' } else { c })
-        .collect();
-    text.trim().to_owned()
+    let is_break = |c: char| c.is_control() || matches!(c, '\u{2028}' | '\u{2029}');
+    text.replace(is_break, " ").trim().to_owned()
 }

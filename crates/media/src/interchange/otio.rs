@@ -24,6 +24,15 @@ pub(super) fn write(title: &str, layout: &Track<'_>, warnings: &mut Vec<String>)
                 "asc_sat": grade.saturation,
             });
         }
+        // Unlike the other formats, JSON can keep the description's line breaks.
+        let logging = &event.named.source.logging;
+        if !logging.is_empty() {
+            let own = &mut clip["metadata"]["reelmesh"];
+            own["description"] = json!(logging.description);
+            own["tags"] = json!(logging.tags);
+            own["rating"] = json!(logging.rating);
+            own["fields"] = json!(logging.fields);
+        }
         vec![clip]
     })];
     let audio_tracks = sources.iter().map(|named| named.source.audio.len());

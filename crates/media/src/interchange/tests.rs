@@ -35,11 +35,11 @@ const RATES: [(&str, u32, u32, bool); 10] = [
 /// Filename of the source in most tests.
 const FILENAME: &str = "A001 \"C003\" & <漢>.mov";
 
-fn text(format: Format, sources: &[Source]) -> String {
+pub(super) fn text(format: Format, sources: &[Source]) -> String {
     write(format, "t", sources).unwrap().text
 }
 
-fn xml(text: &str) -> roxmltree::Document<'_> {
+pub(super) fn xml(text: &str) -> roxmltree::Document<'_> {
     let options = roxmltree::ParsingOptions {
         allow_dtd: true,
         ..roxmltree::ParsingOptions::default()
@@ -114,6 +114,7 @@ pub(super) fn source(num: u32, den: u32, drop_frame: bool) -> Source {
         ],
         approvals: Vec::new(),
         grade: None,
+        logging: Logging::default(),
         sequence: None,
     }
 }

@@ -12,6 +12,7 @@ import { SUBCLIPS } from "../subclips/strings";
 import { exportVideo } from "./api";
 import { EXPORT } from "./dialogStrings";
 import { ExportRow, FormatRows } from "./ExportRow";
+import { hasLogging } from "./logging";
 import { stemOf } from "./names";
 import { StillButton } from "./StillButton";
 
@@ -27,7 +28,8 @@ export default function ExportDialog({ video, editor, lut, onClose }: ExportDial
   const frame = useRestingFrame(editor.playhead);
   // Shown in the dialog, which would cover a notification.
   const [error, setError] = useState<string | null>(null);
-  const isEmpty = editor.clips.length + editor.markers.length + (video.verdicts ?? []).length === 0;
+  const isMarked = editor.clips.length + editor.markers.length + (video.verdicts ?? []).length > 0;
+  const isEmpty = !isMarked && !hasLogging(video);
   return (
     <Dialog title={SUBCLIPS.export} onClose={onClose}>
       {!video.is_still && (

@@ -233,7 +233,7 @@ export default {
     export: "Exportieren",
     exportLabel: "Subclips exportieren",
     exportNone: "Keines der ausgewählten Videos hat Subclips.",
-    exported: (number) => `Subclips aus ${videos(number)} exportiert.`,
+    exported: (number) => `${videos(number)} exportiert.`,
     retry: "Wiederholen",
     retried: (number) => `${jobs(number)} ${plural(number, "wird", "werden")} wiederholt.`,
     retryNone: "Die ausgewählten Videos haben keine fehlgeschlagenen Jobs.",

@@ -233,7 +233,7 @@ export default {
     export: "Exporter",
     exportLabel: "Exporter les sous-clips",
     exportNone: "Aucune des vidéos sélectionnées n’a de sous-clip.",
-    exported: (number) => `Sous-clips de ${videos(number)} exportés.`,
+    exported: (number) => `Export de ${videos(number)} terminé.`,
     retry: "Relancer",
     retried: (number) => `${n(number, "tâche relancée", "tâches relancées")}.`,
     retryNone: "Les vidéos sélectionnées n’ont pas de tâche en échec.",

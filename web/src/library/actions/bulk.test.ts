@@ -44,6 +44,11 @@ it("gives the files of an archive unique names", () => {
 });
 
 it("exports videos that have subclips or open comments", () => {
+  const logged = (values: object) => isExportable({ duration_frames: 9, tags: [], ...values } as unknown as Video);
+  for (const values of [{ tags: ["a"] }, { rating: 1 }, { description: "a" }, { fields: { a: "b" } }]) {
+    expect([logged(values), logged({ ...values, duration_frames: null })]).toEqual([true, false]);
+  }
+  expect(logged({})).toBe(false);
   const has = (clips: object[], open_markers: number) => isExportable({ clips, open_markers } as Video);
   expect([has([{}], 0), has([], 1), has([], 0)]).toEqual([true, true, false]);
 });

@@ -3,12 +3,13 @@
 import { zipSync } from "fflate";
 import type { ExportFormat, Video } from "../../api/types";
 import { EXPORT_VIDEOS_MAX, exportVideo, exportVideos } from "../../editing/timeline-export/api";
+import { hasLogging } from "../../editing/timeline-export/logging";
 import { listJobs, retryJob } from "../../render/api";
 import { download } from "../../lib/download";
 
-/** Whether a video has subclips or open comments to export. */
-export function isExportable({ clips, open_markers }: Video): boolean {
-  return (clips ?? []).length > 0 || open_markers > 0;
+/** Whether a video has subclips, open comments or logging to export. */
+export function isExportable(video: Video): boolean {
+  return (video.clips ?? []).length > 0 || video.open_markers > 0 || hasLogging(video);
 }
 
 /**

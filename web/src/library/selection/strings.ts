@@ -38,7 +38,7 @@ export const SELECTION = texts("SELECTION", {
   export: "Export",
   exportLabel: "Export subclips and comments",
   exportNone: "None of the selected videos has subclips or open comments.",
-  exported: (number: number) => `Exported subclips and comments from ${count(number, "video")}.`,
+  exported: (number: number) => `Exported ${count(number, "video")}.`,
   retry: "Retry",
   retried: (number: number) => `Retrying ${count(number, "job")}.`,
   retryNone: "The selected videos have no failed jobs to retry.",

@@ -10,6 +10,7 @@ use super::conform::{Formats, Speed};
 use super::{
     CUTS_MAX, ClipMarker, Cut, Duplicates, Error, Kind, List, MarkerPosition, Range, parts,
 };
+use crate::interchange::fcpxml::DESCRIPTION;
 
 /// Flicks per second. A frame lasts a whole number of flicks at every common frame rate.
 pub(super) const FLICKS: u32 = 705_600_000;
@@ -317,6 +318,11 @@ fn cut(node: Node<'_, '_>, asset: &Asset, used: Window) -> Cut {
     let note = note
         .and_then(|note| note.text())
         .map(|text| text.trim().to_owned());
+    // Our export for Final Cut repeats the description as the note, which then isn't a name.
+    let mut items = clip.children().flat_map(|node| node.children());
+    let description = items.find(|md| md.attribute("key") == Some(DESCRIPTION));
+    let description = description.and_then(|md| attribute(md, "value"));
+    let note = note.filter(|note| description.as_ref() != Some(note));
     let name = attribute(clip, "name");
     let (start, end) = retimed(node, asset, used);
     let is_heard = node.has_tag_name("audio") || node.attribute("srcEnable") == Some("audio");

@@ -92,7 +92,10 @@ impl Head {
         let has = |name: &str| row.iter().any(|it| it.trim().eq_ignore_ascii_case(name));
         let is_export = has("counting") || own.contains_key("inframenumber");
         let is_own_notation = is_export || has("in_frame") || has("out_frame");
+        // In an export, this is the video's description and not the event's name.
+        let description = position(row, "description").filter(|_| is_export);
         let roles = row.iter().enumerate();
+        let roles = roles.filter(|(index, _)| description != Some(*index));
         let roles = roles.filter(|(index, _)| own.get("videoid") != Some(index));
         Self {
             roles: roles
