@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use axum::body::Body;
 use axum::extract::State;
-use axum::http::{HeaderMap, HeaderValue, header};
+use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::response::Response;
 use bytes::Bytes;
 use catalog::access::audit_log::AuditCommand;
@@ -84,6 +84,8 @@ pub(crate) async fn send(api: &Api, id: VideoId, headers: &HeaderMap) -> Result<
         etag: &etag,
     };
     let mut response = match immutable::answer(headers, &meta) {
+        // Its headers replace the cached ones, so it must be marked as an attachment too.
+        Answer::Ready(response) if response.status() == StatusCode::NOT_MODIFIED => response,
         Answer::Ready(response) => return Ok(response),
         Answer::Body(mut response, range) => {
             *response.body_mut() = Body::from_stream(found.bytes(range).await?);

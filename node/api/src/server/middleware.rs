@@ -183,6 +183,12 @@ pub(crate) async fn secure(State(pages): State<Pages>, request: Request, next: N
             .entry(HeaderName::from_static(name))
             .or_insert(HeaderValue::from_static(value));
     }
+    // A download can be a user's HTML or SVG file, which must never run as a page of this site.
+    let disposition = headers.get(header::CONTENT_DISPOSITION);
+    if disposition.is_some_and(|it| it.as_bytes().starts_with(b"attachment")) {
+        let sandbox = HeaderValue::from_static("default-src 'none'; sandbox allow-downloads");
+        headers.insert(header::CONTENT_SECURITY_POLICY, sandbox);
+    }
     headers
         .entry(header::CONTENT_SECURITY_POLICY)
         .or_insert_with(|| pages.policy().clone());

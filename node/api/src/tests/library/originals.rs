@@ -24,6 +24,11 @@ async fn the_original_is_served_whole_or_in_ranges() {
     );
 
     let part = node.get_with(&path, &[("range", "bytes=2-4")]).await;
+    let unchanged = node.get_with(&path, &[("if-none-match", &etag)]).await;
+    for response in [&whole, &part, &unchanged] {
+        let policy = response.header("content-security-policy");
+        assert_eq!(policy, "default-src 'none'; sandbox allow-downloads");
+    }
     assert_eq!(
         (part.status, &part.body[..]),
         (StatusCode::PARTIAL_CONTENT, &b"234"[..])
