@@ -585,7 +585,8 @@ fn cards_are_consistent(catalog: &Catalog, found: &mut Violations) {
             "a file's cards exist",
             video.id,
         );
-        let needs_no_card = video.is_part() || catalog.stores_only(&video.filename);
+        let needs_no_card =
+            video.is_part() || video.is_document() || catalog.stores_only(&video.filename);
         found.require(
             video.is_media()
                 || (video.probe.is_none() && (needs_no_card || !video.slots.is_empty())),

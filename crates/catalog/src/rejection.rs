@@ -135,6 +135,8 @@ pub enum Reason {
         "the frames in {given:?} would replace or mix with those from {known:?}, which have the same pattern and folder name. Give each shot and version its own `--folder`, or add `--merge-folders` if both folders have frames of the same render"
     )]
     OtherSourceFolder { known: String, given: String } = 38,
+    #[error("this is not possible because {0:?} is a document, not a video")]
+    Document(String) = 39,
 }
 
 /// The class of a rejection, which determines its HTTP status and API error code.

@@ -166,6 +166,8 @@ rules! {
     lets_editors_upload_luts = 4,
     /// Subtitle files attach to their videos, and speech can be transcribed.
     has_transcripts = 4,
+    /// PDFs and other documents are listed without being probed.
+    has_documents = 4,
     /// The audio and versions of an image sequence are matched by folder, not only by name.
     matches_by_folder = 4,
     /// A project's colour space applies only to the sequences whose files it can describe.

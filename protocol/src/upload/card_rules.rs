@@ -73,12 +73,9 @@ impl Rules {
         let is_known = has_extension(path, &JPEG_EXTENSIONS)
             || has_extension(path, &LOSSLESS_EXTENSIONS)
             || has_extension(path, &ANIMATION_EXTENSIONS);
-        let is_hidden = path.split('/').any(|part| part.starts_with('.'));
         self == Self::Level3
             && is_known
-            && !is_hidden
-            && !is_below(path, &GENERATED_FOLDERS)
-            && !is_in_camera_structure(path)
+            && !is_generated(path)
             && !self.is_sidecar(path)
             && !is_sequence_frame(path)
     }
@@ -105,6 +102,13 @@ impl Rules {
                 || is_below(path, &["dcim"])
                 || is_named_like_sidecar(path))
     }
+}
+
+/// Whether a file is hidden, or is in a folder that a camera, an operating system or a NAS manages.
+pub(super) fn is_generated(path: &str) -> bool {
+    path.split('/').any(|part| part.starts_with('.'))
+        || is_below(path, &GENERATED_FOLDERS)
+        || is_in_camera_structure(path)
 }
 
 /// Whether a folder of `path` has one of the lower-case `names`, in any case.

@@ -14,6 +14,7 @@ pub mod batch;
 pub mod card;
 mod card_rules;
 mod chunk;
+pub mod document;
 mod name;
 pub mod span;
 pub mod spool;

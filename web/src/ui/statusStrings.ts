@@ -10,7 +10,7 @@ export const STATUS_WORDS: Record<VideoStatus, string> = texts("STATUS_WORDS", {
   rendering: "Rendering",
   ready: "Ready",
   failed: "Failed",
-  kept: "Stored (no preview)",
+  kept: "Stored",
 });
 
 export const APPROVAL_WORDS = texts("APPROVAL_WORDS", {

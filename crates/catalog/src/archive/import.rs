@@ -449,6 +449,7 @@ impl Catalog {
         // As in an upload, the card decides what kind of file it is before it has an original.
         self.put_video(context, video);
         self.import_card_path(context, request, Some(id), card_path);
+        self.detect_document(context, id);
         if let Ok(mut video) = self.video_or_refuse(id) {
             video.archival = Some(Box::new(archival));
             self.store_original(context, video, file.blake3, Vec::new());

@@ -31,7 +31,7 @@ impl Catalog {
             .flat_map(|card| self.files_of_card(*card));
         let on_cards = on_cards.map(|(_, file)| file.as_ref());
         let videos = scope.videos.iter().filter_map(|id| self.original(*id));
-        for video in videos.chain(on_cards.filter(|file| file.is_media())) {
+        for video in videos.chain(on_cards.filter(|file| file.is_listed())) {
             cards.extend(video.slots.iter().map(|slot| slot.card));
             let all = self
                 .sources(video)
@@ -48,11 +48,11 @@ impl Catalog {
             files.extend(subtitles.map(|file| (file.id, None)));
         }
         cards.retain(|card| {
-            let mut videos = self.files_of_card(*card).filter(|(_, it)| it.is_media());
+            let mut videos = self.files_of_card(*card).filter(|(_, it)| it.is_listed());
             videos.all(|(_, video)| files.contains(&(video.id, None)) || is_done(video))
         });
         for card in cards.union(&scope.cards) {
-            for (_, file) in self.files_of_card(*card).filter(|(_, it)| !it.is_media()) {
+            for (_, file) in self.files_of_card(*card).filter(|(_, it)| !it.is_listed()) {
                 if !files.contains(&(file.id, None)) {
                     files.insert((file.id, Some(*card)));
                 }

@@ -92,6 +92,7 @@ impl Catalog {
         }
         self.level = *to;
         self.queue_all_subtitles(context);
+        self.detect_all_documents(context);
         let members: Vec<NodeId> = self.members().map(|node| node.id).collect();
         for node in members {
             context.wake(Effect::NodeChanged(node));

@@ -257,6 +257,7 @@ impl Catalog {
         video: VideoId,
         frames: FrameRange,
     ) -> Result<(), Rejection> {
+        self.check_not_document(video)?;
         let record = self.videos.get(&video);
         let record = record.ok_or_else(|| Rejection::NotFound {
             what: format!("video {video}"),

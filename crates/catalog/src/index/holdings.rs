@@ -40,7 +40,7 @@ impl HoldingIndex {
         self.archived.updated(old, new);
         let entry = |video: &Video| {
             let holding = Holding {
-                is_listed: video.is_media() && !is_in_trash,
+                is_listed: video.is_listed() && !is_in_trash,
                 is_in_trash,
                 ..Holding::of(video)?
             };

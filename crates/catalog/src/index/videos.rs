@@ -50,7 +50,7 @@ pub(crate) struct Unsorted {
 impl VideoIndex {
     /// Adds a video during a bulk load. [`Self::sort`] must be called at the end.
     pub(crate) fn load(&mut self, new: &Video, unsorted: &mut Unsorted) {
-        if new.is_media() {
+        if new.is_listed() {
             let name = folded(&new.filename);
             self.by_text
                 .append(named(new, name), new.status, &facets(new));
@@ -86,7 +86,7 @@ impl VideoIndex {
     /// Updates the index when `old` is replaced by `new`.
     pub(crate) fn updated(&mut self, old: Option<&Video>, new: Option<&Video>) {
         // Sidecar files of cards appear in no list of videos.
-        let is_listed = |video: &&Video| video.is_media();
+        let is_listed = |video: &&Video| video.is_listed();
         self.update_listings(old.filter(is_listed), new.filter(is_listed));
         self.update_card_paths(old, new);
         self.update_references(old, new);

@@ -113,7 +113,7 @@ impl Catalog {
         }
         let mut reply = Reply::Already;
         for id in &command.videos {
-            let Some(video) = self.media_file(*id) else {
+            let Some(video) = self.listed_file(*id) else {
                 continue;
             };
             let old = &video.annotation;

@@ -2,6 +2,7 @@
 
 pub mod annotation;
 pub mod bins;
+mod document;
 pub mod fields;
 pub mod in_place;
 pub mod query;

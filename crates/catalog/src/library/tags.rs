@@ -139,7 +139,7 @@ impl Catalog {
         let mut changed = Vec::new();
         for id in videos.iter().collect::<BTreeSet<_>>() {
             // Sidecar files of cards are in no list of videos, so they have no tags or bins.
-            let Some(video) = self.media_file(*id) else {
+            let Some(video) = self.listed_file(*id) else {
                 continue;
             };
             let foreign = add_bins.iter().filter_map(|bin| self.bin(*bin));

@@ -53,7 +53,7 @@ pub struct Video {
     pub labels: Labels,
     /// The video's paths on camera cards.
     pub slots: BTreeSet<Slot>,
-    /// Whether the file is neither processed nor shown in video lists. See [`Video::kind`].
+    /// Whether the file is stored without being processed. See [`Video::kind`].
     pub is_stored_only: bool,
     /// Whether the client has terminated the finished upload, so that its upload URL no longer
     /// works.
@@ -106,6 +106,9 @@ pub struct Video {
     /// The folders that a file for an image sequence was uploaded from, newest first.
     #[since(4)]
     pub source_folders: Vec<String>,
+    /// Whether the library lists a file that is only stored. See [`Video::kind`].
+    #[since(4)]
+    pub is_listed_as_document: bool,
 }
 
 /// The kinds of file that have a [`Video`] record, and so share its originals, copies and trash.
@@ -115,6 +118,8 @@ pub enum FileKind<'a> {
     Media,
     /// A file that is only stored: a file of a camera card, a subtitle file or a speech model.
     Sidecar,
+    /// A library item that is only stored, such as a PDF.
+    Document,
     /// A further file of a spanned recording.
     SpanPart,
     FramePack(&'a Pack),
@@ -129,7 +134,7 @@ pub enum Status {
     Rendering = 2,
     Ready = 3,
     Failed = 4,
-    /// Not a video, but a sidecar file.
+    /// Not a video, but a sidecar file or a document.
     Kept = 5,
 }
 
@@ -174,6 +179,7 @@ impl Video {
             Some(pack) => FileKind::FramePack(pack),
             None if !self.is_stored_only => FileKind::Media,
             None if self.is_part() => FileKind::SpanPart,
+            None if self.is_listed_as_document => FileKind::Document,
             None => FileKind::Sidecar,
         }
     }
@@ -210,6 +216,11 @@ impl Catalog {
     /// Like [`Self::video`], but finds only [`FileKind::Media`].
     pub fn media_file(&self, id: VideoId) -> Option<&Video> {
         self.video(id).map(AsRef::as_ref).filter(|it| it.is_media())
+    }
+
+    /// Like [`Self::video`], but finds only media and documents.
+    pub fn listed_file(&self, id: VideoId) -> Option<&Video> {
+        self.video(id).filter(|it| it.is_listed()).map(AsRef::as_ref)
     }
 
     pub(crate) fn rename_video(

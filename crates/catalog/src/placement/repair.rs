@@ -219,7 +219,7 @@ fn merged(video: &Video, upload: &Video) -> Option<Video> {
     video.slots.extend(upload.slots.iter().cloned());
     video.fields = protocol::fields::merged(&video.fields, &upload.fields)?;
     video.annotation.merge(&upload.annotation);
-    if video.is_media() {
+    if video.is_listed() {
         let labels = &upload.labels;
         video.labels.tags.extend(labels.tags.iter().cloned());
         video.labels.bins.extend(labels.bins.iter().copied());

@@ -74,7 +74,7 @@ impl Holding {
             source: video.source(),
             intact: video.intact_copies().collect(),
             damaged: video.damaged_copies.clone(),
-            is_listed: video.is_media(),
+            is_listed: video.is_listed(),
             is_in_trash: false,
             archives: (video.intact_archives().into_iter())
                 .map(str::to_owned)

@@ -176,6 +176,7 @@ impl Catalog {
         language: Option<&str>,
     ) -> Result<Reply, Rejection> {
         let video = self.video_or_refuse(id)?;
+        self.check_not_document(id)?;
         let language = whisper_code(language)?;
         self.speech_model().ok_or(Reason::NoSpeechModel)?;
         let is_probed = video.probe.is_some();

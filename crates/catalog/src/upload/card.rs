@@ -1,6 +1,6 @@
 //! Pure: camera cards, which are folders uploaded as a whole with their paths preserved.
 //!
-//! A file on a card is either a normal video or a sidecar file that is stored unprocessed. A card
+//! A file on a card is a normal video, a document, or a sidecar file that is only stored. A card
 //! exists as long as at least one of its files does.
 
 use std::cmp::Reverse;
@@ -384,7 +384,7 @@ impl Catalog {
         }
     }
 
-    /// Decides whether a file is a video or a sidecar file that is only stored.
+    /// Decides whether a file is a video, a document or a sidecar file.
     pub(crate) fn reclassify_file(&mut self, context: &mut Context, video: Video) {
         let rules = self.rules_for(!video.is_media());
         self.apply_card_rules(context, video, rules);
@@ -405,10 +405,13 @@ impl Catalog {
         // A file that was probed successfully stays a video.
         video.is_stored_only =
             video.is_part() || (video.probe.is_none() && !video.slots.iter().any(is_library_item));
+        video.is_listed_as_document = video.is_stored_only && self.qualifies_as_document(&video);
         let (id, is_media, is_whole) = (video.id, video.is_media(), video.blob.is_some());
+        if !video.is_listed() {
+            video.labels = Labels::default();
+        }
         if !is_media {
             video.failure = None;
-            video.labels = Labels::default();
             for job in self.job_ids_of_video(id) {
                 self.remove_job(context, job);
             }

@@ -171,6 +171,7 @@ impl Catalog {
                 ..Video::new(video, filename, project, at)
             },
         );
+        self.detect_document(context, video);
     }
 
     pub(super) fn complete_upload(

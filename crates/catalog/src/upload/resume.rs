@@ -277,6 +277,7 @@ impl Catalog {
             let job = context.job_id();
             self.put_job(context, Job::new(job, id, Kind::Probe, context.at));
         }
+        self.detect_document(context, id);
         Ok(Reply::UploadCompleted { video: id })
     }
 

@@ -4,6 +4,7 @@ mod archive;
 mod archive_import;
 mod audio_sync;
 mod camera_raw;
+mod documents;
 mod failures;
 mod fields;
 mod finished_jobs;

@@ -6,6 +6,7 @@
     clippy::iter_over_hash_type
 )]
 
+use catalog::library::video::Video;
 use protocol::id::VideoId;
 
 /// Why a subclip, an export or a timeline import is not possible.
@@ -13,6 +14,8 @@ use protocol::id::VideoId;
 pub(crate) enum EditError {
     VideoNotFound(VideoId),
     VideoNotProbed(VideoId),
+    /// The file with this name is a document.
+    Document(String),
     /// Invalid input, with its public error code and a message for the user.
     Invalid {
         code: &'static str,
@@ -21,6 +24,15 @@ pub(crate) enum EditError {
 }
 
 impl EditError {
+    /// Why `video` has no probe.
+    pub(crate) fn no_probe(video: &Video) -> Self {
+        if video.is_document() {
+            Self::Document(video.filename.clone())
+        } else {
+            Self::VideoNotProbed(video.id)
+        }
+    }
+
     pub(super) fn invalid(code: &'static str, detail: impl Into<String>) -> Self {
         Self::Invalid {
             code,

@@ -15,6 +15,9 @@ pub(crate) mod stringout;
 pub(crate) mod subclip;
 pub(crate) mod timeline_import;
 
+use catalog::Rejection;
+use catalog::rejection::Reason;
+
 use self::error::EditError;
 use crate::error::Error;
 
@@ -23,6 +26,7 @@ impl From<EditError> for Error {
         match error {
             EditError::VideoNotFound(id) => Self::video_not_found(id),
             EditError::VideoNotProbed(id) => Self::video_not_probed(id),
+            EditError::Document(name) => Rejection::from(Reason::Document(name)).into(),
             EditError::Invalid { code, detail } => Self::bad_clip(code, detail),
         }
     }

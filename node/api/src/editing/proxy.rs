@@ -18,6 +18,7 @@ use protocol::media::manifest;
 use protocol::media::probe::Probe;
 use protocol::preset::Preset;
 
+use super::error::EditError;
 use crate::error::Error;
 use crate::server::extract::{Id, Json, Query};
 use crate::server::idempotency_header::new_id;
@@ -55,7 +56,7 @@ pub(crate) async fn make(
             .video(video)
             .ok_or_else(|| Error::video_not_found(video))?;
         let probe = record.probe.as_deref();
-        let probe = probe.ok_or_else(|| Error::video_not_probed(video))?;
+        let probe = probe.ok_or_else(|| EditError::no_probe(record))?;
         let preset = preset(catalog, new.preset.as_deref(), Some(record.project))?;
         // Validate the preset for this video before a job is queued.
         let lut = preset.lut.and_then(|lut| catalog.lut(lut));

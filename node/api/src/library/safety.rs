@@ -98,7 +98,7 @@ pub(crate) async fn files(
                 size_bytes: video.media_bytes(),
                 project: video.project,
                 project_name: project.map(|project| project.name.clone()),
-                is_sidecar: !video.is_media(),
+                is_sidecar: !video.is_listed(),
                 is_in_trash: trashed.is_some(),
                 original: catalog.safety(video, &is_online)?,
             })

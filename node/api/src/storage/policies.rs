@@ -151,7 +151,7 @@ impl Tally {
             Some(pack) if self.sequences.insert(pack.sequence) => pack.sequence,
             _ => file.id,
         };
-        if let Some(video) = catalog.media_file(id) {
+        if let Some(video) = catalog.listed_file(id) {
             self.preview.videos += 1;
             // A closed project is counted, but its videos are hidden.
             if self.preview.first_videos.len() < LISTED_MAX && access.0.sees(video.project) {

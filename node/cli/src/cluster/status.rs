@@ -103,7 +103,9 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
             failed: count(&client, "/jobs", Some(("state", "failed"))).await?,
         },
         videos: VideoCounts {
-            total: count(&client, "/videos", None).await?,
+            // Documents are never rendered, so they would count as in progress forever.
+            total: (count(&client, "/videos", None).await?)
+                .saturating_sub(count(&client, "/videos", Some(("status", "kept"))).await?),
             ready: count(&client, "/videos", Some(("status", "ready"))).await?,
             failed: count(&client, "/videos", Some(("status", "failed"))).await?,
         },

@@ -95,7 +95,7 @@ export default {
     rendering: RENDERING,
     ready: READY,
     failed: FAILED,
-    kept: "Gespeichert (keine Vorschau)",
+    kept: "Gespeichert",
   },
   JOB_WORDS,
   PALETTE: {

@@ -93,7 +93,7 @@ export default {
     rendering: RENDERING,
     ready: "Prête",
     failed: FAILED,
-    kept: "Stockée (sans aperçu)",
+    kept: "Stocké",
   },
   JOB_WORDS,
   PALETTE: {

@@ -12,7 +12,8 @@ import { DESCRIPTION as D } from "./descriptionStrings";
 export function FirstFrame({ video }: { video: Video }) {
   const client = useQueryClient();
   const canEdit = useHasLevel(video.project, "editor") && !video.waiting_to_sync;
-  if (!canEdit || video.sequence || video.is_still || video.video_codec === "none") return null;
+  if (!canEdit || video.sequence || video.is_still || video.video_codec === "none" || video.document)
+    return null;
   const saved = video.first_frame_number ?? 0;
   const save = async (input: HTMLInputElement) => {
     const body = { first_frame_number: Number(input.value) };

@@ -22,6 +22,14 @@ export function Poster({ video, sizes, eager = false }: PosterProps) {
   const largest = thumbnails.at(-1);
   if (!isSettled) return null;
   const isAudio = video.video_codec === "none";
+  if (video.document) {
+    return (
+      <span className="poster-empty poster-document">
+        <Icon name="file" />
+        {/\.(\w{1,7})$/.exec(video.filename)?.[1]}
+      </span>
+    );
+  }
   if (!largest || isAudio) {
     return (
       <span className={isAudio ? "poster-empty poster-audio" : "poster-empty"}>

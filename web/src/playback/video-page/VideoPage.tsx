@@ -22,6 +22,7 @@ import { useEarlyRender } from "./useEarlyRender";
 import { navigate } from "../../lib/router";
 
 const Missing = lazy(() => import("./Missing"));
+const DocumentPage = lazy(() => import("../../library/documents/DocumentPage"));
 
 export default function VideoPage({ id }: { id: string }) {
   const query = useVideo(id);
@@ -43,6 +44,12 @@ export default function VideoPage({ id }: { id: string }) {
     return <Failed what={VIDEO.loadFailed} error={query.error} onRetry={() => void query.refetch()} />;
   }
   if (!video || whole) return <VideoSkeleton />;
+  if (video.document)
+    return (
+      <Suspense fallback={null}>
+        <DocumentPage video={video} heading={heading} />
+      </Suspense>
+    );
   return <VideoArticle video={video} heading={heading} />;
 }
 

@@ -137,7 +137,7 @@ impl Planner<'_> {
     fn is_due(&self, file: &Video) -> bool {
         let video = |id: &VideoId| self.catalog.video(*id);
         match file.kind() {
-            FileKind::Media | FileKind::Sidecar => self.is_old(file),
+            FileKind::Media | FileKind::Document | FileKind::Sidecar => self.is_old(file),
             FileKind::FramePack(pack) => {
                 matches!(pack.state, PackState::Pending | PackState::Listed)
                     && video(&pack.sequence).is_some_and(|it| self.is_old(it))

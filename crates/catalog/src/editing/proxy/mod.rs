@@ -319,6 +319,7 @@ impl Catalog {
         preset: &Preset,
         rule: Option<RuleId>,
     ) -> Result<(), Rejection> {
+        self.check_not_document(video)?;
         let record = self.video_or_refuse(video)?;
         let probe = record.probe.as_deref();
         let probe = probe.ok_or_else(|| Rejection::WrongState {

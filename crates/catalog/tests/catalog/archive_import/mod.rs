@@ -27,7 +27,7 @@ pub(crate) fn file(number: u64, path: &str) -> FileInfo {
     }
 }
 
-/// A card with a video, a sidecar file and an empty file.
+/// A card with a video, a document and an empty file.
 pub(crate) fn card() -> ImportFiles {
     ImportFiles {
         archive: "nas".to_owned(),
@@ -91,7 +91,7 @@ fn a_card_is_imported_once_and_stays_in_the_archive() {
     assert_eq!(all.archive_key(copy).unwrap(), "Spring/A001-2/a.mov");
     assert_eq!(copy.verified_at, Some(at_ms(2)));
     assert_eq!(all.jobs_of_video(video.id).count(), 1);
-    assert!(all.video(video_id(2)).unwrap().is_sidecar());
+    assert!(all.video(video_id(2)).unwrap().is_document());
     assert!(all.card(card_id(1)).unwrap().empty.contains("empty"));
 
     apply(

@@ -58,6 +58,7 @@ pub(super) fn check(golden: &mut Golden) {
             known: name(),
             given: name(),
         },
+        Reason::Document(name()),
     ];
     let next = u8::try_from(samples.len()).expect("few");
     let next = codec::decode::<Reason>(&[FormatLevel::NEWEST.number(), next]);

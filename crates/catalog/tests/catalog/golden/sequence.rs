@@ -155,7 +155,10 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     with_slate.probe = Some(Box::new(probe));
     let mut with_folders = video.clone();
     with_folders.source_folders.push("/mnt/sh010".to_owned());
+    let mut document = video.clone();
+    document.is_listed_as_document = true;
     let mut records = vec![
+        ("video_document", Record::Video(document)),
         ("video_source_folders", Record::Video(with_folders)),
         ("video_sequence", Record::Video(video)),
         ("video_pack", Record::Video(pack)),
