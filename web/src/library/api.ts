@@ -21,9 +21,9 @@ export function originalUrl(id: string): string {
   return `${BASE}/videos/${encode(id)}/original`;
 }
 
-/** All files of a card, in one ZIP archive. */
-export function cardArchiveUrl(card: string): string {
-  return `${BASE}/cards/${encode(card)}/archive`;
+/** All files of a card, or of one of its folders, in one ZIP archive. */
+export function cardArchiveUrl(card: string, folder: string | null = null): string {
+  return `${BASE}/cards/${encode(card)}/archive${folder ? `?folder=${encode(folder)}` : ""}`;
 }
 
 /** Downloads the files of many videos as one ZIP archive, and returns what it has. */

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use protocol::id::{BinId, CardId, NodeId, ProjectId, RuleId};
 use protocol::media::probe::Recording;
+use protocol::name::folder_prefix;
 
 use super::folded;
 use crate::library::video::Video;
@@ -13,6 +14,10 @@ use crate::placement::Holding;
 /// A property that many videos share, used as a list filter.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Facet {
+    /// The folder that directly contains a file, as a [`folder_prefix`]: on a card, or without one
+    /// on external storage. This must stay the first variant, and `Tag` the second, because the
+    /// index lists folders separately, as a range.
+    Folder(Arc<(Option<CardId>, String)>),
     /// A tag, normalised so that case doesn't matter.
     Tag(Arc<str>),
     Bin(BinId),
@@ -45,6 +50,10 @@ pub(crate) enum Facet {
 }
 
 impl Facet {
+    pub(crate) fn folder(card: Option<CardId>, folder: &str) -> Self {
+        Self::Folder(Arc::new((card, folder_prefix(folder))))
+    }
+
     pub(crate) fn field(name: &str, value: &str) -> Self {
         Self::Field(Arc::new((name.to_owned(), protocol::name::folded(value))))
     }
@@ -57,6 +66,7 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
     facets.extend(video.labels.bins.iter().copied().map(Facet::Bin));
     let cards: BTreeSet<_> = video.slots.iter().map(|slot| slot.card).collect();
     facets.extend(cards.into_iter().map(Facet::Card));
+    facets.extend(folders(video));
     facets.extend(video.copies.iter().copied().map(Facet::Holder));
     facets.extend(Holding::of(video).map(Arc::new).map(Facet::Holding));
     facets.extend(video.is_cold().then_some(Facet::Cold));
@@ -80,6 +90,17 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
         facets.extend(slate(recording).as_deref().map(name).map(Facet::Slate));
     }
     facets
+}
+
+/// The folders of a video's paths on cards and on external storage.
+fn folders(video: &Video) -> BTreeSet<Facet> {
+    let folder_of = |card: Option<CardId>, path: &str| {
+        Facet::folder(card, path.rsplit_once('/').map_or("", |(folder, _)| folder))
+    };
+    let on_cards = (video.slots.iter()).map(|slot| folder_of(Some(slot.card), &slot.path));
+    let in_place = (video.in_place.as_deref())
+        .map(|location| folder_of(None, &format!("{}/{}", location.folder, location.path)));
+    on_cards.chain(in_place).collect()
 }
 
 /// Joins the scene, take and slate note; `None` if the file has none of them.

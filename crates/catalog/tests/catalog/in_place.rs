@@ -207,12 +207,16 @@ fn the_library_can_be_browsed_by_folder() {
     assert_eq!(folders(Some("elsewhere")), []);
     let none = std::collections::BTreeSet::new();
     assert!(catalog.folders_in(None, Some(&none)).is_empty());
-    let query = VideoQuery {
+    let mut query = VideoQuery {
         folder: Some("san/Day 1".to_owned()),
         limit: 10,
         ..VideoQuery::default()
     };
     assert_eq!(catalog.page_of_videos(&query).total, 2);
+    query.excludes_subfolders = true;
+    assert_eq!(catalog.page_of_videos(&query).total, 1);
+    (query.folder, query.text) = (None, Some("day".to_owned()));
+    assert_eq!(catalog.page_of_videos(&query).total, 3);
 }
 
 #[test]

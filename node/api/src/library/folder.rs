@@ -1,11 +1,22 @@
-//! Lists the folders on external storage (`/api/v1/folders`).
+//! Lists the folders on external storage (`/api/v1/folders`) and on cards
+//! (`/api/v1/cards/{id}/folders`).
+
+use std::sync::Arc;
 
 use axum::extract::State;
+use node_base::runtime::blocking;
 use protocol::http::library::folder::{FolderCount, Folders};
+use protocol::http::problem::Problem;
+use protocol::id::CardId;
+use protocol::name::folder_prefix;
+use protocol::natural_cmp;
 use serde::Deserialize;
 
+use super::fields::FieldQuery;
+use super::video::{self, List};
 use crate::access::permissions::Access;
-use crate::server::extract::Query;
+use crate::error::Error;
+use crate::server::extract::{Id, Query};
 use crate::state::Api;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
@@ -50,5 +61,57 @@ pub(crate) async fn folders(
         };
         found.into_iter().map(folder).collect()
     });
+    sorted(items)
+}
+
+/// List the subfolders of a card
+///
+/// Returns the folders directly in `folder`, or in the card's top folder. The request also takes the
+/// other filters of `GET /api/v1/videos`. Each folder has the number of matching videos in it and
+/// in its subfolders, and folders without any are left out.
+#[utoipa::path(get, path = "/api/v1/cards/{id}/folders", tag = "cards", operation_id = "list_card_folders",
+    params(("id" = CardId, Path),
+        ("folder" = Option<String>, Query, description = "The parent folder, such as `Day 1/Interviews`.")),
+    responses((status = 200, body = Folders), (status = 400, body = Problem), (status = 404, body = Problem)))]
+pub(crate) async fn of_card(
+    State(api): State<Api>,
+    access: Access,
+    Id(card): Id<CardId>,
+    parameters: FieldQuery<List>,
+) -> Result<axum::Json<Folders>, Error> {
+    let mut query = video::query(&api, &access, parameters)?;
+    let project = query.projects.take().and_then(|all| all.first().copied());
+    query.card = Some(card);
+    query.projects = api.catalog.read(|catalog| {
+        let visible = catalog.card(card).map(|_| video::seen(catalog, &access, project));
+        visible.ok_or_else(|| Error::card_not_found(card))
+    })?;
+    let search = video::spoken_search(&api, &query);
+    let searches = Arc::clone(&api.transient.spoken_searches);
+    let permit = match search {
+        Some(_) => Some(searches.acquire_owned().await),
+        None => None,
+    };
+    let api = Box::new(api);
+    let folders = blocking(move || {
+        if let Some(search) = search {
+            query.spoken = search.terms();
+        }
+        drop(permit);
+        let prefix = folder_prefix(query.folder.as_deref().unwrap_or_default());
+        let found = api.catalog.read(|catalog| catalog.folders_on_card(&query));
+        let folder = |(name, videos): (String, u64)| FolderCount {
+            path: format!("{prefix}{name}"),
+            name,
+            videos,
+            is_away: false,
+        };
+        sorted(found.into_iter().map(folder).collect())
+    });
+    Ok(folders.await)
+}
+
+fn sorted(mut items: Vec<FolderCount>) -> axum::Json<Folders> {
+    items.sort_by(|one, other| natural_cmp(&one.name, &other.name));
     axum::Json(Folders { items })
 }

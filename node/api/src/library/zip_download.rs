@@ -23,7 +23,7 @@ use node_base::runtime::blocking;
 use protocol::http::library::video::{ArchiveSummary, MISSING_FILES_HEADER};
 use protocol::http::problem::Problem;
 use protocol::id::{CardId, VideoId};
-use protocol::name::portable_name;
+use protocol::name::{is_in_folder, portable_name};
 use protocol::sequence::list::Frame;
 use protocol::time::Timestamp;
 use serde::Deserialize;
@@ -35,7 +35,7 @@ use crate::access::permissions::Access;
 use crate::editing::export::model::{MediaFiles, newest_proxy};
 use crate::editing::proxy;
 use crate::error::Error;
-use crate::server::extract::{Form, Id};
+use crate::server::extract::{Form, Id, Query};
 use crate::state::Api;
 use crate::view;
 
@@ -178,20 +178,28 @@ fn parts_of(catalog: &Catalog, access: &Access, ids: &[VideoId]) -> BTreeSet<Vid
     parts
 }
 
+#[derive(Debug, Deserialize, utoipa::IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct CardQuery {
+    /// Only the files in this folder of the card and in its subfolders, such as `Day 1/Interviews`.
+    folder: Option<String>,
+}
+
 /// Download all files of a card as a ZIP archive
 ///
 /// The files are placed in a folder named after the card, under their original paths. Files that
 /// can't be read are listed in `MISSING FILES.txt`, and the header `Reelmesh-Missing-Files` has
 /// their number.
 #[utoipa::path(get, path = "/api/v1/cards/{id}/archive", tag = "cards",
-    params(("id" = CardId, Path)),
+    params(("id" = CardId, Path), CardQuery),
     responses((status = 200, content_type = "application/zip"), (status = 404, body = Problem)))]
 pub(crate) async fn of_card(
     State(api): State<Api>,
     caller: Caller,
     Id(id): Id<CardId>,
+    Query(query): Query<CardQuery>,
 ) -> Result<Response, Error> {
-    let (name, files) = api.catalog.read(|catalog| {
+    let (mut name, mut files) = api.catalog.read(|catalog| {
         let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
         let on_card = |path: &str, size_bytes, content| File {
             card: Some((id, card.name.clone())),
@@ -207,6 +215,15 @@ pub(crate) async fn of_card(
         files.extend((card.empty.iter()).map(|path| on_card(path, 0, Content::Text(Bytes::new()))));
         Ok::<_, Error>((card.name.clone(), files))
     })?;
+    if let Some(folder) = &query.folder {
+        files.retain(|file| is_in_folder(&file.path, folder));
+        if files.is_empty() {
+            let detail = format!("The card has no folder {folder:?}.");
+            return Err(Error::no_files(&detail));
+        }
+        let parts = folder.split('/').filter(|part| !part.is_empty());
+        name.extend(parts.flat_map(|part| [" - ", part]));
+    }
     let (mut files, missing) = available(&api, files).await?;
     files.sort_by(|one, other| one.path.cmp(&other.path));
     answer(&api, caller, &name, files, &missing).await

@@ -1,6 +1,7 @@
 //! Tests of `/api/v1/cards`.
 
 use protocol::http::Page;
+use protocol::http::library::folder::Folders;
 use protocol::http::library::video::Video;
 use protocol::http::upload::card::{Card, CardContents};
 
@@ -44,4 +45,27 @@ async fn a_card_is_filled_read_and_deleted() {
     node.get(&path).await.check_problem(404, "card_not_found");
     let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
     assert!(shown.cards.is_empty(), "the video stays");
+}
+
+#[tokio::test]
+async fn the_folders_of_a_card_are_listed_in_natural_order() {
+    let node = Node::new().await;
+    let (video, _) = node.ready().await;
+    file(&node, "Shoot/Day 10/a.mov", Some(video)).await;
+    let card: Card = file(&node, "Shoot/Day 2/a.mov", Some(video)).await.json();
+    for (query, expected) in [
+        ("", vec!["Shoot"]),
+        ("folder=Shoot/", vec!["Shoot/Day 2", "Shoot/Day 10"]),
+        ("folder=Shoot&q=elsewhere", vec![]),
+    ] {
+        let path = format!("/api/v1/cards/{}/folders?{query}", card.id);
+        let found: Folders = node.get(&path).await.json();
+        let paths: Vec<&str> = found.items.iter().map(|it| it.path.as_str()).collect();
+        assert_eq!(paths, expected, "{query}");
+    }
+    for (subfolders, expected) in [(true, 1), (false, 0)] {
+        let query = format!("card={}&folder=Shoot&subfolders={subfolders}", card.id);
+        let page: Page<Video> = node.get(&format!("/api/v1/videos?{query}")).await.json();
+        assert_eq!(page.total, expected, "{query}");
+    }
 }

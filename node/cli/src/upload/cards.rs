@@ -5,11 +5,13 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use protocol::http::Page;
+use protocol::http::library::folder::Folders;
 use protocol::http::library::trash::TrashedVideo;
 use protocol::http::upload::card::{Card, CardContents, CardFile, Recording};
 use protocol::id::CardId;
-use protocol::name::{composed, fitted};
+use protocol::name::{composed, fitted, is_in_folder};
 use serde::de::DeserializeOwned;
 
 use crate::client::Client;
@@ -42,10 +44,16 @@ enum Action {
     #[command(after_help = examples!("cards ls"))]
     Ls,
     /// List the files on a card, grouped by clip.
-    #[command(after_help = examples!("cards show A001"))]
+    #[command(after_help = examples!("cards show A001", "cards show Shoot --folder Interviews --subfolders"))]
     Show {
         /// Name or ID of the card.
         card: String,
+        /// Only the files in this folder of the card and in its subfolders.
+        #[arg(long, value_name = "PATH")]
+        folder: Option<String>,
+        /// List the subfolders and their numbers of videos, instead of the files.
+        #[arg(long)]
+        subfolders: bool,
     },
     /// Download all files on a card, keeping their paths, along with a checksum file (ASC MHL).
     ///
@@ -58,6 +66,9 @@ enum Action {
         /// Folder to download to, or a ZIP archive if the name ends with `.zip`.
         #[arg(short, long, value_name = "PATH")]
         output: PathBuf,
+        /// Only the files in this folder of the card and in its subfolders.
+        #[arg(long, value_name = "PATH")]
+        folder: Option<String>,
         /// Replace existing files that have different content.
         #[arg(long)]
         force: bool,
@@ -84,6 +95,10 @@ struct CardArgs {
     force: bool,
     #[arg(long, hide = true, requires = "card", conflicts_with = "output")]
     forget: bool,
+    #[arg(skip)]
+    folder: Option<String>,
+    #[arg(skip)]
+    subfolders: bool,
 }
 
 impl TryFrom<Args> for CardArgs {
@@ -101,13 +116,23 @@ impl TryFrom<Args> for CardArgs {
                 return Err(error.hint("for example, `reelmesh cards show A001`"));
             }
             Some(Action::Ls) => Self::default(),
-            Some(Action::Show { card }) => of(card),
+            Some(Action::Show {
+                card,
+                folder,
+                subfolders,
+            }) => Self {
+                folder,
+                subfolders,
+                ..of(card)
+            },
             Some(Action::Download {
                 card,
                 output,
+                folder,
                 force,
             }) => Self {
                 output: Some(output),
+                folder,
                 force,
                 ..of(card)
             },
@@ -126,17 +151,60 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         return list(shared, &client).await;
     };
     let id = find(&client, name, Accept::Exact).await?;
-    let card: CardContents = client.fetch(&format!("/cards/{id}"), &[]).await?;
+    let mut card: CardContents = client.fetch(&format!("/cards/{id}"), &[]).await?;
+    let within = args.folder.as_deref();
+    if let Some(folder) = within {
+        keep_folder(&mut card, folder)?;
+    }
+    if args.subfolders {
+        return list_subfolders(shared, &client, id, within).await;
+    }
     if args.forget {
         return forget(shared, &client, &card).await;
     }
     if let Some(file) = args.output.as_ref().filter(|path| is_archive(path)) {
-        return archive(shared, &client, &card.card, file, args.force).await;
+        return archive(shared, &client, &card, within, file, args.force).await;
     }
     if let Some(folder) = &args.output {
         return fetch(shared, &client, &card, folder, args.force).await;
     }
     show(shared, &card);
+    Ok(())
+}
+
+/// Removes the files outside `folder`. The totals and the safety still describe the whole card.
+fn keep_folder(card: &mut CardContents, folder: &str) -> Result<(), Error> {
+    let is_inside = |file: &CardFile| is_in_folder(&file.path, folder);
+    card.others.retain(is_inside);
+    card.recordings.retain_mut(|recording| {
+        recording.parts.retain(is_inside);
+        recording.sidecars.retain(is_inside);
+        if recording.parts.is_empty() {
+            card.others.append(&mut recording.sidecars);
+        }
+        !recording.parts.is_empty()
+    });
+    if files(card).next().is_none() {
+        let message = format!("{} has no folder {folder:?}", card.card.name);
+        return Err(Error::new(Kind::NotFound, message)
+            .hint("run `reelmesh cards show CARD --subfolders` to list its folders"));
+    }
+    Ok(())
+}
+
+async fn list_subfolders(
+    shared: &Shared,
+    client: &Client,
+    id: CardId,
+    folder: Option<&str>,
+) -> Result<(), Error> {
+    let path = format!("/cards/{id}/folders");
+    let query = [("folder", folder.unwrap_or_default().to_owned())];
+    let Folders { items } = client.fetch(&path, &query).await?;
+    let empty = "No subfolders with videos.";
+    table::print_list(shared, &items, empty, ["VIDEOS", "FOLDER"], |folder| {
+        [folder.videos.to_string(), folder.path.clone()]
+    });
     Ok(())
 }
 
@@ -309,13 +377,22 @@ fn is_archive(path: &Path) -> bool {
 async fn archive(
     shared: &Shared,
     client: &Client,
-    card: &Card,
+    contents: &CardContents,
+    folder: Option<&str>,
     file: &Path,
     force: bool,
 ) -> Result<(), Error> {
+    let card = &contents.card;
+    let mut from = format!("/cards/{}/archive", card.id);
+    let (mut count, mut size_bytes) = (card.videos + card.other_files, card.size_bytes);
+    if let Some(folder) = folder {
+        from.push_str("?folder=");
+        from.extend(utf8_percent_encode(folder, NON_ALPHANUMERIC));
+        count = files(contents).count() as u64;
+        size_bytes = files(contents).map(|file| file.size_bytes).sum();
+    }
     let bars = Bars::new(shared);
-    let progress = Progress::new(&bars, file, &card.name, card.size_bytes);
-    let from = format!("/cards/{}/archive", card.id);
+    let progress = Progress::new(&bars, file, &card.name, size_bytes);
     let mut part = Part::replacing(file)?.asking(force);
     let headers = client
         .download_observed(&from, &mut part, &mut |bytes| {
@@ -325,13 +402,12 @@ async fn archive(
     progress.clear();
     part.commit()?;
     crate::library::download::check_complete(&headers)?;
-    let files = card.videos + card.other_files;
     say(
         shared,
-        &serde_json::json!({ "card": card.id, "file": file, "files": files }),
+        &serde_json::json!({ "card": card.id, "file": file, "files": count }),
         &format!(
             "Downloaded {} to {}.",
-            table::count(files, "file"),
+            table::count(count, "file"),
             file.display()
         ),
     );

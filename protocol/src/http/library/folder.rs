@@ -1,8 +1,8 @@
-//! Pure: HTTP bodies for folders on external storage.
+//! Pure: HTTP bodies for folders on external storage and on cards.
 
 use serde::{Deserialize, Serialize};
 
-/// Folders in alphabetical order.
+/// Folders in natural order: `Day 2` comes before `Day 10`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Folders {
@@ -14,10 +14,10 @@ pub struct Folders {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct FolderCount {
     pub name: String,
-    /// The storage name and the path on it, such as `san/Day 4`. Pass it as the `folder` filter
-    /// when listing videos.
+    /// The storage name and the path on it, such as `san/Day 4`, or the path on a card. Pass it as
+    /// the `folder` filter when listing videos.
     pub path: String,
     pub videos: u64,
-    /// `true` if no running node has the storage mounted.
+    /// `true` if no running node has the storage mounted. Always `false` on a card.
     pub is_away: bool,
 }

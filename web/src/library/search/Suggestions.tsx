@@ -34,7 +34,7 @@ export default function Suggestions({ text, view, onChoose }: SuggestionsProps) 
       name,
       kind: F.card,
       icon: "card" as const,
-      part: { card: id },
+      part: { card: id, folder: null },
     })),
     ...(facets?.cameras ?? []).map(({ name }) => ({
       name,

@@ -11,6 +11,7 @@ it.each([
   ["tag=hero", "Library"],
   ["bin=b&project=p&q=boat", "Selects"],
   ["card=c", "A001"],
+  ["card=c&folder=Day 1/Interviews", "Interviews"],
   ["folder=san/Day 4", "Day 4"],
   ["project=p", "Coast"],
   ["q=boat", "Results"],

@@ -10,8 +10,8 @@ export function titleOf(view: View, facets?: Pick<Facets, "bins" | "cards">, me?
     id && (all?.find((each) => each.id === id)?.name ?? "…");
   return (
     nameIn(facets?.bins, view.bin) ||
-    nameIn(facets?.cards, view.card) ||
     view.folder?.split("/").at(-1) ||
+    nameIn(facets?.cards, view.card) ||
     nameIn(me?.projects, view.project) ||
     (view.q && LIBRARY.results) ||
     (view.waits_for === "me" && LIBRARY.waiting) ||

@@ -3,6 +3,7 @@
 import { useQuery } from "@tanstack/react-query";
 import type { CardFile, Video } from "../../api/types";
 import { OriginalLink } from "../downloads/OriginalLink";
+import { PathLink } from "../folders/PathLink";
 import { bytes } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { CARD } from "./cardStrings";
@@ -24,7 +25,9 @@ export function OnCard({ video, place }: { video: Video; place: Video["cards"][n
   return (
     <div className="on-card">
       <Link to={`/?card=${encodeURIComponent(place.card)}`}>{place.name}</Link>{" "}
-      <span className="hint">{place.path}</span>
+      <span className="hint">
+        <PathLink card={place.card} path={place.path} />
+      </span>
       <CardSafety id={place.card} />
       {!parts.every(isOwn) && (
         <div>

@@ -2,6 +2,7 @@
 
 import type { Video } from "../../api/types";
 import { dayAndTime } from "../../lib/format";
+import { PathLink } from "../folders/PathLink";
 import { FACTS as F } from "./factStrings";
 import { VIDEO } from "../../playback/video-page/strings";
 
@@ -11,7 +12,7 @@ export function OnStorage({ place }: { place: NonNullable<Video["in_place"]> }) 
   return (
     <>
       <div>
-        {folder}: {path}
+        {folder}: <PathLink storage={folder} path={path} />
       </div>
       {state === "listed" && <div className="hint">{VIDEO.fileListed}</div>}
       {state === "away" && <div className="hint">{F.storageAway}</div>}

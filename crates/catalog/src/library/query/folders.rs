@@ -1,16 +1,83 @@
-//! Pure: browsing the library by folders on external storage.
+//! Pure: browsing the library by the folders of cards and of external storage.
 //!
-//! A folder's name is the name of its storage followed by its path, such as `san/Day 4`.
+//! Folders have no records; they are derived from the paths of the files. On external storage, a
+//! folder's name is the name of its storage followed by its path, such as `san/Day 4`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::id::ProjectId;
+use protocol::id::{CardId, ProjectId};
+use protocol::name::{fold_for_search, folder_prefix};
+use roaring::{MultiOps, RoaringBitmap};
 
+use super::VideoQuery;
 use crate::Catalog;
+use crate::index::Facet;
 use crate::library::video::Video;
 
 impl Catalog {
-    /// The videos whose originals are in a folder or its subfolders.
+    /// The subfolders of the folder that `query` selects on its card, with the number of matches
+    /// under each. Subfolders without a match are left out.
+    pub fn folders_on_card(&self, query: &VideoQuery) -> BTreeMap<String, u64> {
+        let Some(card) = query.card else {
+            return BTreeMap::new();
+        };
+        let found = self.found(query);
+        // Sets instead of sums, because one file can be at several paths.
+        let mut subfolders: BTreeMap<&str, RoaringBitmap> = BTreeMap::new();
+        for (rest, videos) in self.card_tree(card, query.folder.as_deref().unwrap_or_default()) {
+            if let Some((name, _)) = rest.split_once('/')
+                && !videos.is_disjoint(&found)
+            {
+                *subfolders.entry(name).or_default() |= videos;
+            }
+        }
+        (subfolders.into_iter())
+            .map(|(name, videos)| (name.to_owned(), videos.intersection_len(&found)))
+            .collect()
+    }
+
+    /// The videos in the folder that `query` selects; `None` if it selects none.
+    pub(super) fn in_folder(&self, query: &VideoQuery) -> Option<RoaringBitmap> {
+        let index = &self.index.videos.by_text;
+        if query.excludes_subfolders && (query.folder.is_some() || query.card.is_some()) {
+            let folder = query.folder.as_deref().unwrap_or_default();
+            let facets = [None, query.card].map(|card| Facet::folder(card, folder));
+            return Some(facets.iter().filter_map(|facet| index.with(facet)).union());
+        }
+        let folder = query.folder.as_deref()?;
+        let in_place = self.videos_below(folder);
+        let mut found = index.set_of(in_place.map(|video| (video.created_at, video.id)));
+        if let Some(card) = query.card {
+            let tree = self.card_tree(card, folder);
+            found |= tree.map(|(_, videos)| videos).union();
+        }
+        Some(found)
+    }
+
+    /// The videos whose folder's path contains `word`, which must be folded and without accents.
+    pub(super) fn with_folder_word(&self, word: &str) -> RoaringBitmap {
+        let index = &self.index.videos.by_text;
+        (index.folders_from(Facet::folder(None, "")))
+            .filter(|(_, path, _)| fold_for_search(path).contains(word))
+            .map(|(.., videos)| videos)
+            .union()
+    }
+
+    /// A folder of a card and all folders under it: the path of each relative to `folder`, with a
+    /// final `/`, and the videos directly in it.
+    fn card_tree<'a>(
+        &'a self,
+        card: CardId,
+        folder: &str,
+    ) -> impl Iterator<Item = (&'a str, &'a RoaringBitmap)> {
+        let index = &self.index.videos.by_text;
+        let prefix = folder_prefix(folder);
+        (index.folders_from(Facet::folder(Some(card), folder)))
+            .take_while(move |(other, ..)| *other == Some(card))
+            .map_while(move |(_, path, videos)| Some((path.strip_prefix(&prefix)?, videos)))
+    }
+
+    /// The videos whose originals are in a folder on external storage or in its subfolders.
     pub fn videos_below<'a>(&'a self, folder: &str) -> impl Iterator<Item = &'a Video> {
         let location = self.split_folder(folder);
         let ids = location.map(|(storage, path)| self.index.in_place.below(storage, path));

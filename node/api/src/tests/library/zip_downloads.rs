@@ -106,4 +106,9 @@ async fn a_card_is_downloaded_with_its_folders() {
     );
     let path = archive(&node, &format!("videos={video}")).await;
     assert_eq!(files(&path.body)[0].0, "A001/CLIP/C0001.MP4");
+    let folder = |name: &str| format!("/api/v1/cards/{card}/archive?folder={name}");
+    let only = node.get(&folder("CLIP")).await;
+    assert_eq!(files(&only.body), files(&path.body));
+    let missing = node.get(&folder("CLI")).await;
+    missing.check_problem(409, "no_files");
 }
