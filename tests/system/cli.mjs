@@ -99,6 +99,25 @@ section("ls puts the name first on a terminal, and the id first in a pipe", () =
   assert.match(terminal.stdout, /^NAME .*\r?\ninterview\.mp4 /m);
 });
 
+section("set with a partial name, --sort name, and -o -", () => {
+  assert.equal(one("set", "interv", "--rating", "5").rating, 5);
+  text("set", "interview", "--rating", "0");
+  assert.deepEqual(pluck(list("ls", "--sort", "-name"), "filename"), ["interview.mp4", "cut_v2.mp4", "cut_v1.mp4"]);
+  for (const command of ["subclips export interview --format csv", "download interview.mp4"])
+    assert.match(local.spawn([...command.split(" "), "-o", "-"]).stderr, /to standard output\.$/m);
+});
+
+section("on a terminal, audio has no resolution, and show lists subtitles", () => {
+  spawnSync("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", "sine=d=1", "radio.wav"], options);
+  writeFileSync(join(home, "speech.srt"), "1\n00:00:00,000 --> 00:00:00,900\nHello\n");
+  text("upload", "radio.wav", "--wait");
+  text("transcripts", "import", "radio.wav", "speech.srt", "--language", "en");
+  const { stdout } = onTerminal("show radio.wav");
+  assert.match(stdout, /^subtitles +English/m);
+  assert.doesNotMatch(stdout + onTerminal("ls radio").stdout, /\d+x\d+/);
+  text("rm", "--permanently", "radio.wav");
+});
+
 section("status and whoami with sign-in off", () => {
   assert.match(text("whoami"), /sign-in is off/);
   const status = one("status");

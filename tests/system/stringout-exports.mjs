@@ -71,7 +71,7 @@ cli("comments", "create", "50.mov", "secret, because no item shows it", "--at", 
 cli("comments", "create", "50.mov", "darker", "--at", "30");
 cli("set", "50", "--rating", "4", "--description", '=Marta & "Åsa"\n<on\tdeck>');
 cli("tags", "add", "50.mov", "boats", "dawn");
-cli("fields", "set", "50.mov", "scene=12A", "shot=sh010", "tape=T9");
+cli("fields", "50.mov", "scene=12A", "shot=sh010", "tape=T9");
 cli("tags", "add", "secret.mov", "secret");
 const removal = await run(program, ["rm", "secret.mov", "--to", node.url]);
 assert.match(removal.stderr, /leaves a gap in the string-out "Selects"/);

@@ -61,15 +61,16 @@ pub fn print<const N: usize>(head: [&str; N], rows: &[[String; N]]) {
 /// Like [`print()`], for a released table: when piped, it keeps its old headings and truncation.
 pub(crate) fn print_released<const N: usize>(head: [&str; N], rows: &[[String; N]]) {
     if is_terminal() {
-        let head = head.map(|old| {
-            let found = HEADINGS.iter().find(|(released, _)| *released == old);
-            found.map_or(old, |(_, new)| *new)
-        });
-        print(head, rows);
+        print(head.map(terminal_heading), rows);
     } else {
         let order = std::array::from_fn(|column| column);
         print_lines(&lines(head, rows, order, RELEASED_COLUMN_MAX, Some("…")));
     }
+}
+
+fn terminal_heading(old: &str) -> &str {
+    let found = HEADINGS.iter().find(|(released, _)| *released == old);
+    found.map_or(old, |(_, new)| *new)
 }
 
 /// Prints one object: `value` as JSON, or else the `fields` that are not empty.
@@ -255,6 +256,12 @@ mod tests {
         );
         assert_eq!(reading_order(["STATE", "TITLE"]), [1, 0]);
         assert_eq!(reading_order(["EVENT", "VIDEO", "IN"]), [0, 1, 2]);
+    }
+
+    #[test]
+    fn a_terminal_has_the_terms_of_the_web_ui() {
+        let head = ["VIDEO", "SOUND", "BEGINS AT"].map(terminal_heading);
+        assert_eq!(head, ["VIDEO", "STATE", "OFFSET"]);
     }
 
     #[test]

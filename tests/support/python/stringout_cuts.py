@@ -5,6 +5,7 @@ import json
 import sys
 from collections.abc import Iterable, Iterator
 from fractions import Fraction
+from functools import cache
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -118,6 +119,8 @@ for variant in ("fcpxml", "fcpxml-resolve"):
     check(variant, fcpxml_cuts(variant))
 
 
+# The cache keeps the clip alive, which its metadata doesn't.
+@cache
 def logged_clip(name: str, adapter: str, **options: float) -> otio.schema.Clip:
     """A clip of 50.mov, the only video with logging."""
     found = otio.adapters.read_from_file(str(FOLDER / f"export.{name}"), adapter, **options)

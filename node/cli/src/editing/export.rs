@@ -175,7 +175,7 @@ pub(crate) fn write(
         let value = serde_json::json!({ "format": format, "file": path, "remarks": warnings });
         output::report(Some(path), value);
     } else {
-        output::report(Some(path), format!("Exported to {}.", path.display()));
+        output::report(Some(path), format!("Exported to {}.", output::name(path)));
     }
     Ok(())
 }

@@ -182,7 +182,7 @@ async fn create(shared: &Shared, args: CreateArgs, is_for_script: bool) -> Resul
             format!("Created subclip {name:?}: {points}, {frames}.\n{url}"),
         );
         if let Some(path) = file {
-            output::report(file, format!("Downloaded to {}.", path.display()));
+            output::report(file, format!("Downloaded to {}.", output::name(path)));
         }
     }
     Ok(())
@@ -256,7 +256,7 @@ async fn download(shared: &Shared, id: ClipId, target: &Target) -> Result<(), Er
         let value = crate::json!({ "file": file, "clip": clip });
         output::report(Some(&file), value);
     } else {
-        output::report(Some(&file), format!("Downloaded to {}.", file.display()));
+        output::report(Some(&file), format!("Downloaded to {}.", output::name(&file)));
     }
     Ok(())
 }

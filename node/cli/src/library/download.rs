@@ -179,7 +179,7 @@ async fn save(
         [video] if is_plain && summary.parts > 0 => (1, video.size_bytes),
         _ => (summary.files + summary.parts, summary.size_bytes),
     };
-    let name = target.display().to_string();
+    let name = output::name(&target);
     let progress = Progress::new(&bars, &target, &name, size_bytes);
     let mut see = |bytes: &[u8]| {
         progress.advance(bytes.len() as u64);

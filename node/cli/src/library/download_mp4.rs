@@ -88,6 +88,8 @@ impl Download<'_> {
         let line = if shared.json {
             serde_json::json!({ "video": video.id, "file": path, "size_bytes": size_bytes })
                 .to_string()
+        } else if output::is_stdout(&path) {
+            "Downloaded to standard output.".to_owned()
         } else {
             format!("Downloaded {}.", path.display())
         };

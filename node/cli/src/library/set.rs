@@ -11,7 +11,7 @@ use crate::{Error, Shared};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
-    /// Names or IDs of the videos. Names must be exact.
+    /// Names or IDs of the videos.
     #[arg(required = true, value_name = "VIDEO")]
     videos: Vec<String>,
     /// Star rating from 1 to 5, or 0 to remove the rating.
@@ -42,7 +42,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let mut outcomes = Outcomes::new(shared, args.videos.len());
     for name in &args.videos {
         let updated = async {
-            let path = format!("/videos/{}", client.video_exact(name).await?.id);
+            let path = format!("/videos/{}", client.video(name).await?.id);
             client
                 .send_json::<Video>(Method::PATCH, &path, &change)
                 .await

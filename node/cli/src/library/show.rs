@@ -14,7 +14,7 @@ use crate::editing::{proxy, subclip};
 use crate::playback::audio_tracks;
 use crate::render::jobs;
 use crate::storage::originals::archive_facts;
-use crate::{Error, Shared, position, table};
+use crate::{Error, Shared, position, table, transcripts};
 
 /// Number of queued jobs that a terminal lists.
 const QUEUED_SHOWN: usize = 3;
@@ -52,6 +52,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let mut lines = facts(&video, tracks, &base);
     if table::is_terminal() {
         Box::pin(sequence::name_lut(&client, &mut lines)).await;
+        // Older nodes have no transcripts.
+        let subtitles = Box::pin(transcripts::of_video(&client, video.id)).await;
+        let subtitles = subtitles.into_iter().flatten().filter(|it| it.is_ready);
+        lines.extend(subtitles.map(|it| ("subtitles", table::printable(&it.label))));
     }
     for (name, value) in lines {
         println!("{name:<12} {value}");
@@ -246,8 +250,12 @@ fn facts(video: &Video, tracks: Vec<String>, base: &str) -> Vec<(&'static str, S
     for line in selection.flat_map(audio_tracks::describe) {
         add("plays", Some(table::printable(&line)));
     }
-    for rendition in &video.renditions {
-        add("rendition", Some(rendition_line(rendition)));
+    // The renditions of an audio file describe its placeholder image.
+    let is_audio = video.video_codec.as_deref() == Some(VideoTrack::PLACEHOLDER_CODEC);
+    if !(is_audio && table::is_terminal()) {
+        for rendition in &video.renditions {
+            add("rendition", Some(rendition_line(rendition)));
+        }
     }
     let base = base.trim_end_matches('/');
     add(

@@ -50,6 +50,15 @@ pub(super) fn is_stdout(path: &Path) -> bool {
     path.as_os_str() == "-" || platform::is_stdout(path)
 }
 
+/// The name of an output file in a message.
+pub(super) fn name(path: &Path) -> String {
+    if is_stdout(path) {
+        "standard output".to_owned()
+    } else {
+        path.display().to_string()
+    }
+}
+
 /// Prints a command's result: on standard error if its output `file` is standard output.
 #[expect(
     clippy::print_stdout,

@@ -44,7 +44,8 @@ it("gives the files of an archive unique names", () => {
 });
 
 it("exports videos that have subclips or open comments", () => {
-  const logged = (values: object) => isExportable({ duration_frames: 9, tags: [], ...values } as unknown as Video);
+  const logged = (values: object) =>
+    isExportable({ duration_frames: 9, tags: [], ...values } as unknown as Video);
   for (const values of [{ tags: ["a"] }, { rating: 1 }, { description: "a" }, { fields: { a: "b" } }]) {
     expect([logged(values), logged({ ...values, duration_frames: null })]).toEqual([true, false]);
   }

@@ -71,7 +71,7 @@ pub(super) async fn run(shared: &Shared, client: &Client, args: Args) -> Result<
             .download(&format!("{path}/download"), &mut part)
             .await?;
         part.commit()?;
-        say(format!("Downloaded to {}.", file.display()));
+        say(format!("Downloaded to {}.", output::name(file)));
     }
     let mut video = None;
     if args.as_video {

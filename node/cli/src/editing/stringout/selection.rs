@@ -50,7 +50,7 @@ pub(super) struct Selection {
     search: Option<String>,
     /// Order of the matching videos, as in `reelmesh ls` [default: the order of the saved search,
     /// or `filename`].
-    #[arg(long, value_name = "FIELD", allow_hyphen_values = true)]
+    #[arg(long, value_name = "FIELD", allow_hyphen_values = true, value_parser = ls::sort_field)]
     sort: Option<String>,
     #[command(flatten)]
     filter: Filter,

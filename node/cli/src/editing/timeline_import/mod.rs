@@ -337,7 +337,7 @@ fn print_summary(
         (_, Some(output)) => format!(
             "Wrote {} to {}",
             table::count(cuts, "event"),
-            output.display()
+            output::name(output)
         ),
         (Some(made), _) => {
             let known = made.clips.iter();

@@ -168,7 +168,7 @@ async fn download_replaced(
     if shared.json {
         output::report(Some(file), json!({ "file": file }));
     } else {
-        output::report(Some(file), format!("Downloaded to {}.", file.display()));
+        output::report(Some(file), format!("Downloaded to {}.", output::name(file)));
     }
     Ok(())
 }
