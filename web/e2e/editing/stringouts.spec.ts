@@ -133,7 +133,7 @@ for (const device of ["mouse", "keyboard @long"])
 
       await (isMouse ? page.getByRole("tab", { name: /^Comments/ }).click() : press(page, "m", "Escape"));
       await expect(comment(page, "Use this one")).toBeVisible();
-      await run("Go to 00:00:00:12", "]");
+      await run("Go to 01:00:00:12", "]");
       await expectText(page, `Source ${timecode(22)}`);
       await page.mouse.move(0, 0);
       await expectAccessible(page);
@@ -151,7 +151,7 @@ for (const device of ["mouse", "keyboard @long"])
 
     await test.step("the link, the inbox and a deletion lead back to the string-out", async () => {
       await navigate(page, "/inbox");
-      await page.getByRole("link", { name: /Use this one.*00:00:00:12/ }).click();
+      await page.getByRole("link", { name: /Use this one.*01:00:00:12/ }).click();
       await expect(page.locator(".comments [aria-current=true]")).toContainText("Use this one");
       await expectText(page.getByRole("banner"), "Shared");
       await button(page, "Share").click();
@@ -174,6 +174,9 @@ test("trims, undoes, comments, downloads and restores", async ({ page, api, vide
   await expectReady(page);
 
   await test.step("trim with a handle, keys and fields", async () => {
+    await expect(page.locator(".player-time")).toContainText(/01:00:00:00.*00:00:16:00/);
+    await expect(page.locator(".stringout-block canvas[width]")).toHaveCount(2);
+    await expect(page.locator(".stringout-cut canvas[width]")).toHaveCount(2);
     const { width } = await page.locator(".timeline").boundingBox();
     const { x, y } = await page.locator("[data-trim=out]").boundingBox();
     await page.mouse.move(x + 3, y + 9);
@@ -211,7 +214,7 @@ test("trims, undoes, comments, downloads and restores", async ({ page, api, vide
   await test.step("comment, and open the source at that frame", async () => {
     await press(page, "Home", ..."..m");
     await enter(page, "Soft focus");
-    await expect(button(page, "Go to 00:00:00:02")).toBeVisible();
+    await expect(button(page, "Go to 01:00:00:02")).toBeVisible();
     // The selection was added oldest first.
     expect(await api.list(`/videos/${videos.second.id}/markers`)).toMatchObject([{ in_frame: 5 }]);
     await press(page, "g");

@@ -117,6 +117,12 @@ describe("typed positions", () => {
     expect(typedFrame("1:00:02", 0, NTSC, null, 9000)).toBe(1800);
   });
 
+  it("take omitted hours from the start timecode", () => {
+    expect([go("2:05"), go("205"), go("000205"), go("0000205")]).toEqual([55, 55, 55, null]);
+    expect(typedFrame("1:00:02", 0, NTSC, "01:00:00;00", 9000)).toBe(1800);
+    expect(typedFrame("1:00:02", 0, NTSC, "01:00:00:00", 9000)).toBe(1802);
+  });
+
   it("accept relative frames", () => {
     expect([go("+12"), go("-50")]).toEqual([62, 0]);
   });

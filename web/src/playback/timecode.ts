@@ -76,7 +76,7 @@ export function timecodeAt(frame: number, rate: FrameRate, start: string | null)
 
 /**
  * Parses a typed position: a timecode, its last parts (`5:10`), digits from the right (`510`), or relative frames
- * (`+12`, `-3`). `null` if it is invalid or outside the video.
+ * (`+12`, `-3`). Without hours, it has those of `start`. `null` if it is invalid or outside the video.
  */
 export function typedFrame(
   text: string,
@@ -91,13 +91,14 @@ export function typedFrame(
   const width = nominal > 100 ? 3 : 2;
   const origin = start === null ? null : parseTimecode(start, rate);
   const drop = origin?.drop ?? canDrop(rate);
+  const hour = start?.slice(0, 2) ?? "00";
   let parts: string[];
   if (/^\d+$/.test(typed) && typed.length <= 6 + width) {
-    const digits = typed.padStart(6 + width, "0");
+    const digits = typed.padStart(6 + width, typed.length > 4 + width ? "0" : `${hour}000000`);
     parts = [digits.slice(0, 2), digits.slice(2, 4), digits.slice(4, 6), digits.slice(6)];
   } else if (/^\d{1,3}([:;.]\d{1,3}){1,3}$/.test(typed)) {
     parts = typed.split(/[:;.]/);
-    while (parts.length < 4) parts.unshift("0");
+    while (parts.length < 4) parts.unshift(parts.length < 3 ? "0" : hour);
   } else {
     return null;
   }

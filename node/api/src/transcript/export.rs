@@ -8,7 +8,6 @@ use axum::http::{HeaderValue, header};
 use axum::response::{IntoResponse as _, Response};
 use catalog::transcript::is_same_language;
 use media::hls::transcript::language_tag;
-use media::interchange::Stringout;
 use media::transcript::{Edge, Format, excerpt};
 use node_transcripts::Text;
 use protocol::http::problem::Problem;
@@ -25,6 +24,7 @@ use crate::error::Error;
 use crate::library::original;
 use crate::server::extract::{Id, Query};
 use crate::state::Api;
+use crate::view::stringout::record_clock;
 
 #[derive(Debug, Deserialize, utoipa::IntoParams)]
 #[into_params(parameter_in = Query)]
@@ -162,8 +162,7 @@ pub(crate) async fn export_stringout_transcript(
             _ => "No transcript has words in the string-out's items. Transcribe its videos, or import their subtitles.".to_owned(),
         }
     })?;
-    let clocks = timeline.sources().filter_map(|it| clock(&api, it.video));
-    let record = Stringout::clock(timeline.format.rate, clocks);
+    let record = api.catalog.read(|catalog| record_clock(catalog, &timeline));
     let document = write(&cues, format, Some(record));
     Ok(attachment(
         &timeline.name,

@@ -5,13 +5,22 @@ use std::collections::BTreeSet;
 use catalog::Catalog;
 use catalog::editing::stringout::Stringout;
 use catalog::editing::stringout::render::RenderState;
-use catalog::editing::stringout::timeline::{ItemSource, TimelineId};
+use catalog::editing::stringout::timeline::{ItemSource, Timeline, TimelineId};
+use media::interchange;
 use protocol::http::editing::stringout as body;
 use protocol::http::editing::subclip::ClipStatus;
 use protocol::subclip::Clock;
 
 use super::stills::thumbnails;
-use super::video::error;
+use super::video::{error, stored};
+use crate::playback::hls_audio_sync::peaks_url;
+
+/// The record timecode of a string-out. Every displayed position uses it, so that it matches the
+/// exports.
+pub(crate) fn record_clock(catalog: &Catalog, timeline: &Timeline) -> Clock {
+    let clock = |source: &ItemSource| Clock::of(catalog.video(source.video)?.probe.as_deref()?);
+    interchange::Stringout::clock(timeline.format.rate, timeline.sources().filter_map(clock))
+}
 
 /// A string-out without its items. `needed` are the timelines that the leader renders.
 pub(crate) fn summary(
@@ -37,10 +46,12 @@ pub(crate) fn summary(
         project: stringout.project,
         frame_rate: timeline.format.rate,
         size: timeline.format.size,
+        start_timecode: record_clock(catalog, &timeline).start().to_string(),
         duration_frames: timeline.frames(),
         item_count: timeline.items.len() as u64,
         gap_count: (timeline.items.len() - timeline.sources().count()) as u64,
         is_shared: catalog.is_stringout_shared(stringout.id),
+        private: catalog.is_playback_private(),
         items: Vec::new(),
         revision: String::new(),
         thumbnails: first.map_or_else(Vec::new, |video| thumbnails(catalog, video)),
@@ -92,5 +103,6 @@ fn source(catalog: &Catalog, source: ItemSource) -> Option<body::StringoutSource
         versions: versions.len() as u64,
         comments: comments.count() as u64,
         thumbnail: thumbnails(catalog, video).into_iter().next(),
+        peaks_url: stored(catalog, video).and_then(|it| peaks_url(catalog, video.id, it)),
     })
 }

@@ -19,12 +19,19 @@ pub struct Stringout {
     pub frame_rate: FrameRate,
     /// The frame size of the rendered file, which is chosen in the same way.
     pub size: Resolution,
+    /// The timecode of the first frame, as in its exports: `01:00:00:00`, or `01:00:00;00` for
+    /// drop-frame. Frame numbers on the timeline still count from 0.
+    #[serde(default)]
+    pub start_timecode: String,
     pub duration_frames: u64,
     pub item_count: u64,
     /// Number of items whose source is unavailable.
     pub gap_count: u64,
     /// Whether an active review link shows it. Editing it then needs permission to share.
     pub is_shared: bool,
+    /// Whether the media of its videos needs a playback grant, like `private` of a video.
+    #[serde(default)]
+    pub private: bool,
     /// The items in order. Empty in lists of string-outs.
     pub items: Vec<StringoutItem>,
     /// Changes with the name, the format and the items. Send it as `expected` to apply an edit only
@@ -90,6 +97,9 @@ pub struct StringoutSource {
     pub comments: u64,
     /// The video's smallest poster.
     pub thumbnail: Option<Thumbnail>,
+    /// The video's waveform index; `null` without audio, and until the audio is rendered.
+    #[serde(default)]
+    pub peaks_url: Option<String>,
 }
 
 /// The string-out to create.

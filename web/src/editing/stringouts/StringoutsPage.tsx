@@ -9,7 +9,6 @@ import type { Project, Stringout } from "../../api/types";
 import { ago } from "../../lib/format";
 import { useNow } from "../../lib/hooks";
 import { Link, navigate } from "../../lib/router";
-import { timecodeAt } from "../../playback/timecode";
 import { Field } from "../../ui/Field";
 import { FormDialog } from "../../ui/FormDialog";
 import { Icon } from "../../ui/Icon";
@@ -23,6 +22,7 @@ import { NameInput } from "./AddDialog";
 import { createStringout, useStringouts } from "./api";
 import { RenderChip } from "./RenderDialog";
 import { STRINGOUTS as S } from "./strings";
+import { durationLabel } from "./timeline";
 
 const PAGE_SIZE = 120;
 
@@ -116,7 +116,7 @@ function Tile({ stringout, project, now }: { stringout: Stringout; project: stri
           )}
           {item_count > 0 && (
             <span className="stringout-duration numeric">
-              {timecodeAt(stringout.duration_frames, stringout.frame_rate, null)}
+              {durationLabel(stringout, stringout.duration_frames)}
             </span>
           )}
         </span>

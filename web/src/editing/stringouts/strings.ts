@@ -24,7 +24,8 @@ export const STRINGOUTS = texts("STRINGOUTS", {
   added: (number: number, name: string) => `Added ${count(number, "item")} to ${name}.`,
   total: (number: number) => `It now has ${count(number, "item")}.`,
   leftOut: (number: number) => `${count(number, "file was", "files were")} left out.`,
-  onlyVideos: "Stills, audio files and videos that haven’t been analysed can’t be added.",
+  onlyVideos:
+    "Only analysed videos can be added. To use stills or voice-over, export the string-out and add them in your NLE.",
   oneProject: "A string-out belongs to one project. Select videos from a single project.",
   open: "Open",
   missing: "String-out not found",
@@ -61,6 +62,7 @@ export const STRINGOUTS = texts("STRINGOUTS", {
   trimOut: "Trim end to playhead",
   pointHint: "Type a timecode or an offset such as +10. ↑ and ↓ trim by one frame.",
   follow: "Follow newest version",
+  audioHint: "Plays the audio tracks chosen for the source video.",
   openSource: "Open source video",
   renameItem: "Rename item",
   remove: "Remove from string-out",

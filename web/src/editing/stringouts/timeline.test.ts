@@ -4,10 +4,12 @@ import { applyEdit, inverseOf, withNewIds, type Edit } from "./edits";
 import {
   carriedFrame,
   conformedFrames,
+  durationLabel,
   indexAt,
   offsetOf,
   placeComments,
   sourceFrame,
+  sourceView,
   type Timeline,
 } from "./timeline";
 
@@ -107,4 +109,19 @@ it("restores removed items, except for gaps", () => {
     ids: [1, 5],
     before: 6,
   });
+});
+
+it("places a waveform by time, whatever the source's frame rate", () => {
+  const view = (rate: number, from: number, to: number) =>
+    sourceView(source(40, 60, fps(rate)), fps(25), { from, to });
+  expect(view(25, 2, 10)).toEqual({ from: 42, to: 50 });
+  expect(view(50, 2, 10)).toEqual({ from: 44, to: 60 });
+  // An edge is being dragged outwards.
+  expect(view(10, -5, 51)).toEqual({ from: 38, to: 60.4 });
+});
+
+it("counts durations from zero, in the string-out's kind of timecode", () => {
+  const label = (start_timecode: string) =>
+    durationLabel({ frame_rate: fps(30_000, 1001), start_timecode }, 1800);
+  expect([label("01:00:00:00"), label("01:00:00;00")]).toEqual(["00:01:00:00", "00:01:00;02"]);
 });

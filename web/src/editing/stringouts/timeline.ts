@@ -1,6 +1,8 @@
 // Pure: maps between timeline frames and source frames. Must agree with `Conform` in the protocol crate.
 
 import type { FrameRate, Marker, Stringout, StringoutItem, StringoutSource } from "../../api/types";
+import { timecodeAt } from "../../playback/timecode";
+import type { View } from "../../playback/timeline/zoom";
 
 export type Timeline = Pick<Stringout, "items" | "frame_rate" | "duration_frames">;
 type SourceRange = Pick<StringoutSource, "in_frame" | "out_frame" | "frame_rate">;
@@ -29,6 +31,21 @@ export function offsetOf(source: SourceRange, rate: FrameRate, frame: number): n
   const [num, den] = ratio(source, rate);
   const offset = Number((BigInt(frame - source.in_frame) * den + num - 1n) / num);
   return clamp(offset, 0, conformedFrames(source, rate) - 1);
+}
+
+/** Converts offsets from the item's start to fractional source frames. They can lie outside the item. */
+export function sourceView(source: SourceRange, rate: FrameRate, { from, to }: View): View {
+  const [num, den] = ratio(source, rate);
+  const at = (offset: number): number => source.in_frame + (offset * Number(num)) / Number(den);
+  return { from: at(from), to: at(to) };
+}
+
+/** A duration as a timecode. It is drop-frame only if the string-out's timecode is. */
+export function durationLabel(
+  { frame_rate, start_timecode }: Pick<Stringout, "frame_rate" | "start_timecode">,
+  frames: number,
+): string {
+  return timecodeAt(frames, frame_rate, `00${start_timecode.slice(2)}`);
 }
 
 /** The first timeline frame after an item. */

@@ -119,7 +119,7 @@ export function useWorkspace(saved: Stringout) {
       setDialog(name);
     },
     focusPlayer: () => player.current?.focus({ preventScroll: true }),
-    label: (frame: number) => timecodeAt(frame, stringout.frame_rate, null),
+    label: (frame: number) => timecodeAt(frame, stringout.frame_rate, stringout.start_timecode),
     /** The source timecode of a frame of the current video, or its number if it has one. */
     sourceLabel(frame: number): string {
       if (!source || !video) return "";

@@ -150,7 +150,8 @@ export default {
     added: (number, name) => `${n(number, "Element", "Elemente")} zu ${name} hinzugefügt.`,
     leftOut: (number) => `${files(number)} ausgelassen.`,
     total: (number) => `Er enthält jetzt ${n(number, "Element", "Elemente")}.`,
-    onlyVideos: "Standbilder, Audiodateien und nicht analysierte Videos lassen sich nicht hinzufügen.",
+    onlyVideos:
+      "Nur analysierte Videos lassen sich hinzufügen. Exportieren Sie den String-out, um Standbilder oder Voice-over in Ihrem NLE zu ergänzen.",
     oneProject: "Ein String-out gehört zu einem Projekt. Wählen Sie Videos aus nur einem Projekt aus.",
     open: "Öffnen",
     missing: "String-out nicht gefunden",
@@ -190,6 +191,7 @@ export default {
     trimOut: "Ende bis zum Abspielkopf trimmen",
     pointHint: "Timecode oder Versatz wie +10 eingeben. ↑ und ↓ trimmen um einen Frame.",
     follow: "Neuester Version folgen",
+    audioHint: "Spielt die gewählten Audiospuren des Quellvideos.",
     openSource: "Quellvideo öffnen",
     renameItem: "Element umbenennen",
     remove: "Aus String-out entfernen",

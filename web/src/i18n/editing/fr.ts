@@ -153,7 +153,7 @@ export default {
     leftOut: (number) => `${n(number, "fichier ignoré", "fichiers ignorés")}.`,
     total: (number) => `Il contient maintenant ${n(number, "élément", "éléments")}.`,
     onlyVideos:
-      "Les images fixes, les fichiers audio et les vidéos non analysées ne peuvent pas être ajoutés.",
+      "Seules les vidéos analysées peuvent être ajoutées. Pour des images fixes ou une voix off, exportez le bout-à-bout et ajoutez-les dans votre logiciel de montage.",
     oneProject: "Un bout-à-bout appartient à un seul projet. Sélectionnez des vidéos d’un même projet.",
     open: "Ouvrir",
     missing: "Bout-à-bout introuvable",
@@ -191,6 +191,7 @@ export default {
     trimOut: "Raccourcir la fin jusqu’à la tête de lecture",
     pointHint: "Saisissez un timecode ou un décalage tel que +10. ↑ et ↓ ajustent d’une image.",
     follow: "Suivre la dernière version",
+    audioHint: "Lit les pistes audio choisies pour la vidéo source.",
     openSource: "Ouvrir la vidéo source",
     renameItem: "Renommer l’élément",
     remove: "Retirer du bout-à-bout",

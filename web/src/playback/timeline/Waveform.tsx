@@ -4,7 +4,7 @@ import { useEffect, useRef } from "react";
 import { useQuery } from "@tanstack/react-query";
 import { mediaUrl } from "../streaming/api";
 import type { FrameRate } from "../../api/types";
-import { fetchLevel, fetchWaveforms } from "./waveformApi";
+import { excerptOf, fetchLevel, fetchWaveforms } from "./waveformApi";
 import { levelFor, peaksPerPixel, perceived, sampleAt, type View } from "./zoom";
 
 interface WaveformProps {
@@ -19,9 +19,20 @@ interface WaveformProps {
   width: number;
   height: number;
   rate: FrameRate;
+  /** Loads only the part around `view`, instead of a whole zoom level. */
+  isExcerpt?: boolean;
 }
 
-export function Waveform({ url, track: name, privateId, view, width, height, rate }: WaveformProps) {
+export function Waveform({
+  url,
+  track: name,
+  privateId,
+  view,
+  width,
+  height,
+  rate,
+  isExcerpt,
+}: WaveformProps) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const { data: tracks } = useQuery({
     queryKey: ["peaks", url],
@@ -34,11 +45,13 @@ export function Waveform({ url, track: name, privateId, view, width, height, rat
     ? [sampleAt(view.from, rate, track.sample_rate), sampleAt(view.to, rate, track.sample_rate)]
     : [0, 0];
   const level = track ? levelFor(track.levels, to - from, width) : null;
+  const buckets = level && isExcerpt ? excerptOf(level, from, to) : { from: 0, to: level?.buckets ?? 0 };
+  const skipped = buckets.from * (level?.samples_per_bucket ?? 0);
   const { data } = useQuery({
-    queryKey: ["peaks", url, track?.track, level?.samples_per_bucket],
+    queryKey: ["peaks", url, track?.track, level?.samples_per_bucket, buckets],
     queryFn: async ({ signal }) =>
       track && level
-        ? fetchLevel({ ...track, url: await mediaUrl(track.url, privateId) }, level, signal)
+        ? fetchLevel({ ...track, url: await mediaUrl(track.url, privateId) }, level, buckets, signal)
         : new Int8Array(),
     enabled: level !== null,
     staleTime: Infinity,
@@ -52,7 +65,8 @@ export function Waveform({ url, track: name, privateId, view, width, height, rat
     const lines = Math.round(height * scale);
     canvas.current.width = pixels;
     canvas.current.height = lines;
-    const columns = peaksPerPixel(data, track.channels, level.samples_per_bucket, from, to, pixels);
+    const [first, last] = [from - skipped, to - skipped];
+    const columns = peaksPerPixel(data, track.channels, level.samples_per_bucket, first, last, pixels);
     context.fillStyle = getComputedStyle(canvas.current).color;
     for (let column = 0; column < pixels; column += 1) {
       const low = perceived(columns[column * 2] ?? 0);
@@ -60,6 +74,6 @@ export function Waveform({ url, track: name, privateId, view, width, height, rat
       const top = Math.round((1 - high) * (lines / 2));
       context.fillRect(column, top, 1, Math.max(1, Math.round((1 - low) * (lines / 2)) - top));
     }
-  }, [data, track, level, from, to, width, height]);
+  }, [data, track, level, from, to, skipped, width, height]);
   return <canvas ref={canvas} className="timeline-sound" style={{ height }} aria-hidden="true" />;
 }

@@ -13,6 +13,7 @@ use protocol::http::editing::stringout::{
 use protocol::http::problem::Problem;
 use protocol::id::{ProjectId, StringoutId, VideoId};
 use protocol::media::FrameRange;
+use protocol::media::probe::Probe;
 
 use super::{check_edits, edit, timeline};
 use crate::access::permissions::{Access, check_synced};
@@ -173,8 +174,14 @@ fn frames(
     check_synced(catalog, id)?;
     let source = Source::in_catalog(catalog, id)?;
     let Some(probe) = catalog.video(id).and_then(|video| footage_probe(video)) else {
+        let probe = catalog.video(id).and_then(|video| video.probe.as_deref());
+        let advice = if probe.is_some_and(Probe::is_audio) {
+            "Sync this audio file to a video, or export the string-out and add the file in your NLE."
+        } else {
+            "Export the string-out, and add this file in your NLE."
+        };
         return Err(invalid(format!(
-            "{:?} is a still image or an audio file. A string-out can only contain videos.",
+            "{:?} can't be added, because a string-out can only contain videos. {advice}",
             source.filename()
         )));
     };

@@ -10,7 +10,9 @@ use protocol::http::review::inbox::InboxItem;
 use protocol::http::review::review_link::SharedComment;
 use protocol::id::MarkerId;
 use protocol::media::FrameRange;
+use protocol::media::probe::{SourceTimecode, VideoTrack};
 use serde_json::{Value, json};
+use testkit::probe::{ProbeBuilder, stereo_track};
 
 use super::guests::Browser;
 use crate::tests::*;
@@ -94,6 +96,73 @@ async fn a_guests_comment_lands_on_the_source_frame() {
     for (comment, status) in [(comment.id, 201), (outside.id, 404)] {
         let path = format!("/notes/{comment}/comments");
         assert_eq!(guest.ask(Method::POST, &path, &reply).await.status, status);
+    }
+}
+
+#[tokio::test]
+async fn users_and_guests_see_the_timecode_of_the_exports() {
+    let node = Node::new().await;
+    let mut videos = Vec::new();
+    for (number, start) in [(1, "10:00:00;00"), (2, "10:00:00:00")] {
+        let builder = ProbeBuilder::new(1280, 720, 2000).frame_rate(30_000, 1001);
+        let mut probe = builder.build();
+        probe.timecode = Some(SourceTimecode {
+            text: start.to_owned(),
+            drop_frame: start.contains(';'),
+            source: "tmcd".to_owned(),
+        });
+        let (name, bytes) = (format!("{number}.mov"), start.as_bytes());
+        let (video, _) = fixture::probed_as(&node.catalog, number, &name, bytes, probe).await;
+        videos.push(json!({ "video": video }));
+    }
+    let create = async |path: &str, body: Value| -> Value {
+        let answer = node.json(Method::POST, path, &body.to_string()).await;
+        answer.json()
+    };
+    // The comments are in the first item, on timeline frames 1800 and 1801.
+    for (items, frame, start, position) in [
+        (&videos[..1], 1800, "01:00:00;00", "01:01:00;02"),
+        (&videos[..], 1801, "01:00:00:00", "01:01:00:01"),
+        (&videos[1..], 1800, "01:00:00:00", "01:01:00:00"),
+    ] {
+        let new = json!({ "name": "Selects", "items": items });
+        let stringout = create("/api/v1/stringouts", new).await;
+        assert_eq!(stringout["start_timecode"], start);
+        let id = stringout["id"].as_str().unwrap();
+        let link = create("/api/v1/shares", json!({ "stringouts": [id] })).await;
+        let guest = Browser::new(&node, &serde_json::from_value(link).unwrap());
+        let shown = guest.review().await.videos.remove(0);
+        assert_eq!(shown.timeline.unwrap().start_timecode.unwrap(), start);
+
+        let new = json!({ "in_frame": frame, "text": "Here", "name": "Guest" });
+        let path = format!("/videos/{id}/notes");
+        let comment: SharedComment = guest.ask(Method::POST, &path, &new).await.json();
+        let inbox: Page<InboxItem> = node.get("/api/v1/inbox").await.json();
+        let item = inbox.items.iter().find(|it| it.marker_id == comment.id);
+        assert_eq!(item.unwrap().stringout.as_ref().unwrap().timecode, position);
+        let path = format!("/api/v1/stringouts/{id}/export?format=edl");
+        let edl = String::from_utf8(node.get(&path).await.body.to_vec()).unwrap();
+        assert!(edl.contains(&format!("* LOC: {position}")), "{edl}");
+    }
+}
+
+#[tokio::test]
+async fn refusing_a_still_or_an_audio_file_says_what_to_do() {
+    let node = Node::new().await;
+    let still = ProbeBuilder::new(1280, 720, 1).container("png").build();
+    let track = stereo_track("aac", 2_000_000_000);
+    let mut audio = ProbeBuilder::new(1280, 720, 50).audio(track).build();
+    VideoTrack::PLACEHOLDER_CODEC.clone_into(&mut audio.video.codec);
+    for (number, name, probe, advice) in [
+        (1, "title.png", still, "add this file in your NLE"),
+        (2, "voice.m4a", audio, "Sync this audio file to a video"),
+    ] {
+        let bytes = name.as_bytes();
+        let (video, _) = fixture::probed_as(&node.catalog, number, name, bytes, probe).await;
+        let new = json!({ "name": "Selects", "items": [{ "video": video }] }).to_string();
+        let answer = node.json(Method::POST, "/api/v1/stringouts", &new).await;
+        answer.check_problem(422, "bad_stringout_item");
+        assert!(String::from_utf8_lossy(&answer.body).contains(advice));
     }
 }
 
@@ -185,6 +254,9 @@ async fn the_inbox_opens_the_version_that_the_guest_sees() {
         node.play(to).await;
         let new = json!({ "name": "Cut", "items": [{ "video": from, "follow_newest": true }] });
         let stringout = post("/stringouts", new).await;
+        let video: Value = node.get(&format!("/api/v1/videos/{from}")).await.json();
+        let source = &stringout["items"][0]["source"];
+        assert_eq!(source["peaks_url"], video["peaks_url"]);
         let link = match kind {
             "stringout" => json!({ "stringouts": [stringout["id"]] }),
             _ => json!({ "items": [{ kind: from }] }),

@@ -7,6 +7,7 @@ use protocol::http::editing::stringout::{
     StringoutRemoval,
 };
 use protocol::media::timecode::{Counting, Timecode};
+use protocol::subclip::Clock;
 use reqwest::Method;
 
 use super::selection::{Points, Selection};
@@ -139,10 +140,16 @@ impl ItemArgs {
 }
 
 pub(super) fn print(stringout: &Stringout) {
+    // Piped output keeps counting from zero, as released. Older nodes send no start timecode.
+    let clock = Clock::starting(stringout.frame_rate, &stringout.start_timecode).ok();
+    let clock = clock.filter(|_| table::is_terminal());
     let row = |(item, number): (&StringoutItem, usize)| {
         let mut row: [String; 8] = Default::default();
         row[0] = number.to_string();
-        row[1] = timecode(stringout, item.start_frame);
+        row[1] = match clock {
+            Some(clock) => clock.at(item.start_frame).to_string(),
+            None => timecode(stringout, item.start_frame),
+        };
         row[2] = item.duration_frames.to_string();
         let Some(source) = &item.source else {
             "(gap)".clone_into(&mut row[6]);

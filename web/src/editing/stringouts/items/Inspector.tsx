@@ -4,13 +4,19 @@ import { useState } from "react";
 import type { StringoutSource } from "../../../api/types";
 import { firstNumberOf, typedNumber } from "../../../playback/sequence/numbers";
 import { MARKS, PLAYER } from "../../../playback/strings";
-import { typedFrame } from "../../../playback/timecode";
+import { framesPerSecond, typedFrame } from "../../../playback/timecode";
 import { Icon, type IconName } from "../../../ui/Icon";
 import { NameField } from "../../../ui/NameField";
 import { trimLimits } from "../edits";
 import { STRINGOUTS as S } from "../strings";
 import { clamp } from "../timeline";
 import type { Edge, Workspace } from "../useWorkspace";
+import { SourceWaveform } from "./SourceWaveform";
+
+/** The waveform of an in or out point shows this much on each side of the cut. */
+const CUT_SECONDS = 2;
+/** It is stretched to the width of its field. */
+const CUT_WIDTH_PX = 180;
 
 export function Inspector({ workspace }: { workspace: Workspace }) {
   const { selection, can, engine, item } = workspace;
@@ -63,6 +69,7 @@ export function Inspector({ workspace }: { workspace: Workspace }) {
             <PointField workspace={workspace} source={source} edge="in" />
             <PointField workspace={workspace} source={source} edge="out" />
           </div>
+          <p className="stringout-audio hint">{source.peaks_url && S.audioHint}</p>
           <div className="composer-foot">
             <label className="check">
               <input
@@ -95,13 +102,15 @@ interface PointFieldProps {
   edge: Edge;
 }
 
-/** Shows the item's first or last source frame. */
+/** Shows the item's first or last source frame, and the audio around the cut. */
 function PointField({ workspace, source, edge }: PointFieldProps) {
   const { video, sourceLabel, can } = workspace;
   const [typed, setTyped] = useState<string | null>(null);
   const [isInvalid, setInvalid] = useState(false);
   const { frame, min, max } = trimLimits(source, edge);
   const first = firstNumberOf(video);
+  const cut = edge === "in" ? source.in_frame : source.out_frame;
+  const margin = CUT_SECONDS * framesPerSecond(source.frame_rate);
   const type = (text: string | null) => {
     setTyped(text);
     setInvalid(false);
@@ -145,6 +154,14 @@ function PointField({ workspace, source, edge }: PointFieldProps) {
           }}
         />
       </label>
+      <div className="stringout-cut" data-edge={source.peaks_url ? edge : undefined}>
+        <SourceWaveform
+          source={source}
+          isPrivate={workspace.stringout.private}
+          view={{ from: cut - margin, to: cut + margin }}
+          width={CUT_WIDTH_PX}
+        />
+      </div>
       {isInvalid && (
         <p className="bad" role="alert">
           {(first === undefined ? PLAYER : PLAYER.byNumber).limits(sourceLabel(min), sourceLabel(max))}

@@ -6,7 +6,7 @@ import { frameRate } from "../../../lib/format";
 import { TABS } from "../../../playback/video-page/strings";
 import { Icon } from "../../../ui/Icon";
 import { STRINGOUTS as S } from "../strings";
-import { clamp } from "../timeline";
+import { clamp, durationLabel } from "../timeline";
 import type { Workspace } from "../useWorkspace";
 import { startDrag } from "./drag";
 import { Thumbnail } from "./Thumbnail";
@@ -125,7 +125,7 @@ function Summary({ item, workspace }: { item: StringoutItem; workspace: Workspac
           {source?.name ?? S.gap}
         </span>
         <span className="stringout-facts numeric">
-          <span>{workspace.label(item.duration_frames)}</span>
+          <span>{durationLabel(workspace.stringout, item.duration_frames)}</span>
           {rate && rate !== frameRate(workspace.stringout.frame_rate) && <span>{S.fps(rate)}</span>}
           {source && source.versions > 1 && (
             <span>

@@ -1,19 +1,23 @@
 // The items on the timeline. Dragging an item moves it, and dragging an edge of the selected item trims it.
 
 import { memo, useRef, useState, type PointerEvent } from "react";
+import type { StringoutItem } from "../../../api/types";
 import { frameUnder, type View } from "../../../playback/timeline/zoom";
 import { framesIn, secondsOf } from "../player/capture";
 import { trimLimits } from "../edits";
 import { STRINGOUTS as S } from "../strings";
-import { clamp, endOf, indexAt } from "../timeline";
+import { clamp, endOf, indexAt, sourceView } from "../timeline";
 import type { Edge, Workspace } from "../useWorkspace";
 import { startDrag } from "./drag";
+import { SourceWaveform } from "./SourceWaveform";
 import { Thumbnail } from "./Thumbnail";
 
 /** Narrower items are merged into one block. */
 const BLOCK_MIN_PX = 4;
 /** Narrower items have no thumbnail, name or trim handles. */
 const DETAIL_MIN_PX = 28;
+/** Narrower items have no waveform, so the width of the timeline limits the number of requests. */
+const WAVEFORM_MIN_PX = 12;
 
 interface TrackProps {
   workspace: Workspace;
@@ -36,6 +40,13 @@ export const Track = memo(function Track({ workspace, view, width }: TrackProps)
   const place = (from: number, to: number) => ({ left: left(from), width: left(to) - left(from) });
   const frameAt = (x: number) =>
     frameUnder(view, x - (root.current?.getBoundingClientRect().left ?? 0), width);
+
+  const waveform = ({ source, start_frame }: StringoutItem, box: { left: number; width: number }) => {
+    if (!source || box.width < WAVEFORM_MIN_PX) return null;
+    const from = view.from + box.left / scale - start_frame;
+    const shown = sourceView(source, rate, { from, to: from + box.width / scale });
+    return <SourceWaveform source={source} isPrivate={stringout.private} view={shown} width={box.width} />;
+  };
 
   const startMove = (event: PointerEvent) => {
     // A finger scrubs here, and reorders in the list.
@@ -101,6 +112,7 @@ export const Track = memo(function Track({ workspace, view, width }: TrackProps)
             {each.source && <Thumbnail source={each.source} />}
           </>
         )}
+        {waveform(each, style)}
       </div>,
     );
   }
@@ -110,14 +122,13 @@ export const Track = memo(function Track({ workspace, view, width }: TrackProps)
     source && trim?.edge === edge ? framesIn(secondsOf(trim.by, source.frame_rate), rate) : 0;
   const hasHandles =
     can.edit && source && item && first === last && item.duration_frames * scale >= DETAIL_MIN_PX;
+  const selected = first && last && place(first.start_frame + shift("in"), endOf(last) + shift("out"));
   return (
     <div className="stringout-track" ref={root} data-dragging={slot !== null} onPointerDown={startMove}>
       {blocks}
-      {first && last && (
-        <div
-          className="stringout-selection"
-          style={place(first.start_frame + shift("in"), endOf(last) + shift("out"))}
-        >
+      {selected && (
+        <div className="stringout-selection" style={selected}>
+          {trim && item && waveform(item, selected)}
           {hasHandles &&
             (["in", "out"] as const).map((edge) => (
               <span key={edge} data-trim={edge} onPointerDown={(event) => startTrim(event, edge)} />

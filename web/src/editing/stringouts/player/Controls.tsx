@@ -10,7 +10,7 @@ import { Icon, type IconName } from "../../../ui/Icon";
 import { Menu } from "../../../ui/Menu";
 import type { StringoutAction } from "../keys";
 import { STRINGOUTS as S } from "../strings";
-import { clamp } from "../timeline";
+import { clamp, durationLabel } from "../timeline";
 import type { Workspace } from "../useWorkspace";
 import type { Transport } from "./useTransport";
 
@@ -50,13 +50,13 @@ export function Controls({ workspace, transport }: { workspace: Workspace; trans
             if (!open) workspace.focusPlayer();
           }}
           onGo={(text) => {
-            const to = typedFrame(text, frame, stringout.frame_rate, null, frames);
+            const to = typedFrame(text, frame, stringout.frame_rate, stringout.start_timecode, frames);
             if (to !== null) engine.seek(to);
             return to !== null;
           }}
         />
         <span className="player-duration hint" title={PLAYER.duration}>
-          / {label(frames)}
+          / {durationLabel(stringout, frames)}
         </span>
         <span className="player-frames hint">
           {source ? S.sourceAt(workspace.sourceLabel(engine.sourceFrame)) : S.gap}

@@ -104,7 +104,7 @@ export function Player({ workspace }: { workspace: Workspace }) {
             playable={frames}
             buffered={[]}
             rate={stringout.frame_rate}
-            startTimecode={null}
+            startTimecode={stringout.start_timecode}
             first={undefined}
             spritesUrl={null}
             peaksUrl={null}
