@@ -24,6 +24,27 @@ function disableBlur() {
   document.adoptedStyleSheets.push(sheet);
 }
 
+/** Logs an error if a dialog opens with a text field, and the focus is not in its form. Runs in the page. */
+function checkDialogFocus() {
+  const checked = new WeakSet();
+  const unchecked = () => [...document.querySelectorAll("dialog[open]")].filter((each) => !checked.has(each));
+  // A field that appears after the user has acted needn't take the focus.
+  for (const type of ["keydown", "pointerdown", "change"])
+    addEventListener(type, () => unchecked().map((dialog) => checked.add(dialog)), true);
+  new MutationObserver(async () => {
+    // Lets the dialog's own observer run first.
+    await Promise.resolve();
+    for (const dialog of unchecked()) {
+      const fields = [...dialog.querySelectorAll(":is(input, textarea):read-write")];
+      if (!fields.some((field) => field.checkVisibility())) continue;
+      checked.add(dialog);
+      const focused = document.activeElement;
+      if (!dialog.contains(focused) || !focused.matches(":read-write, select"))
+        console.error(`The dialog "${dialog.ariaLabel}" didn't focus its text field.`);
+    }
+  }).observe(document, { subtree: true, childList: true, attributeFilter: ["open"] });
+}
+
 async function attachLogs(nodes, testInfo) {
   if (testInfo.status === testInfo.expectedStatus) return;
   for (const node of nodes) {
@@ -82,6 +103,7 @@ export const test = base.extend({
   context: async ({ context, node, errors }, use) => {
     errors.watch(context);
     await context.addInitScript(disableBlur);
+    await context.addInitScript(checkDialogFocus);
     if (node.seed?.sessions) await context.addCookies([sessionCookie(node, node.seed.sessions.ana)]);
     await use(context);
   },
@@ -94,6 +116,7 @@ export const test = base.extend({
       contexts.push(context);
       errors.watch(context);
       await context.addInitScript(disableBlur);
+      await context.addInitScript(checkDialogFocus);
       if (session) await context.addCookies([sessionCookie(node, session)]);
       return context.newPage();
     });

@@ -5,6 +5,7 @@ import { Banner } from "../cluster/sites/Banner";
 import { usePath } from "../lib/router";
 import { runLatestAction } from "../ui/notify";
 import { Toasts } from "../ui/Toasts";
+import { TypeAhead } from "../ui/TypeAhead";
 import { PageDrop } from "../upload/PageDrop";
 import { useUploadSummary } from "../upload/summary";
 import { loadChunk, tab } from "./chunks";
@@ -16,7 +17,7 @@ import { hasPlayer, TopBar } from "./TopBar";
 const loadPalette = () => import("./command-palette/Palette");
 const Palette = lazyOverlay(loadPalette);
 const UploadPanel = lazyOverlay(() => import("../upload/UploadPanel"));
-/** The palette is loaded before it is opened, so that letters typed right after Ctrl K are not lost. */
+/** The palette is loaded before it is opened, so that it also opens while the node is down. */
 const LOAD_PALETTE_AFTER_MS = 3000;
 
 export function Shell({ children }: { children: ReactNode }) {
@@ -54,7 +55,7 @@ export function Shell({ children }: { children: ReactNode }) {
       <PageDrop />
       <ConnectionAlert />
       {paletteOpen && (
-        <Suspense fallback={null}>
+        <Suspense fallback={<TypeAhead onClose={() => setPaletteOpen(false)} />}>
           <Palette onClose={() => setPaletteOpen(false)} />
         </Suspense>
       )}

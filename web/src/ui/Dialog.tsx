@@ -1,7 +1,8 @@
 // A modal dialog. The browser's dialog element traps the focus and restores it.
 
 import "./styles/dialog.css";
-import { useLayoutEffect, useRef, type ReactNode } from "react";
+import type { ReactNode } from "react";
+import { useModal } from "./useModal";
 
 interface DialogProps {
   title: string;
@@ -11,14 +12,7 @@ interface DialogProps {
 }
 
 export function Dialog({ title, onClose, wide = false, children }: DialogProps) {
-  const dialog = useRef<HTMLDialogElement>(null);
-  useLayoutEffect(() => {
-    const element = dialog.current;
-    element?.showModal();
-    // A long dialog would open at its focused button.
-    element?.scrollTo(0, 0);
-    return () => element?.close();
-  }, []);
+  const dialog = useModal();
   return (
     <dialog
       ref={dialog}

@@ -1,7 +1,7 @@
 // The command palette: commands of the open page, other pages, and videos by name.
 
 import "./palette.css";
-import { useId, useLayoutEffect, useMemo, useRef, useState, type KeyboardEvent } from "react";
+import { useId, useLayoutEffect, useMemo, useState, type KeyboardEvent } from "react";
 import { useQuery } from "@tanstack/react-query";
 import { useMe, useProjects } from "../../access/api";
 import { canUpload } from "../../access/projectRole";
@@ -16,6 +16,7 @@ import { urlOf, DEFAULT_VIEW } from "../../library/search/viewUrl";
 import { PALETTE } from "./strings";
 import { STATUS_WORDS } from "../../ui/statusStrings";
 import { Icon, type IconName } from "../../ui/Icon";
+import { useModal } from "../../ui/useModal";
 import { commandsOfPage, type Command } from "./commands";
 import { matching } from "./match";
 import { withBase } from "../../lib/basePath";
@@ -61,7 +62,7 @@ const links = (me: Me | undefined, projects?: readonly Project[]): Entry[] => [
 const VIDEOS_MAX = 8;
 
 export default function Palette({ onClose }: { onClose: () => void }) {
-  const dialog = useRef<HTMLDialogElement>(null);
+  const dialog = useModal();
   const [text, setText] = useState("");
   const [active, setActive] = useState(0);
   const id = useId();
@@ -76,12 +77,6 @@ export default function Palette({ onClose }: { onClose: () => void }) {
     enabled: typed !== "",
     placeholderData: (old) => old,
   });
-
-  useLayoutEffect(() => {
-    const element = dialog.current;
-    element?.showModal();
-    return () => element?.close();
-  }, []);
 
   const entries = useMemo<Entry[]>(() => {
     const q = text.trim();
@@ -149,7 +144,6 @@ export default function Palette({ onClose }: { onClose: () => void }) {
           aria-label={PALETTE.title}
           aria-autocomplete="list"
           placeholder={PALETTE.placeholder}
-          autoFocus
           spellCheck="false"
           autoComplete="off"
           value={text}

@@ -1,6 +1,6 @@
 // The actions on one or more videos, for the selection bar and the context menu.
 
-import { lazy, Suspense, useEffect, useState } from "react";
+import { lazy, Suspense, useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { EXPORT_FORMATS, type ExportFormat, type Video } from "../../api/types";
@@ -15,6 +15,7 @@ import { STORAGE } from "../../storage/strings";
 import { useOriginalActions } from "../../storage/useOriginalActions";
 import type { IconName } from "../../ui/Icon";
 import { notify } from "../../ui/notify";
+import { TypeAhead } from "../../ui/TypeAhead";
 import { downloadArchive, originalUrl } from "../api";
 import {
   archiveName,
@@ -39,8 +40,7 @@ import { rate, STARS } from "../rating/rate";
 import { RATING } from "../rating/strings";
 import { LIBRARY } from "../strings";
 
-const loadLabels = () => import("../tags/LabelDialog");
-const LabelDialog = lazy(loadLabels);
+const LabelDialog = lazy(() => import("../tags/LabelDialog"));
 
 interface Choice {
   key: string;
@@ -89,9 +89,6 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
     hasArchived: originals.some(isArchived),
     omitsVersions: originals.some(({ versions }) => versions > 1),
   });
-
-  // Preloaded, so that text typed right after T goes into the dialog.
-  useEffect(() => void loadLabels().catch(() => undefined), []);
 
   const run = async (action: NonNullable<typeof busy>, work: () => Promise<string | null>) => {
     setBusy(action);
@@ -296,7 +293,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
         />
       )}
       {dialog === "labels" && (
-        <Suspense fallback={null}>
+        <Suspense fallback={<TypeAhead onClose={() => setDialog(null)} />}>
           <LabelDialog videos={videos} onClose={() => setDialog(null)} />
         </Suspense>
       )}
