@@ -38,6 +38,7 @@ test("drains a node with undo, and creates a join token", async ({ page, api }) 
   expect(await api.get(`/nodes/${NODE_NAME}`)).toMatchObject({ draining: true });
   await press(page, "Control+z");
   await expect(alerts(page).getByText("is draining")).toHaveCount(0);
+  await page.getByText("Add a node", { exact: true }).click();
   await button(page, "Create token").click();
   await expectText(page, /rmj-\w/);
 });

@@ -10,6 +10,7 @@ import { Icon } from "../ui/Icon";
 import { useUploadSummary } from "../upload/summary";
 import { ConnectionNote } from "./Connection";
 import { lazyOverlay } from "./lazyPage";
+import { mainPages } from "./mainPages";
 import { PageBarSlot } from "./pageBar";
 import { SHELL } from "./strings";
 import { useMedia } from "../lib/hooks";
@@ -18,14 +19,6 @@ import { ActionMenu } from "../ui/ActionMenu";
 
 const AccountMenu = lazyOverlay(() => import("../access/account/AccountMenu"));
 const UnreadCount = lazyOverlay(() => import("../review/inbox/UnreadCount"));
-
-const PAGES = [
-  ["/", "library"],
-  ["/subclips", "subclips"],
-  ["/stringouts", "stringouts"],
-  ["/jobs", "jobs"],
-  ["/nodes", "nodes"],
-] as const;
 
 /** Whether a page has a player, and puts its own controls into the top bar. */
 export const hasPlayer = (path: string): boolean => /^\/(videos|stringouts)\//.test(path);
@@ -67,7 +60,8 @@ export function TopBar({ path, onPalette }: { path: string; onPalette: () => voi
 }
 
 function Pages({ path }: { path: string }) {
-  const current = PAGES.find(([to]) => isCurrent(path, to));
+  const pages = mainPages(useMe().data, path);
+  const current = pages.find(([to]) => isCurrent(path, to));
   const text = current ? SHELL.pages[current[1]] : SHELL.menu;
   return useMedia("(max-width: 899px)") ? (
     <ActionMenu
@@ -75,10 +69,10 @@ function Pages({ path }: { path: string }) {
       text={text}
       icon="chevronDown"
       down
-      items={PAGES.map(([to, name]) => ({ key: to, name: SHELL.pages[name], run: () => navigate(to) }))}
+      items={pages.map(([to, name]) => ({ key: to, name: SHELL.pages[name], run: () => navigate(to) }))}
     />
   ) : (
-    PAGES.map(([to, name]) => (
+    pages.map(([to, name]) => (
       <Link key={to} to={to} aria-current={to === current?.[0] ? "page" : undefined}>
         {SHELL.pages[name]}
       </Link>

@@ -338,8 +338,8 @@ function AddNode({ site }: { site: string }) {
   const [write, token, start, apply] = ADD_NODE.steps;
   const role = "worker";
   return (
-    <section className="add-node" aria-labelledby="add-node-title">
-      <h2 id="add-node-title">{ADD_NODE.title}</h2>
+    <details className="add-node">
+      <summary>{ADD_NODE.title}</summary>
       <p className="hint">{ADD_NODE.hint}</p>
       <ol>
         <li>
@@ -360,6 +360,6 @@ function AddNode({ site }: { site: string }) {
         </li>
       </ol>
       <p className="hint">{ADD_NODE.after}</p>
-    </section>
+    </details>
   );
 }

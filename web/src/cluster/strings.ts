@@ -42,8 +42,10 @@ export const NODES = texts("NODES", {
   version: (version: string) => `version ${version}`,
   seen: (ago: string) => `last seen ${ago}`,
   jobs: "Jobs",
+  /** Light jobs need no slot, so there can be more jobs than slots. */
   slots: (jobs: number, cpu: number, gpu: number) =>
-    `${jobs} running · ${gpu > 0 ? `${cpu} CPU + ${gpu} GPU slots` : count(cpu, "slot")}`,
+    `${jobs} running · ${gpu > 0 ? `${cpu} CPU + ${gpu} GPU slots` : count(cpu, "slot")}` +
+    (jobs > cpu + gpu ? " (light jobs need none)" : ""),
   cpu: "CPU",
   cores: (percent: string, cores: number) => `${percent} of ${count(cores, "core")}`,
   memory: "Memory",

@@ -135,8 +135,8 @@ function Workers({ pool }: { pool: string }) {
 
 export function AddPool() {
   return (
-    <section className="add-node" aria-labelledby="add-pool-title">
-      <h2 id="add-pool-title">{P.add}</h2>
+    <details className="add-node">
+      <summary>{P.add}</summary>
       <p className="hint">{P.addHint}</p>
       <ol>
         <li>
@@ -148,6 +148,6 @@ export function AddPool() {
           <Snippet text="REELMESH_JOIN_TOKEN=… reelmesh work --exit-when-idle 2m" />
         </li>
       </ol>
-    </section>
+    </details>
   );
 }

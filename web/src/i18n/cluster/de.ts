@@ -38,7 +38,8 @@ export default {
     seen: (ago) => `zuletzt online: ${ago}`,
     jobs: "Jobs",
     slots: (jobs, cpu, gpu) =>
-      `${jobs} aktiv · ${gpu > 0 ? `Slots: ${cpu} CPU + ${gpu} GPU` : n(cpu, "Slot", "Slots")}`,
+      `${jobs} aktiv · ${gpu > 0 ? `Slots: ${cpu} CPU + ${gpu} GPU` : n(cpu, "Slot", "Slots")}` +
+      (jobs > cpu + gpu ? " (leichte Jobs brauchen keinen)" : ""),
     cpu: "CPU",
     cores: (percent, cores) => `${percent} von ${n(cores, "Kern", "Kernen")}`,
     memory: "Arbeitsspeicher",

@@ -38,7 +38,8 @@ export default {
     seen: (ago) => `dernier contact ${ago}`,
     jobs: "Tâches",
     slots: (jobs, cpu, gpu) =>
-      `${jobs} en cours · ${gpu > 0 ? `${n(cpu, "slot", "slots")} CPU + ${gpu} GPU` : n(cpu, "slot", "slots")}`,
+      `${jobs} en cours · ${gpu > 0 ? `${n(cpu, "slot", "slots")} CPU + ${gpu} GPU` : n(cpu, "slot", "slots")}` +
+      (jobs > cpu + gpu ? " (tâches légères hors slot)" : ""),
     cpu: "CPU",
     cores: (percent, cores) => `${percent} de ${n(cores, "cœur", "cœurs")}`,
     memory: "Mémoire",

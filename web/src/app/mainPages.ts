@@ -1,0 +1,20 @@
+// Pure: the pages in the main navigation, by the user's roles. The others can still be opened by URL.
+
+import { hasRole } from "../access/projectRole";
+import type { Me } from "../api/types";
+
+const PAGES = [
+  ["/", "library"],
+  ["/subclips", "subclips"],
+  ["/stringouts", "stringouts"],
+  ["/jobs", "jobs"],
+  ["/nodes", "nodes"],
+] as const;
+
+/** The page at `path` is always listed. */
+export function mainPages(me: Me | undefined, path: string): (typeof PAGES)[number][] {
+  const isAdmin = me?.is_admin || me?.has_people === false;
+  const isListed = (to: string) =>
+    to === "/nodes" ? isAdmin : to !== "/jobs" || isAdmin || (me && hasRole(me, "manager"));
+  return PAGES.filter(([to]) => to === path || isListed(to));
+}
