@@ -73,6 +73,8 @@ test(
 
     await recording("T02.WAV").click();
     await expect(heading(page, "T02.WAV")).toBeVisible();
+    await expect(page.locator(".audio-stage canvas")).toBeVisible();
+    await expect(button(page, "Draw")).toHaveCount(0);
     await page.getByRole("tab", { name: "Info" }).click();
     await expectText(page.getByRole("region", { name: "Videos with this audio" }), videos.take1.filename);
     await expectAccessible(page);

@@ -190,6 +190,27 @@ test("solos and mutes audio tracks", { tag: "@long" }, async ({ page, videos }) 
   await pollVideo(page, "muted").toBe(false);
 });
 
+test("a video opened by URL has its controls, and Info folds storage away", async ({ page, videos }) => {
+  await page.goto(`/videos/${videos.main.id}`);
+  await expect(button(page, /^Quality/)).toBeVisible();
+  await expectText(page, /^1 of \d+$/);
+  await press(page, "a");
+  await expect(button(page, "Right only")).toBeVisible();
+
+  await page.getByRole("tab", { name: "Subclips" }).click();
+  await press(page, "i");
+  await expect(page.getByLabel("Render mode")).toHaveCount(0);
+  await page.getByRole("checkbox", { name: "Render" }).check();
+  await expect(page.getByLabel("Render mode")).toBeVisible();
+
+  await page.getByRole("tab", { name: "Info" }).click();
+  await expect(page.locator(".info-more .chip-warn")).toHaveText("Only 1 copy");
+  await expect(page.getByRole("group", { name: "Rating" })).toHaveCount(1);
+  await expect(page.getByText("BLAKE3")).toHaveCount(0);
+  await page.getByText("Storage and jobs").click();
+  await expectText(page, "BLAKE3");
+});
+
 test("changes the audio track that plays by default", async ({ page, api, videos, errors }) => {
   // The player can still request the replaced generation.
   errors.allow(/404.*\/hls\//);

@@ -156,6 +156,7 @@ test.describe("a lazy video", () => {
       await pollVideo(page, "videoHeight").toBe(180);
 
       await page.getByRole("tab", { name: "Info" }).click();
+      await page.getByText("Storage and jobs").click();
       const marked = page.getByRole("listitem").filter({ hasText: "rendered when watched" });
       await expect(marked).toHaveText([/^180p/, /^144p/]);
       const reloaded = page.waitForRequest(/master\.m3u8$/);

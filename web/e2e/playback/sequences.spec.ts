@@ -231,7 +231,7 @@ test("a review file can be updated when a field changes", { tag: "@long" }, asyn
 });
 
 inEachLayout(() => {
-  test("an editor changes the colour space and the fields", async ({ page, api, node }) => {
+  test("an editor changes the colour space and the fields", async ({ page, api, node, errors }) => {
     const { id } = await uploadShot({ page, api, node });
     await showVideo(page, { id });
     await page.getByRole("tab", { name: "Info" }).click();
@@ -255,5 +255,11 @@ inEachLayout(() => {
       fields: { artist: markup },
       sequence: { settings: { colour_space: "acescct", frame_rate: null } },
     });
+
+    errors.allow(/404.*replaced-frames/);
+    const checked = page.waitForResponse(/replaced-frames/);
+    await page.getByText("Storage and jobs").click();
+    await checked;
+    await expect(page.getByText("Download replaced frames")).toHaveCount(0);
   });
 });

@@ -92,12 +92,16 @@ test.describe("with users", () => {
       await chooseFromMenu(page, "More actions", "Upload new version");
       await (await chooser).setFiles(await makeVideo(`${node.folder}/graded.mov`, { seconds: 1 }));
       await expectText(page, "graded.mov is now a new version of A003_C012.mov.");
+      await expect(button(page, "Version 2 of 2")).toBeVisible();
 
+      // The page stays on a version that has a draft comment.
+      await page.locator("#comment").fill("Too dark");
       const file = await makeVideo(`${node.folder}/mixed.mov`, { seconds: 2 });
       await dropFiles(page, [["mixed.mov", readFileSync(file)]]);
       await button(page.getByRole("dialog"), "Add as new version").click();
       await expectText(page, "mixed.mov is now a new version of graded.mov.");
-      await expect(button(page, "Version 1 of 3")).toBeVisible();
+      await expect(button(page, "Version 2 of 3")).toBeVisible();
+      await expect(page.locator("#comment")).toHaveValue("Too dark");
     },
   );
 });

@@ -17,6 +17,8 @@ test("archives an original, plays the video, restores it, and adds a policy", as
   await poll(() => api.list("/originals/archives")).toMatchObject([{ name: "nas", is_available: true }]);
 
   await openVideo(page, videos.main);
+  await page.getByRole("tab", { name: "Info" }).click();
+  await page.getByText("Storage and jobs").click();
   await open("Archive");
   await expectText(dialog, /^1 file .* will be archived/);
   await expectAccessible(page);

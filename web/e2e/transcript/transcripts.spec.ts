@@ -77,9 +77,10 @@ test("from a dropped subtitle file to a sentence in a shared string-out", async 
     errors.allow(/409/);
     await button(page, "Subtitles: Off").click();
     await page.getByRole("menuitemradio", { name: "English" }).click();
-    expect((await page.locator(".player-row").boundingBox())?.height, "one line of controls").toBeLessThan(
-      60,
-    );
+    for (const width of [1280, 1440]) {
+      await page.setViewportSize({ width, height: 900 });
+      expect((await page.locator(".player-row").boundingBox())?.height, "one line").toBeLessThan(60);
+    }
     await text.getByText("lighthouse").click();
     await expect(text.locator("[aria-current]")).toContainText("lighthouse");
     await button(page, "Correct").click();
@@ -103,6 +104,11 @@ test("from a dropped subtitle file to a sentence in a shared string-out", async 
     await text.getByText("lighthouse").click();
     await expectFrame(page, 75);
     await expect(subtitles(page)).toHaveText(CORRECTED);
+    const [cue, timeline] = [
+      await subtitles(page).boundingBox(),
+      await page.locator(".timeline").boundingBox(),
+    ];
+    expect(timeline.y - cue.y - cue.height, "the gap above the timeline").toBeGreaterThan(20);
   });
 
   await test.step("selected text becomes a subclip and an item", async () => {

@@ -41,7 +41,7 @@ export function SubclipForm({ filename, frames, editor, player, label }: Subclip
     setBusy(true);
     // At once, so that no key is lost while the node answers.
     player.current?.focus();
-    const error = await editor.saveClip(range, { name: name.trim(), mode, render });
+    const error = await editor.saveClip(range, { name: name.trim(), mode: render ? mode : "smart", render });
     setBusy(false);
     setProblem(error);
     if (error === null) setTyped(null);
@@ -82,18 +82,6 @@ export function SubclipForm({ filename, frames, editor, player, label }: Subclip
         </button>
       </div>
       <div className="composer-foot">
-        <Select
-          aria-label={MARKS.mode}
-          value={mode}
-          disabled={!range}
-          onChange={(event) => setMode(event.target.value as ClipMode)}
-        >
-          {Object.entries(MARKS.modes).map(([value, text]) => (
-            <option key={value} value={value}>
-              {text}
-            </option>
-          ))}
-        </Select>
         <label className="check">
           <input
             type="checkbox"
@@ -103,6 +91,20 @@ export function SubclipForm({ filename, frames, editor, player, label }: Subclip
           />
           {MARKS.render}
         </label>
+        {render && (
+          <Select
+            aria-label={MARKS.mode}
+            value={mode}
+            disabled={!range}
+            onChange={(event) => setMode(event.target.value as ClipMode)}
+          >
+            {Object.entries(MARKS.modes).map(([value, text]) => (
+              <option key={value} value={value}>
+                {text}
+              </option>
+            ))}
+          </Select>
+        )}
       </div>
       {problem && (
         <p className="bad" role="alert">

@@ -136,6 +136,7 @@ export default {
   },
   FACTS: {
     title: "Originaldatei",
+    storageAndJobs: "Speicher und Jobs",
     resolution: "Auflösung",
     rate: "Framerate",
     duration: "Dauer",

@@ -137,6 +137,7 @@ export default {
   },
   FACTS: {
     title: "Fichier original",
+    storageAndJobs: "Stockage et tâches",
     resolution: "Résolution",
     rate: "Cadence",
     duration: "Durée",

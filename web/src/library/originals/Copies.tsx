@@ -19,21 +19,28 @@ const TONES: Record<SafetyState, Tone> = {
   lost: "bad",
 };
 
+/** Nothing if the original has its configured copies, or is on external storage. */
+export function SafetyWarning({ video: { original } }: { video: Video }) {
+  if (!original) return null;
+  return original.state === "safe" && !original.shortfall ? null : <SafetyStatus original={original} />;
+}
+
+function SafetyStatus({ original: { state, shortfall } }: { original: NonNullable<Video["original"]> }) {
+  if (state === "external") return null;
+  return (
+    <Chip tone={shortfall ? "warn" : TONES[state]} icon={state === "safe" && !shortfall ? "check" : "alert"}>
+      {shortfall ? COPIES.onlyCopies(shortfall.copies) : O.states[state]}
+    </Chip>
+  );
+}
+
 export function Copies({ video: { id, original, copies } }: { video: Video }) {
   useQuery({ ...videoQuery(id), refetchInterval: POLL_MS });
   return (
     <>
       {original && original.state !== "external" && (
         <>
-          {original.shortfall ? (
-            <Chip tone="warn" icon="alert">
-              {COPIES.onlyCopies(original.shortfall.copies)}
-            </Chip>
-          ) : (
-            <Chip tone={TONES[original.state]} icon={original.state === "safe" ? "check" : "alert"}>
-              {O.states[original.state]}
-            </Chip>
-          )}
+          <SafetyStatus original={original} />
           <p className="hint">{original.detail}</p>
         </>
       )}

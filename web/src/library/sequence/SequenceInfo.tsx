@@ -5,11 +5,10 @@ import { useQueryClient } from "@tanstack/react-query";
 import { usePermissions } from "../../access/permissions";
 import { changeVideo } from "../../api/events";
 import type { Body, Sequence, SequenceSettings, Video } from "../../api/types";
-import { useChange } from "../../api/useChange";
 import { useLutName } from "../../editing/luts/api";
 import { frameRate } from "../../lib/format";
 import { rangeText } from "../../playback/sequence/numbers";
-import { downloadReplacedFrames, saveSettings, useFrameStatus } from "./api";
+import { saveSettings, useFrameStatus } from "./api";
 import { SettingsForm } from "./SettingsForm";
 import { COLOUR_SPACES, SEQUENCE as S, viewName } from "./strings";
 
@@ -19,7 +18,6 @@ const LISTED_MAX = 30;
 export function SequenceInfo({ video, sequence }: { video: Video; sequence: Sequence }) {
   const client = useQueryClient();
   const can = usePermissions([video.project]);
-  const { busy, run } = useChange();
   const [isEditing, setEditing] = useState(false);
   const button = useRef<HTMLButtonElement>(null);
   const facts = useFacts(video, sequence);
@@ -59,16 +57,6 @@ export function SequenceInfo({ video, sequence }: { video: Video; sequence: Sequ
           onClick={() => setEditing(!isEditing)}
         >
           {S.change}
-        </button>
-      )}
-      {can.originals && !video.in_place && (
-        <button
-          className="button button-small"
-          type="button"
-          disabled={busy}
-          onClick={() => void run(() => downloadReplacedFrames(video.id))}
-        >
-          {S.downloadReplaced}
         </button>
       )}
       {isEditing && (

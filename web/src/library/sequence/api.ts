@@ -1,7 +1,7 @@
 // Requests for the settings and frames of image sequences.
 
 import { useQuery } from "@tanstack/react-query";
-import { BASE, encode, request } from "../../api/client";
+import { encode, request } from "../../api/client";
 import type { FrameStatus, SequenceSettings, Video } from "../../api/types";
 import { useVideo } from "../useVideo";
 
@@ -22,13 +22,6 @@ export function useFrameStatus(id: string): FrameStatus | undefined {
 
 export function saveSettings(video: string, body: SequenceSettings) {
   return request<Video>("PUT", `/videos/${encode(video)}/sequence`, { body });
-}
-
-/** Checks first, so that the user gets a message instead of a failed download if no frames were replaced. */
-export async function downloadReplacedFrames(video: string) {
-  const path = `/videos/${encode(video)}/replaced-frames`;
-  await request<void>("GET", path, { query: { check: true } });
-  Object.assign(document.createElement("a"), { href: `${BASE}${path}`, download: "" }).click();
 }
 
 const defaultsPath = (project: string) => `/projects/${encode(project)}/sequence-settings`;

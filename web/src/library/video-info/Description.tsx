@@ -8,6 +8,7 @@ import { encode, request } from "../../api/client";
 import { changeVideo } from "../../api/events";
 import type { Video } from "../../api/types";
 import { readDraft, saveDraftText } from "../../lib/drafts";
+import { useMedia } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
 import Stars from "../rating/Stars";
 import { DESCRIPTION as D } from "./descriptionStrings";
@@ -17,11 +18,13 @@ const LENGTH_MAX = 2000;
 
 export function Description({ video }: { video: Video }) {
   const canEdit = useHasLevel(video.project, "editor") && !video.waiting_to_sync;
-  if (!canEdit && !video.description) return <Stars video={video} />;
+  // In a wider window, the top bar has them.
+  const stars = !useMedia("(min-width: 1200px)") && <Stars video={video} />;
+  if (!canEdit && !video.description) return stars;
   return (
     <div className="description">
       <h2>{D.title}</h2>
-      <Stars video={video} />
+      {stars}
       {canEdit ? <Field video={video} /> : <p>{video.description}</p>}
     </div>
   );

@@ -1,4 +1,4 @@
-// What is known of the original: format, colour, sound, size, copies and place on its card.
+// What is known of the original: format, colour, audio, subtitles, size, copies and place on its card.
 
 import { useState, type ReactNode } from "react";
 import { useProbe } from "./useProbe";
@@ -58,11 +58,34 @@ export function Facts({ video }: { video: Video }) {
           )),
     ]);
   }
+  const subtitles = probe?.subtitles?.map(({ label, language, codec }, index) => {
+    const text = `${AUDIO_CHOICE.track(index + 1)}: ${[label, language, codec].filter(Boolean).join(", ")}`;
+    return <div key={text}>{text}</div>;
+  });
+  if (subtitles?.length) facts.push([PLAYER.subtitles, subtitles]);
   facts.push([F.added, <Added key="added" time={video.created_at} />]);
   const [files, size] = [filesOf(video), totalBytes(video)];
   facts.push([F.size, `${bytes(size)} · ${F.bytes(size)}`]);
   if (files.length > 1)
     facts.push([F.files, <Files key="files" files={files} isCold={Boolean(video.archive?.is_cold)} />]);
+  if ((video.cards ?? []).length > 0) {
+    const places = video.cards.map((place) => (
+      <OnCard key={`${place.card}/${place.path}`} video={video} place={place} />
+    ));
+    facts.push([CARD.title, places]);
+  }
+  if (video.in_place) facts.push([F.storage, <OnStorage key="storage" place={video.in_place} />]);
+  return (
+    <section className="facts" aria-label={F.title}>
+      <h2>{F.title}</h2>
+      <FactList facts={facts} />
+    </section>
+  );
+}
+
+/** The renditions, and the copies and hash of the original. */
+export function StorageFacts({ video }: { video: Video }) {
+  const facts: [string, ReactNode][] = [];
   if (video.renditions.length > 0 && !video.is_still) {
     facts.push([
       F.renditions,
@@ -83,27 +106,25 @@ export function Facts({ video }: { video: Video }) {
   }
   if (video.copies.length > 0 || (video.original && video.original.state !== "external"))
     facts.push([F.copies, <Copies key="copies" video={video} />]);
-  if ((video.cards ?? []).length > 0) {
-    const places = video.cards.map((place) => (
-      <OnCard key={`${place.card}/${place.path}`} video={video} place={place} />
-    ));
-    facts.push([CARD.title, places]);
-  }
-  if (video.in_place) facts.push([F.storage, <OnStorage key="storage" place={video.in_place} />]);
   if (video.blake3 !== null)
-    facts.push([files.length > 1 ? F.firstHash : "BLAKE3", <Hash key="hash" hash={video.blake3} />]);
+    facts.push([filesOf(video).length > 1 ? F.firstHash : "BLAKE3", <Hash key="hash" hash={video.blake3} />]);
   return (
-    <section className="facts" aria-label={F.title}>
-      <h2>{F.title}</h2>
-      <dl className="numeric">
-        {facts.map(([name, value]) => (
-          <div key={name}>
-            <dt>{name}</dt>
-            <dd>{value}</dd>
-          </div>
-        ))}
-      </dl>
-    </section>
+    <div className="facts">
+      <FactList facts={facts} />
+    </div>
+  );
+}
+
+function FactList({ facts }: { facts: readonly [string, ReactNode][] }) {
+  return (
+    <dl className="numeric">
+      {facts.map(([name, value]) => (
+        <div key={name}>
+          <dt>{name}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
   );
 }
 

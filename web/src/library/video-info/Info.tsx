@@ -1,6 +1,6 @@
-// The tab with the rating, description, tags and bins, the facts of the original, and the jobs of the video.
+// The tab with the rating, description, tags and bins, fields and the facts of the original. Storage and jobs are folded.
 
-import { lazy, Suspense, useState } from "react";
+import { lazy, Suspense, useState, type SyntheticEvent } from "react";
 import type { Job, Video } from "../../api/types";
 import { useJobs } from "../../render/queries";
 import { JobRow } from "../../render/JobRow";
@@ -13,8 +13,12 @@ import { Section as Grade } from "../../editing/grades/Section";
 import { Section as StorageInfo } from "../../storage/Section";
 import { Icon } from "../../ui/Icon";
 import { useHasLevel } from "../../access/projectRole";
-import { Facts } from "./Facts";
-import { FailureNote } from "../../playback/video-page/Stage";
+import { TypeAhead } from "../../ui/TypeAhead";
+import { SafetyWarning } from "../originals/Copies";
+import { ReplacedFrames } from "../sequence/ReplacedFrames";
+import { Facts, StorageFacts } from "./Facts";
+import { FACTS } from "./factStrings";
+import FailureNote from "../../playback/video-page/FailureNote";
 import { WhoSees } from "../../access/projects/VideoAccess";
 import { plainRemarks } from "../warnings";
 import { Fields } from "../fields/Fields";
@@ -41,17 +45,43 @@ export default function Info({ video }: { video: Video }) {
       )}
       <Description video={video} />
       <Labels video={video} />
+      <Fields video={video} />
       {video.sequence && <SequenceInfo video={video} sequence={video.sequence} />}
       <Facts video={video} />
-      <FirstFrame video={video} />
-      <Grade video={video} />
-      <StorageInfo video={video} />
       <AudioPlayback video={video} />
-      <Fields video={video} />
       {video.video_codec !== "image" && <SyncedSound video={video} />}
+      <Grade video={video} />
+      <FirstFrame video={video} />
       <WhoSees video={video} />
-      <Jobs video={video} />
+      <StorageAndJobs video={video} />
     </div>
+  );
+}
+
+/** It lasts from one video to the next. */
+let wasOpen = false;
+
+/** Its requests are made only while it is open. */
+function StorageAndJobs({ video }: { video: Video }) {
+  const [isOpen, setOpen] = useState(wasOpen);
+  const onToggle = ({ currentTarget }: SyntheticEvent<HTMLDetailsElement>) => {
+    wasOpen = currentTarget.open;
+    setOpen(wasOpen);
+  };
+  return (
+    <details className="info-more" open={isOpen} onToggle={onToggle}>
+      <summary>
+        {FACTS.storageAndJobs} {!isOpen && <SafetyWarning video={video} />}
+      </summary>
+      {isOpen && (
+        <div className="info">
+          <StorageFacts video={video} />
+          {video.sequence && !video.in_place && <ReplacedFrames video={video} />}
+          <StorageInfo video={video} />
+          <Jobs video={video} />
+        </div>
+      )}
+    </details>
   );
 }
 
@@ -90,7 +120,7 @@ function Labels({ video }: { video: Video }) {
         </button>
       )}
       {dialogOpen && (
-        <Suspense fallback={null}>
+        <Suspense fallback={<TypeAhead onClose={() => setDialogOpen(false)} />}>
           <LabelDialog videos={[video]} onClose={() => setDialogOpen(false)} />
         </Suspense>
       )}
@@ -115,7 +145,7 @@ function Jobs({ video }: { video: Video }) {
       </h2>
       {open.length > 0 && <JobList jobs={open} />}
       {done.length > 0 && (
-        <details open={open.length === 0 && done.length <= 6}>
+        <details>
           <summary>{VIDEO.finishedJobs(done.length)}</summary>
           <JobList jobs={done} />
         </details>

@@ -23,6 +23,7 @@ export const FACTS = texts("FACTS", {
   size: "Size",
   files: "Files",
   firstHash: "BLAKE3 (first file)",
+  storageAndJobs: "Storage and jobs",
   renditions: "Renditions",
   onDemand: "rendered when watched",
   copies: "Stored on",

@@ -1,33 +1,23 @@
 // The audio tracks below the timeline, each with solo, mute and its waveform, and the left and right solo.
 
 import "./tracks.css";
-import { useEffect, type PointerEvent } from "react";
-import type { FrameRate } from "../../api/types";
+import { useEffect } from "react";
 import { useCommands } from "../../app/command-palette/commands";
 import { TRACKS } from "../strings";
-import { frameUnder, type View } from "../timeline/zoom";
+import { SoloChannels } from "./SoloChannels";
 import { TRACK_LIST } from "./strings";
 import { useMixParts } from "./useMixParts";
 import type { Tracks } from "./useTracks";
-import { Waveform } from "../timeline/Waveform";
+import { TrackWaveform, type TrackWaveformProps } from "./TrackWaveform";
 
 const WAVEFORM_PX = 26;
 
-interface TrackListProps {
+interface TrackListProps extends Omit<TrackWaveformProps, "track" | "height"> {
   id: string;
   tracks: Tracks;
-  /** What the timeline shows, and its width in pixels. */
-  view: View;
-  width: number;
-  frame: number;
-  rate: FrameRate;
-  peaksUrl: string | null;
-  /** The id of a private video, otherwise `null`. */
-  privateId: string | null;
-  onSeek: (frame: number) => void;
 }
 
-export default function TrackList({ id, tracks, view, width, frame, rate, ...props }: TrackListProps) {
+export default function TrackList({ id, tracks, ...waveform }: TrackListProps) {
   const { all, switches, heard, toggle, channel, setChannel, setParts } = tracks;
   const parts = useMixParts(tracks.videoId, all);
   useEffect(() => setParts(parts), [parts, setParts]);
@@ -41,11 +31,6 @@ export default function TrackList({ id, tracks, view, width, frame, rate, ...pro
       { name: TRACK_LIST.mute(name), run: () => toggle("muted", index) },
     ]),
   );
-  const seek = (event: PointerEvent<HTMLElement>) => {
-    const area = event.currentTarget.getBoundingClientRect();
-    props.onSeek(frameUnder(view, event.clientX - area.left, area.width));
-  };
-  const playhead = (frame + 0.5 - view.from) / (view.to - view.from);
   return (
     <ul className="tracks" id={id} aria-label={TRACKS.label}>
       {shown.map(({ index, name, folder }) => (
@@ -71,22 +56,7 @@ export default function TrackList({ id, tracks, view, width, frame, rate, ...pro
           >
             {TRACK_LIST.muteSign}
           </button>
-          <span className="track-sound" style={{ height: WAVEFORM_PX }} onPointerDown={seek}>
-            {props.peaksUrl && width > 0 && (
-              <Waveform
-                url={props.peaksUrl}
-                track={folder}
-                privateId={props.privateId}
-                view={view}
-                width={width}
-                height={WAVEFORM_PX}
-                rate={rate}
-              />
-            )}
-            {playhead >= 0 && playhead <= 1 && (
-              <span className="track-now" style={{ left: `${playhead * 100}%` }} />
-            )}
-          </span>
+          <TrackWaveform {...waveform} track={folder} height={WAVEFORM_PX} />
         </li>
       ))}
       <li className="track-channels">
@@ -101,6 +71,7 @@ export default function TrackList({ id, tracks, view, width, frame, rate, ...pro
             {name}
           </button>
         ))}
+        <SoloChannels id={tracks.videoId} />
       </li>
     </ul>
   );

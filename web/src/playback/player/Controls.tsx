@@ -238,12 +238,8 @@ function StreamMenus({ playback: { stream, speed, changeSpeed } }: { playback: P
         options={SPEEDS.map((value) => ({ value: value as number, name: `${value}×` }))}
         onChoose={changeSpeed}
       />
-      {stream.levels.length === 0 ? (
-        <span className="control control-text control-wait" aria-hidden="true">
-          <Icon name="gear" />
-          <span>{PLAYER.auto}</span>
-        </span>
-      ) : (
+      {/* Any use of the menu loads the levels. Native HLS has none. */}
+      {("MediaSource" in window || "ManagedMediaSource" in window) && (
         <Menu
           icon="gear"
           label={PLAYER.quality}

@@ -26,6 +26,7 @@ const HeldMarks = lazy(() => loadHeld().then(({ Marks }) => ({ default: Marks })
 const HeldNotice = lazy(() => loadHeld().then(({ Notice }) => ({ default: Notice })));
 const FrameInspector = lazy(() => import("../inspect/FrameInspector"));
 const TrackList = lazy(() => import("../audio/TrackList"));
+const AudioStage = lazy(() => import("../audio/AudioStage"));
 const loadSubtitles = () => import("../../transcript/subtitles/Subtitles");
 const SubtitleLayer = lazy(() => loadSubtitles().then(({ SubtitleLayer }) => ({ default: SubtitleLayer })));
 const SubtitleMenu = lazy(() => loadSubtitles().then(({ SubtitleMenu }) => ({ default: SubtitleMenu })));
@@ -108,6 +109,14 @@ export function Player(props: PlayerProps) {
   );
   const revision = props.transcriptsRevision;
   const subtitles: SubtitleSource | null = revision ? { of: "videos", id: props.id, revision } : null;
+  const waveform = {
+    ...shown,
+    frame: state.frame,
+    rate: props.rate,
+    peaksUrl: props.peaksUrl,
+    privateId: props.stream.privateId,
+    onSeek: playback.seek,
+  };
   const quality = stream.levels.find(({ index }) => index === stream.active)?.name;
   return (
     <div
@@ -132,6 +141,11 @@ export function Player(props: PlayerProps) {
           onDoubleClick={fullscreen.toggle}
         />
         {!state.started && thumbnails.length > 0 && <Poster thumbnails={thumbnails} />}
+        {editor.isAudio && (
+          <Suspense fallback={null}>
+            <AudioStage {...waveform} />
+          </Suspense>
+        )}
         {look.look && (
           <LookLayer
             video={playback.video}
@@ -253,22 +267,13 @@ export function Player(props: PlayerProps) {
                 editor.showComment(id);
                 playback.show(in_frame);
               }}
-              onView={playback.tracksOpen ? showView : undefined}
+              onView={playback.tracksOpen || editor.isAudio ? showView : undefined}
             />
           </AfterPoster>
         </div>
         {playback.tracksOpen && (
           <Suspense fallback={null}>
-            <TrackList
-              id={trackList}
-              tracks={playback.tracks}
-              {...shown}
-              frame={state.frame}
-              rate={props.rate}
-              peaksUrl={props.peaksUrl}
-              privateId={props.stream.privateId}
-              onSeek={playback.seek}
-            />
+            <TrackList id={trackList} tracks={playback.tracks} {...waveform} />
           </Suspense>
         )}
         <div className="player-rows">

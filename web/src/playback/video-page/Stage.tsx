@@ -1,9 +1,7 @@
 // The player, or a poster with the status until the video is playable.
 
 import { lazy, Suspense, useEffect, type RefObject } from "react";
-import { useHasLevel } from "../../access/projectRole";
 import type { Video } from "../../api/types";
-import { useJobs, useRetryJobs } from "../../render/queries";
 import { waitingText } from "../../render/waiting";
 import { Poster } from "../../library/video-list/Poster";
 import { ProgressBar } from "../../ui/ProgressBar";
@@ -16,11 +14,11 @@ import { Player, type PlayerHandle } from "../player/Player";
 import { sourceOf } from "../streaming/source";
 import type { Editor } from "./useEditor";
 import { VIDEO } from "./strings";
-import { Icon } from "../../ui/Icon";
 import { receiverOf } from "./useEarlyRender";
 import { largeImage } from "../still/image";
 
 const Still = lazy(() => import("../still/Still"));
+const FailureNote = lazy(() => import("./FailureNote"));
 
 interface StageProps {
   video: Video;
@@ -61,7 +59,7 @@ export function Stage({ video, editor, player, onOpen }: StageProps) {
         height={height ?? 9}
         thumbnails={video.thumbnails}
         hasAudio={video.audio_tracks.length > 0}
-        spritesUrl={video.sprites_url}
+        spritesUrl={editor.isAudio ? null : video.sprites_url}
         peaksUrl={video.peaks_url}
         transcriptsRevision={video.transcripts_revision}
         onOpen={onOpen}
@@ -73,7 +71,9 @@ export function Stage({ video, editor, player, onOpen }: StageProps) {
       <div className="stage-wait-picture">
         <Poster video={video} sizes="(max-width: 1200px) 100vw, 1160px" eager />
       </div>
-      {video.status === "failed" ? <FailureNote video={video} /> : <PendingNote video={video} />}
+      <Suspense fallback={null}>
+        {video.status === "failed" ? <FailureNote video={video} /> : <PendingNote video={video} />}
+      </Suspense>
     </div>
   );
 }
@@ -98,44 +98,6 @@ function PendingNote({ video }: { video: Video }) {
       {video.status !== "probing" && !isEmpty && (
         <ProgressBar permille={video.progress_permille} label={VIDEO.progress} />
       )}
-    </div>
-  );
-}
-
-export function FailureNote({ video }: { video: Video }) {
-  const jobs = useJobs({ video: video.id });
-  const retry = useRetryJobs();
-  const canRetry = useHasLevel(video.project, "editor");
-  const failed = (jobs.data?.pages.flatMap((page) => page.items) ?? []).filter(
-    ({ state }) => state === "failed",
-  );
-  const { error } = video;
-  return (
-    <div className="stage-note stage-note-bad" role="alert">
-      <Icon name="alert" />
-      <p className="stage-note-title">{error?.message ?? VIDEO.renderFailed}</p>
-      {error?.detail && (
-        <details>
-          <summary>{VIDEO.technicalDetails}</summary>
-          <pre tabIndex={0}>{error.detail}</pre>
-        </details>
-      )}
-      {error?.retryable ? (
-        canRetry && (
-          <button
-            className="button"
-            type="button"
-            disabled={failed.length === 0 || retry.isPending}
-            onClick={() => retry.mutate(failed.map(({ id }) => id))}
-          >
-            <Icon name="retry" />
-            {retry.isPending ? VIDEO.retrying : VIDEO.retry}
-          </button>
-        )
-      ) : (
-        <p className="hint">{VIDEO.notRetryable}</p>
-      )}
-      {retry.isError && <p className="bad">{retry.error.message}</p>}
     </div>
   );
 }

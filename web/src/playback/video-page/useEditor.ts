@@ -45,6 +45,8 @@ export interface Editor {
   can: Permissions;
   /** Whether the video is a still image, whose comments have no timecode. */
   isStill: boolean;
+  /** Whether it is an audio file, which has no image to draw on. */
+  isAudio: boolean;
   /** The number of the frame at index 0, which is 0 unless the video is a sequence. */
   first: number;
   tab: Tab;
@@ -143,6 +145,7 @@ export function useEditor(video: Video): Editor {
   return {
     can,
     isStill: video.is_still,
+    isAudio: video.video_codec === "none",
     first,
     tab,
     showTab,

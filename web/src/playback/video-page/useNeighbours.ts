@@ -5,7 +5,6 @@ import { useQueryClient } from "@tanstack/react-query";
 import { firstGap } from "../../api/pagination";
 import { useVideos } from "../../api/queries";
 import type { Video } from "../../api/types";
-import { firstInteraction } from "../../lib/firstInteraction";
 import { navigate, openedFrom } from "../../lib/router";
 import { useDeletedIds } from "../../lib/undoableDelete";
 import { parseView, type View } from "../../library/search/viewUrl";
@@ -36,12 +35,9 @@ export function useNeighbours(id: string): Walk {
     return rest;
   });
   const [isDirect] = useState(() => openedFrom() === null);
-  const [isNeeded, setNeeded] = useState(!isDirect);
-  // The first load of a page stays as light as it can be.
-  useEffect(() => void firstInteraction().then(() => setNeeded(true)), []);
   // This video stays in the walk although it was just deleted.
   const others = useMemo(() => new Set([...hidden].filter((each) => each !== id)), [hidden, id]);
-  const list = useVideos(filter, others, isNeeded);
+  const list = useVideos(filter, others);
   const { items: videos, total, load, isFetching } = list;
   const pages = list.data?.pages.length ?? 0;
   const index = videos.findIndex((video) => video?.id === id);

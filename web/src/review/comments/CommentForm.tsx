@@ -17,7 +17,8 @@ import { useWriter } from "./useWriter";
 
 interface CommentFormProps {
   video: string;
-  editor: Pick<Editor, "playhead" | "marks" | "asked" | "drawing" | "first" | "isStill" | "addMarker">;
+  editor: Pick<Editor, "playhead" | "marks" | "asked" | "drawing" | "first" | "isStill" | "addMarker"> &
+    Partial<Pick<Editor, "isAudio">>;
   player: RefObject<Pick<PlayerHandle, "show" | "pause" | "focus"> | null>;
   label: (frame: number) => string;
 }
@@ -165,18 +166,20 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
             </label>
           ))}
         </fieldset>
-        <button
-          className="button button-small button-quiet"
-          type="button"
-          aria-pressed={drawing.range !== null}
-          onClick={() => {
-            player.current?.show(range.in);
-            drawing.begin(range);
-          }}
-        >
-          <Icon name="draw" />
-          {M.draw}
-        </button>
+        {!editor.isAudio && (
+          <button
+            className="button button-small button-quiet"
+            type="button"
+            aria-pressed={drawing.range !== null}
+            onClick={() => {
+              player.current?.show(range.in);
+              drawing.begin(range);
+            }}
+          >
+            <Icon name="draw" />
+            {M.draw}
+          </button>
+        )}
       </div>
       <div className="composer-foot">
         <label className="check">

@@ -2,6 +2,8 @@
 
 import type { QueryClient } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
+import { routePath } from "../../lib/basePath";
+import { readDraft } from "../../lib/drafts";
 import { notify } from "../../ui/notify";
 import { fileProjects } from "../../upload/project";
 import { addFiles, sessions } from "../../upload/queue/queue";
@@ -34,7 +36,14 @@ export function stackWhenUploaded(client: QueryClient, video: Video, key: string
     }
     if (session && session.phase !== "done") return;
     clearInterval(timer);
-    if (session?.videoId)
-      void stackOnLatest(client, video.id, { id: session.videoId, filename: session.filename });
+    if (!session?.videoId) return;
+    const uploaded = { id: session.videoId, filename: session.filename };
+    void stackOnLatest(client, video.id, uploaded, () => isIdleOn(video));
   }, POLL_MS);
+}
+
+/** Whether the video's page is open, and the user isn't writing a comment, typing, drawing or in a dialog. */
+function isIdleOn({ id }: Video): boolean {
+  const isBusy = document.querySelector(":read-write:focus, dialog[open], .stage-tools") !== null;
+  return routePath() === `/videos/${id}` && !isBusy && !readDraft(id).texts["comment"];
 }

@@ -2,6 +2,7 @@
 
 import type { QueryClient } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
+import { navigate } from "../../lib/router";
 import { notify } from "../../ui/notify";
 import { SHELL } from "../../app/strings";
 import { VERSIONS as V } from "./strings";
@@ -46,15 +47,16 @@ export function stack(client: QueryClient, older: Named, newer: Named) {
   });
 }
 
-/** Makes an uploaded video the latest version of `video`. */
-export function stackOnLatest(client: QueryClient, video: string, uploaded: Named) {
+/** Makes an uploaded video the latest version of `video`, and opens it if `canLeave` then allows that. */
+export function stackOnLatest(client: QueryClient, video: string, uploaded: Named, canLeave: () => boolean) {
   return run(client, async () => {
     const latest = (await fetchVersions(video)).versions.findLast((each) => each.video !== uploaded.id);
     if (!latest) return;
     await addVersion(latest.video, uploaded.id);
-    notify(V.stacked(uploaded.filename, latest.filename), {
-      link: { name: V.open, to: `/videos/${uploaded.id}` },
-    });
+    const [message, to] = [V.stacked(uploaded.filename, latest.filename), `/videos/${uploaded.id}`];
+    if (!canLeave()) return notify(message, { link: { name: V.open, to } });
+    navigate(to, { replace: true });
+    notify(message);
   });
 }
 
