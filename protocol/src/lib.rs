@@ -13,6 +13,7 @@
 // `#[derive(Record)]` refers to this crate by its name.
 extern crate self as protocol;
 
+pub use name::natural_cmp;
 pub use record_derive::Record;
 
 pub mod id;

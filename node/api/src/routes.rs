@@ -133,6 +133,8 @@ fn videos() -> Vec<Route> {
         route!(video::one, On(Video, Permission::Watch), Safe),
         route!(video::change, On(Video, Permission::Edit), Keyed),
         route!(fields::change, On(Video, Permission::Edit), Keyed),
+        route!(fields::list_fields, CheckedByHandler, Safe),
+        route!(fields::change_fields, CheckedByHandler, Keyed),
         route!(field_import::import_fields, CheckedByHandler, REPEATABLE).body_limit(one_step::LIST_MAX_BYTES),
         route!(video::remove, On(Video, Permission::Edit), Keyed),
         route!(users::of_video, On(Video, Permission::Watch), Safe),

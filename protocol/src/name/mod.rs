@@ -4,6 +4,7 @@
 //! are the same name (Unicode Standard Annex 15), so names are compared in NFC but stored
 //! unchanged.
 
+mod natural;
 mod portable;
 
 use std::borrow::Cow;
@@ -11,6 +12,7 @@ use std::path::{Path, PathBuf};
 
 use unicode_normalization::{UnicodeNormalization, is_nfc};
 
+pub use natural::{natural_cmp, natural_key};
 pub use portable::{numbered, portable, portable_name};
 
 use crate::id::BlobHash;
@@ -43,7 +45,7 @@ pub fn called<T>(mut items: Vec<T>, name: &str, name_of: impl Fn(&T) -> &str) ->
     items
 }
 
-/// Normalises and case-folds a name for searching and sorting.
+/// Normalises and case-folds a name for comparing and searching.
 ///
 /// Names that [`str::to_lowercase`] makes equal are equal here too.
 pub fn folded(name: &str) -> String {

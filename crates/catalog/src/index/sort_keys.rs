@@ -1,11 +1,22 @@
-//! Pure: the numbers by which lists of videos are sorted.
+//! Pure: the derived values by which lists of videos are sorted and filtered.
 
+use protocol::http::library::video::MediaKind;
 use protocol::subclip::Clock;
 use protocol::time::Timestamp;
 
 use crate::library::video::Video;
 
 impl Video {
+    pub fn media_kind(&self) -> MediaKind {
+        match self.probe.as_deref() {
+            _ if self.is_document() => MediaKind::Document,
+            _ if self.sequence().is_some() => MediaKind::Sequence,
+            Some(probe) if probe.is_audio() => MediaKind::Audio,
+            Some(probe) if probe.is_still() => MediaKind::Still,
+            _ => MediaKind::Video,
+        }
+    }
+
     /// The start timecode in milliseconds since 00:00:00:00, so that different frame rates can be
     /// compared. It is zero for a video without a timecode.
     pub fn timecode_ms(&self) -> u32 {

@@ -12,22 +12,26 @@ use catalog::render::job::Phase;
 use catalog::review::ReviewCommand;
 use catalog::review::comment::{CreateComment, CreateMarker};
 use proptest::prelude::*;
+use protocol::http::library::video::MediaKind;
 use protocol::id::{ProjectId, VideoId};
 use protocol::marker::Colour;
-use protocol::media::probe::SourceTimecode;
+use protocol::media::probe::{SourceTimecode, VideoTrack};
 use protocol::media::{FrameRange, FrameRate};
-use protocol::name::{fold_for_search, folded};
+use protocol::name::{fold_for_search, natural_key};
 use testkit::world::{
     World, add, at_ms, bin_id, comment_id, complete, finish_probe, marker_id, node, probe, video_id,
 };
 
-const NAMES: [&str; 6] = [
+const NAMES: [&str; 9] = [
     "b.mp4",
     "A.mov",
     "a.mov",
     "Ärger.mkv",
     "a\u{308}rger 2.mkv",
     "zz.mp4",
+    "b10.mp4",
+    "b9.mp4",
+    "B09.mp4",
 ];
 
 /// Completes the probe of a video; some share a frame rate, some a duration.
@@ -142,7 +146,7 @@ fn expected(world: &World, query: &VideoQuery) -> Vec<VideoId> {
             videos.sort_by_key(|video| (video.created_at, video.id));
         }
         VideoOrder::Filename | VideoOrder::FilenameDescending => {
-            videos.sort_by_key(|video| (folded(&video.filename), video.id));
+            videos.sort_by_key(|video| (natural_key(&video.filename), video.created_at, video.id));
         }
         VideoOrder::Timecode | VideoOrder::TimecodeDescending => {
             let start = |video: &Video| Some(video.probe.as_ref()?.timecode.clone()?.text);
@@ -315,6 +319,49 @@ proptest! {
             let still_there = world.catalog.video(id).is_some();
             prop_assert!(!still_there || once.contains(&id), "hidden");
         }
+    }
+}
+
+#[test]
+fn names_sort_naturally_and_then_by_time() {
+    let mut world = library(&[]);
+    let names = ["reel10", "reel2", "Reel02", "reel1"];
+    for (number, name) in (0_u8..).zip(names) {
+        add(&mut world, number.into(), name, 0);
+    }
+    add(&mut world, 9, "reel100", 1);
+    add(&mut world, 8, "reel100", 2);
+    let mut query = VideoQuery {
+        order: VideoOrder::Filename,
+        limit: 1,
+        ..VideoQuery::default()
+    };
+    let all = [3, 1, 2, 0, 9, 8].map(video_id);
+    assert_eq!(walk(&mut world, &query, |_| ()), all);
+    // An older node's cursor has no time, and its video may be gone.
+    for (key, number, start) in [("reel2", 1, 2), ("reel100", 9, 5), ("reel100", 77, 4)] {
+        let (key, id) = (key.to_owned(), video_id(number));
+        query.after = Some(VideoCursor { key, id });
+        assert_eq!(walk(&mut world, &query, |_| ()), all[start..]);
+    }
+}
+
+#[test]
+fn videos_are_filtered_by_kind() {
+    let mut world = library(&[1; 3]);
+    let (mut audio, mut still) = (probe(160, 90, 50, true), probe(1280, 720, 1, false));
+    VideoTrack::PLACEHOLDER_CODEC.clone_into(&mut audio.video.codec);
+    "png".clone_into(&mut still.container);
+    for (number, found) in [(1, audio), (2, still)] {
+        complete(&mut world, number);
+        finish_probe(&mut world, number, found);
+    }
+    for (number, kind) in (0..).zip([MediaKind::Video, MediaKind::Audio, MediaKind::Still]) {
+        let query = VideoQuery {
+            kind: Some(kind),
+            ..VideoQuery::default()
+        };
+        assert_eq!(walk(&mut world, &query, |_| ()), [video_id(number)]);
     }
 }
 

@@ -11,6 +11,7 @@ use protocol::http::access::api_token::{
     ApiToken, ChangeApiToken, CreateApiToken, NewApiToken, ReplaceSecret, TokenAccess,
 };
 use protocol::http::problem::Problem;
+use protocol::name::natural_key;
 use protocol::time::Span;
 use tracing::warn;
 
@@ -134,7 +135,7 @@ pub(crate) async fn list(
         });
         tokens.collect()
     });
-    items.sort_by(|a, b| a.name.cmp(&b.name));
+    items.sort_by_cached_key(|token| (natural_key(&token.name), token.created_at));
     let total = u64::try_from(items.len()).unwrap_or(u64::MAX);
     Ok(axum::Json(Page {
         items,

@@ -19,7 +19,7 @@ use protocol::http::access::users::{
 };
 use protocol::http::problem::Problem;
 use protocol::id::{GroupId, ProjectId, UserId, VideoId};
-use protocol::name::folded;
+use protocol::name::natural_key;
 use protocol::role::AccessLevel;
 
 use super::permissions::Access;
@@ -62,7 +62,7 @@ fn described(
         })
     };
     let mut members: Vec<MemberBody> = project.members.iter().filter_map(member).collect();
-    members.sort_by_cached_key(|member| folded(&member.name));
+    members.sort_by_cached_key(|member| natural_key(&member.name));
     Project {
         id: project.id,
         name: project.name.clone(),
@@ -127,7 +127,7 @@ pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
             .filter_map(|project| shown(catalog, &access, project))
             .collect()
     });
-    items.sort_by_cached_key(|project| folded(&project.name));
+    items.sort_by_cached_key(|project| (natural_key(&project.name), project.created_at));
     axum::Json(Page {
         total: items.len() as u64,
         items,

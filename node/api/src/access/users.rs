@@ -9,7 +9,7 @@ use protocol::http::Page;
 use protocol::http::access::users::{Group, GroupContent, Invitation, NewUser, User, UserChange};
 use protocol::http::problem::Problem;
 use protocol::id::{GroupId, UserId, VideoId};
-use protocol::name::folded;
+use protocol::name::natural_key;
 use protocol::time::{Span, Timestamp};
 
 use super::authenticate::{API_INVITATION, INVITATION};
@@ -52,7 +52,7 @@ pub(crate) async fn list(State(api): State<Api>) -> axum::Json<Page<User>> {
     let mut items: Vec<User> = api
         .catalog
         .read(|catalog| catalog.users().map(shown).collect());
-    items.sort_by_cached_key(|user| folded(&user.name));
+    items.sort_by_cached_key(|user| natural_key(&user.name));
     axum::Json(Page {
         total: items.len() as u64,
         items,
@@ -71,7 +71,9 @@ pub(crate) async fn of_video(
 ) -> Result<axum::Json<Page<User>>, Error> {
     let found = api.catalog.read(|catalog| {
         let video = catalog.video(id)?;
-        let users = catalog.users_in_project(video.project).into_iter();
+        let mut users = catalog.users_in_project(video.project);
+        users.sort_by_cached_key(|user| (natural_key(user.shown()), user.created_at));
+        let users = users.into_iter();
         Some(users.map(shown).collect::<Vec<_>>())
     });
     let items = found.ok_or_else(|| Error::video_not_found(id))?;
@@ -224,7 +226,7 @@ pub(crate) async fn groups(State(api): State<Api>) -> axum::Json<Page<Group>> {
         .catalog
         .read(|catalog| catalog.groups().map(shown_group).collect::<Vec<_>>());
     let mut items = groups;
-    items.sort_by_cached_key(|group| folded(&group.name));
+    items.sort_by_cached_key(|group| natural_key(&group.name));
     axum::Json(Page {
         total: items.len() as u64,
         items,

@@ -53,7 +53,8 @@ pub(crate) async fn list(
 
 pub(crate) fn all(api: &Api) -> Presets {
     let items: Vec<Preset> = api.catalog.read(|catalog| {
-        let all = catalog.presets();
+        let mut all = catalog.presets();
+        all.sort_by(|one, other| protocol::natural_cmp(&one.name, &other.name));
         all.iter().map(|preset| shown(catalog, preset)).collect()
     });
     let total = items.len() as u64;
@@ -181,10 +182,11 @@ pub(crate) struct LutUploadQuery {
 #[utoipa::path(get, path = "/api/v1/luts", tag = "presets",
     responses((status = 200, body = Vec<Lut>)))]
 pub(crate) async fn luts(State(api): State<Api>) -> axum::Json<Vec<Lut>> {
-    let luts = api.catalog.read(|catalog| {
+    let mut luts: Vec<Lut> = api.catalog.read(|catalog| {
         let luts = catalog.luts();
         luts.filter_map(|(hash, _)| known(catalog, *hash)).collect()
     });
+    luts.sort_by(|one, other| protocol::natural_cmp(&one.name, &other.name));
     axum::Json(luts)
 }
 

@@ -113,7 +113,7 @@ pub(crate) async fn list(State(api): State<Api>, access: Access) -> axum::Json<P
         let seen = catalog.rules().filter(|rule| sees(&access, rule.project));
         seen.map(|rule| shown(catalog, rule, &made)).collect()
     });
-    items.sort_by_cached_key(|rule| protocol::name::fold_for_search(&rule.name));
+    items.sort_by_cached_key(|rule| protocol::name::natural_key(&rule.name));
     axum::Json(Page {
         total: items.len() as u64,
         items,

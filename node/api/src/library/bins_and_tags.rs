@@ -20,7 +20,7 @@ use protocol::http::review::{
     RateCount, SiteCount, SkippedVideos, Tag,
 };
 use protocol::id::{BinId, ProjectId, VideoId};
-use protocol::name::folded;
+use protocol::name::natural_key;
 
 use crate::access::permissions::{Access, check_synced};
 use crate::error::Error;
@@ -41,11 +41,11 @@ const NAMES_MAX: usize = 200;
 pub(crate) async fn facets(State(api): State<Api>, access: Access) -> axum::Json<Facets> {
     axum::Json(api.catalog.read(|catalog| {
         let scope = catalog.scope(catalog.visible(&access.0).as_ref());
-        let tags = (catalog.tags(&scope).into_iter()).map(|(name, videos)| Tag {
+        let tags = by_name(catalog.tags(&scope)).map(|(name, videos)| Tag {
             name: name.to_owned(),
             videos,
         });
-        let sites = (catalog.sites(&scope).into_iter()).map(|(name, videos)| SiteCount {
+        let sites = by_name(catalog.sites(&scope)).map(|(name, videos)| SiteCount {
             name: name.to_owned(),
             videos,
         });
@@ -53,7 +53,9 @@ pub(crate) async fn facets(State(api): State<Api>, access: Access) -> axum::Json
         let counts = catalog.counts_of_bins();
         let count = |bin: BinId| counts.get(&bin).copied().unwrap_or(0);
         let mut bins: Vec<Bin> = bins.map(|bin| view::bin(bin, count(bin.id))).collect();
-        bins.sort_by_cached_key(|bin| folded(&bin.name));
+        bins.sort_by_cached_key(|bin| (natural_key(&bin.name), bin.created_at));
+        let mut cards = catalog.newest_cards(CARDS_MAX);
+        cards.sort_by_cached_key(|card| (natural_key(&card.name), card.created_at));
         let [hdr, sdr] = catalog.dynamic_ranges(&scope);
         Facets {
             tags: tags.collect(),
@@ -62,7 +64,7 @@ pub(crate) async fn facets(State(api): State<Api>, access: Access) -> axum::Json
                 .map(|(frame_rate, videos)| RateCount { frame_rate, videos })
                 .collect(),
             sites: sites.collect(),
-            cards: (catalog.newest_cards(CARDS_MAX).into_iter())
+            cards: (cards.into_iter())
                 .map(|card| CardCount {
                     id: card.id,
                     name: card.name.clone(),
@@ -82,8 +84,13 @@ pub(crate) async fn facets(State(api): State<Api>, access: Access) -> axum::Json
     }))
 }
 
+fn by_name(mut counts: Vec<(&str, u64)>) -> impl Iterator<Item = (&str, u64)> {
+    counts.sort_by_cached_key(|(name, _)| natural_key(name));
+    counts.into_iter()
+}
+
 fn counted(names: Vec<(&str, u64)>) -> Vec<NameCount> {
-    let names = names.into_iter().take(NAMES_MAX);
+    let names = by_name(names).take(NAMES_MAX);
     let counted = names.map(|(name, videos)| NameCount {
         name: name.to_owned(),
         videos,

@@ -4,20 +4,96 @@ use std::collections::BTreeMap;
 
 use axum::extract::{FromRequestParts, State};
 use axum::http::{Uri, request};
+use axum::response::Response;
 use catalog::access::caller::Caller;
 use catalog::library::fields::ChangeFields;
 use protocol::fields::{self, Changes, FIELDS_PER_VIDEO_MAX, Fields};
 use protocol::format_level::FormatLevel;
-use protocol::http::library::video::Video;
+use protocol::http::Page;
+use protocol::http::library::video::{FieldChanges, FieldValues, Video};
 use protocol::http::problem::Problem;
+use protocol::http::review::SkippedVideos;
 use protocol::id::VideoId;
+use protocol::name::natural_key;
 use serde::de::DeserializeOwned;
 
+use super::bins_and_tags::skip_hidden;
 use super::video::shown;
+use crate::access::permissions::Access;
 use crate::cluster::format_level::require_level;
 use crate::error::{Error, sentence};
 use crate::server::extract::{Id, Json, Query};
 use crate::state::Api;
+
+/// Maximum number of listed fields, and of values for each.
+const LISTED_MAX: usize = 200;
+/// Maximum number of videos in one change. Their ids fit into a request body.
+const VIDEOS_MAX: usize = 10_000;
+/// Maximum size of the changes, summed over all videos, because each gets its own copy.
+const CHANGES_MAX_BYTES: usize = 32 << 20;
+
+/// List the fields that videos have
+///
+/// Returns up to 200 fields by name.
+#[utoipa::path(get, path = "/api/v1/fields", tag = "videos",
+    responses((status = 200, body = Page<FieldValues>)))]
+pub(crate) async fn list_fields(
+    State(api): State<Api>,
+    access: Access,
+) -> axum::Json<Page<FieldValues>> {
+    let mut items: Vec<FieldValues> = api.catalog.read(|catalog| {
+        let scope = catalog.scope(catalog.visible(&access.0).as_ref());
+        let found = catalog.field_values(&scope, LISTED_MAX).into_iter();
+        let found = found.map(|(name, values)| FieldValues {
+            name: name.to_owned(),
+            values: values.into_iter().map(str::to_owned).collect(),
+        });
+        found.collect()
+    });
+    items.sort_by_cached_key(|field| natural_key(&field.name));
+    for field in &mut items {
+        field.values.sort_by_cached_key(|value| natural_key(value));
+    }
+    axum::Json(Page::of_all(items))
+}
+
+/// Change the fields of several videos at once
+///
+/// Fields that aren't listed stay unchanged. If one video can't be changed, none is.
+#[utoipa::path(patch, path = "/api/v1/fields", tag = "videos", request_body = FieldChanges,
+    responses((status = 200, body = SkippedVideos, description = "Some videos were skipped"), (status = 204), (status = 403, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+pub(crate) async fn change_fields(
+    State(api): State<Api>,
+    caller: Caller,
+    access: Access,
+    Json(request): Json<FieldChanges>,
+) -> Result<Response, Error> {
+    let (mut videos, changes) = (request.videos, request.fields);
+    require_level(&api, FormatLevel::has_video_fields, "Changing fields")?;
+    if videos.len() > 1 {
+        let action = "Changing the fields of several videos";
+        require_level(&api, FormatLevel::has_transactions, action)?;
+    }
+    let size_bytes: usize = changes.values().flatten().map(String::len).sum();
+    if videos.len() > VIDEOS_MAX || size_bytes.saturating_mul(videos.len()) > CHANGES_MAX_BYTES {
+        let detail = format!(
+            "The change is too large. Select at most {VIDEOS_MAX} videos, or change fewer fields at once."
+        );
+        return Err(Error::bad_request("limit_exceeded", detail));
+    }
+    check(&Fields::new(), &changes)?;
+    let response = skip_hidden(&api, &access, &mut videos)?;
+    for id in &videos {
+        let video = api.catalog.read(|catalog| catalog.video(*id).cloned());
+        video.map_or(Ok(()), |video| check(&video.fields, &changes))?;
+    }
+    let commands = videos.into_iter().map(|video| {
+        let changes = changes.clone();
+        ChangeFields { video, changes }.into()
+    });
+    api.catalog.propose_all(caller, commands.collect()).await?;
+    Ok(response)
+}
 
 /// Change the fields of a video
 ///

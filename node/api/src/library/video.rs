@@ -26,7 +26,7 @@ use node_base::runtime::blocking;
 use node_transcripts::Search;
 use protocol::format_level::FormatLevel;
 use protocol::http::Page;
-use protocol::http::library::video::{Video, VideoChange, VideoStatus};
+use protocol::http::library::video::{MediaKind, Video, VideoChange, VideoStatus};
 use protocol::http::problem::Problem;
 use protocol::id::{BinId, BlobHash, CardId, ProjectId, VideoId};
 use protocol::media::FrameRate;
@@ -62,6 +62,8 @@ const TEXT_MAX: usize = upload::NAME_BYTES_MAX;
 pub(crate) struct List {
     /// Only videos with this status.
     status: Option<VideoStatus>,
+    /// Only items of this kind.
+    kind: Option<MediaKind>,
     /// Search terms in any order, ignoring case and accents. Each term must match the video's file
     /// name, one of its tags, bins, cards, subclips, markers or comments, its camera or reel,
     /// its description, the value of one of its fields, or its recording date, such as `2026-12-20`.
@@ -123,6 +125,7 @@ pub(crate) struct List {
     /// `created_at`, `filename`, `duration`, `size`, `timecode` or `recorded_at`, with a leading
     /// `-` for descending order; the default is `-created_at`. A video without a recording time
     /// sorts by the time when it was added, and one without a timecode starts at 00:00:00:00.
+    /// Numbers in file names sort by value.
     sort: Option<String>,
     /// Page size, 1 to 200; the default is 50.
     limit: Option<usize>,
@@ -210,6 +213,7 @@ pub(crate) fn query(
     let states = list.original.as_deref().map(super::safety::states);
     Ok(VideoQuery {
         status: list.status.map(status),
+        kind: list.kind,
         text,
         spoken: SpokenTerms::default(),
         tags: tags(list.tags.as_deref())?,

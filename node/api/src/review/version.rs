@@ -150,7 +150,7 @@ pub(crate) async fn reviewers(
         });
         Ok::<_, Error>(reviewers.collect())
     })?;
-    items.sort_by_cached_key(|reviewer| folded(&reviewer.name));
+    items.sort_by_cached_key(|reviewer| protocol::name::natural_key(&reviewer.name));
     Ok(axum::Json(Page {
         total: items.len() as u64,
         items,

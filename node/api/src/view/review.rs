@@ -9,7 +9,7 @@ use catalog::review::approval::Reviewer;
 use catalog::review::comment::Marker;
 use protocol::http as body;
 use protocol::id::{MarkerId, UserId, VideoId};
-use protocol::name::folded;
+use protocol::name::natural_key;
 use protocol::subclip::Clock;
 
 use super::sequence::frame_number;
@@ -152,6 +152,6 @@ pub(crate) fn searches(
         .searches()
         .filter(|search| permissions.sees(search.project));
     let mut searches: Vec<_> = seen.map(search).collect();
-    searches.sort_by_cached_key(|search| folded(&search.name));
+    searches.sort_by_cached_key(|search| (natural_key(&search.name), search.created_at));
     searches
 }

@@ -6,7 +6,7 @@ use protocol::http::access::users::Me;
 use protocol::http::library::video::Video;
 use protocol::http::review::{Bin, BinName, BinParent, Labelling};
 use protocol::id::ProjectId;
-use protocol::name::folded;
+use protocol::name::{folded, natural_key};
 use reqwest::Method;
 use serde::Serialize;
 use serde_json::json;
@@ -355,7 +355,9 @@ fn with_paths(bins: &[Bin]) -> Vec<Entry> {
     };
     let mut entries: Vec<Entry> = bins.iter().map(entry).collect();
     entries.sort_by_cached_key(|entry| {
-        let names: Vec<String> = entry.path.split('/').map(folded).collect();
+        // The name itself keeps the sub-bins of `Day 1` and `Day 01` apart.
+        let key = |name: &str| (natural_key(name), folded(name));
+        let names: Vec<(String, String)> = entry.path.split('/').map(key).collect();
         (entry.bin.project, names)
     });
     entries

@@ -25,6 +25,9 @@ pub(crate) struct Filter {
         PossibleValue::new("stored").alias("kept"),
     ])]
     status: Option<String>,
+    /// Only items of this kind.
+    #[arg(long, value_parser = ["video", "audio", "still", "sequence", "document"])]
+    kind: Option<String>,
     /// Only videos whose original lacks a required copy (`at-risk`), is only on offline nodes
     /// (`unreachable`), or is on no node (`lost`). `unsafe` means any of these.
     #[arg(long, value_name = "STATE", value_parser = [
@@ -132,6 +135,7 @@ impl Filter {
             set("bin", Some(super::bins::id_of(&bins, name)?.to_string()));
         }
         set("status", self.status.as_deref().map(api_value));
+        set("kind", self.kind.clone());
         set("original", self.original.as_deref().map(api_value));
         set("archived", self.archived.then(|| "true".to_owned()));
         set("folder", self.folder.clone());
@@ -179,7 +183,8 @@ fn start_of(day: Date, later: i64) -> Result<String, Error> {
 }
 
 /// Query parameters that mean the same in the web UI's library URL and in the API.
-const SAME: [&str; 21] = [
+const SAME: [&str; 22] = [
+    "kind",
     "archived",
     "rating",
     "field",

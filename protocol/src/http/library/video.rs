@@ -39,6 +39,19 @@ pub enum VideoStatus {
     Kept,
 }
 
+/// The kind of a library item. `sequence` is an image sequence. Audio files and stills count as
+/// `video` until they have been analysed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub enum MediaKind {
+    Video,
+    Audio,
+    Still,
+    Sequence,
+    Document,
+}
+
 /// A video with its original, renditions, subclips and labels.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -53,6 +66,9 @@ pub struct Video {
     #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
     pub blake3: Option<String>,
     pub status: VideoStatus,
+    /// Older nodes leave it out.
+    #[serde(default)]
+    pub kind: Option<MediaKind>,
     /// Progress within the current status, 0 to 1000. Measured in bytes while uploading, and in
     /// frames while rendering.
     pub progress_permille: u16,
@@ -157,7 +173,7 @@ pub struct Video {
     pub generation: Option<GenerationId>,
     /// The subclips. Those that a user has ordered come first; the rest are sorted by in point.
     pub clips: Vec<Clip>,
-    /// In alphabetical order.
+    /// Sorted by name.
     pub tags: Vec<String>,
     /// Free-form fields by name, such as `shot` and `artist`.
     #[serde(default)]
@@ -461,6 +477,26 @@ pub struct Rating {
     pub videos: Vec<VideoId>,
     /// 1 to 5 stars, or 0 to remove the rating.
     pub rating: u8,
+}
+
+/// Changes to the fields of several videos.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct FieldChanges {
+    /// At most 10,000. Videos that don't exist or that you can't see are skipped and reported.
+    pub videos: Vec<VideoId>,
+    /// New values by name. `null` or an empty value removes a field.
+    pub fields: std::collections::BTreeMap<String, Option<String>>,
+}
+
+/// A field that videos have.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct FieldValues {
+    pub name: String,
+    /// Up to 200 of its values, sorted.
+    pub values: Vec<String>,
 }
 
 /// The restricted projects that the caller can't see.

@@ -121,7 +121,7 @@ pub struct Facets {
     pub bins: Vec<Bin>,
     pub rates: Vec<RateCount>,
     pub sites: Vec<SiteCount>,
-    /// The newest cards, at most 200.
+    /// The 200 newest cards, sorted by name.
     pub cards: Vec<CardCount>,
     /// Camera makes and models, at most 200.
     #[serde(default)]

@@ -35,14 +35,17 @@ fn prefix(named: &NameEntry, sort: Sort) -> [u64; 3] {
         Sort::Timecode => [named.timecode_ms.into(), high, low],
         Sort::Shot => [named.shot_at.as_millis().abs_diff(i64::MIN), high, low],
         Sort::Size => [named.size_bytes, high, low],
-        Sort::Name => {
-            let mut words = [[0; 8]; 3];
-            let bytes = words.as_flattened_mut();
-            let length = named.name.len().min(bytes.len());
-            bytes[..length].copy_from_slice(&named.name.as_bytes()[..length]);
-            words.map(u64::from_be_bytes)
-        }
+        Sort::Name => text_prefix(&named.name),
+        Sort::Natural => text_prefix(&named.natural),
     }
+}
+
+fn text_prefix(text: &str) -> [u64; 3] {
+    let mut words = [[0; 8]; 3];
+    let bytes = words.as_flattened_mut();
+    let length = text.len().min(bytes.len());
+    bytes[..length].copy_from_slice(&text.as_bytes()[..length]);
+    words.map(u64::from_be_bytes)
 }
 
 /// For each byte value, the slots of the names that contain it.

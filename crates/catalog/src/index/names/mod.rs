@@ -16,10 +16,10 @@
 //!
 //! Each [`Facet`] has its own set of slots.
 //!
-//! Each video takes 84 bytes for its name and sort orders, at most 2 bytes for each byte of the
+//! Each video takes 104 bytes for its name and sort orders, at most 2 bytes for each byte of the
 //! name (one bit where more than one video in sixteen has that bigram at that offset), and a share
 //! of the bitmap headers. That share is small unless names have nothing in common. A name of 23
-//! bytes takes about 107 bytes. Slots leave no gaps, so no compaction is needed.
+//! bytes takes about 160 bytes, with its sort key. Slots leave no gaps, so no compaction is needed.
 
 mod bulk;
 mod order;
@@ -53,6 +53,7 @@ pub(crate) struct NameIndex {
     free: Vec<Slot>,
     by_created: Order,
     by_name: Order,
+    by_natural: Order,
     by_length: Order,
     by_timecode: Order,
     by_shot: Order,
@@ -72,8 +73,10 @@ pub(crate) struct NameIndex {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct NameEntry {
     pub(crate) created_at: Timestamp,
-    /// The file name, normalised for sorting and searching.
+    /// The file name, normalised for searching.
     pub(crate) name: Arc<str>,
+    /// The [`protocol::name::natural_key`] of the file name.
+    pub(crate) natural: Box<str>,
     pub(crate) id: VideoId,
     /// Duration; zero until it is known.
     pub(crate) length_ms: u32,
@@ -92,6 +95,7 @@ impl NameEntry {
             Sort::Shot => Key::Shot(self.shot_at, self.id),
             Sort::Size => Key::Size(self.size_bytes, self.id),
             Sort::Name => Key::Name(&self.name, self.id),
+            Sort::Natural => Key::Natural(&self.natural, self.created_at, self.id),
         }
     }
 }
@@ -100,7 +104,10 @@ impl NameEntry {
 pub(crate) enum Sort {
     Created,
     Length,
+    /// By the bytes of the folded name. `apply` depends on this order.
     Name,
+    /// By name as users expect it, then by creation time.
+    Natural,
     Timecode,
     Shot,
     Size,
@@ -112,16 +119,18 @@ pub(crate) enum Key<'a> {
     Created(Timestamp, VideoId),
     Length(u32, VideoId),
     Name(&'a str, VideoId),
+    Natural(&'a str, Timestamp, VideoId),
     Timecode(u32, VideoId),
     Shot(Timestamp, VideoId),
     Size(u64, VideoId),
 }
 
 impl Sort {
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 7] = [
         Self::Created,
         Self::Length,
         Self::Name,
+        Self::Natural,
         Self::Timecode,
         Self::Shot,
         Self::Size,
@@ -384,6 +393,7 @@ impl NameIndex {
             Sort::Created => &self.by_created,
             Sort::Length => &self.by_length,
             Sort::Name => &self.by_name,
+            Sort::Natural => &self.by_natural,
             Sort::Timecode => &self.by_timecode,
             Sort::Shot => &self.by_shot,
             Sort::Size => &self.by_size,
@@ -468,6 +478,7 @@ impl NameIndex {
             Sort::Created => &mut self.by_created,
             Sort::Length => &mut self.by_length,
             Sort::Name => &mut self.by_name,
+            Sort::Natural => &mut self.by_natural,
             Sort::Timecode => &mut self.by_timecode,
             Sort::Shot => &mut self.by_shot,
             Sort::Size => &mut self.by_size,
@@ -486,6 +497,7 @@ impl NameIndex {
             .map(|slot| Content::NameEntry(self.named[index(slot)].as_ref()));
         let orders = [
             &self.by_name,
+            &self.by_natural,
             &self.by_length,
             &self.by_timecode,
             &self.by_shot,
@@ -673,6 +685,7 @@ mod tests {
                     let created_at = Timestamp::from_millis(i64::from(twist / 8));
                     let named = NameEntry {
                         created_at,
+                        natural: protocol::name::natural_key(&name).into(),
                         name: name.into(),
                         id: VideoId::derived(Timestamp::default(), number, 0),
                         length_ms: u32::from(twist % 5),
@@ -793,6 +806,7 @@ mod tests {
         let named = |number| NameEntry {
             created_at: Timestamp::default(),
             name: format!("take {number}").into(),
+            natural: "take".into(),
             id: VideoId::derived(Timestamp::default(), number, 0),
             length_ms: 40,
             timecode_ms: 0,

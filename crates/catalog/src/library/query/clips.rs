@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use protocol::Record;
 use protocol::id::{ClipId, ProjectId};
-use protocol::name::fold_for_search;
+use protocol::name::{fold_for_search, natural_key};
 
 use super::{PAGE_MAX, Page};
 use crate::Catalog;
@@ -60,6 +60,11 @@ impl Catalog {
             };
             let filename = LazyCell::new(|| fold_for_search(&video.filename));
             let tags = LazyCell::new(|| fold_for_search(&video.labels.tags.join(" ")));
+            // The time and the id separate videos with the same name.
+            let source = LazyCell::new(|| {
+                let at = video.created_at.as_millis().abs_diff(i64::MIN);
+                format!("{}\0{at:020}{}", natural_key(&video.filename), video.id)
+            });
             let words: Vec<&str> = (text.split_whitespace())
                 .filter(|word| !filename.contains(*word) && !tags.contains(*word))
                 .collect();
@@ -72,9 +77,8 @@ impl Catalog {
                 let (name, number) = match query.order {
                     ClipOrder::Newest => (String::new(), u64::MAX - at),
                     ClipOrder::Oldest => (String::new(), at),
-                    ClipOrder::Name => (name().to_owned(), at),
-                    // The id separates videos with the same name.
-                    ClipOrder::Source => (format!("{}\0{}", *filename, video.id), frames.start),
+                    ClipOrder::Name => (natural_key(name()), at),
+                    ClipOrder::Source => ((*source).clone(), frames.start),
                 };
                 keys.push(ClipCursor { name, number, id });
             }

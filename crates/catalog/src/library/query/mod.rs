@@ -3,8 +3,10 @@
 //! A page starts after the last item of the previous page, so adding or removing videos between
 //! requests never repeats or skips an item. Only a jump into the middle of a list uses an offset.
 
+mod by_name;
 mod clips;
 mod excerpts;
+mod fields;
 mod folders;
 mod jobs;
 mod search;
@@ -13,6 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use protocol::Record;
+use protocol::http::library::video::MediaKind;
 use protocol::id::{BinId, CardId, NodeId, ProjectId, VideoId};
 use protocol::media::FrameRate;
 use protocol::review_link::ReviewState;
@@ -39,6 +42,7 @@ pub const PAGE_MAX: usize = 1000;
 #[derive(Debug, Clone, Default)]
 pub struct VideoQuery {
     pub status: Option<Status>,
+    pub kind: Option<MediaKind>,
     /// Search words, in any order. Case, accents and Unicode normalisation are ignored. Each word
     /// must occur in the video's name, or in one of its tags, bins, cards, subclips, comments or
     /// replies, or in its description, camera, reel, recording date or the value of a field.
@@ -98,6 +102,7 @@ pub enum VideoOrder {
     CreatedAt,
     #[default]
     CreatedAtDescending,
+    /// In natural order, and then by creation time.
     Filename,
     FilenameDescending,
     /// By duration, shortest first.
@@ -133,7 +138,7 @@ impl VideoOrder {
     const fn sort(self) -> Sort {
         match self {
             Self::CreatedAt | Self::CreatedAtDescending => Sort::Created,
-            Self::Filename | Self::FilenameDescending => Sort::Name,
+            Self::Filename | Self::FilenameDescending => Sort::Natural,
             Self::Length | Self::LengthDescending => Sort::Length,
             Self::Timecode | Self::TimecodeDescending => Sort::Timecode,
             Self::Shot | Self::ShotDescending => Sort::Shot,
@@ -157,7 +162,7 @@ impl VideoOrder {
 /// Position in a list: sort key and id of an item; opaque to clients.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct VideoCursor {
-    /// Time or duration in milliseconds, size in bytes, or the folded name.
+    /// Time or duration in milliseconds, size in bytes, or the folded name and a time.
     pub key: String,
     pub id: VideoId,
 }
@@ -183,34 +188,18 @@ impl<T, C> Page<T, C> {
 }
 
 impl Catalog {
-    /// The first `limit` videos in a bin and its nested bins, sorted by name.
-    pub fn videos_within_bin(&self, bin: BinId, limit: usize) -> Vec<VideoId> {
-        let mut query = VideoQuery {
-            bin: Some(bin),
-            order: VideoOrder::Filename,
-            limit,
-            ..VideoQuery::default()
-        };
-        let mut ids = Vec::new();
-        loop {
-            let page = self.page_of_videos(&query);
-            ids.extend(page.items.iter().map(|video| video.id));
-            (query.after, query.limit) = (page.next, limit.saturating_sub(ids.len()));
-            if query.after.is_none() || query.limit == 0 {
-                return ids;
-            }
-        }
-    }
-
     /// One page of the library.
     pub fn page_of_videos(&self, query: &VideoQuery) -> Page<Arc<Video>, VideoCursor> {
         let index = &self.index.videos.by_text;
         let found = self.found(query);
         let sort = query.order.sort();
+        let by_name = (query.after.as_ref()).map(|after| self.name_position(after, query.order));
         let after = query.after.as_ref().and_then(|after| match sort {
             Sort::Created => time_key(after).map(|(at, id)| Key::Created(at, id)),
             Sort::Length => (after.key.parse().ok()).map(|length| Key::Length(length, after.id)),
-            Sort::Name => Some(Key::Name(&after.key, after.id)),
+            Sort::Name | Sort::Natural => {
+                (by_name.as_ref()).map(|(key, at)| Key::Natural(key, *at, after.id))
+            }
             Sort::Timecode => (after.key.parse().ok()).map(|start| Key::Timecode(start, after.id)),
             Sort::Shot => time_key(after).map(|(at, id)| Key::Shot(at, id)),
             Sort::Size => (after.key.parse().ok()).map(|size| Key::Size(size, after.id)),
@@ -238,6 +227,7 @@ impl Catalog {
         let rate = query.rate.map(|rate| Facet::Rate(rate.num(), rate.den()));
         let named = |name: &Option<String>| name.as_deref().map(Arc::from);
         let others = [
+            query.kind.map(Facet::Kind),
             query.card.map(Facet::Card),
             named(&query.camera).map(Facet::Camera),
             named(&query.reel).map(Facet::Reel),
@@ -442,7 +432,7 @@ impl Catalog {
             key: match query.order.sort() {
                 Sort::Created => entry.created_at.as_millis().to_string(),
                 Sort::Length => entry.length_ms.to_string(),
-                Sort::Name => entry.name.to_string(),
+                Sort::Name | Sort::Natural => by_name::cursor_key(entry),
                 Sort::Timecode => entry.timecode_ms.to_string(),
                 Sort::Shot => entry.shot_at.as_millis().to_string(),
                 Sort::Size => entry.size_bytes.to_string(),

@@ -117,6 +117,7 @@ impl Catalog {
                 | Facet::Holding(_)
                 | Facet::Cold
                 | Facet::Project(_)
+                | Facet::Kind(_)
                 | Facet::Hdr(_)
                 | Facet::Bits(_)
                 | Facet::Rating(_)

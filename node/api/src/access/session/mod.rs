@@ -280,7 +280,7 @@ pub(crate) fn describe(api: &Api, access: &Access) -> Me {
             })
         });
         let mut projects: Vec<MyProject> = visible.collect();
-        projects.sort_by_cached_key(|project| protocol::name::folded(&project.name));
+        projects.sort_by_cached_key(|project| protocol::name::natural_key(&project.name));
         let user = permissions.user.and_then(|id| catalog.user(id));
         Me {
             has_users: catalog.has_users(),

@@ -33,7 +33,7 @@ pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
     api.catalog.read(|catalog| {
         let share = &guest.share;
         let visit = catalog.visit(share.id, guest.id);
-        let videos = catalog.shared(share).into_iter();
+        let videos = catalog.shared_by_name(share).into_iter();
         let videos = videos.filter_map(|(id, clip)| {
             let grant = grants::for_guests(api, catalog, id, now, share.ends_at);
             video(catalog, location, guest, id, clip, grant.as_ref())

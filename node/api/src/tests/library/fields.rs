@@ -53,6 +53,11 @@ async fn opening_a_sequence_adds_fields() {
     let path = format!("/api/v1/videos/{}", opened.video);
     let video: Value = node.get(&path).await.json();
     assert_eq!(video["fields"], json!({"shot": "sh010", "artist": "Ana"}));
+    assert_eq!(video["kind"], "sequence");
+    for (kind, total) in [("sequence", 1), ("video", 0)] {
+        let page: Page<Video> = node.get(&format!("/api/v1/videos?kind={kind}")).await.json();
+        assert_eq!(page.total, total, "{kind}");
+    }
 }
 
 #[tokio::test]
@@ -92,4 +97,48 @@ async fn fields_are_imported_completely_or_not_at_all() {
     let result: Value = import("editor", columns, table).await.json();
     assert_eq!(result["changed_videos"], 1);
     assert_eq!(fields(), json!({"artist": "Ana", "state": "wip"}));
+}
+
+#[tokio::test]
+async fn several_videos_are_changed_completely_or_not_at_all() {
+    let node = Node::new().await;
+    let (one, _) = fixture::open(&node.catalog, 1, "a.mov", 100).await;
+    let (other, _) = fixture::open(&node.catalog, 2, "b.mov", 100).await;
+    let change = async |videos: Value, fields: Value| {
+        let body = json!({"videos": videos, "fields": fields}).to_string();
+        node.json(Method::PATCH, "/api/v1/fields", &body).await
+    };
+    let listed = async || node.get("/api/v1/fields").await.json::<Value>()["items"].clone();
+    change(json!([one]), json!({"shot": "SH10", "take": "1"})).await;
+    change(json!([other]), json!({"shot": "sh9"})).await;
+    change(json!([one, other]), json!({"artist": "Ana", "take": null})).await;
+    let expected = json!([
+        {"name": "artist", "values": ["Ana"]},
+        {"name": "shot", "values": ["sh9", "SH10"]},
+    ]);
+    assert_eq!(listed().await, expected);
+    let page: Page<Video> = node.get("/api/v1/videos?field=artist=ana").await.json();
+    assert_eq!(page.total, 2);
+
+    change(json!([other]), json!({"f0": "x", "take": "2"})).await;
+    let before = listed().await;
+    let many: Value = (0..30).map(|number| (format!("f{number}"), "y")).collect();
+    let refused = change(json!([one, other]), many).await;
+    refused.check_problem(422, "bad_field");
+    assert_eq!(listed().await, before);
+}
+
+#[tokio::test]
+async fn fields_of_several_videos_follow_roles() {
+    let (node, video) = Node::studio().await;
+    let body = json!({"videos": [video], "fields": {"shot": "sh010"}});
+    let text = body.to_string();
+    let refused = node.by("reviewer", "PATCH", "/api/v1/fields", &text).await;
+    refused.check_problem(403, "forbidden");
+    let hidden = node.succeed("outsider", "PATCH", "/fields", body.clone());
+    assert_eq!(hidden.await["skipped"], json!([video]));
+    assert!(node.column("viewer", "/fields?", "/name").await.is_empty());
+    node.succeed("editor", "PATCH", "/fields", body).await;
+    assert_eq!(node.column("viewer", "/fields?", "/name").await, ["shot"]);
+    assert!(node.column("outsider", "/fields?", "/name").await.is_empty());
 }

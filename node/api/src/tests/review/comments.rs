@@ -57,7 +57,7 @@ async fn videos_are_found_by_their_tags_and_bins() {
         answer.check_problem(400, "bad_query");
     }
     let shown: Video = node.get(&format!("/api/v1/videos/{video}")).await.json();
-    assert_eq!(shown.tags, ["Day 4", "b-roll"]);
+    assert_eq!(shown.tags, ["b-roll", "Day 4"]);
     assert_eq!(shown.bins, [bin.id]);
     assert_eq!(shown.copies.len(), 1);
     let rate = shown.frame_rate.unwrap();
