@@ -31,7 +31,10 @@ test(
     const reason = "Waiting for a worker to join pool night.";
     const other = await newPage();
     await other.goto("/jobs");
-    for (const path of ["/jobs", "/", `/videos/${id}`]) {
+    await navigate(other, "/");
+    await expectText(other.locator("a.card"), "Queued");
+    await expect(other.locator("a.card")).not.toContainText(reason);
+    for (const path of ["/jobs", `/videos/${id}`]) {
       await navigate(other, path);
       await expectText(other, reason);
     }

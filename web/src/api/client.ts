@@ -6,6 +6,7 @@ import type { PageParam } from "./pagination";
 import type { Page, Problem, Video } from "./types";
 import { SHELL } from "../app/strings";
 import { quoteCommands, withLocalTimes } from "../lib/format";
+import { queryString, type Query } from "../lib/queryString";
 import { readResponse, withBase } from "../lib/basePath";
 
 export const BASE = withBase("/api/v1");
@@ -27,8 +28,6 @@ export class ApiError extends Error {
 /** Whether a request failed because its `expected` value had been changed. */
 export const isConflict = (error: unknown): boolean =>
   error instanceof ApiError && error.code === "changed_meanwhile";
-
-type Query = Record<string, string | number | boolean | null | undefined>;
 
 interface Options {
   query?: Query;
@@ -81,11 +80,7 @@ function repeatableHeaders(headers: HeadersInit | undefined): Headers {
 
 /** Sends a request, and throws an `ApiError` unless the response is successful. */
 export async function send(method: string, path: string, query: Query, init: RequestInit): Promise<Response> {
-  const parameters = new URLSearchParams();
-  for (const [name, value] of Object.entries(query)) {
-    if (value !== null && value !== undefined && value !== "") parameters.set(name, String(value));
-  }
-  const text = parameters.toString();
+  const text = queryString(query);
   const isChange = method !== "GET";
   const isRepeatable = !isChange || (canMove() && !UNREPEATABLE.test(path));
   const headers = isChange && isRepeatable ? { headers: repeatableHeaders(init.headers) } : {};

@@ -1,6 +1,7 @@
 // Pure: alerts for administrators: what is wrong, and what to do about it.
 
 import type { ClusterAlert, Node } from "../api/types";
+import { compareNames } from "../lib/compareNames";
 import { ago, bytes, percent, timeOfDay } from "../lib/format";
 import { ALERTS } from "./strings";
 import { isOfflineWorker, usableSpace } from "./nodeStatus";
@@ -132,8 +133,8 @@ export function splitCommands(advice: string): string[] {
 export function bySite(nodes: readonly Node[]): [site: string, nodes: Node[]][] {
   const sites = new Map<string, Node[]>();
   for (const node of nodes) sites.set(node.site, [...(sites.get(node.site) ?? []), node]);
-  const order = (a: Node, b: Node) => Number(b.leader) - Number(a.leader) || (a.name < b.name ? -1 : 1);
+  const order = (a: Node, b: Node) => Number(b.leader) - Number(a.leader) || compareNames(a.name, b.name);
   return [...sites]
-    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .sort(([a], [b]) => compareNames(a, b))
     .map(([site, members]) => [site, members.sort(order)]);
 }

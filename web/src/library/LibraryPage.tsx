@@ -4,8 +4,6 @@ import { lazy, Suspense, useCallback, useLayoutEffect, useMemo, useRef, useState
 import { useMe } from "../access/api";
 import { deleteVideos } from "./trash/deleteVideos";
 import { useVideos } from "../api/queries";
-import { useRecheck } from "../api/useRecheck";
-import { canStall } from "../render/waiting";
 import { CardSkeleton } from "./video-list/VideoCard";
 import { useDelay, useMedia, usePageTitle } from "../lib/hooks";
 import { useDeletedIds } from "../lib/undoableDelete";
@@ -61,7 +59,6 @@ export function Library() {
     }, [search]),
     useDeletedIds(),
   );
-  useRecheck(videos, videos.items.some(canStall));
   const { items, total } = videos;
   const filterCount = countFilters(view);
   const isFiltered = view.q !== "" || filterCount > 0;
@@ -165,16 +162,19 @@ export function Library() {
             <Icon name="list" />
             {LIBRARY.browse}
           </button>
-          {!isEmpty && (
-            <Filters
-              view={view}
-              onChange={change}
-              isLoaded={isLoaded}
-              tileSize={tileSize}
-              onTileSize={setTileSize}
-            />
-          )}
         </div>
+        {!isEmpty && (
+          <Filters
+            view={view}
+            onChange={(part) => {
+              change(part);
+              scrollTo(0, 0);
+            }}
+            isLoaded={isLoaded}
+            tileSize={tileSize}
+            onTileSize={setTileSize}
+          />
+        )}
         {(filterCount > 0 || (isFiltered && hasRole(me, "editor"))) && (
           <div className="chips">
             <Suspense fallback={null}>{filterCount > 0 && <Chips view={view} onChange={change} />}</Suspense>

@@ -2,6 +2,7 @@
 // of dialogs, and the lines of the growth chart.
 
 import { dayAndTime } from "../lib/format";
+import { queryString } from "../lib/queryString";
 import { parametersOf } from "../library/search/filter";
 import type { View } from "../library/search/viewUrl";
 import type { ArchiveInfo, Direction, OriginalSelection, OriginalsStatus, Verification } from "./api";
@@ -9,14 +10,8 @@ import type { ArchiveInfo, Direction, OriginalSelection, OriginalsStatus, Verifi
 /** `null` if the view is the whole library. Without a search, a project or a card includes its sidecar files. */
 export function selectionOf({ layout: _layout, ...filter }: View): OriginalSelection | null {
   const { project, card, bin, versions, sort: _sort, ...rest } = parametersOf(filter);
-  const query = new URLSearchParams();
-  for (const [name, value] of Object.entries(rest))
-    if (value !== null && value !== undefined && value !== "") query.set(name, String(value));
-  const isSearch = query.toString() !== "";
-  if (isSearch && versions) query.set("versions", versions);
-  return isSearch || project || card || bin
-    ? { project, card, bin, search: isSearch ? query.toString() : null }
-    : null;
+  const search = queryString(rest) ? queryString({ ...rest, versions }) : null;
+  return search || project || card || bin ? { project, card, bin, search } : null;
 }
 
 export function progressPermille(status: OriginalsStatus, direction: Direction): number {

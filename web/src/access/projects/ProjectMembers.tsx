@@ -4,6 +4,7 @@ import { useState } from "react";
 import type { AccessLevel, Project } from "../../api/types";
 import { useChange } from "../../api/useChange";
 import { SHELL } from "../../app/strings";
+import { compareNames } from "../../lib/compareNames";
 import { useDeletedIds } from "../../lib/undoableDelete";
 import { Field } from "../../ui/Field";
 import { FormDialog } from "../../ui/FormDialog";
@@ -37,7 +38,7 @@ export function ProjectMembers({ project, isManager }: ProjectMembersProps) {
   const people = usePeople().data?.items ?? [];
   const rows = project.members
     .map((member) => ({ ...member, full_name: people.find(({ id }) => id === member.id)?.full_name ?? "" }))
-    .sort((a, b) => displayName(a).localeCompare(displayName(b)));
+    .sort((a, b) => compareNames(displayName(a), displayName(b)));
   const set = (member: string, level: AccessLevel, expected?: string) =>
     run(() => setMember(project.id, member, level, expected));
   const remove = async (member: Member) => {

@@ -3,6 +3,7 @@
 import { useState } from "react";
 import type { Person } from "../../api/types";
 import { useChange } from "../../api/useChange";
+import { compareNames } from "../../lib/compareNames";
 import { ActionMenu } from "../../ui/ActionMenu";
 import { Icon } from "../../ui/Icon";
 import { LoadFailed } from "../../ui/LoadFailed";
@@ -23,7 +24,7 @@ export default function Users() {
   const groups = useGroups().data?.items ?? [];
   const [inviting, setInviting] = useState(false);
   const [invited, setInvited] = useState<Invited | null>(null);
-  const sorted = people.data?.items.toSorted((a, b) => displayName(a).localeCompare(displayName(b)));
+  const sorted = people.data?.items.toSorted((a, b) => compareNames(displayName(a), displayName(b)));
   const projectsOf = ({ id }: Person) => {
     const ids = [id, ...groups.filter(({ members }) => members.includes(id)).map((group) => group.id)];
     const own = projects?.filter(({ members }) => members.some((member) => ids.includes(member.id)));

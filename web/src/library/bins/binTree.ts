@@ -1,6 +1,7 @@
 // Pure: arranges bins as a tree, and names each by its path, such as `Day 1 / A cam`.
 
 import type { Bin } from "../../api/types";
+import { compareNames } from "../../lib/compareNames";
 
 export interface PlacedBin extends Bin {
   /** Names it among all bins, not only beside its neighbours. */
@@ -39,8 +40,7 @@ export function binTree(
   return sorted(top).map((bin) => place(bin, titleOf(bin)));
 }
 
-const sorted = (bins: readonly Bin[] = []) =>
-  [...bins].sort((a, b) => a.name.localeCompare(b.name, undefined, { numeric: true }));
+const sorted = (bins: readonly Bin[] = []) => bins.toSorted((a, b) => compareNames(a.name, b.name));
 
 /** Each bin, followed by those in it. */
 export function flat(tree: readonly PlacedBin[]): PlacedBin[] {

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { changeOf, duplicateName } from "./change";
+import { bulkChangeOf, changeOf, commonFields, duplicateName } from "./change";
 
 const rows = (...pairs: [string, string][]) => pairs.map(([name, value]) => ({ name, value }));
 
@@ -18,4 +18,16 @@ it("treats the names of object properties like any other", () => {
 it("finds a name that is used twice", () => {
   expect(duplicateName(rows(["", ""], ["", ""], ["shot", "a"], ["shot ", "b"]))).toBe("shot");
   expect(duplicateName(rows(["shot", "a"], ["take", "a"]))).toBeUndefined();
+});
+
+it("changes only the edited fields of a selection, and keeps mixed values", () => {
+  const before = commonFields([
+    { fields: { shot: "sh010", artist: "Mia", constructor: "x" } },
+    { fields: { shot: "sh020", artist: "Mia" } },
+  ]);
+  expect(Object.fromEntries(before)).toEqual({ artist: "Mia", constructor: null, shot: null });
+  const change = (edits: Record<string, string | null>) => bulkChangeOf(before, Object.entries(edits));
+  expect(change({ artist: "Mia ", shot: " ", vendor: "" })).toEqual({});
+  const edits = { artist: "", shot: null, vendor: "North" };
+  expect(change(edits)).toEqual(edits);
 });

@@ -1,4 +1,8 @@
-// Pure: turns the edited rows of a video's fields into the body of a request.
+// Pure: turns the edited rows of fields into the body of a request.
+
+import type { Video } from "../../api/types";
+import { compareNames } from "../../lib/compareNames";
+import { fieldOf } from "./fieldOf";
 
 export interface Row {
   name: string;
@@ -19,4 +23,24 @@ export function changeOf(before: Readonly<Record<string, string>>, rows: readonl
 export function duplicateName(rows: readonly Row[]): string | undefined {
   const names = rows.map(({ name }) => name.trim()).filter(Boolean);
   return names.find((name, at) => names.indexOf(name) < at);
+}
+
+/** The fields that any of the videos have, by name. The value is `null` if it isn't the same for all. */
+export function commonFields(videos: readonly Pick<Video, "fields">[]): Map<string, string | null> {
+  const names = new Set(videos.flatMap(({ fields = {} }) => Object.keys(fields)));
+  return new Map(
+    [...names].sort(compareNames).map((name) => {
+      const [value = "", ...others] = new Set(videos.map((video) => fieldOf(video, name)));
+      return [name, others.length > 0 ? null : value];
+    }),
+  );
+}
+
+/** Only the edited fields. Mixed values need an explicit removal (`null`), so an empty input keeps them. */
+export function bulkChangeOf(
+  before: ReadonlyMap<string, string | null>,
+  edits: Iterable<readonly [name: string, value: string | null]>,
+): Record<string, string | null> {
+  const trimmed = [...edits].map(([name, value]) => [name, value?.trim() ?? null] as const);
+  return Object.fromEntries(trimmed.filter(([name, value]) => value !== (before.get(name) ?? "")));
 }

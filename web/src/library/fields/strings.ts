@@ -11,6 +11,12 @@ export const FIELDS = texts("FIELDS", {
   add: "Add field",
   remove: "Remove",
   duplicate: (name: string) => `Two fields are named “${name}”. Rename or remove one.`,
+  of: (videos: string) => `Fields of ${videos}`,
+  mixed: "Mixed values",
+  removed: "Will be removed",
+  changed: (videos: string) => `Changed the fields of ${videos}.`,
+  filterBy: "Filter by field",
+  filter: "Filter",
   save: "Save",
   cancel: "Cancel",
 } as const);

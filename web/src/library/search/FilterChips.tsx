@@ -36,11 +36,17 @@ export default function Chips({ view, onChange }: ChipsProps) {
   const known = facets?.rates.find(({ frame_rate }) => rateText(frame_rate) === rate)?.frame_rate;
   const chips: [kind: string, value: string, without: Partial<View>][] = [];
   if (project) chips.push([F.project, nameOf(projects, project), { project: null }]);
+  if (view.kind) chips.push([F.kind, F.kinds[view.kind], { kind: null }]);
   if (status) chips.push([F.status, STATUS_WORDS[status], { status: null }]);
   if (bin) chips.push([F.bin, bins.find(({ id }) => id === bin)?.path ?? "…", { bin: null }]);
   if (card) chips.push([F.card, nameOf(facets?.cards, card), { card: null }]);
   if (folder) chips.push([F.folder, folder, { folder: null }]);
   for (const tag of tags) chips.push([F.tag, tag, { tags: tags.filter((other) => other !== tag) }]);
+  for (const field of view.fields) {
+    const at = field.indexOf("=");
+    const fields = view.fields.filter((other) => other !== field);
+    chips.push([field.slice(0, at), field.slice(at + 1), { fields }]);
+  }
   if (rate) chips.push([F.rate, F.fps(known ? frameRate(known) : rate), { rate: null }]);
   if (site) chips.push([F.site, site, { site: null }]);
   if (original) chips.push([F.status, ORIGINALS.states[original], { original: null }]);
@@ -77,8 +83,8 @@ export default function Chips({ view, onChange }: ChipsProps) {
           {F.downloadCard}
         </a>
       )}
-      {/* A rule can't filter by rating or archive state, so it would apply to other videos too. */}
-      {mayEdit && view.rating === null && !view.archived && (
+      {/* A rule can't filter by rating, archive state, kind or field, so it would apply to other videos too. */}
+      {mayEdit && view.rating === null && !view.archived && !view.kind && view.fields.length === 0 && (
         <Link className="button button-small button-quiet" to={ruleUrl(view)}>
           {F.rule}
         </Link>

@@ -1,4 +1,4 @@
-// The menu that adds a filter. It stays mounted after it closes, for the dialog with the dates.
+// The menu that adds a filter. It stays mounted after it closes, for its dialogs.
 
 import "../tags/labels.css";
 import { useState } from "react";
@@ -7,6 +7,8 @@ import { Dialog } from "../../ui/Dialog";
 import { NestedMenu, type MenuEntry } from "../actions/NestedMenu";
 import type { Anchor } from "../actions/position";
 import { useBins } from "../bins/useBins";
+import { useFields } from "../fields/api";
+import { FieldFilterDialog } from "../fields/FieldFilterDialog";
 import { useFacets } from "../tags/queries";
 import { LABELS } from "../tags/strings";
 import { filterChoices } from "./choices";
@@ -23,6 +25,8 @@ interface FilterMenuProps {
 
 export default function FilterMenu({ view, anchor, onChange, onClose }: FilterMenuProps) {
   const [hasDates, setHasDates] = useState(false);
+  const fields = useFields(anchor !== null);
+  const [field, setField] = useState<string | null>(null);
   const choices = filterChoices(view, useFacets().data ?? {}, useBins().all);
   const items: MenuEntry[] = choices.map(([name, icon, values]) => ({
     key: name,
@@ -35,6 +39,10 @@ export default function FilterMenu({ view, anchor, onChange, onClose }: FilterMe
       run: () => onChange(part),
     })),
   }));
+  if (fields.length > 0) {
+    const names = fields.map(({ name }) => ({ key: name, name: `${name}…`, run: () => setField(name) }));
+    items.push({ key: "field", name: F.field, icon: "list", items: names });
+  }
   items.push({ key: "dates", name: `${F.dates}…`, icon: "clock", run: () => setHasDates(true) });
   const days = [
     ["shot", F.shot],
@@ -44,16 +52,24 @@ export default function FilterMenu({ view, anchor, onChange, onClose }: FilterMe
   return (
     <>
       {anchor && <NestedMenu label={F.label} anchor={anchor} items={items} onClose={onClose} />}
+      {field !== null && (
+        <FieldFilterDialog
+          name={field}
+          chosen={view.fields}
+          onChange={(fields) => onChange({ fields })}
+          onClose={() => setField(null)}
+        />
+      )}
       {hasDates && (
         <Dialog title={F.dates} onClose={() => setHasDates(false)}>
-          {days.map(([field, label]) => (
-            <label key={field} className="day">
+          {days.map(([day, label]) => (
+            <label key={day} className="day">
               <span>{label}</span>
               <input
                 type="date"
                 // Uncontrolled: a date that is being typed is not valid yet.
-                defaultValue={view[field] ?? ""}
-                onChange={(event) => onChange({ [field]: event.target.value || null })}
+                defaultValue={view[day] ?? ""}
+                onChange={(event) => onChange({ [day]: event.target.value || null })}
               />
             </label>
           ))}

@@ -5,7 +5,7 @@ import { DEFAULT_VIEW } from "./viewUrl";
 it("offers only filters that can narrow the list", () => {
   const facets = { sites: [{ name: "here", videos: 3 }], cameras: [{ name: "FX6", videos: 2 }], sdr: 3 };
   const names = filterChoices(DEFAULT_VIEW, facets, []).map(([name]) => name);
-  expect(names).toEqual(["Status", "Approval", "Rating", "Camera", "Original", "Versions"]);
+  expect(names).toEqual(["Kind", "Status", "Approval", "Rating", "Camera", "Original", "Versions"]);
 });
 
 it("adds a tag to those that are already chosen", () => {

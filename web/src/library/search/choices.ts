@@ -6,7 +6,7 @@ import { APPROVAL_WORDS, STATUS_WORDS } from "../../ui/statusStrings";
 import type { PlacedBin } from "../bins/binTree";
 import type { IconName } from "../../ui/Icon";
 import { ORIGINALS } from "../originals/strings";
-import { ORIGINAL_FILTERS, rateText, REVIEW_STATES, VIDEO_STATUSES } from "./filter";
+import { KINDS, ORIGINAL_FILTERS, rateText, REVIEW_STATES, VIDEO_STATUSES } from "./filter";
 import { FILTERS as F } from "./strings";
 import type { View } from "./viewUrl";
 import { RATING, ratingFilter } from "../rating/strings";
@@ -24,6 +24,7 @@ export function filterChoices(view: View, facets: Partial<Facets>, bins: readonl
     [F.sdr, { hdr: false }, sdr],
   ];
   const choices: Choice[] = [
+    [F.kind, "grid", KINDS.map((kind) => [F.kinds[kind], { kind }])],
     [F.status, "progress", VIDEO_STATUSES.map((status) => [STATUS_WORDS[status], { status }])],
     [F.approval, "check", REVIEW_STATES.map((review) => [APPROVAL_WORDS[review], { review }])],
     [RATING.title, "star", [5, 4, 3, 2, 1, 0].map((rating) => [ratingFilter(rating), { rating }])],

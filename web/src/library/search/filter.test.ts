@@ -1,5 +1,6 @@
 import { expect, it } from "vitest";
 import { matches, dayStart, NO_FILTER, parametersOf, type VideoFilter } from "./filter";
+import { queryString } from "../../lib/queryString";
 import type { Video } from "../../api/types";
 
 const video = {
@@ -15,6 +16,8 @@ const video = {
   recorded_at: "2026-11-23T23:50:00+09:00",
   hdr: true,
   bit_depth: 10,
+  kind: "video",
+  fields: { shot: "SH010", notes: "a=b" },
 } as unknown as Video;
 const isMatch = (part: Partial<VideoFilter>) => matches(video, { ...NO_FILTER, ...part });
 
@@ -29,6 +32,15 @@ it("matches videos like the API", () => {
   expect(isMatch({ q: "cafe beach" })).toBe(false);
   expect(isMatch({ rate: "30" })).toBe(false);
   expect(isMatch({ site: "home" })).toBe(false);
+});
+
+it("filters by kind and by the whole values of fields", () => {
+  const fields = ["shot=sh010", "notes=a=b"];
+  expect(isMatch({ kind: "video", fields })).toBe(true);
+  expect(isMatch({ kind: "audio" })).toBe(false);
+  for (const field of ["shot=sh01", "artist=sh010"]) expect(isMatch({ fields: [field] })).toBe(false);
+  const query = queryString(parametersOf({ ...NO_FILTER, fields }));
+  expect(new URLSearchParams(query).getAll("field")).toEqual(fields);
 });
 
 it("filters by what the file says of its recording", () => {

@@ -1,7 +1,8 @@
 // Pure: the filter of a list of videos.
 
 import { folded, searched } from "../../lib/folded.ts";
-import type { Bin, FrameRate, ReviewState, Video, VideoStatus } from "../../api/types";
+import { fieldOf } from "../fields/fieldOf.ts";
+import type { Bin, Body, FrameRate, ReviewState, Video, VideoStatus } from "../../api/types";
 
 export const VIDEO_SORTS = [
   "-created_at",
@@ -26,6 +27,8 @@ export const VIDEO_STATUSES: readonly VideoStatus[] = [
   "failed",
 ];
 
+export const KINDS: readonly Body<"MediaKind">[] = ["video", "audio", "still", "sequence", "document"];
+
 export const REVIEW_STATES: readonly ReviewState[] = ["waiting", "needs_changes", "approved"];
 
 /** `unsafe` means any of the others. */
@@ -34,10 +37,13 @@ export type OriginalFilter = (typeof ORIGINAL_FILTERS)[number];
 
 export interface VideoFilter {
   status: VideoStatus | null;
+  kind: Body<"MediaKind"> | null;
   q: string;
   sort: VideoSort;
   /** A video must have all of them; case is ignored. */
   tags: readonly string[];
+  /** Such as `shot=sh010`. A video must have all of them; case is ignored. */
+  fields: readonly string[];
   /** Id of a bin. */
   bin: string | null;
   /** Id of a card. */
@@ -75,9 +81,11 @@ export interface VideoFilter {
 
 export const NO_FILTER: VideoFilter = {
   status: null,
+  kind: null,
   q: "",
   sort: "-created_at",
   tags: [],
+  fields: [],
   bin: null,
   card: null,
   folder: null,
@@ -122,11 +130,12 @@ function showsOlder({ q, versions }: VideoFilter): boolean {
 
 /** The query parameters of a filter. */
 export function parametersOf(filter: VideoFilter) {
-  const { tags, from, to, ...rest } = filter;
+  const { tags, fields, from, to, ...rest } = filter;
   return {
     ...rest,
     versions: showsOlder(filter) ? null : "newest",
     tags: tags.join(","),
+    field: fields,
     from: from && dayStart(from)?.toISOString(),
     to: to && dayStart(to, 1)?.toISOString(),
   };
@@ -158,6 +167,11 @@ function isBelow({ in_place: place }: Video, folder: string): boolean {
   return Boolean(place && `${place.folder}/${place.path}`.startsWith(`${folder}/`));
 }
 
+function hasField(video: Video, field: string): boolean {
+  const [name = ""] = field.split("=");
+  return folded(`${name}=${fieldOf(video, name)}`) === folded(field);
+}
+
 function hasOriginal({ original }: Video, wanted: OriginalFilter): boolean {
   const state = original?.state;
   return wanted === "unsafe" ? ORIGINAL_FILTERS.some((each) => each === state) : state === wanted;
@@ -185,6 +199,8 @@ export function matches(video: Video, filter: VideoFilter, bins: Places = [], is
     // A sidecar file of a camera card.
     video.status !== "kept" &&
     (!status || status === video.status) &&
+    (!filter.kind || filter.kind === video.kind) &&
+    (filter.fields ?? []).every((field) => hasField(video, field)) &&
     (isListed || hasWords(video, q)) &&
     tags.every((tag) => own.includes(folded(tag))) &&
     (!bin || (video.bins ?? []).some((own) => isWithin(bins, own, bin))) &&

@@ -10,6 +10,9 @@ export const FILTERS = texts("FILTERS", {
   tag: "Tag",
   remove: (filter: string) => `Remove filter ${filter}`,
   status: "Status",
+  kind: "Kind",
+  kinds: { video: "Video", audio: "Audio", still: "Still", sequence: "Image sequence", document: "Document" },
+  field: "Field",
   suggestions: "Filter by",
   searchHelp:
     "Matches words in any order. Also searches descriptions, bins, cards, reels, subclips and comments.",

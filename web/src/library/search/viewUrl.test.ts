@@ -17,6 +17,7 @@ it("converts every view to a URL and back", () => {
     { ...DEFAULT_VIEW, from: "2026-11-01", to: "2026-11-24" },
     { ...DEFAULT_VIEW, camera: "ARRI Alexa Mini", reel: "A003 & B", shot: "2026-11-24", hdr: true, bits: 10 },
     { ...DEFAULT_VIEW, hdr: false },
+    { ...DEFAULT_VIEW, kind: "audio", fields: ["shot=sh010", "notes=a=b, c & d"] },
   ];
   for (const view of views) expect(parseView(new URL(urlOf(view), "http://x").search)).toEqual(view);
 });
@@ -25,7 +26,7 @@ it("uses defaults for unknown values", () => {
   expect(parseView("?status=gone&sort=weight&view=tree&x=1&rate=fast&from=monday&bin=&tag=")).toEqual(
     DEFAULT_VIEW,
   );
-  expect(parseView("?camera=&reel=&shot=today&hdr=maybe&bits=ten")).toEqual(DEFAULT_VIEW);
+  expect(parseView("?camera=&reel=&shot=today&hdr=maybe&bits=ten&kind=x&field=shot")).toEqual(DEFAULT_VIEW);
 });
 
 it("counts filters and removes them", () => {

@@ -1,6 +1,7 @@
 // Pure: converts the view of the library to a URL and back, so that it can be shared.
 
 import {
+  KINDS,
   NO_FILTER,
   ORIGINAL_FILTERS,
   REVIEW_STATES,
@@ -38,9 +39,11 @@ export function parseView(search: string): View {
   };
   return {
     status: VIDEO_STATUSES.find((known) => known === status) ?? null,
+    kind: KINDS.find((known) => known === parameters.get("kind")) ?? null,
     sort: VIDEO_SORTS.find((known) => known === sort) ?? DEFAULT_VIEW.sort,
     q: parameters.get("q") ?? "",
     tags: parameters.getAll("tag").filter(Boolean),
+    fields: parameters.getAll("field").filter((field) => /^[a-z][\da-z_-]*=./.test(field)),
     bin: parameters.get("bin") || null,
     card: parameters.get("card") || null,
     folder: parameters.get("folder") || null,
@@ -64,8 +67,9 @@ export function parseView(search: string): View {
   };
 }
 
-/** In the order of the URL, after the search, the status and the tags. */
+/** In the order of the URL, after the search, the status, the tags and the fields. */
 const IN_URL = [
+  "kind",
   "bin",
   "card",
   "folder",
@@ -93,6 +97,7 @@ export function urlOf(view: View): string {
   if (q) parameters.set("q", q);
   if (status) parameters.set("status", status);
   for (const tag of tags) parameters.append("tag", tag);
+  for (const field of view.fields) parameters.append("field", field);
   for (const name of IN_URL) {
     const value = view[name];
     if (value !== null) parameters.set(name, String(value));
@@ -106,7 +111,7 @@ export function urlOf(view: View): string {
 /** Number of active filters, without the search. */
 export function countFilters(view: View): number {
   const others = [view.status, ...IN_URL.map((name) => view[name])];
-  return view.tags.length + others.filter((value) => value !== null).length;
+  return view.tags.length + view.fields.length + others.filter((value) => value !== null).length;
 }
 
 export function withoutFilters({ sort, layout }: View): View {

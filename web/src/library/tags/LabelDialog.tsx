@@ -4,6 +4,7 @@ import "./labels.css";
 import { useQueryClient } from "@tanstack/react-query";
 import type { Video } from "../../api/types";
 import { useFacets } from "./queries";
+import { compareNames } from "../../lib/compareNames";
 import { folded } from "../../lib/folded";
 import { LABELS } from "./strings";
 import { Dialog } from "../../ui/Dialog";
@@ -23,7 +24,7 @@ export default function LabelDialog({ videos, onClose }: LabelDialogProps) {
   const spellings = new Map<string, string>();
   for (const tag of [...(facets?.tags ?? []).map(({ name }) => name), ...videos.flatMap(({ tags }) => tags)])
     if (!spellings.has(folded(tag))) spellings.set(folded(tag), tag);
-  const tags = [...spellings.values()].sort((a, b) => a.localeCompare(b));
+  const tags = [...spellings.values()].sort(compareNames);
   const bins = useBins().all;
   const { create } = useBinActions();
   const countWith = (kind: Change["kind"], value: string) =>

@@ -4,6 +4,7 @@ import type { QueryClient } from "@tanstack/react-query";
 import { changeVideo } from "../../api/events";
 import { label } from "./api";
 import type { Labelling, Video } from "../../api/types";
+import { compareNames } from "../../lib/compareNames";
 import { folded } from "../../lib/folded";
 import { notify } from "../../ui/notify";
 import { SHELL } from "../../app/strings";
@@ -28,7 +29,7 @@ export function withChange(video: Video, change: Change): Video {
     return { ...video, bins: add ? [...video.bins, value] : video.bins.filter((bin) => bin !== value) };
   }
   const tags = video.tags.filter((tag) => folded(tag) !== folded(value));
-  return { ...video, tags: add ? [...tags, value].sort() : tags };
+  return { ...video, tags: add ? [...tags, value].sort(compareNames) : tags };
 }
 
 export function labelRequest(videos: readonly string[], { kind, value, add }: Change): Labelling {

@@ -25,8 +25,8 @@ import { Icon } from "../../ui/Icon";
 /** Videos below the window that are loaded in advance once the list is scrolled. */
 const SCROLLED_AHEAD = 100;
 
-/** Part of the window that the top bar covers. */
-const TOPBAR_PX = 72;
+/** Part of the window that the top bar and the search row cover. */
+const coveredPx = () => 72 + (document.querySelector(".library .filters")?.clientHeight ?? 0);
 
 export interface MenuRequest extends Anchor {
   ids: ReadonlySet<string>;
@@ -130,7 +130,7 @@ export function Browser<Options, T extends Listed>(props: BrowserProps<Options, 
     if (!box) return;
     const top = box.top + Math.floor(index / layout.columns) * layout.rowHeight;
     const bottom = top + layout.rowHeight;
-    if (top < TOPBAR_PX) scrollBy(0, top - TOPBAR_PX);
+    if (top < coveredPx()) scrollBy(0, top - coveredPx());
     else if (bottom > innerHeight) scrollBy(0, bottom - innerHeight + 8);
     isFocusPending.current = true;
     setActive(index);
@@ -202,7 +202,7 @@ export function Browser<Options, T extends Listed>(props: BrowserProps<Options, 
     } else if (event.key === "Escape" && selecting) {
       onSelect(() => EMPTY_SELECTION);
     } else {
-      const visibleRows = Math.floor((innerHeight - TOPBAR_PX) / layout.rowHeight);
+      const visibleRows = Math.floor((innerHeight - coveredPx()) / layout.rowHeight);
       const to = indexAfterKey(event.key, index, total, layout.columns, visibleRows);
       if (to === null) return;
       const target = items[to]?.id;

@@ -3,7 +3,7 @@
 import type { VideoSort } from "../search/filter";
 import { LIST } from "./strings";
 import { Icon } from "../../ui/Icon";
-import type { Column } from "./columns";
+import { fieldName, isField, type Column } from "./columns";
 import { ColumnMenu } from "./ColumnMenu";
 
 interface ListHeadProps {
@@ -49,6 +49,12 @@ export function ListHead({ columns, sort, onSort }: ListHeadProps) {
       </span>
       {sorter("filename", texts.name, "row-name")}
       {columns.map((column) => {
+        if (isField(column))
+          return (
+            <span key={column} className="row-fact" title={fieldName(column)}>
+              {fieldName(column)}
+            </span>
+          );
         const field = SORTED_BY[column];
         const className = `row-fact row-${column}`;
         return field ? (

@@ -5,7 +5,6 @@ import { sharedLook } from "../../editing/luts/graded";
 import { ago, bytes, grouped } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { loadVideoPage } from "../../playback/video-page/load";
-import { waitingText } from "../../render/waiting";
 import { totalBytes } from "../parts";
 import { LIBRARY } from "../strings";
 import { STATUS_WORDS } from "../../ui/statusStrings";
@@ -39,9 +38,7 @@ export function VideoCard({ video, options, index, q, project, nowMs, tabIndex }
   const { status, error, at_work, progress_permille } = video;
   const hasProgress = (status === "uploading" || status === "rendering") && progress_permille > 0;
   const duration = durationOf(video);
-  const note =
-    waitingText(video, nowMs) ||
-    (status !== "uploading" && at_work.length > 0 ? LIBRARY.activeNodes(at_work) : "");
+  const note = status !== "uploading" && at_work.length > 0 ? LIBRARY.activeNodes(at_work) : "";
   const facts = [
     showsBytes && bytes(totalBytes(video)),
     sequenceSummary(video),

@@ -7,9 +7,9 @@ import { VerdictChip } from "../../ui/StateChip";
 import { preload } from "./VideoCard";
 import { ago, bytes, codec, frameRate, grouped } from "../../lib/format";
 import { Link } from "../../lib/router";
-import { waitingText } from "../../render/waiting";
 import { LIBRARY } from "../strings";
-import type { Column } from "./columns";
+import { fieldOf } from "../fields/fieldOf";
+import { fieldName, isField, type BuiltInColumn, type Column } from "./columns";
 import { safetyMark } from "../originals/safety";
 import { ORIGINALS } from "../originals/strings";
 import { totalBytes } from "../parts";
@@ -45,7 +45,7 @@ export function VideoRow({
           <WarningMark video={video} />
           {video.filename}
         </span>
-        {!match && <SecondLine video={video} project={project} nowMs={nowMs} />}
+        {!match && <SecondLine video={video} project={project} />}
       </span>
       {columns.map((column) =>
         column === "state" ? (
@@ -58,6 +58,10 @@ export function VideoRow({
           <time key={column} className="row-fact" dateTime={video.created_at}>
             {ago(video.created_at, nowMs)}
           </time>
+        ) : isField(column) ? (
+          <span key={column} className="row-fact" title={fieldOf(video, fieldName(column))}>
+            {fieldOf(video, fieldName(column))}
+          </span>
         ) : (
           <span key={column} className={`row-fact row-${column} numeric`}>
             {TEXTS[column](video)}
@@ -74,7 +78,7 @@ export function VideoRow({
   );
 }
 
-const TEXTS: Record<Exclude<Column, "state" | "added">, (video: Video) => string | null> = {
+const TEXTS: Record<Exclude<BuiltInColumn, "state" | "added">, (video: Video) => string | null> = {
   timecode: ({ start_timecode }) => start_timecode,
   duration: durationOf,
   format: formatOf,
@@ -101,11 +105,10 @@ export function formatOf({ width, height, frame_rate, is_still, video_codec, con
 interface SecondLineProps {
   video: Video;
   project: string | undefined;
-  nowMs: number;
 }
 
-/** The most important of: an error, an unsafe original, why it is waiting, the nodes at work, and the state of the work. */
-function SecondLine({ video, project, nowMs }: SecondLineProps) {
+/** The most important of: an error, an unsafe original, the nodes at work, and the state of the work. */
+function SecondLine({ video, project }: SecondLineProps) {
   const { status, error, at_work } = video;
   if (status === "failed" && error) {
     return (
@@ -121,14 +124,6 @@ function SecondLine({ video, project, nowMs }: SecondLineProps) {
         {mark.text}
       </span>
     );
-  const waiting = waitingText(video, nowMs);
-  if (waiting) {
-    return (
-      <span className="row-waiting" title={waiting}>
-        {waiting}
-      </span>
-    );
-  }
   if (status !== "uploading" && at_work.length > 0)
     return <span className="row-node">{LIBRARY.activeNodes(at_work)}</span>;
   const archive = video.archive && ORIGINALS.archiveStates[video.archive.state];

@@ -32,6 +32,12 @@ it("reads a stored choice", () => {
   expect(parseColumns("reel,colour,toString,state")).toEqual(["reel", "state"]);
 });
 
+it("remembers fields, and shows them after the name", () => {
+  const chosen = parseColumns("state,field:shot,field:size");
+  expect(fitting(chosen, 1400)).toEqual(["field:shot", "field:size", "state"]);
+  expect(templateOf(["field:size"], 900)).toBe("72px minmax(0, 1fr) 120px");
+});
+
 it("shares the room of a wide list", () => {
   expect(templateOf(["size"], 900)).toBe("72px minmax(0, 1fr) 60px");
   expect(templateOf(["size"], 1600)).toBe("72px minmax(0, 600fr) minmax(60px, 60fr)");

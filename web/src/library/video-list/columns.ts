@@ -1,6 +1,6 @@
 // Pure: the columns of the list, and which of them fit.
 
-/** In the order of the list, after picture and name. */
+/** In the order of the list, after the thumbnail, the name and any fields. */
 const WIDTHS_PX = {
   state: 146,
   timecode: 84,
@@ -13,8 +13,15 @@ const WIDTHS_PX = {
   hdr: 66,
   added: 84,
 } as const;
-export type Column = keyof typeof WIDTHS_PX;
-export const COLUMNS = Object.keys(WIDTHS_PX) as Column[];
+const FIELD_PX = 120;
+export type BuiltInColumn = keyof typeof WIDTHS_PX;
+export type FieldColumn = `field:${string}`;
+export type Column = BuiltInColumn | FieldColumn;
+export const COLUMNS = Object.keys(WIDTHS_PX) as BuiltInColumn[];
+
+export const isField = (column: string): column is FieldColumn => column.startsWith("field:");
+export const fieldName = (column: FieldColumn): string => column.slice("field:".length);
+const widthOf = (column: Column): number => (isField(column) ? FIELD_PX : WIDTHS_PX[column]);
 
 /** The one that was chosen last stands last, and is the last to be left out of a narrow list. */
 export const DEFAULT_COLUMNS: readonly Column[] = [
@@ -38,19 +45,19 @@ const WIDE_PX = 1500;
 export function fitting(chosen: readonly Column[], widthPx: number, text = 1): Column[] {
   let room = widthPx - TAKEN_PX;
   const shown = [...chosen].reverse().filter((column) => {
-    const needed = WIDTHS_PX[column] * text + GAP_PX;
+    const needed = widthOf(column) * text + GAP_PX;
     if (needed > room) return false;
     room -= needed;
     return true;
   });
-  return COLUMNS.filter((column) => shown.includes(column));
+  return [...chosen.filter(isField), ...COLUMNS].filter((column) => shown.includes(column));
 }
 
 /** The value of `grid-template-columns`. */
 export function templateOf(columns: readonly Column[], widthPx: number, text = 1): string {
   const isWide = widthPx >= WIDE_PX;
   const widths = columns.map((column) => {
-    const width = WIDTHS_PX[column] * text;
+    const width = widthOf(column) * text;
     return isWide ? `minmax(${width}px, ${width}fr)` : `${width}px`;
   });
   return [`${PICTURE_PX}px`, `minmax(0, ${isWide ? "600fr" : "1fr"})`, ...widths].join(" ");
@@ -65,5 +72,5 @@ export function toggledColumn(chosen: readonly Column[], column: Column): Column
 export function parseColumns(stored: string | null): readonly Column[] {
   if (stored === null) return DEFAULT_COLUMNS;
   const names: readonly string[] = [...new Set(stored.split(","))];
-  return names.filter((name): name is Column => Object.hasOwn(WIDTHS_PX, name));
+  return names.filter((name): name is Column => isField(name) || Object.hasOwn(WIDTHS_PX, name));
 }

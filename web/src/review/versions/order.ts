@@ -1,6 +1,7 @@
 // Pure: which of two videos is the older version, and whether a file name has the number of a version.
 
 import type { Video } from "../../api/types";
+import { compareNames } from "../../lib/compareNames";
 
 /** The older version first: by the number in their names if that is all that differs, or else by their age. */
 export function inOrder<T extends Pick<Video, "filename" | "created_at">>(a: T, b: T): [older: T, newer: T] {
@@ -9,7 +10,7 @@ export function inOrder<T extends Pick<Video, "filename" | "created_at">>(a: T, 
       .toLowerCase()
       .replace(/\d+/g, "#")
       .replace(/\.[^.]*$/, "");
-  const byName = a.filename.localeCompare(b.filename, "en", { numeric: true });
+  const byName = compareNames(a.filename, b.filename);
   const order = stem(a) === stem(b) && byName !== 0 ? byName : a.created_at < b.created_at ? -1 : 1;
   return order < 0 ? [a, b] : [b, a];
 }

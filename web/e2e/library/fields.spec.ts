@@ -1,0 +1,47 @@
+import { expectAccessible } from "../support/accessibility.mjs";
+import { expect, test } from "../support/fixtures.mjs";
+import { button, expectVideoCount, openLibrary } from "../support/ui.mjs";
+
+test("edits, shows and filters by fields", async ({ page, api, videos }) => {
+  await api.patch(`/videos/${videos.main.id}/fields`, { shot: "sh010" });
+  const bin = await api.post("/bins", { name: "Harbour Day 1" });
+  await api.post("/labels", { videos: [videos.main.id, videos.second.id], add_bins: [bin.id] });
+  await page.setViewportSize({ width: 1280, height: 500 });
+  await openLibrary(page);
+  await page.evaluate(() => scrollTo(0, document.body.scrollHeight));
+  expect((await page.getByRole("searchbox").boundingBox()).y, "below the top bar").toBeGreaterThan(60);
+
+  await page.setViewportSize({ width: 1280, height: 800 });
+  await openLibrary(page, `?bin=${bin.id}&view=list`);
+  const title = page.locator(".library-title");
+  await expect(title).toHaveText("Harbour Day 1");
+  expect(await title.evaluate((it) => it.scrollWidth - it.clientWidth), "not clipped").toBe(0);
+  const label = page.locator(".place-name").first();
+  const lines = await label.evaluate((it) => {
+    const height = it.clientHeight;
+    it.textContent = "Awaiting your approval";
+    return it.clientHeight / height;
+  });
+  expect(lines, "the longest label fits into the sidebar").toBe(1);
+
+  const row = page.locator("a.row").first();
+  await row.press("Control+a");
+  await row.click({ button: "right" });
+  await page.getByRole("menuitem", { name: "Edit fields" }).click();
+  await expect(page.getByPlaceholder("Mixed values")).toBeFocused();
+  await expectAccessible(page);
+  await page.getByPlaceholder("Add field").fill("artist");
+  await page.getByPlaceholder("Value", { exact: true }).fill("Ana");
+  await button(page.getByRole("dialog"), "Save").click();
+  await button(page, "Choose columns").click();
+  await page.getByRole("menuitemcheckbox", { name: "artist" }).click();
+  await page.reload();
+  await expect(page.locator("a.row")).toHaveText([/Ana/, /Ana/]);
+
+  await button(page, "Filters").click();
+  for (const name of ["Field", "shot…"]) await page.getByRole("menuitem", { name, exact: true }).click();
+  await page.keyboard.type("SH010");
+  await button(page.getByRole("dialog"), "Filter").click();
+  await expect(page).toHaveURL(/field=shot%3DSH010/);
+  await expectVideoCount(page, 1);
+});

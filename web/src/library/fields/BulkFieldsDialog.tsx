@@ -1,0 +1,100 @@
+// Sets and removes fields of all selected videos. Fields that the user doesn't edit keep their values.
+
+import "./fields.css";
+import { useState } from "react";
+import { useQueryClient } from "@tanstack/react-query";
+import type { Video } from "../../api/types";
+import { plural } from "../../lib/format";
+import { FormDialog } from "../../ui/FormDialog";
+import { Icon } from "../../ui/Icon";
+import { notify } from "../../ui/notify";
+import { reportSkipped } from "../selection/skipped";
+import { LIBRARY } from "../strings";
+import { changeFields, useFields } from "./api";
+import { bulkChangeOf, commonFields } from "./change";
+import { FIELDS as F } from "./strings";
+import { SuggestingInput } from "./SuggestingInput";
+
+interface BulkFieldsDialogProps {
+  videos: readonly Video[];
+  onClose: () => void;
+}
+
+export default function BulkFieldsDialog({ videos: selected, onClose }: BulkFieldsDialogProps) {
+  const client = useQueryClient();
+  // Events can change the selection while the dialog is open.
+  const [videos] = useState(selected);
+  const [before] = useState(() => commonFields(videos));
+  const [edits, setEdits] = useState<ReadonlyMap<string, string | null>>(new Map());
+  const [added, setAdded] = useState({ name: "", value: "" });
+  const known = useFields();
+  const valuesOf = (name: string) => known.find((field) => field.name === name)?.values;
+  const edit = (name: string, value: string | null) => setEdits((old) => new Map(old).set(name, value));
+  const subject = (number: number) =>
+    plural(videos.length, videos[0]?.filename ?? "", LIBRARY.videos(number));
+  const submit = async () => {
+    const newField = added.value.trim() ? [[added.name.trim(), added.value] as const] : [];
+    const changes = bulkChangeOf(before, [...edits, ...newField]);
+    if (Object.keys(changes).length === 0) return;
+    const ids = videos.map(({ id }) => id);
+    const skipped = await changeFields(ids, changes);
+    reportSkipped(client, skipped);
+    if (skipped.length < ids.length) notify(F.changed(subject(ids.length - skipped.length)));
+  };
+  return (
+    <FormDialog
+      title={F.of(subject(videos.length))}
+      action={F.save}
+      refetch={["fields", "videos", "video", "proxies"]}
+      onSubmit={submit}
+      onClose={onClose}
+    >
+      <div className="video-fields bulk-fields">
+        {[...before].map(([name, common]) => {
+          const value = edits.has(name) ? edits.get(name) : (common ?? "");
+          return (
+            <fieldset key={name}>
+              <span>{name}</span>
+              <SuggestingInput
+                aria-label={name}
+                suggestions={valuesOf(name)}
+                placeholder={value === null || common !== null ? F.removed : F.mixed}
+                value={value ?? ""}
+                onChange={(event) => edit(name, event.currentTarget.value)}
+              />
+              <button
+                className="icon-button"
+                type="button"
+                aria-label={`${F.remove}: ${name}`}
+                aria-pressed={value === null}
+                title={F.remove}
+                onClick={() => edit(name, value === null ? (common ?? "") : null)}
+              >
+                <Icon name={value === null ? "retry" : "cancel"} />
+              </button>
+            </fieldset>
+          );
+        })}
+        <fieldset aria-label={F.add}>
+          <SuggestingInput
+            aria-label={F.name}
+            suggestions={known.map(({ name }) => name).filter((name) => !before.has(name))}
+            placeholder={F.add}
+            value={added.name}
+            required={added.value !== ""}
+            autoCapitalize="off"
+            onChange={(event) => setAdded({ ...added, name: event.currentTarget.value.toLowerCase() })}
+          />
+          <SuggestingInput
+            aria-label={F.value}
+            suggestions={valuesOf(added.name)}
+            placeholder={F.value}
+            value={added.value}
+            required={added.name !== ""}
+            onChange={(event) => setAdded({ ...added, value: event.currentTarget.value })}
+          />
+        </fieldset>
+      </div>
+    </FormDialog>
+  );
+}
