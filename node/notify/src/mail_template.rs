@@ -44,9 +44,15 @@ pub(super) fn about(
     let to: Address = user.name.parse().ok()?;
     let permissions = catalog.permissions(&user.account());
     let items = notices.iter().filter_map(|notice| {
-        let video = catalog.video(notice.video)?;
-        let may_see = catalog.permits(&permissions, Permission::Watch, video.project);
-        may_see.then(|| item(catalog, notice, &video.filename, page))?
+        let (project, name, url) = if let NoticeSubject::StringoutApproval(id, _) = notice.subject {
+            let it = catalog.stringout(id)?;
+            (it.project, &it.name, format!("{page}/stringouts/{id}"))
+        } else {
+            let it = catalog.video(notice.video)?;
+            (it.project, &it.filename, format!("{page}/videos/{}", it.id))
+        };
+        let may_see = catalog.permits(&permissions, Permission::Watch, project);
+        may_see.then(|| item(catalog, notice, name, &url))?
     });
     let items: Vec<Item> = items.collect();
     let first = &items.first()?.headline;
@@ -118,9 +124,11 @@ fn html(body: &str) -> String {
 }
 
 /// Returns `None` if the comment has since been deleted.
-fn item(catalog: &Catalog, notice: &Notice, filename: &str, page: &str) -> Option<Item> {
+fn item(catalog: &Catalog, notice: &Notice, filename: &str, url: &str) -> Option<Item> {
     let (query, text) = match notice.subject {
-        NoticeSubject::Approval(_) | NoticeSubject::ApprovalRequest => (String::new(), ""),
+        NoticeSubject::Approval(_)
+        | NoticeSubject::ApprovalRequest
+        | NoticeSubject::StringoutApproval(..) => (String::new(), ""),
         subject => {
             let marker = catalog.marker_of(subject)?;
             (format!("?comment={marker}"), catalog.text_of(subject)?)
@@ -133,7 +141,7 @@ fn item(catalog: &Catalog, notice: &Notice, filename: &str, page: &str) -> Optio
     Some(Item {
         headline: headline(notice, filename),
         text: short,
-        url: format!("{page}/videos/{}{query}", notice.video),
+        url: format!("{url}{query}"),
     })
 }
 
@@ -142,9 +150,9 @@ fn headline(notice: &Notice, filename: &str) -> String {
         "" => "Someone",
         name => name,
     };
-    let done = match (notice.subject, notice.reason) {
-        (NoticeSubject::Approval(Decision::Approved), _) => "approved",
-        (NoticeSubject::Approval(Decision::NeedsChanges), _) => "requested changes to",
+    let done = match (notice.subject.decision(), notice.reason) {
+        (Some(Decision::Approved), _) => "approved",
+        (Some(Decision::NeedsChanges), _) => "requested changes to",
         (_, Concern::ApprovalRequest) => "requested your approval of",
         (_, Concern::Mentioned) => "mentioned you in a comment on",
         (_, Concern::Replied) => "replied to you on",

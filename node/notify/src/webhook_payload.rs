@@ -19,7 +19,7 @@ use catalog::notify::event::{Event, EventDetail};
 use catalog::playback::Secret;
 use protocol::cluster::alert::Alert;
 use protocol::fields::Fields;
-use protocol::id::{MarkerId, MessageId, ProjectId, ShareId, VideoId};
+use protocol::id::{MarkerId, MessageId, ProjectId, ShareId, StringoutId, VideoId};
 use protocol::review_link::Decision;
 use protocol::time::Timestamp;
 use protocol::webhook::Format;
@@ -78,7 +78,9 @@ struct Data<'a> {
     approval: Option<Decision>,
     #[serde(skip_serializing_if = "Option::is_none")]
     share: Option<ShareId>,
-    /// Title of the review link.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stringout: Option<StringoutId>,
+    /// Title of the review link, or name of the string-out.
     #[serde(skip_serializing_if = "Option::is_none")]
     title: Option<&'a str>,
 }
@@ -154,6 +156,15 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
         }
         EventDetail::Alert { alert, .. } => (data.project, data.alert) = (None, Some(&**alert)),
         EventDetail::ApprovalSet { decision } => data.approval = Some(*decision),
+        EventDetail::StringoutApprovalSet {
+            stringout,
+            decision,
+        } => {
+            data.approval = Some(*decision);
+            data.stringout = Some(*stringout);
+            data.title = Some(&event.subject);
+            data.url = page.map(|page| format!("{page}/stringouts/{stringout}"));
+        }
         EventDetail::ShareOpened { share } => {
             data.share = Some(*share);
             data.title = Some(&event.subject);
@@ -226,7 +237,8 @@ fn sentence(event: &Event, subject: &str, escaped: fn(&str) -> String) -> String
                 escaped(text)
             )
         }
-        EventDetail::ApprovalSet { decision } => match decision {
+        EventDetail::ApprovalSet { decision }
+        | EventDetail::StringoutApprovalSet { decision, .. } => match decision {
             Decision::Approved => format!("{author} approved {subject}."),
             Decision::NeedsChanges => format!("{author} requested changes to {subject}."),
         },

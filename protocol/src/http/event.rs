@@ -32,6 +32,10 @@ pub struct Notification {
     pub marker_id: Option<MarkerId>,
     #[serde(rename = "verdict")]
     pub approval: Option<Decision>,
+    /// The string-out that the approval is about. `filename` is then its name, and `video_id` its
+    /// first video.
+    #[serde(default)]
+    pub stringout_id: Option<crate::id::StringoutId>,
 }
 
 /// A server-sent event: `event` is its name, and `data` the new state or the id.

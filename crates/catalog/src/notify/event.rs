@@ -2,7 +2,7 @@
 
 use protocol::Record;
 use protocol::cluster::alert::Alert;
-use protocol::id::{MarkerId, ProjectId, ShareId, VideoId};
+use protocol::id::{MarkerId, ProjectId, ShareId, StringoutId, VideoId};
 use protocol::review_link::Decision;
 use protocol::time::Timestamp;
 use protocol::webhook::EventKind;
@@ -23,7 +23,7 @@ pub struct Event {
     pub at: Timestamp,
     pub project: ProjectId,
     pub video: Option<VideoId>,
-    /// File name of the video, or title of the review link.
+    /// File name of the video, name of the string-out, or title of the review link.
     pub subject: String,
     /// Name of the user or API token that caused the event; may be empty.
     pub author: String,
@@ -59,6 +59,11 @@ pub enum EventDetail {
         alert: Box<Alert>,
         has_ended: bool,
     } = 8,
+    #[since(4)]
+    StringoutApprovalSet {
+        stringout: StringoutId,
+        decision: Decision,
+    } = 9,
 }
 
 impl EventDetail {
@@ -78,7 +83,7 @@ impl EventDetail {
             Self::VideoFailed { .. } => EventKind::VideoFailed,
             Self::CommentCreated { .. } => EventKind::CommentCreated,
             Self::CommentResolved { .. } => EventKind::CommentResolved,
-            Self::ApprovalSet { .. } => EventKind::ApprovalSet,
+            Self::ApprovalSet { .. } | Self::StringoutApprovalSet { .. } => EventKind::ApprovalSet,
             Self::VersionAdded => EventKind::VersionAdded,
             Self::ShareOpened { .. } => EventKind::ShareOpened,
             Self::Test | Self::Alert { .. } => EventKind::Test,
@@ -92,6 +97,7 @@ impl EventDetail {
             | Self::CommentResolved { text, .. } => limits::cut(text, TEXT_MAX_BYTES),
             Self::VideoReady
             | Self::ApprovalSet { .. }
+            | Self::StringoutApprovalSet { .. }
             | Self::VersionAdded
             | Self::ShareOpened { .. }
             | Self::Test

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use protocol::Record;
-use protocol::id::{CommentId, MarkerId, MessageId, UserId, VideoId};
+use protocol::id::{CommentId, MarkerId, MessageId, StringoutId, UserId, VideoId};
 use protocol::review_link::Decision;
 use protocol::role::{Concern, MailChoice};
 use protocol::time::{Span, Timestamp};
@@ -46,6 +46,18 @@ pub enum NoticeSubject {
     Approval(Decision) = 2,
     /// A request to review the video. It has no text.
     ApprovalRequest = 3,
+    /// A decision on a string-out. The notification's video is its first source.
+    #[since(4)]
+    StringoutApproval(StringoutId, Decision) = 4,
+}
+
+impl NoticeSubject {
+    pub const fn decision(self) -> Option<Decision> {
+        match self {
+            Self::Approval(decision) | Self::StringoutApproval(_, decision) => Some(decision),
+            Self::Comment(_) | Self::Reply(_) | Self::ApprovalRequest => None,
+        }
+    }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -273,7 +285,9 @@ impl Catalog {
         match subject {
             NoticeSubject::Comment(marker) => self.marker(marker).map(|marker| marker.id),
             NoticeSubject::Reply(comment) => self.comment(comment).map(|comment| comment.marker),
-            NoticeSubject::Approval(_) | NoticeSubject::ApprovalRequest => None,
+            NoticeSubject::Approval(_)
+            | NoticeSubject::ApprovalRequest
+            | NoticeSubject::StringoutApproval(..) => None,
         }
     }
 
@@ -286,7 +300,9 @@ impl Catalog {
             NoticeSubject::Reply(comment) => {
                 self.comment(comment).map(|comment| comment.text.as_str())
             }
-            NoticeSubject::Approval(_) | NoticeSubject::ApprovalRequest => None,
+            NoticeSubject::Approval(_)
+            | NoticeSubject::ApprovalRequest
+            | NoticeSubject::StringoutApproval(..) => None,
         }
     }
 }

@@ -1,25 +1,30 @@
 //! Pure: approvals, in which each reviewer approves a version or requests changes.
 //!
 //! An approval outlives the review link it was given through, so it stores the link's title.
+//!
+//! A decision on a string-out is stored under the ID that guests know it by, with the revision of
+//! its timeline. It counts only while the string-out has that revision.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
-use protocol::id::{GuestId, UserId, VideoId};
+use protocol::id::{BlobHash, CommentId, GuestId, StringoutId, UserId, VideoId};
 use protocol::name::folded;
 use protocol::review_link::Decision;
 use protocol::time::Timestamp;
 
 use super::pending_approval::of_video;
+use super::review_link::link_denies;
 use crate::Catalog;
 use crate::access::audit_action::Action;
 use crate::access::authorize::Authorization;
 use crate::access::caller::{AuthorId, Principal};
 use crate::access::users::Permission;
 use crate::context::Context;
+use crate::editing::stringout::timeline::{self, Timeline, TimelineId};
 use crate::library::video::Video;
 use crate::limits::{self, count};
-use crate::notify::event::EventDetail;
+use crate::notify::event::{Event, EventDetail};
 use crate::notify::mail::NoticeSubject;
 use crate::outcome::{Effect, Rejection, Reply};
 use crate::review::comment::AUTHOR_MAX_CHARS;
@@ -47,6 +52,24 @@ pub struct Approval {
     pub at: Timestamp,
     /// Title of the review link, if the reviewer is a guest.
     pub link: Option<String>,
+    /// For a string-out, the [`Timeline::revision`] that the reviewer saw.
+    #[since(4)]
+    pub revision: Option<BlobHash>,
+}
+
+impl Approval {
+    /// The string-out that the decision is about; `None` for a video.
+    pub fn stringout(&self) -> Option<StringoutId> {
+        self.revision.map(|_| stringout_id(self.video))
+    }
+
+    /// Its ID in inboxes, where each new decision is a new item.
+    pub(super) fn post_id(&self) -> CommentId {
+        let hash = timeline::hash(&(self.video, &self.reviewer));
+        let mut bytes = [0; 8];
+        bytes.copy_from_slice(&hash.as_bytes()[..8]);
+        CommentId::derived(self.at, u64::from_le_bytes(bytes), 0)
+    }
 }
 
 /// Sets, changes or withdraws a reviewer's decision.
@@ -55,6 +78,13 @@ pub struct SetApproval {
     pub video: VideoId,
     pub name: String,
     pub decision: Option<Decision>,
+    /// If set, `video` is a string-out, and this is the revision that the reviewer saw.
+    #[since(4)]
+    pub revision: Option<BlobHash>,
+}
+
+pub(crate) const fn stringout_id(id: VideoId) -> StringoutId {
+    StringoutId::from_uuid(*id.as_uuid())
 }
 
 pub(super) type ApprovalTable = BTreeMap<(VideoId, Reviewer), Approval>;
@@ -67,6 +97,12 @@ impl Catalog {
         found
     }
 
+    /// Whether a decision is about a string-out that has been edited since.
+    pub fn is_outdated_approval(&self, approval: &Approval) -> bool {
+        let stringout = approval.stringout().and_then(|id| self.any_stringout(id));
+        stringout.map(|it| self.timeline_of(it).revision()) != approval.revision
+    }
+
     pub(super) fn set_approval(
         &mut self,
         context: &mut Context,
@@ -76,8 +112,18 @@ impl Catalog {
             video,
             name,
             decision,
+            revision,
         } = command;
-        self.video_or_refuse(video)?;
+        let timeline = if revision.is_some() {
+            Some(self.stringout_to_approve(context, video)?)
+        } else {
+            self.video_or_refuse(video)?;
+            None
+        };
+        let changed = match timeline {
+            Some(_) => Effect::StringoutsChanged,
+            None => Effect::VideoChanged(video),
+        };
         let reviewer = match self.calling_author(context) {
             Some(AuthorId::User(user)) => Reviewer::User(user),
             Some(AuthorId::Guest(guest)) => Reviewer::Guest(guest),
@@ -86,12 +132,12 @@ impl Catalog {
         limits::check_line("the name", &name, AUTHOR_MAX_CHARS)?;
         let key = (video, reviewer.clone());
         let known = self.reviews.approvals.get(&key);
-        if known.map(|approval| approval.decision) == decision {
+        if known.map(|it| (it.decision, it.revision)) == decision.map(|it| (it, revision)) {
             return Ok(Reply::Already);
         }
         let Some(decision) = decision else {
             self.reviews.approvals.remove(&key);
-            context.wake(Effect::VideoChanged(video));
+            context.wake(changed);
             return Ok(Reply::Done);
         };
         let is_guest = matches!(reviewer, Reviewer::Guest(_));
@@ -111,17 +157,75 @@ impl Catalog {
             decision,
             at: context.at,
             link,
+            revision,
         };
         let name = approval.name.clone();
         self.reviews.approvals.insert(key, approval);
-        context.wake(Effect::VideoChanged(video));
-        self.emit_event(context, video, &name, EventDetail::ApprovalSet { decision });
-        self.notify_users(context, video, &name, NoticeSubject::Approval(decision));
+        context.wake(changed);
+        if let Some(timeline) = timeline {
+            self.announce_stringout_approval(context, timeline, name, decision);
+        } else {
+            self.emit_event(context, video, &name, EventDetail::ApprovalSet { decision });
+            self.notify_users(context, video, &name, NoticeSubject::Approval(decision));
+        }
         Ok(Reply::Done)
+    }
+
+    /// The timeline of a string-out. A guest needs a link that shows it and lets them approve it.
+    fn stringout_to_approve(&self, context: &Context, id: VideoId) -> Result<Timeline, Rejection> {
+        let is_allowed = match context.by.map(|by| by.who) {
+            Some(Principal::Guest { share, .. }) => self.open_share(share, self.at).is_some_and(|it| {
+                it.approvals && it.approves_stringouts && self.shared_timeline(it, id).is_some()
+            }),
+            _ => true,
+        };
+        if !is_allowed {
+            return Err(link_denies());
+        }
+        let timeline = self.timeline(TimelineId::Stringout(stringout_id(id)));
+        timeline.ok_or_else(|| Rejection::NotFound {
+            what: format!("string-out {id}"),
+        })
+    }
+
+    fn announce_stringout_approval(
+        &mut self,
+        context: &mut Context,
+        timeline: Timeline,
+        author: String,
+        decision: Decision,
+    ) {
+        let stringout = stringout_id(timeline.id.for_guests());
+        if let Some(source) = timeline.sources().next() {
+            let subject = NoticeSubject::StringoutApproval(stringout, decision);
+            self.notify_users(context, source.video, &author, subject);
+        }
+        let event = Event {
+            at: context.at,
+            project: timeline.project,
+            video: None,
+            subject: timeline.name,
+            author,
+            what: EventDetail::StringoutApprovalSet {
+                stringout,
+                decision,
+            },
+        };
+        self.dispatch_event(context, event);
     }
 
     /// Withdraws the approvals of a sequence whose frames have changed. Requests for changes stay.
     pub(crate) fn withdraw_approvals(&mut self, context: &mut Context, video: &Video) {
+        // The string-outs that show it keep their revision, so their decisions get one that no
+        // timeline has.
+        let videos = BTreeSet::from([video.id]);
+        let showing: BTreeSet<_> = self.stringouts_showing(&videos).map(|it| it.id).collect();
+        for approval in self.reviews.approvals.values_mut() {
+            if approval.stringout().is_some_and(|id| showing.contains(&id)) {
+                approval.revision = Some(BlobHash::of(&[]));
+                context.wake(Effect::StringoutsChanged);
+            }
+        }
         let approvals = self.approvals(video.id).into_iter();
         let approvals = approvals.filter(|it| it.decision == Decision::Approved);
         for approval in approvals.cloned().collect::<Vec<_>>() {
@@ -134,7 +238,7 @@ impl Catalog {
         }
     }
 
-    /// Removes the approvals of a permanently deleted video.
+    /// Removes the approvals of a permanently deleted video or string-out.
     pub(crate) fn forget_approvals(&mut self, video: VideoId) {
         self.reviews.approvals.retain(|(of, _), _| *of != video);
     }

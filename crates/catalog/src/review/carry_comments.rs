@@ -88,6 +88,16 @@ impl Catalog {
         found
     }
 
+    /// The number of the version on which a carried-over comment was written, counted from 1.
+    pub fn carried_from_version(&self, comment: &Marker) -> Option<u64> {
+        let parent = self.marker(comment.carried?.from)?;
+        let versions = self.versions(comment.video);
+        let sources = std::iter::successors(Some(parent), |it| self.marker(it.carried?.from));
+        let first = sources.take(versions.len()).last()?;
+        let index = versions.iter().position(|id| *id == first.video)?;
+        Some(count(index + 1))
+    }
+
     /// Whether a reply was copied with its thread, and the original still exists.
     pub(super) fn is_copied_reply(&self, reply: &Comment) -> bool {
         let carried = self.marker(reply.marker).and_then(|it| it.carried);

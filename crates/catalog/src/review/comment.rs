@@ -173,6 +173,14 @@ impl Catalog {
         (set.into_iter().flatten()).filter_map(|(_, id)| self.marker(*id))
     }
 
+    /// The top-level comments of one video as users see them: by first frame, then by creation time.
+    /// `apply` keeps the order of [`Self::markers_of_video`], on which old logs depend.
+    pub fn sorted_markers(&self, video: VideoId) -> impl Iterator<Item = &Marker> {
+        let mut markers: Vec<&Marker> = self.markers_of_video(video).collect();
+        markers.sort_by_key(|it| (it.frames.start, it.created_at, it.id));
+        markers.into_iter()
+    }
+
     /// Number of unresolved comments on a video.
     pub fn count_of_open_markers(&self, video: VideoId) -> u64 {
         (self.index.markers.open.get(&video)).map_or(0, |set| count(set.len()))

@@ -1,15 +1,17 @@
-//! Pure: a reader's inbox of recent comments and replies.
+//! Pure: a reader's inbox of recent comments, replies and approvals.
 //!
-//! Only the read state is stored. The items are derived from the comments, so they follow edits,
+//! Only the read state is stored. The items are derived from their records, so they follow edits,
 //! the trash and changes of permissions.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::Record;
 use protocol::id::{CommentId, MarkerId, UserId};
+use protocol::name::folded;
 use protocol::time::{Span, Timestamp};
 
 use super::ReviewCommand;
+use super::approval::{Approval, Reviewer};
 use super::comment::{AUTHOR_MAX_CHARS, Marker, WITHDRAWN_TEXT};
 use crate::access::caller::AuthorId;
 use crate::access::users::Permissions;
@@ -36,12 +38,14 @@ pub enum Reader {
     Named(String) = 1,
 }
 
-/// A top-level comment or a reply. Append only.
+/// A top-level comment, a reply or an approval. Append only.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record)]
 #[repr(u8)]
 pub enum Post {
     Comment(MarkerId) = 0,
     Reply(CommentId) = 1,
+    #[since(4)]
+    Approval(CommentId) = 2,
 }
 
 /// The items that a reader has read.
@@ -51,6 +55,12 @@ pub struct ReadState {
     pub until: Timestamp,
     /// The items for which the opposite holds, with their creation times.
     pub exceptions: BTreeSet<(Timestamp, Post)>,
+}
+
+impl ReadState {
+    fn has_read(&self, at: Timestamp, post: Post) -> bool {
+        (at <= self.until) != self.exceptions.contains(&(at, post))
+    }
 }
 
 pub(super) type InboxTable = BTreeMap<Reader, ReadState>;
@@ -76,9 +86,11 @@ impl From<MarkRead> for Command {
 pub struct Item<'a> {
     pub post: Post,
     pub at: Timestamp,
+    /// For the approval of a string-out, its first source.
     pub video: &'a Video,
     /// The comment, or the one that was replied to.
-    pub marker: &'a Marker,
+    pub marker: Option<&'a Marker>,
+    pub approval: Option<&'a Approval>,
     pub text: &'a str,
     pub author: &'a str,
     pub is_by_guest: bool,
@@ -110,6 +122,7 @@ impl Catalog {
                         reply.by,
                     )
                 }
+                Post::Approval(_) => return None,
             };
             let is_own = match reader {
                 Reader::User(user) => by == Some(AuthorId::User(*user)),
@@ -120,15 +133,56 @@ impl Catalog {
                 post,
                 at,
                 video,
-                marker,
+                marker: Some(marker),
+                approval: None,
                 text,
                 author,
                 is_by_guest: matches!(by, Some(AuthorId::Guest(_))),
                 // Earlier format levels store no read state, so an unread item would stay unread.
-                is_read: !self.level.stores_read_state()
-                    || (at <= state.until) != state.exceptions.contains(&(at, post)),
+                is_read: !self.level.stores_read_state() || state.has_read(at, post),
             })
         })
+    }
+
+    /// The recent approvals and change requests by others that `permissions` can see, unsorted.
+    pub fn inbox_approvals(&self, permissions: &Permissions, reader: &Reader) -> Vec<Item<'_>> {
+        let state = self.read_state(reader);
+        let own = match reader {
+            Reader::User(user) => Reviewer::User(*user),
+            Reader::Named(name) => Reviewer::Named(folded(name)),
+        };
+        let others = self.recent_approvals().filter(|(_, it)| it.reviewer != own);
+        let items = others.filter_map(|(id, approval)| {
+            let video = match approval.stringout() {
+                Some(stringout) => {
+                    let timeline = self.timeline_of(self.stringout(stringout)?);
+                    let first = timeline.sources().next();
+                    first?.video
+                }
+                None => approval.video,
+            };
+            let (post, at) = (Post::Approval(id), approval.at);
+            Some(Item {
+                post,
+                at,
+                video: self.video(video).filter(|it| permissions.sees(it.project))?,
+                marker: None,
+                approval: Some(approval),
+                text: "",
+                author: &approval.name,
+                is_by_guest: matches!(approval.reviewer, Reviewer::Guest(_)),
+                is_read: state.has_read(at, post),
+            })
+        });
+        items.collect()
+    }
+
+    /// The approvals that inboxes list, each with the ID of its item.
+    pub fn recent_approvals(&self) -> impl Iterator<Item = (CommentId, &Approval)> {
+        let (start, are_listed) = (self.inbox_start(), self.level.has_approvals_in_inbox());
+        (self.reviews.approvals.values())
+            .filter(move |it| are_listed && it.at >= start)
+            .map(|it| (it.post_id(), it))
     }
 
     /// Whether a comment has content, and is not a copy from an earlier version.
@@ -191,10 +245,12 @@ impl Catalog {
             state.until = state.until.max(until);
             state.exceptions.retain(|(at, _)| *at > until);
         }
+        let approvals: BTreeMap<_, _> = (self.recent_approvals().map(|(id, it)| (id, it.at))).collect();
         for (post, is_read) in posts {
             let at = match post {
                 Post::Comment(id) => self.marker(id).map(|marker| marker.created_at),
                 Post::Reply(id) => self.comment(id).map(|reply| reply.created_at),
+                Post::Approval(id) => approvals.get(&id).copied(),
             };
             let Some(at) = at else { continue };
             if (at <= state.until) == is_read {

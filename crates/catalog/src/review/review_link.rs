@@ -84,6 +84,10 @@ pub struct Share {
     pub downloads: BTreeSet<Download>,
     pub created_at: Timestamp,
     pub created_by: Option<UserId>,
+    /// Whether `approvals` also applies to its string-outs. Links from before format level 4 never
+    /// gain this.
+    #[since(4)]
+    pub approves_stringouts: bool,
     #[since(3)]
     pub options: ShareOptions,
 }
@@ -388,6 +392,7 @@ impl Catalog {
             downloads: command.downloads,
             created_at: context.at,
             created_by: self.calling_user(context),
+            approves_stringouts: self.level().approves_stringouts(),
             options: command.options,
         };
         self.check_share(context, &share, true)?;
@@ -674,9 +679,7 @@ impl Catalog {
         let share = self.open_share(share, context_at);
         let shows = |share: &&Share| video.is_some_and(|video| self.shows_frames_of(share, video));
         let may = share.filter(shows).is_some_and(allows);
-        may.then_some(()).ok_or_else(|| {
-            Rejection::Denied("this link does not allow it, or has ended".to_owned())
-        })
+        may.then_some(()).ok_or_else(link_denies)
     }
 
     /// The guest who issued the current command, if any.
@@ -686,6 +689,10 @@ impl Catalog {
             _ => None,
         }
     }
+}
+
+pub(super) fn link_denies() -> Rejection {
+    Rejection::Denied("this link does not allow it, or has ended".to_owned())
 }
 
 fn refused(what: &str, state: &str) -> Rejection {

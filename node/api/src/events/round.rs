@@ -232,18 +232,19 @@ fn audience(catalog: &Catalog, changed: &Changed, video: VideoId) -> Audience {
 }
 
 fn notice_event(catalog: &Catalog, notice: &Notice) -> Option<Event> {
+    let stringout = match notice.subject {
+        NoticeSubject::StringoutApproval(id, _) => Some(catalog.stringout(id)?),
+        _ => None,
+    };
+    let filename = &catalog.video(notice.video)?.filename;
     Some(Event::Notification(Box::new(Notification {
         reason: notice.reason,
         author: notice.author.clone(),
         video_id: notice.video,
-        filename: catalog.video(notice.video)?.filename.clone(),
+        filename: stringout.map_or(filename, |it| &it.name).clone(),
         marker_id: catalog.marker_of(notice.subject),
-        approval: match notice.subject {
-            NoticeSubject::Approval(decision) => Some(decision),
-            NoticeSubject::Comment(_)
-            | NoticeSubject::Reply(_)
-            | NoticeSubject::ApprovalRequest => None,
-        },
+        approval: notice.subject.decision(),
+        stringout_id: stringout.map(|it| it.id),
     })))
 }
 

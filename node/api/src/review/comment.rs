@@ -40,7 +40,7 @@ pub(crate) fn of_video(api: &Api, video: VideoId) -> Result<Page<Marker>, Error>
         catalog
             .video(video)
             .ok_or_else(|| Error::video_not_found(video))?;
-        let markers = catalog.markers_of_video(video);
+        let markers = catalog.sorted_markers(video);
         Ok::<Vec<Marker>, Error>(
             markers
                 .map(|marker| view::marker(catalog, marker))

@@ -1,4 +1,7 @@
-//! Serves `/api/v1/inbox`: recent comments, replies and mentions, with their read state.
+//! Serves `/api/v1/inbox`: recent comments, replies, mentions and approvals, with their read state.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use axum::extract::State;
 use axum::http::StatusCode;
@@ -33,6 +36,9 @@ pub(crate) struct InboxQuery {
     /// Only items that mention you.
     #[serde(default)]
     mentions: bool,
+    /// Also list approvals and change requests, from format level 4.
+    #[serde(default)]
+    approvals: bool,
     /// In a cluster without users: the name under which you comment. Each name has its own inbox.
     author: Option<String>,
     /// Page size, 1 to 200; the default is 50.
@@ -53,20 +59,27 @@ pub(crate) async fn list_inbox(
 ) -> Result<axum::Json<Page<InboxItem>>, Error> {
     let limit = video::limit(query.limit)?;
     let after = query.cursor.as_deref().map(|text| cursor::read(text, 0));
-    let after: Option<(Timestamp, Post)> = after.transpose()?;
+    let after: Option<(Timestamp, u8, CommentId)> = after.transpose()?;
     let reader = reader(&access, query.author.as_deref());
     Ok(axum::Json(api.catalog.read(|catalog| {
         let mentions = |item: &Item<'_>| catalog.mentions(item.text, &reader, item.video.project);
-        let mut items: Vec<_> = (catalog.inbox(&access.0, &reader))
-            .filter(|item| !(query.unread && item.is_read))
-            .filter(|item| !query.mentions || mentions(item))
-            .take(INBOX_ITEMS_MAX)
-            .collect();
+        let matches = |item: &Item<'_>| {
+            let is_hidden = query.unread && item.is_read;
+            !is_hidden && (!query.mentions || mentions(item))
+        };
+        let comments = catalog.inbox(&access.0, &reader).filter(matches);
+        let mut items: Vec<_> = comments.take(INBOX_ITEMS_MAX).collect();
+        if query.approvals {
+            let approvals = catalog.inbox_approvals(&access.0, &reader);
+            items.extend(approvals.into_iter().filter(matches));
+            items.sort_by_key(|item| Reverse(position(item)));
+            items.truncate(INBOX_ITEMS_MAX);
+        }
         let total = items.len() as u64;
-        items.retain(|item| after.is_none_or(|after| (item.at, item.post) < after));
+        items.retain(|item| after.is_none_or(|after| position(item) < after));
         let last = items.get(limit - 1).filter(|_| items.len() > limit);
         Page {
-            next_cursor: last.map(|item| cursor::write((item.at, item.post), 0)),
+            next_cursor: last.map(|item| cursor::write(position(item), 0)),
             items: (items.iter().take(limit))
                 .map(|item| shown(&api, catalog, item, mentions(item)))
                 .collect(),
@@ -88,8 +101,10 @@ pub(crate) async fn mark_inbox(
     let read = change.read.iter().map(|id| (*id, true));
     let marks = read.chain(change.unread.iter().map(|id| (*id, false)));
     let posts = api.catalog.read(|catalog| {
+        let approvals: BTreeSet<_> = catalog.recent_approvals().map(|(id, _)| id).collect();
         let post = |id: CommentId| match catalog.comment(id) {
             Some(_) => Post::Reply(id),
+            None if approvals.contains(&id) => Post::Approval(id),
             None => Post::Comment(MarkerId::from_uuid(*id.as_uuid())),
         };
         marks.map(|(id, is_read)| (post(id), is_read)).collect()
@@ -108,17 +123,28 @@ fn reader(access: &Access, author: Option<&str>) -> Reader {
     access.user().map_or_else(named, Reader::User)
 }
 
+/// The sort key of an item, which ends with its ID. A cursor can't contain the [`Post`] itself,
+/// because it is encoded at the first format level.
+fn position(item: &Item<'_>) -> (Timestamp, u8, CommentId) {
+    match item.post {
+        Post::Comment(id) => (item.at, 0, CommentId::from_uuid(*id.as_uuid())),
+        Post::Reply(id) => (item.at, 1, id),
+        Post::Approval(id) => (item.at, 2, id),
+    }
+}
+
 fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> InboxItem {
-    let (thread, stringout) = guest_thread(api, catalog, item).unwrap_or((item.marker, None));
-    let video = catalog.video(thread.video).map_or(item.video, |it| it);
-    let frame = thread.frames.start;
-    let probe = video.probe.as_deref().filter(|probe| !probe.is_still());
+    let (thread, stringout) = guest_thread(api, catalog, item).map_or_else(
+        || (item.marker, approved_stringout(catalog, item)),
+        |(thread, stringout)| (Some(thread), stringout),
+    );
+    let video = thread.and_then(|it| catalog.video(it.video));
+    let video = video.map_or(item.video, |it| it);
+    let frame = thread.map_or(0, |it| it.frames.start);
+    let probe = (video.probe.as_deref()).filter(|probe| thread.is_some() && !probe.is_still());
     InboxItem {
-        id: match item.post {
-            Post::Comment(id) => CommentId::from_uuid(*id.as_uuid()),
-            Post::Reply(id) => id,
-        },
-        marker_id: thread.id,
+        id: position(item).2,
+        marker_id: thread.map_or(MarkerId::LEAST, |it| it.id),
         reply: matches!(item.post, Post::Reply(_)),
         video_id: video.id,
         filename: video.filename.clone(),
@@ -130,11 +156,24 @@ fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> Inbo
         author: item.author.to_owned(),
         guest: item.is_by_guest,
         mentioned,
-        resolved: thread.resolved.is_some(),
+        resolved: thread.is_some_and(|it| it.resolved.is_some()),
         read: item.is_read,
         created_at: item.at,
         stringout,
+        approval: item.approval.map(|it| it.decision),
+        outdated: (item.approval).is_some_and(|it| catalog.is_outdated_approval(it)),
     }
+}
+
+fn approved_stringout(catalog: &Catalog, item: &Item<'_>) -> Option<InboxStringout> {
+    let stringout = catalog.stringout(item.approval?.stringout()?)?;
+    Some(InboxStringout {
+        id: stringout.id,
+        name: stringout.name.clone(),
+        frame: 0,
+        timecode: String::new(),
+        frame_rate: catalog.timeline_of(stringout).format.rate,
+    })
 }
 
 /// The copy of a guest's thread that their review link shows now, so that a reply reaches them.
@@ -144,7 +183,7 @@ fn guest_thread<'a>(
     catalog: &'a Catalog,
     item: &Item<'a>,
 ) -> Option<(&'a Marker, Option<InboxStringout>)> {
-    let Some(AuthorId::Guest(guest)) = item.marker.by else {
+    let Some(AuthorId::Guest(guest)) = item.marker?.by else {
         return None;
     };
     let link = catalog.shares().find(|it| {
@@ -153,7 +192,7 @@ fn guest_thread<'a>(
                 || api.transient.visits.contains(it.id, guest))
     })?;
     catalog
-        .with_copies(item.marker)
+        .with_copies(item.marker?)
         .into_iter()
         .find_map(|thread| {
             let stringout = link.options.stringouts.iter().find_map(|id| {

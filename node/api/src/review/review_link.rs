@@ -343,6 +343,7 @@ impl LinkContext {
             restrict_subclips: share.options.restricts_subclips,
             watermark: share.options.has_watermark,
             download_mp4: share.options.offers_mp4,
+            approves_stringouts: share.approves_stringouts,
             thumbnail: first.and_then(|it| view::thumbnails(catalog, it).into_iter().next()),
         }
     }

@@ -15,6 +15,8 @@ use serde_json::json;
 use super::comments::{Author, author_name};
 use crate::access::users::{find_user, print};
 use crate::client::Client;
+use crate::client::matching::Accept;
+use crate::editing::stringout::find as find_stringout;
 use crate::table::{print_list, printable};
 use crate::{Error, Kind, Shared, table};
 
@@ -29,11 +31,14 @@ enum Action {
     /// List a video's approvals, change requests and pending reviewers.
     #[command(
         alias = "list",
-        after_help = "Examples:\n  reelmesh approvals ls cut_v3.mov"
+        after_help = "Examples:\n  reelmesh approvals ls cut_v3.mov\n  reelmesh approvals ls --stringout Selects"
     )]
     Ls {
         /// Name or ID of the video.
         video: String,
+        /// List the guests' decisions on the string-out with this name or ID instead.
+        #[arg(long)]
+        stringout: bool,
     },
     /// Ask users to approve a video. To ask a client, create a review link instead.
     #[command(after_help = "Examples:\n  reelmesh approvals request cut_v3.mov ana ben")]
@@ -86,8 +91,16 @@ enum Entry {
 pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let client = Client::new(shared)?;
     let (video, author, decision) = match args.action {
-        Action::Ls { video } => {
-            list(shared, client.video(&video).await?);
+        Action::Ls { video, stringout } => {
+            if stringout {
+                let found = find_stringout(&client, &video, Accept::Partial).await?;
+                let empty = "No approvals. Ask for one with `reelmesh links create --stringout NAME`.";
+                list(shared, found.approvals, Vec::new(), empty);
+            } else {
+                let video = client.video(&video).await?;
+                let empty = "No approvals. Request one with `reelmesh approvals request VIDEO USER`.";
+                list(shared, video.approvals, video.waits_for, empty);
+            }
             return Ok(());
         }
         Action::Request { video, users } => {
@@ -117,14 +130,16 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     decide(shared, &client, &video, author.name.trim(), decision).await
 }
 
-fn list(shared: &Shared, video: Video) {
-    let decided = video.approvals.into_iter().map(Entry::Decided);
-    let pending = video.waits_for.into_iter().map(Entry::Pending);
+fn list(shared: &Shared, decided: Vec<Approval>, pending: Vec<Awaited>, empty: &str) {
+    let decided = decided.into_iter().map(Entry::Decided);
+    let pending = pending.into_iter().map(Entry::Pending);
     let entries: Vec<Entry> = decided.chain(pending).collect();
     let row = |entry: &Entry| match entry {
         Entry::Decided(one) => [
             author_name(&one.name, one.link.is_some()),
             match one.decision {
+                Decision::Approved if one.is_outdated => "outdated approval".to_owned(),
+                Decision::NeedsChanges if one.is_outdated => "outdated change request".to_owned(),
                 Decision::Approved => "approved".to_owned(),
                 Decision::NeedsChanges => "changes requested".to_owned(),
             },
@@ -132,14 +147,18 @@ fn list(shared: &Shared, video: Video) {
             one.link.clone().unwrap_or_default(),
         ],
         Entry::Pending(one) => [
-            author_name(&one.name, one.link.is_some()),
+            // Until one of its guests decides, a link's title takes the place of a name.
+            if one.link.as_ref() == Some(&one.name) {
+                "any guest".to_owned()
+            } else {
+                author_name(&one.name, one.link.is_some())
+            },
             "pending".to_owned(),
             String::new(),
             one.link.clone().unwrap_or_default(),
         ],
     };
     let head = ["REVIEWER", "STATUS", "DATE", "REVIEW LINK"];
-    let empty = "No approvals. Request one with `reelmesh approvals request VIDEO USER`.";
     print_list(shared, &entries, empty, head, row);
 }
 
@@ -171,6 +190,7 @@ async fn decide(
     let new = NewApproval {
         decision,
         name: name.to_owned(),
+        revision: None,
     };
     let path = format!("/videos/{}/verdicts", video.id);
     let all: Page<Approval> = client.send_json(Method::PUT, &path, &new).await?;

@@ -4,20 +4,22 @@ use serde::{Deserialize, Serialize};
 
 use crate::id::{CommentId, MarkerId, ProjectId, StringoutId, VideoId};
 use crate::media::FrameRate;
+use crate::review_link::Decision;
 use crate::time::Timestamp;
 
-/// A comment or reply by another user or a guest.
+/// A comment, reply or approval by another user or a guest.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[expect(clippy::struct_excessive_bools, reason = "independent JSON fields")]
 pub struct InboxItem {
-    /// ID of the comment or reply.
+    /// ID of the comment or reply, or of the item itself for an approval.
     pub id: CommentId,
     /// The top-level comment of the thread. If a guest started it and their link now shows another
-    /// version of the video, this is the copy on that version.
+    /// version of the video, this is the copy on that version. All zeros for an approval.
     pub marker_id: MarkerId,
     /// Whether the item is a reply.
     pub reply: bool,
+    /// For the approval of a string-out, its first video.
     pub video_id: VideoId,
     pub filename: String,
     pub project: ProjectId,
@@ -38,8 +40,15 @@ pub struct InboxItem {
     pub resolved: bool,
     pub read: bool,
     pub created_at: Timestamp,
-    /// The string-out on which a guest started the thread, if it still shows that frame.
+    /// The string-out on which a guest started the thread, if it still shows that frame, or the
+    /// string-out that the approval is about.
     pub stringout: Option<InboxStringout>,
+    /// Set for an approval or a change request, which has no frame or text.
+    #[serde(default, rename = "verdict")]
+    pub approval: Option<Decision>,
+    /// Whether the string-out has been edited since that decision.
+    #[serde(default)]
+    pub outdated: bool,
 }
 
 /// The position of a comment on a string-out.

@@ -81,6 +81,10 @@ pub struct Share {
     /// Whether guests can download an MP4 of what they are shown.
     #[serde(default)]
     pub download_mp4: bool,
+    /// Whether `verdicts` also applies to its string-outs; `false` for links that were created
+    /// before format level 4.
+    #[serde(default)]
+    pub approves_stringouts: bool,
     /// The smallest poster of the first video.
     #[serde(default)]
     pub thumbnail: Option<Thumbnail>,
@@ -258,6 +262,10 @@ pub struct Approval {
     pub user: Option<UserId>,
     /// Title of the review link that the guest used; `null` for a team member.
     pub link: Option<String>,
+    /// Whether the string-out has been edited since, so that the decision no longer counts. Left out
+    /// if it is `false`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_outdated: bool,
 }
 
 /// Your own approval or change request.
@@ -270,6 +278,10 @@ pub struct NewApproval {
     /// Your name. Required for guests, and in a cluster without users.
     #[serde(default)]
     pub name: String,
+    /// On a review link: the revision of the timeline that you watched. If it has changed since, the
+    /// decision is refused.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
 }
 
 /// A reviewer whose approval is pending.
@@ -435,9 +447,12 @@ pub struct ReviewVideo {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ReviewTimeline {
-    /// Whether it is a string-out, which can't be approved.
+    /// Whether it is a string-out.
     pub is_stringout: bool,
-    /// Changes whenever its frames do. Send it with a new comment.
+    /// Whether the link's `verdicts` applies to it.
+    #[serde(default)]
+    pub can_approve: bool,
+    /// Changes whenever its frames do. Send it with a new comment or decision.
     pub revision: String,
     /// Progress of rendering, 0 to 1000. It plays when rendering has finished.
     pub progress_permille: u16,
@@ -502,6 +517,9 @@ pub struct SharedComment {
     pub resolved_at: Option<Timestamp>,
     pub strokes: Vec<Stroke>,
     pub comments: Vec<ReviewComment>,
+    /// The number of the earlier version on which it was written; `null` if it wasn't carried over.
+    #[serde(default)]
+    pub carried_from_version: Option<u64>,
 }
 
 /// A reply, as guests see it.

@@ -237,6 +237,10 @@ impl Catalog {
         guest: GuestId,
         authorization: &Authorization,
     ) -> Result<(), Rejection> {
+        // The approval of a string-out has no video, so `set_approval` checks the link.
+        if authorization.action == Some(Action::ApprovalSet) && authorization.video.is_none() {
+            return Ok(());
+        }
         self.check_guest(
             self.at,
             share,
@@ -729,6 +733,12 @@ impl Catalog {
             ReviewCommand::RemoveVersion { video } => {
                 self.on_video(*video, Permission::Edit, Action::VideoVersion)
             }
+            ReviewCommand::SetApproval(set) if set.revision.is_some() => self
+                .stringout(crate::review::approval::stringout_id(set.video))
+                .map_or_else(Authorization::nothing, |it| {
+                    let (act, action) = (Permission::Comment, Action::ApprovalSet);
+                    Authorization::in_project(it.project, act, action, &it.name)
+                }),
             ReviewCommand::SetApproval(set) => {
                 self.on_video(set.video, Permission::Comment, Action::ApprovalSet)
             }

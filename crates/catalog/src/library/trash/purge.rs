@@ -59,6 +59,7 @@ impl Catalog {
             Target::Item(video, id) => self.remove_item(context, video, id),
             Target::Stringout(id) => {
                 self.stringouts.remove(&id);
+                self.forget_approvals(VideoId::from_uuid(*id.as_uuid()));
                 context.wake(Effect::StringoutsChanged);
             }
         }

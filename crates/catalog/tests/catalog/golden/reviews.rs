@@ -98,6 +98,7 @@ pub(super) fn commands() -> Vec<Command> {
             video,
             name: "Ruth".to_owned(),
             decision: Some(Decision::NeedsChanges),
+            revision: None,
         }),
         ReviewCommand::CarryComments(CarryComments {
             from: video_id(4),
@@ -185,6 +186,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 downloads: [Download::Original].into(),
                 created_at: at_ms(0),
                 created_by: Some(user_id()),
+                approves_stringouts: false,
             }),
         ),
         ("visit", ReviewRecord::Visit(visit())),
@@ -216,6 +218,19 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 decision: Decision::Approved,
                 at: at_ms(4),
                 link: Some("Cut 3".to_owned()),
+                revision: None,
+            }),
+        ),
+        (
+            "stringout_approval",
+            ReviewRecord::Approval(Approval {
+                video: video_id(3),
+                reviewer: Reviewer::Guest(guest_id()),
+                name: "Ruth".to_owned(),
+                decision: Decision::Approved,
+                at: at_ms(4),
+                link: None,
+                revision: Some(testkit::world::blob(1)),
             }),
         ),
         (

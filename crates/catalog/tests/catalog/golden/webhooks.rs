@@ -187,6 +187,13 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
             "told_verdict",
             delivery(EventDetail::ApprovalSet { decision }),
         ),
+        (
+            "event_stringout_approval",
+            delivery(EventDetail::StringoutApprovalSet {
+                stringout: protocol::id::StringoutId::LEAST,
+                decision,
+            }),
+        ),
         ("told_version", delivery(EventDetail::VersionAdded)),
         ("told_opened", delivery(EventDetail::ShareOpened { share })),
         ("told_test", delivery(EventDetail::Test)),

@@ -122,6 +122,27 @@ fn open_comments_are_carried_over_once() {
 }
 
 #[test]
+fn comments_on_one_frame_are_in_creation_order_on_every_version() {
+    let mut world = World::cinema();
+    for number in [3, 1, 2] {
+        world.apply_as_editor(pin(number, 1, "Here"));
+    }
+    world.apply_as_editor(stacked(3, 1));
+    let positions = [(1, 11, Some(7)), (2, 12, Some(2)), (3, 13, Some(7))];
+    world.apply_as_editor(carried(1, 3, &positions));
+    world.apply_as_editor(stacked(4, 3));
+    world.apply_as_editor(carried(3, 4, &[(11, 21, Some(7))]));
+    let catalog = &world.catalog;
+    let listed = |video| -> Vec<_> {
+        let comments = catalog.sorted_markers(video_id(video));
+        (comments.map(|it| (it.id, catalog.carried_from_version(it)))).collect()
+    };
+    assert_eq!(listed(1), [3, 1, 2].map(|it| (marker_id(it), None)));
+    assert_eq!(listed(3), [12, 13, 11].map(|it| (marker_id(it), Some(1))));
+    assert_eq!(listed(4), [(marker_id(21), Some(1))]);
+}
+
+#[test]
 fn a_version_taken_apart_keeps_only_what_was_worked_on() {
     let mut world = World::two_versions();
     let positions = [(1, 11, Some(7)), (2, 12, Some(8)), (3, 13, Some(9))];

@@ -3,6 +3,7 @@
 mod carry_comments;
 mod link_guard;
 mod pending_approval;
+mod stringout_approvals;
 mod stringouts;
 
 use catalog::access::caller::{Actor, Principal};
@@ -86,6 +87,7 @@ pub(crate) fn approval(video: u64, decision: Option<Decision>) -> Command {
         video: video_id(video),
         name: "Client".to_owned(),
         decision,
+        revision: None,
     }))
 }
 

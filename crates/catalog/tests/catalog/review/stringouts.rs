@@ -12,14 +12,14 @@ use testkit::world::rendered;
 
 use super::*;
 
-const ID: StringoutId = StringoutId::LEAST;
-const TIMELINE: TimelineId = TimelineId::Stringout(ID);
+pub(super) const ID: StringoutId = StringoutId::LEAST;
+pub(super) const TIMELINE: TimelineId = TimelineId::Stringout(ID);
 
-fn command(command: StringoutCommand) -> Command {
+pub(super) fn command(command: StringoutCommand) -> Command {
     Command::Stringout(command)
 }
 
-fn edit(edit: Edit) -> Command {
+pub(super) fn edit(edit: Edit) -> Command {
     command(StringoutCommand::Edit(ID, edit))
 }
 
@@ -39,13 +39,13 @@ fn add(items: Vec<NewItem>) -> Command {
     })
 }
 
-fn trash(world: &mut World, action: fn(VideoId) -> TrashCommand, video: u64) {
+pub(super) fn trash(world: &mut World, action: fn(VideoId) -> TrashCommand, video: u64) {
     let command = Command::Trash(action(video_id(video)));
     world.apply(None, command).expect("accepted");
 }
 
 /// A string-out with 10, 20 and 30 frames of the videos 1, 3 and 4.
-fn selects() -> World {
+pub(super) fn selects() -> World {
     let mut world = World::cinema();
     crate::fields::raise_to_third(&mut world);
     let create = StringoutCommand::Create {
@@ -59,7 +59,7 @@ fn selects() -> World {
     world
 }
 
-fn timeline(world: &World) -> Timeline {
+pub(super) fn timeline(world: &World) -> Timeline {
     world.catalog.timeline(TIMELINE).expect("created")
 }
 

@@ -28,6 +28,7 @@ fn a_grade_renders_all_pieces_and_keeps_approvals() {
         video,
         name: "Ana".to_owned(),
         decision: Some(Decision::Approved),
+        revision: None,
     })));
     shot.must(SetGrade { video, grade: None });
     assert_eq!(shot.queued_pieces(), [0, 1]);

@@ -118,6 +118,7 @@ fn a_changed_frame_withdraws_approvals_but_not_requests_for_changes() {
             video: shot.id,
             name: name.to_owned(),
             decision: Some(decision),
+            revision: None,
         })));
     }
     shot.write([1040]);
@@ -133,6 +134,7 @@ fn another_layer_withdraws_approvals_but_another_view_does_not() {
         video: shot.id,
         name: "Ana".to_owned(),
         decision: Some(Decision::Approved),
+        revision: None,
     })));
     for (layer, approvals) in [(None, 1), (Some("depth".to_owned()), 0)] {
         let settings = Settings {

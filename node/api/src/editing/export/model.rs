@@ -307,7 +307,7 @@ fn has_namesake(catalog: &Catalog, video: &Video) -> bool {
 
 /// Replies are appended to the marker's text, since the exported formats have no replies.
 fn markers(catalog: &Catalog, id: VideoId) -> Vec<Marker> {
-    (catalog.markers_of_video(id))
+    (catalog.sorted_markers(id))
         .map(|marker| {
             let text = std::iter::once(marker.text.clone()).chain(replies(catalog, marker.id));
             Marker {

@@ -23,6 +23,7 @@ use axum::http::StatusCode;
 use axum::middleware::from_fn;
 use catalog::Command;
 use catalog::access::caller::Caller;
+use catalog::editing::stringout::timeline::TimelineId;
 use catalog::review::ReviewCommand;
 use catalog::review::approval::SetApproval;
 use catalog::review::review_link::{Lead, ShareCommand};
@@ -96,25 +97,36 @@ async fn review(State(api): State<Api>, guest: Guest) -> Result<axum::Json<Revie
     Ok(axum::Json(review))
 }
 
-/// Approve a video, request changes, or withdraw the decision
+/// Approve a video or a string-out, request changes, or withdraw the decision
 #[utoipa::path(put, path = "/r/{link}/videos/{video}/verdict", tag = "guests",
     params(("link" = String, Path), ("video" = VideoId, Path)), request_body = NewApproval,
-    responses((status = 200, body = Vec<ReviewApproval>), (status = 403, body = Problem), (status = 404, body = Problem)))]
+    responses((status = 200, body = Vec<ReviewApproval>), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem)))]
 async fn decide(
     State(api): State<Api>,
     guest: Guest,
     Json(new): Json<NewApproval>,
 ) -> Result<axum::Json<Vec<ReviewApproval>>, Error> {
-    let video = match guest.timeline(&api) {
-        Some(shown) => timeline::approved_video(&shown).ok_or_else(|| {
-            Error::not_allowed("A string-out can't be approved. Leave a comment instead.")
-        })?,
-        None => guest.video(&api)?,
+    let (video, revision) = match guest.timeline(&api) {
+        Some(shown) => {
+            let revision = shown.revision();
+            if new.revision.is_some_and(|seen| seen != revision.to_string()) {
+                let detail = "The video was edited after you opened it. Watch it again, then decide.";
+                return Err(Error::conflict("timeline_changed", detail));
+            }
+            let is_stringout = matches!(shown.id, TimelineId::Stringout(_));
+            if is_stringout && !guest.share.approves_stringouts {
+                let detail = "A string-out can't be approved through this link. Leave a comment instead.";
+                return Err(Error::not_allowed(detail));
+            }
+            (timeline::approved_id(&shown), is_stringout.then_some(revision))
+        }
+        None => (guest.video(&api)?, None),
     };
     let set = SetApproval {
         video,
         name: guest.called(&api, &new.name)?,
         decision: new.decision,
+        revision,
     };
     let set = Command::Review(ReviewCommand::SetApproval(set));
     guest.propose(&api, set).await?;

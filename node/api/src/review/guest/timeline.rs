@@ -70,10 +70,15 @@ impl Guest {
     }
 }
 
-/// The video that gets a timeline's approvals. A string-out has none.
-pub(super) fn approved_video(timeline: &Timeline) -> Option<VideoId> {
+/// The video of a restricted subclip; `None` for a string-out.
+fn subclip_video(timeline: &Timeline) -> Option<VideoId> {
     let source = timeline.sources().next()?;
     matches!(timeline.id, TimelineId::Subclip(_)).then_some(source.video)
+}
+
+/// The ID under which a timeline's approvals are stored: a subclip's video, or the string-out.
+pub(super) fn approved_id(timeline: &Timeline) -> VideoId {
+    subclip_video(timeline).unwrap_or_else(|| timeline.id.for_guests())
 }
 
 pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> body::ReviewVideo {
@@ -94,13 +99,13 @@ pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> bo
         .flat_map(|it| catalog.markers_of_video(it));
     let comments = comments.filter_map(|it| comment(catalog, guest, timeline, it));
     let mut comments: Vec<_> = comments.collect();
-    comments.sort_by_key(|it| (it.in_frame, it.created_at));
+    comments.sort_by_key(|it| (it.in_frame, it.created_at, it.id));
     let items = timeline.items.iter().map(|item| body::ReviewTimelineItem {
         name: item.source.as_ref().map(|it| it.name.clone()),
         start_frame: item.record.start,
         duration_frames: item.record.len(),
     });
-    let approvals = approved_video(timeline).map(|video| view::approvals(catalog, guest, video));
+    let is_stringout = matches!(timeline.id, TimelineId::Stringout(_));
     body::ReviewVideo {
         id,
         filename: timeline.name.clone(),
@@ -125,11 +130,12 @@ pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> bo
         version: 1,
         versions: 1,
         comments,
-        approvals: approvals.unwrap_or_default(),
+        approvals: view::approvals(catalog, guest, approved_id(timeline)),
         files: Vec::new(),
         mp4_url: (key.is_some() && guest.can_download(timeline.id)).then(|| guest.mp4_url(id)),
         timeline: Some(body::ReviewTimeline {
-            is_stringout: matches!(timeline.id, TimelineId::Stringout(_)),
+            is_stringout,
+            can_approve: !is_stringout || guest.share.approves_stringouts,
             revision: timeline.revision().to_string(),
             progress_permille,
             items: items.collect(),
@@ -160,6 +166,7 @@ pub(super) fn comment(
         out_frame_number: None,
         in_timecode: timecode(catalog, timeline, frames.start),
         out_timecode: timecode(catalog, timeline, frames.end),
+        carried_from_version: None,
         ..shown
     })
 }
@@ -199,7 +206,7 @@ pub(super) fn letterbox(catalog: &Catalog, timeline: &Timeline, video: VideoId) 
 
 /// The source timecode of a subclip's frame. A string-out counts from zero, and has none.
 fn timecode(catalog: &Catalog, timeline: &Timeline, frame: u64) -> Option<String> {
-    let video = catalog.video(approved_video(timeline)?)?;
+    let video = catalog.video(subclip_video(timeline)?)?;
     let conform = timeline.sources().next()?.conform;
     let clock = Clock::of(video.probe.as_deref()?)?;
     (conform.rate == conform.source_rate)

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::guests::Browser;
 use crate::tests::*;
 
 #[tokio::test]
@@ -42,6 +43,44 @@ async fn each_user_has_the_comments_of_others_and_a_read_state() {
     assert_eq!(texts("editor", "unread=true").await, ["@Editor dark"]);
     let catalog = node.catalog.read(Catalog::clone);
     assert!(Catalog::from_records(catalog.records()) == catalog);
+}
+
+#[tokio::test]
+async fn decisions_on_videos_and_stringouts_are_listed_on_request() {
+    let (node, video) = Node::studio().await;
+    let new = json!({"name": "Selects", "items": [{"video": video, "out_frame": 10}]});
+    let created = node.succeed("editor", "POST", "/stringouts", new).await;
+    let id = created["id"].as_str().unwrap();
+    let guest = Browser::new(&node, &node.share(json!({"stringouts": [id]})).await);
+    let seen = guest.review().await.videos.remove(0).timeline.unwrap();
+    let approve = json!({"decision": "approved", "name": "Mia", "revision": seen.revision});
+    let path = format!("/videos/{id}/verdict");
+    assert_eq!(guest.ask(Method::PUT, &path, &approve).await.status, 200);
+    let on_video = format!("/videos/{video}/verdicts");
+    for role in ["reviewer", "manager", "editor"] {
+        let body = json!({"decision": "needs_changes"});
+        node.succeed(role, "PUT", &on_video, body).await;
+    }
+    let column = async |role: &str, query: &str, pointer: &str| {
+        let path = format!("/inbox?approvals={query}");
+        node.column(role, &path, pointer).await
+    };
+    assert!(column("editor", "false", "/id").await.is_empty());
+    assert!(column("outsider", "true", "/id").await.is_empty());
+    let ids = column("editor", "true&unread=true", "/id").await;
+    assert_eq!(ids.len(), 3, "without the editor's own");
+    let read = json!({"read": [ids[0]]});
+    node.succeed("editor", "PATCH", "/inbox", read).await;
+    assert_eq!(column("editor", "true&unread=true", "/id").await, ids[1..]);
+
+    let (items, more) = (format!("/stringouts/{id}/items"), json!([{"video": video}]));
+    let edited = node.succeed("editor", "POST", &items, json!({"items": more}));
+    assert_eq!(edited.await["verdicts"][0]["is_outdated"], true);
+    let outdated = column("editor", "true", "/outdated").await;
+    assert!(outdated.contains(&json!(true)));
+    assert!(guest.review().await.videos[0].approvals.is_empty());
+    let stale = guest.ask(Method::PUT, &path, &approve).await;
+    stale.check_problem(409, "timeline_changed");
 }
 
 #[tokio::test]

@@ -125,6 +125,7 @@ impl Generator<'_> {
                 video: self.video()?,
                 name: "Sam".to_owned(),
                 decision: self.rng.maybe(2, |_| Decision::Approved),
+                revision: None,
             }),
             ReviewCommand::RequestApproval(ask) => {
                 ReviewCommand::RequestApproval(RequestApproval {
