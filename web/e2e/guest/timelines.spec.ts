@@ -33,7 +33,8 @@ test("a comment survives an edit of the string-out, and can't land in a gap", as
   const stringout = await api.post("/stringouts", { name: "Selects", items });
   await page.goto((await createLink(api, [], { stringouts: [stringout.id] })).url);
   await loadPlayer(page);
-  await expect(button(page, "Approve")).toHaveCount(0);
+  await expect(button(page, "Approve")).toBeVisible();
+  await expect(page.locator(".time"), "the poster has no timecode").toBeHidden();
 
   // Hold one comment back, and leave another as a draft.
   const held = new Promise<() => Promise<void>>((resolve) => {
@@ -41,6 +42,8 @@ test("a comment survives an edit of the string-out, and can't land in a gap", as
   });
   const field = page.getByPlaceholder("Add a comment");
   await field.fill("Too dark");
+  await expect(page.locator(".picture .poster"), "the comment’s frame replaces the poster").toHaveCount(0);
+  await expect(page.locator(".time")).toBeVisible();
   await button(page, "Send").click();
   await giveName(page, "Mia");
   const release = await held;

@@ -24,7 +24,7 @@ test("creates, edits and revokes a review link with the keyboard", async ({ page
   await chooseFromMenu(page, "Share", /^Create review link/);
   await dialog.getByLabel("Title").fill("Cut 3");
   await dialog.getByLabel("Always the latest version").check();
-  await dialog.getByLabel("Download proxies").check();
+  await dialog.getByLabel("Downloads", { exact: true }).selectOption("MP4 + Proxies");
   await dialog.getByLabel("Password").fill("open sesame");
   await dialog.getByLabel("Expires").fill("2099-03-31");
   await expectAccessible(page, "share dialog");
@@ -38,6 +38,7 @@ test("creates, edits and revokes a review link with the keyboard", async ({ page
     has_passphrase: true,
     comments: true,
     download: ["proxy"],
+    download_mp4: true,
   });
 
   await test.step("the list shows how much a guest has watched", async () => {
@@ -62,7 +63,12 @@ test("creates, edits and revokes a review link with the keyboard", async ({ page
   await dialog.getByLabel("Comment and draw").uncheck();
   await dialog.getByLabel("Title").press("Enter");
   await expect(dialog).toHaveCount(0);
-  expect(await stored()).toMatchObject({ has_passphrase: false, comments: false, ends_at: link.ends_at });
+  expect(await stored()).toMatchObject({
+    has_passphrase: false,
+    comments: false,
+    ends_at: link.ends_at,
+    download: ["proxy"],
+  });
 
   await chooseFromMenu(page, "Actions for Cut 3", "Disable link");
   await expectText(page, "Link “Cut 3” disabled.");

@@ -13,26 +13,26 @@ const user = (...levels: AccessLevel[]) =>
 test.each([
   ["a user without projects", user(), false, "account projects"],
   ["a reviewer", user("viewer", "reviewer"), false, "account projects"],
-  ["an editor", user("viewer", "editor"), true, "account projects links uploadLinks rules"],
-  ["a manager", user("manager"), true, "account projects links uploadLinks rules webhooks storage activity"],
+  ["an editor", user("viewer", "editor"), true, "account projects uploadLinks rules"],
+  ["a manager", user("manager"), true, "account projects uploadLinks rules webhooks storage activity"],
   [
     "an admin",
     { ...user(), is_admin: true },
     true,
-    "account projects users links uploadLinks branding rules webhooks storage activity",
+    "account projects users uploadLinks branding rules webhooks storage activity",
   ],
   [
     "sign-in off",
     { ...user(), has_people: false, is_admin: true },
     true,
-    "account links uploadLinks branding rules webhooks storage",
+    "account uploadLinks branding rules webhooks storage",
   ],
 ])("uploads and settings for %s", (_, me, uploads, pages) => {
   expect(canUpload(me)).toBe(uploads);
   expect(settingsPages(me).map(({ name }) => name)).toEqual(pages.split(" "));
 });
 
-test("hides the links pages from an editor who can't share in any project", () => {
+test("hides the upload links from an editor who can't share in any project", () => {
   const project = {
     id: "editor",
     editors_share: false,
@@ -41,5 +41,5 @@ test("hides the links pages from an editor who can't share in any project", () =
   };
   const names = (me: Me) => settingsPages(me, [project]).map(({ name }) => name);
   expect(names(user("editor"))).toEqual(["account", "projects", "rules"]);
-  expect(names(user("editor", "manager"))).toContain("links");
+  expect(names(user("editor", "manager"))).toContain("uploadLinks");
 });

@@ -12,7 +12,6 @@ const PAGES = [
   { path: "/account", name: "account", icon: "gear", isFor: () => true },
   { path: "/projects", name: "projects", icon: "grid", isFor: (me: Me) => me.has_people },
   { path: "/people", name: "users", icon: "user", isFor: (me: Me) => me.has_people && me.is_admin },
-  { path: "/links", name: "links", icon: "link", isFor: canShare },
   { path: "/upload-links", name: "uploadLinks", icon: "upload", isFor: canShare },
   { path: "/branding", name: "branding", icon: "tag", isFor: (me: Me) => me.is_admin },
   { path: "/rules", name: "rules", icon: "film", isFor: canUpload },

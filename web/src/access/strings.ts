@@ -7,7 +7,6 @@ export const ACCESS = texts("ACCESS", {
   menu: "Settings",
   account: "Your account",
   users: "Users",
-  links: "Review links",
   uploadLinks: "Upload links",
   requestFiles: "Request files with an upload link",
   branding: "Branding",

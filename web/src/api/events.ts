@@ -1,5 +1,6 @@
 // Applies changes to the query cache. The event stream (`stream.ts`) and the user's own changes share these functions.
 
+import { inOrder } from "../review/comments/order";
 import type { QueryClient, QueryKey } from "@tanstack/react-query";
 import { matches, type VideoFilter } from "../library/search/filter";
 import { shifted, type Infinite } from "./pagination";
@@ -116,12 +117,10 @@ export function withProxy(proxies: readonly EditProxy[], proxy: EditProxy): Edit
   return at < 0 ? [...proxies, proxy] : proxies.with(at, proxy);
 }
 
-/** Inserts or replaces a marker. Markers are sorted by their first frame, as in the API. */
+/** Inserts or replaces a marker. Markers are sorted as in the API. */
 export function withMarker(markers: readonly Marker[], marker: Marker): Marker[] {
   const others = markers.filter(({ id }) => id !== marker.id);
-  return [...others, marker].sort(
-    (a, b) => a.in_frame - b.in_frame || a.out_frame - b.out_frame || (a.id < b.id ? -1 : 1),
-  );
+  return inOrder([...others, marker]);
 }
 
 /** Adds the response to a new comment or reply, unless its event came first: a later one may have followed. */

@@ -80,6 +80,7 @@ export function applyEvents(client: QueryClient) {
     video(video: Video) {
       refreshJobs(video.id);
       refreshStringouts(video.id);
+      if (video.verdicts?.length) refresh("inbox");
       client.setQueryData(["video", video.id], video);
       if (client.getQueryState(["transcripts", video.id])) refresh("transcripts");
       if (video.status === "ready" && video.clips?.length) refresh("subclips");
@@ -148,13 +149,17 @@ export function applyEvents(client: QueryClient) {
     },
     stringouts() {
       refresh("stringouts");
+      refresh("inbox");
       refresh("stringout");
     },
-    told({ reason, author, video_id, filename, marker_id, verdict }: EventData["told"]) {
+    told({ reason, author, video_id, filename, marker_id, verdict, stringout_id }: EventData["told"]) {
       refresh("inbox");
       const place = marker_id ? ({ kind: "comment", id: marker_id } as const) : null;
       notify(SHELL.told[verdict ?? reason](author || SHELL.someone, filename), {
-        link: { name: SHELL.show, to: placeUrl(video_id, place) },
+        link: {
+          name: SHELL.show,
+          to: stringout_id ? `/stringouts/${stringout_id}` : placeUrl(video_id, place),
+        },
       });
     },
     job(job: Job) {

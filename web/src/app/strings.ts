@@ -10,6 +10,7 @@ export const SHELL = texts("SHELL", {
     library: "Library",
     subclips: "Subclips",
     stringouts: "String-outs",
+    links: "Review links",
     inbox: "Inbox",
     jobs: "Jobs",
     nodes: "Nodes",

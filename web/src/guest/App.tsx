@@ -27,7 +27,8 @@ export function App({ session }: { session: Session }) {
   useEffect(() => {
     session.onRefused = (change, detail, code) => {
       if (code === "timeline_changed") void session.refresh();
-      const reason = { timeline_changed: W.timelineChanged, frame_in_gap: W.inGap }[code] ?? detail;
+      const changed = change.kind === "verdict" ? W.reviewAgain : W.timelineChanged;
+      const reason = { timeline_changed: changed, frame_in_gap: W.inGap }[code] ?? detail;
       const text = change.kind === "note" ? change.note.text : "text" in change ? change.text : "";
       if (text) keepRefused(session.link, { text, reason });
       tell(`${W.refused} ${reason}`, null, true);

@@ -14,14 +14,14 @@ interface VerdictProps {
   isWithdrawn: boolean;
 }
 
-export function Verdict({ session, video: { id, verdicts }, isWithdrawn }: VerdictProps) {
+export function Verdict({ session, video: { id, verdicts, timeline }, isWithdrawn }: VerdictProps) {
   const mine = verdicts.find(({ is_mine }) => is_mine)?.decision ?? null;
   useLayoutEffect(() => {
     if (isWithdrawn) dismiss(W.approved);
   }, [isWithdrawn]);
   const decide = (decision: Decision | null, isUndo = false) =>
     withName((name) => {
-      session.change({ kind: "verdict", video: id, decision, name });
+      session.change({ kind: "verdict", video: id, decision, name, revision: timeline?.revision });
       if (isUndo) return;
       const text =
         decision === null ? W.approvalRemoved : decision === "approved" ? W.approved : W.changesRequested;

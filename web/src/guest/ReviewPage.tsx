@@ -6,11 +6,12 @@ import { bytes, percent } from "../lib/format";
 import { Brand } from "../ui/Brand";
 import { Icon } from "../ui/Icon";
 import type { Action } from "../playback/shortcuts/keys";
+import { inOrder } from "../review/comments/order";
 import { Layer, Tools, usePen } from "./comments/DrawingBoard";
 import { Cell } from "./cell";
 import { Composer } from "./comments/Composer";
 import { EMPTY, isEmpty, useDraft } from "./comments/draft";
-import { durationOf, filmOf, inOrder, permille, type Film } from "./video";
+import { durationOf, filmOf, permille, type Film } from "./video";
 import { Films } from "./VideoList";
 import { withName } from "./name";
 import { Notes } from "./comments/Comments";
@@ -18,7 +19,7 @@ import { Player, Poster } from "./player/Player";
 import type { Session, State } from "./session";
 import { load, store } from "./storage";
 import { tell } from "./toast";
-import { Together } from "./live-review/LiveReview";
+import { Present, Together } from "./live-review/LiveReview";
 import type { Review, ReviewNote, ReviewVideo } from "./types";
 import type { PlayerHandle } from "./player/usePlayer";
 import { useTogether } from "./live-review/useTogether";
@@ -83,6 +84,7 @@ export function ReviewPage({ session, state, review, watermark }: ReviewPageProp
             </p>
           )}
         </div>
+        {film?.url && <Present leading={review.leading} together={together} />}
         {video?.mp4_url && (
           <a className="button" href={video.mp4_url} download aria-label={W.downloadMp4}>
             <Icon name="download" />
@@ -282,7 +284,7 @@ function FilmView({ session, state, review, video, film, player, together, visit
         />
         {parts.welcome && <p className="welcome">{parts.welcome}</p>}
         {!film.hasSound && !film.still && film.url && <p className="hint">{W.noAudio}</p>}
-        {review.verdicts && film.url && !timeline?.is_stringout && (
+        {review.verdicts && film.url && (timeline?.can_approve ?? true) && (
           <Verdict session={session} video={video} isWithdrawn={state.withdrawn.includes(video.id)} />
         )}
         <Notes

@@ -82,4 +82,9 @@ test("an approval counts as withdrawn only if the frames changed", () => {
   expect(withdrawnApprovals(shot(true, 1), shot(false, 1))).toEqual([]);
   expect(withdrawnApprovals(shot(true, 1), shot(true, 2))).toEqual([]);
   expect(withdrawnApprovals(shot(false, 1), shot(false, 2))).toEqual([]);
+  const cut = (revision: string, ...verdicts: object[]) =>
+    ({ videos: [{ id: "cut", verdicts, timeline: { revision } }] }) as unknown as Review;
+  const approved = cut("a", { decision: "approved", is_mine: true });
+  expect(withdrawnApprovals(approved, cut("b"))).toEqual(["cut"]);
+  expect(withdrawnApprovals(approved, cut("a"))).toEqual([]);
 });

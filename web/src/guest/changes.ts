@@ -10,7 +10,13 @@ export type Change =
   | { kind: "reply"; note: string; text: string; name: string }
   | { kind: "edit"; of: "notes" | "comments"; id: string; text: string }
   | { kind: "delete"; of: "notes" | "comments"; id: string }
-  | { kind: "verdict"; video: string; decision: Decision | null; name: string };
+  | {
+      kind: "verdict";
+      video: string;
+      decision: Decision | null;
+      name: string;
+      revision?: string | undefined;
+    };
 
 /** A change that the node has not confirmed. */
 export interface Pending {
@@ -48,7 +54,7 @@ export function requestOf(change: Change): Wish {
       return {
         method: "PUT",
         path: `videos/${change.video}/verdict`,
-        body: { decision: change.decision, name: change.name },
+        body: { decision: change.decision, name: change.name, revision: change.revision },
       };
   }
 }
@@ -77,6 +83,7 @@ function withChange(review: Review, { key, change, atMs }: Pending): Review {
         text,
         author: name,
         resolved_at: null,
+        carried_from_version: null,
         strokes: strokes.map((stroke, index) => ({ ...stroke, id: `${key}-${index}` })),
         comments: [],
       };
@@ -161,7 +168,9 @@ export function withdrawnApprovals(before: Review | null, after: Review): string
   return after.videos.flatMap((video) => {
     const old = before?.videos.find(({ id }) => id === video.id);
     // Otherwise, the guest removed the approval, perhaps in another tab.
-    const hasChanged = video.sequence && (video.sequence.is_updating || video.generation !== old?.generation);
+    const hasChanged = video.sequence
+      ? video.sequence.is_updating || video.generation !== old?.generation
+      : video.timeline?.revision !== old?.timeline?.revision;
     return hasChanged && decisionIn(old) === "approved" && !decisionIn(video) ? video.id : [];
   });
 }

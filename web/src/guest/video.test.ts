@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { filmOf, inOrder, isOnWhole, notesAt, permille, placeOf } from "./video";
+import { filmOf, isOnWhole, notesAt, permille, placeOf, rangeOf } from "./video";
 import type { ReviewNote, ReviewVideo } from "./types";
 
 const VIDEO = {
@@ -43,7 +43,8 @@ test("notes are on frames, on ranges and on the whole film", () => {
   expect([frame, range, whole].map((each) => isOnWhole(film, each))).toEqual([false, false, true]);
   expect(notesAt([frame, range, whole], 12)).toHaveLength(3);
   expect(notesAt([frame, range], 13)).toEqual([range]);
-  expect(inOrder([frame, range, whole])).toEqual([whole, range, frame]);
+  expect(rangeOf(film, 12, 13)).toBe("01:00:00:12");
+  expect(rangeOf(film, 12, 26)).toBe("01:00:00:12 – 01:00:01:00");
 });
 
 test("only what was played counts as watched", () => {

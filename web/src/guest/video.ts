@@ -83,6 +83,10 @@ export const placeOf = (film: Film, frame: number) =>
     ? timecodeAt(frame, film.rate, film.startTimecode)
     : String(film.firstNumber + frame);
 
+/** The timecode of a frame, or those of a range's first and last frames. `out` is the frame after it. */
+export const rangeOf = (film: Film, start: number, out: number) =>
+  placeOf(film, start) + (out > start + 1 ? ` – ${placeOf(film, out - 1)}` : "");
+
 /** Whether a note is about the film and not about one of its places. */
 export function isOnWhole(film: Film, { in_frame, out_frame }: Pick<ReviewNote, "in_frame" | "out_frame">) {
   return in_frame <= film.first && out_frame >= film.end && film.end - film.first > 1;
@@ -91,14 +95,6 @@ export function isOnWhole(film: Film, { in_frame, out_frame }: Pick<ReviewNote, 
 /** Notes with something to show at a frame. */
 export function notesAt(notes: readonly ReviewNote[], frame: number): ReviewNote[] {
   return notes.filter(({ in_frame, out_frame }) => frame >= in_frame && frame < out_frame);
-}
-
-/** In the order of the film. Those on the whole film come first. */
-export function inOrder(notes: readonly ReviewNote[]): ReviewNote[] {
-  return [...notes].sort(
-    (a, b) =>
-      a.in_frame - b.in_frame || b.out_frame - a.out_frame || a.created_at.localeCompare(b.created_at),
-  );
 }
 
 /** The share of the film that was played, in thousandths. */

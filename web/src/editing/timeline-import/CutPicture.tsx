@@ -12,17 +12,27 @@ const HEIGHT_PX = 54;
 
 export function CutPicture({ video, frame }: { video: string; frame: number }) {
   const isSettled = useScrollSettled();
-  return <span className="cut-picture">{isSettled && <Loaded id={video} frame={frame} />}</span>;
+  return (
+    <span className="cut-picture">
+      {isSettled && <FrameThumbnail id={video} frame={frame} height={HEIGHT_PX} />}
+    </span>
+  );
 }
 
-function Loaded({ id, frame }: { id: string; frame: number }) {
+interface Thumbnail {
+  frame: number;
+  height: number;
+}
+
+/** The filmstrip thumbnail that is nearest to a frame. */
+export function FrameThumbnail({ id, ...thumbnail }: Thumbnail & { id: string }) {
   const video = useVideo(id).data;
   if (!video) return null;
   if (!video.sprites_url) return <Poster video={video} sizes="96px" />;
-  return <FromSprites video={video} url={video.sprites_url} frame={frame} />;
+  return <FromSprites video={video} url={video.sprites_url} {...thumbnail} />;
 }
 
-function FromSprites({ video, url, frame }: { video: Video; url: string; frame: number }) {
+function FromSprites({ video, url, ...thumbnail }: Thumbnail & { video: Video; url: string }) {
   const sprites = useSprites(url, video.private ? video.id : null).data;
-  return sprites ? <SpritePicture sprites={sprites} frame={frame} height={HEIGHT_PX} /> : null;
+  return sprites ? <SpritePicture sprites={sprites} {...thumbnail} /> : null;
 }

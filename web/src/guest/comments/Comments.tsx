@@ -5,7 +5,8 @@ import { ago, dayAndTime } from "../../lib/format";
 import { Icon } from "../../ui/Icon";
 import { useValue, type Cell } from "../cell";
 import type { Pending } from "../changes";
-import { inOrder, isOnWhole, notesAt, placeOf, type Film } from "../video";
+import { inOrder } from "../../review/comments/order";
+import { isOnWhole, notesAt, rangeOf, type Film } from "../video";
 import { withName } from "../name";
 import type { Session } from "../session";
 import { load, store } from "../storage";
@@ -58,7 +59,7 @@ function Note({ session, visit, film, note, pending, mayWrite, onShow }: NotePro
     setReply(text);
     store(session.link, replyKey, text || null);
   };
-  const place = placeOf(film, note.in_frame);
+  const place = rangeOf(film, Math.max(film.first, note.in_frame), Math.min(film.end, note.out_frame));
   return (
     <>
       <Written session={session} visit={visit} of="notes" item={note} pending={pending} mayWrite={mayWrite}>
@@ -76,6 +77,9 @@ function Note({ session, visit, film, note, pending, mayWrite, onShow }: NotePro
             {place}
             {note.strokes.length > 0 && <Icon name="draw" />}
           </button>
+        )}
+        {note.carried_from_version && (
+          <span className="team">{W.fromVersion(note.carried_from_version)}</span>
         )}
         {note.resolved_at && (
           <span className="note-done">

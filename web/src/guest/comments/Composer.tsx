@@ -4,7 +4,7 @@ import { useLayoutEffect, type RefObject } from "react";
 import { Icon } from "../../ui/Icon";
 import { useValue, type Cell } from "../cell";
 import { isEmpty, type Draft, type Pin } from "./draft";
-import { isOnWhole, itemAt, placeOf, type Film } from "../video";
+import { isOnWhole, itemAt, placeOf, rangeOf, type Film } from "../video";
 import { W } from "../i18n";
 
 interface ComposerProps {
@@ -27,11 +27,7 @@ export function Composer({ film, draft, rest, field, onChange, ...props }: Compo
   const pin: Pin = draft.pin ?? { in: frame, out: frame + 1 };
   const isWhole = isOnWhole(film, { in_frame: pin.in, out_frame: pin.out });
   const here = placeOf(film, frame);
-  const place = isWhole
-    ? W.wholeVideo
-    : pin.out > pin.in + 1
-      ? `${placeOf(film, pin.in)} – ${placeOf(film, pin.out - 1)}`
-      : placeOf(film, pin.in);
+  const place = isWhole ? W.wholeVideo : rangeOf(film, pin.in, pin.out);
   const drawLabel = film.still ? W.still.draw : W.draw;
   const isElsewhere = !isWhole && (frame < pin.in || frame >= pin.out);
   const isInGap = itemAt(film, pin.in)?.name === null;

@@ -37,6 +37,7 @@ export default {
 
   videos: "Videos",
   version: (version) => `Version ${version}`,
+  fromVersion: (version) => `aus v${version}`,
   newest: "neueste",
   new: "Neu",
   newSince: "Neu seit Ihrem letzten Besuch",
@@ -141,6 +142,7 @@ export default {
   item: "Zu Einstellung springen",
   gap: "Nicht verfügbare Einstellung",
   inGap: "Eine nicht verfügbare Einstellung kann nicht kommentiert werden.",
+  reviewAgain: "Dieses Video wurde neu geschnitten. Bitte prüfen Sie es erneut.",
   timelineChanged:
     "Dieses Video wurde neu geschnitten. Suchen Sie den Frame erneut und senden Sie dann Ihren Kommentar.",
 

@@ -35,6 +35,7 @@ export const en = {
 
   videos: "Videos",
   version: (version: number) => `Version ${version}`,
+  fromVersion: (version: number) => `from v${version}`,
   newest: "latest",
   new: "New",
   newSince: "New since your last visit",
@@ -145,6 +146,7 @@ export const en = {
   item: "Go to shot",
   gap: "Unavailable shot",
   inGap: "You can’t comment on an unavailable shot.",
+  reviewAgain: "This video has been re-edited. Please review it again.",
   timelineChanged: "This video has been re-edited. Find the frame again, then send your comment.",
 
   upload: {

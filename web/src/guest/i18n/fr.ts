@@ -37,6 +37,7 @@ export default {
 
   videos: "Vidéos",
   version: (version) => `Version ${version}`,
+  fromVersion: (version) => `de la v${version}`,
   newest: "la plus récente",
   new: "Nouveau",
   newSince: "Nouveau depuis votre dernière visite",
@@ -148,6 +149,7 @@ export default {
   item: "Aller au plan",
   gap: "Plan indisponible",
   inGap: "Vous ne pouvez pas commenter un plan indisponible.",
+  reviewAgain: "Ce montage a été modifié. Veuillez le revoir.",
   timelineChanged: "Le montage de cette vidéo a changé. Retrouvez l’image, puis envoyez votre commentaire.",
 
   upload: {

@@ -10,33 +10,37 @@ interface TogetherProps {
   together: ReturnType<typeof useTogether>;
 }
 
-export function Together({ leading, together }: TogetherProps) {
-  const { isLeading, isFollowing } = together;
-  const isLed = leading !== null && !leading.is_me;
+/** The header's button, which starts and stops presenting. */
+export function Present({ leading, together: { isLeading, lead, stop } }: TogetherProps) {
+  if (!isLeading && leading && !leading.is_me) return null;
+  return (
+    <button
+      className="quiet"
+      type="button"
+      title={W.presentHint}
+      onClick={isLeading ? stop : () => withName(lead)}
+    >
+      {isLeading ? W.stop : W.present}
+    </button>
+  );
+}
+
+/** Takes no space until a guest presents. It is always mounted, so that screen readers announce that. */
+export function Together({ leading, together: { isLeading, isFollowing, follow } }: TogetherProps) {
+  const isLed = !isLeading && leading !== null && !leading.is_me;
   return (
     <section className="together" aria-label={W.liveReview} data-on={isLeading || isLed || undefined}>
       <p role="status">
-        {isLeading
-          ? W.youArePresenting
-          : isLed
-            ? (isFollowing ? W.following : W.isPresenting)(leading.name)
-            : W.presentHint}
+        {isLeading && W.youArePresenting}
+        {isLed && (isFollowing ? W.following : W.isPresenting)(leading.name)}
       </p>
-      {isLeading ? (
-        <button className="button" type="button" onClick={together.stop}>
-          {W.stop}
-        </button>
-      ) : isLed ? (
+      {isLed && (
         <button
           className={`button${isFollowing ? "" : " button-primary"}`}
           type="button"
-          onClick={() => together.follow(!isFollowing)}
+          onClick={() => follow(!isFollowing)}
         >
           {isFollowing ? W.stop : W.follow}
-        </button>
-      ) : (
-        <button className="button" type="button" onClick={() => withName(together.lead)}>
-          {W.present}
         </button>
       )}
     </section>

@@ -158,7 +158,10 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
           />
           <Control icon="frameBack" label={W.previousFrame} onPress={() => act({ kind: "frames", by: -1 })} />
           <Control icon="frameForward" label={W.nextFrame} onPress={() => act({ kind: "frames", by: 1 })} />
-          <span className="time numeric">{placeOf(film, frame)}</span>
+          {/* The poster is a later frame, so it has no timecode. */}
+          <span className="time numeric" data-poster={!state.started || undefined}>
+            {placeOf(film, frame)}
+          </span>
           {film.items.length > 0 && <ItemPicker items={film.items} frame={frame} onSeek={player.seek} />}
           <select
             className="speed"

@@ -69,8 +69,16 @@ export function Scrubber({ film, frame, marks, onSeek, onHold, children }: Scrub
           </svg>
         )}
         {children}
-        {marks.map(({ id, in_frame, colour }) => (
-          <span key={id} className="mark" data-drawing={colour} style={{ left: share(in_frame) }} />
+        {marks.map(({ id, in_frame, out_frame, colour }) => (
+          <span
+            key={id}
+            className="mark"
+            data-drawing={colour}
+            style={{
+              left: share(Math.max(first, in_frame)),
+              right: `calc(100% - ${share(Math.min(end, out_frame) - 1)})`,
+            }}
+          />
         ))}
         <span className="head" style={{ left: share(frame) }} />
       </div>

@@ -8,7 +8,6 @@ export default {
     menu: "Einstellungen",
     account: "Ihr Konto",
     users: "Benutzer",
-    links: "Review-Links",
     uploadLinks: "Upload-Links",
     requestFiles: "Dateien per Upload-Link anfordern",
     branding: "Branding",

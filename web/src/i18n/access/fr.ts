@@ -8,7 +8,6 @@ export default {
     menu: "Paramètres",
     account: "Votre compte",
     users: "Utilisateurs",
-    links: "Liens de révision",
     uploadLinks: "Liens de dépôt",
     requestFiles: "Demander des fichiers avec un lien de dépôt",
     branding: "Image de marque",

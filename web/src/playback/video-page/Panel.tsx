@@ -17,7 +17,7 @@ import { SUBCLIPS } from "../../editing/subclips/strings";
 import { TABS } from "./strings";
 import { LeftNotes } from "../../review/versions/EarlierComments";
 import { NextVersion } from "../../review/versions/NextVersion";
-import { Verdicts } from "../../review/approvals/Approvals";
+import { LazyApprovals } from "../../review/approvals/LazyApprovals";
 import { isPlayable } from "./Stage";
 import { OriginalNote } from "../../library/originals/OriginalNote";
 import { Warnings } from "./Warnings";
@@ -80,7 +80,7 @@ export function Panel({ video, editor, player }: PanelProps) {
           <SyncQuestion video={video} onListen={() => player.current?.pause()} />
         </Suspense>
       )}
-      {isPlayable(video) && !video.waiting_to_sync && <Verdicts video={video} />}
+      {isPlayable(video) && !video.waiting_to_sync && <LazyApprovals video={video} />}
       <div className="panel-head">
         <div className="tabs" role="tablist" aria-label={TABS.label} onKeyDown={onKeyDown}>
           {tabs.map((each) => (

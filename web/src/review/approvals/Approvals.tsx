@@ -1,26 +1,24 @@
-// Approves a version or requests changes, and shows what everybody else decided.
+// Approves a version or requests changes, and shows the decisions of others.
 
 import "../versions/versions.css";
-import { lazy, Suspense, useState, type FormEvent } from "react";
+import { useState, type FormEvent } from "react";
 import { useQueryClient } from "@tanstack/react-query";
 import { useMe } from "../../access/api";
 import { changeVideo } from "../../api/events";
 import { useHasLevel } from "../../access/projectRole";
 import type { Decision, Verdict, Video } from "../../api/types";
 import { author, setAuthor } from "../comments/author";
-import { dayAndTime } from "../../lib/format";
 import { takeFocus } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
-import { APPROVALS as V, REVIEWERS } from "./strings";
+import { DecisionList, ICONS } from "./DecisionList";
+import { Reviewers } from "./Reviewers";
+import { APPROVALS as V } from "./strings";
 import { Icon } from "../../ui/Icon";
 import { decide } from "../versions/versions";
 
-const Reviewers = lazy(async () => ({ default: (await import("./Reviewers")).Reviewers }));
-
 const DECISIONS = ["approved", "needs_changes"] as const;
-const ICONS = { approved: "check", needs_changes: "retry" } as const;
 
-export function Verdicts({ video }: { video: Video }) {
+export default function Approvals({ video, isFocused }: { video: Video; isFocused: boolean }) {
   const mayDecide = useHasLevel(video.project, "reviewer");
   // Missing at a node that is not upgraded yet.
   const verdicts = video.verdicts ?? [];
@@ -36,7 +34,13 @@ export function Verdicts({ video }: { video: Video }) {
     setNameless(null);
     const old = verdicts;
     const name = person ? person.full_name || person.name : author();
-    const next = { name, at: new Date().toISOString(), person: person?.id ?? null, link: null };
+    const next = {
+      name,
+      at: new Date().toISOString(),
+      person: person?.id ?? null,
+      link: null,
+      is_outdated: false,
+    };
     put([...old.filter((verdict) => !isOwn(verdict)), ...(decision ? [{ ...next, decision }] : [])]);
     try {
       put((await decide(video.id, decision, name)).items);
@@ -60,6 +64,7 @@ export function Verdicts({ video }: { video: Video }) {
         DECISIONS.map((decision) => (
           <button
             key={decision}
+            ref={isFocused && decision === "approved" ? takeFocus : null}
             className="button button-small"
             type="button"
             data-decision={decision}
@@ -70,9 +75,7 @@ export function Verdicts({ video }: { video: Video }) {
             {decision === "approved" ? V.approve : V.requestChanges}
           </button>
         ))}
-      <Suspense fallback={null}>
-        <Reviewers video={video} />
-      </Suspense>
+      <Reviewers video={video} />
       {nameless && (
         <form className="verdict-name" onSubmit={saveName}>
           <input
@@ -90,23 +93,7 @@ export function Verdicts({ video }: { video: Video }) {
           </button>
         </form>
       )}
-      {verdicts.length > 0 && (
-        <ul>
-          {verdicts.map(({ name, decision, link, at }) => (
-            <li key={`${name} ${link} ${at}`} data-decision={decision} title={dayAndTime(at)}>
-              <Icon name={ICONS[decision]} />
-              <span title={link === null ? undefined : `${REVIEWERS.byLink(link)}, ${dayAndTime(at)}`}>
-                {approvalText({ name, decision, link })}
-              </span>
-            </li>
-          ))}
-        </ul>
-      )}
+      <DecisionList approvals={verdicts} />
     </section>
   );
-}
-
-function approvalText({ name, decision, link }: Pick<Verdict, "name" | "decision" | "link">): string {
-  const reviewer = name || V.anonymous;
-  return (decision === "approved" ? V.approvedBy : V.changesBy)(link === null ? reviewer : V.guest(reviewer));
 }

@@ -8,6 +8,7 @@ import { useHasLevel } from "../../access/projectRole";
 import type { Awaited, Video } from "../../api/types";
 import { takeFocus } from "../../lib/hooks";
 import { notify } from "../../ui/notify";
+import { isAnyGuest } from "./reviewText";
 import { REVIEWERS as R } from "./strings";
 import { ActionMenu } from "../../ui/ActionMenu";
 import { Icon } from "../../ui/Icon";
@@ -110,7 +111,7 @@ export function Reviewers({ video }: { video: Video }) {
                 title={who.link === null ? undefined : R.byLink(who.link)}
               >
                 {who.link !== null && <Icon name="link" />}
-                {who.name}
+                {isAnyGuest(who) ? R.anyGuest : who.name}
               </span>
             ),
           )}

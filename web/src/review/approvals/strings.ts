@@ -9,6 +9,7 @@ export const APPROVALS = texts("APPROVALS", {
   approvedBy: (name: string) => `${name} approved`,
   changesBy: (name: string) => `${name} requested changes`,
   guest: (name: string) => `${name} (guest)`,
+  outdated: "Edited since",
   anonymous: "Anonymous",
   name: "Your name",
 } as const);
@@ -20,5 +21,6 @@ export const REVIEWERS = texts("REVIEWERS", {
   askThem: "Request",
   name: "Reviewer’s name",
   remove: (name: string) => `Cancel approval request for ${name}`,
+  anyGuest: "Guests",
   byLink: (link: string) => `Via review link “${link}”`,
 } as const);

@@ -9,12 +9,14 @@ import { COMMENTS as M } from "./strings";
 export type Badge = "guest" | "visible" | "internal" | null;
 
 interface BylineProps {
-  item: Pick<Marker, "author" | "created_at" | "edited_at">;
+  item: Pick<Marker, "author" | "created_at" | "edited_at"> &
+    Partial<Pick<Marker, "carried_from" | "carried_from_version">>;
   badge: Badge;
   now: number;
 }
 
-export function Byline({ item: { author, created_at, edited_at }, badge, now }: BylineProps) {
+export function Byline({ item, badge, now }: BylineProps) {
+  const { author, created_at, edited_at, carried_from, carried_from_version } = item;
   return (
     <div className="thread-head">
       <span className="thread-author">{author || M.anonymous}</span>
@@ -23,6 +25,7 @@ export function Byline({ item: { author, created_at, edited_at }, badge, now }: 
           {M[badge]}
         </span>
       )}
+      {carried_from && <span className="thread-badge">{M.fromVersion(carried_from_version)}</span>}
       <time className="hint" dateTime={created_at} title={dayAndTime(created_at)}>
         {ago(created_at, now)}
         {edited_at === null ? "" : `, ${M.edited}`}

@@ -81,6 +81,7 @@ export const COMMENTS = texts("COMMENTS", {
     undo: "Undo last stroke",
     discard: "Discard drawing",
   },
+  fromVersion: (version?: number | null) => (version ? `from v${version}` : "from an earlier version"),
   unconfirmed: "Carried over from an earlier version. Is this the right frame?",
   isRight: "Yes",
   moveHere: "Move to current frame",

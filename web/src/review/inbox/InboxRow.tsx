@@ -1,13 +1,16 @@
-// One item of the inbox. It opens the video at the comment's frame.
+// One item of the inbox. It opens its video or string-out, at the comment's frame if it has one.
 
 import { ago, dayAndTime } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { SmallPoster } from "../../library/video-list/SmallPoster";
 import { timecodeAt } from "../../playback/timecode";
+import { FrameThumbnail } from "../../editing/timeline-import/CutPicture";
 import { placeUrl } from "../../playback/video-page/deepLink";
 import { Avatar } from "../../ui/Avatar";
 import { Icon } from "../../ui/Icon";
 import { Badge } from "../../ui/Table";
+import { APPROVAL_WORDS } from "../../ui/statusStrings";
+import { ICONS } from "../approvals/DecisionList";
 import { APPROVALS } from "../approvals/strings";
 import { COMMENTS } from "../comments/strings";
 import type { InboxChange, InboxItem } from "./api";
@@ -19,29 +22,29 @@ interface InboxRowProps {
   onMark: (change: InboxChange) => void;
 }
 
+/** Must match `.row-picture` in `inbox.css`. */
+const THUMBNAIL_HEIGHT_PX = 63;
+
+function urlOf({ stringout, verdict, marker_id, video_id }: InboxItem): string {
+  if (!stringout) return placeUrl(video_id, verdict ? null : { kind: "comment", id: marker_id });
+  return `/stringouts/${stringout.id}${verdict ? "" : `?frame=${stringout.frame}&comment=${marker_id}`}`;
+}
+
 export function InboxRow({ item, nowMs, onMark }: InboxRowProps) {
-  const { id, read, created_at, stringout } = item;
+  const { id, read, created_at, stringout, verdict } = item;
   const timecode = stringout ? timecodeAt(stringout.frame, stringout.frame_rate, null) : item.timecode;
   const name = item.author || COMMENTS.anonymous;
   const toggleName = read ? I.markUnread : I.markRead;
   const onOpen = () => read || onMark({ read: [id] });
   return (
     <li className="inbox-item" data-unread={!read || undefined}>
-      <Link
-        to={
-          stringout
-            ? `/stringouts/${stringout.id}?frame=${stringout.frame}&comment=${item.marker_id}`
-            : placeUrl(item.video_id, { kind: "comment", id: item.marker_id })
-        }
-        onClick={onOpen}
-        onAuxClick={({ button }) => button === 1 && onOpen()}
-      >
+      <Link to={urlOf(item)} onClick={onOpen} onAuxClick={({ button }) => button === 1 && onOpen()}>
         <Avatar name={item.author} />
         <span className="inbox-body">
           <span className="inbox-head">
             {!read && <span className="sr-only">{I.views.unread}</span>}
             <strong>{item.guest ? APPROVALS.guest(name) : name}</strong>
-            {item.mentioned ? (
+            {verdict ? null : item.mentioned ? (
               <Badge tone="accent">{I.mentioned}</Badge>
             ) : (
               <span>{item.reply ? I.replied : I.commented}</span>
@@ -50,13 +53,29 @@ export function InboxRow({ item, nowMs, onMark }: InboxRowProps) {
               {ago(created_at, nowMs)}
             </time>
             {item.resolved && <Badge>{I.resolved}</Badge>}
+            {item.outdated && <Badge>{APPROVALS.outdated}</Badge>}
           </span>
-          <span className="inbox-text">{item.text || I.drawing}</span>
+          {verdict ? (
+            <span className="inbox-decision" data-decision={item.outdated ? "outdated" : verdict}>
+              <Icon name={ICONS[verdict]} />
+              {APPROVAL_WORDS[verdict]}
+            </span>
+          ) : (
+            <span className="inbox-text">{item.text || I.drawing}</span>
+          )}
           <span className="inbox-place numeric">
-            {[stringout?.name, timecode, item.filename].filter(Boolean).join(" · ")}
+            {verdict
+              ? (stringout?.name ?? item.filename)
+              : [stringout?.name, timecode, item.filename].filter(Boolean).join(" · ")}
           </span>
         </span>
-        <SmallPoster url={item.thumbnail_url} />
+        {item.timecode === null ? (
+          <SmallPoster url={item.thumbnail_url} />
+        ) : (
+          <span className="row-picture">
+            <FrameThumbnail id={item.video_id} frame={item.frame} height={THUMBNAIL_HEIGHT_PX} />
+          </span>
+        )}
       </Link>
       <button
         className="icon-button"

@@ -14,7 +14,14 @@ export type View = (typeof VIEWS)[number];
 
 function list(view: View, limit: number, cursor: string | null, signal: AbortSignal) {
   // The node uses `author` only if the cluster has no users.
-  const query = { unread: view === "unread", mentions: view === "mentions", author: author(), limit, cursor };
+  const query = {
+    unread: view === "unread",
+    mentions: view === "mentions",
+    approvals: true,
+    author: author(),
+    limit,
+    cursor,
+  };
   return request<Page<InboxItem>>("GET", "/inbox", { query, signal });
 }
 

@@ -17,5 +17,5 @@ export const INBOX = texts("INBOX", {
   more: "Show more",
   loadFailed: "Could not load the inbox",
   empty: { all: "No new comments", unread: "You’re all caught up", mentions: "No mentions" },
-  emptyHint: "Comments, replies and mentions from your team and guests appear here for 30 days.",
+  emptyHint: "Comments, mentions and approvals from your team and guests appear here for 30 days.",
 } as const);

@@ -15,8 +15,9 @@ import { notify } from "../../ui/notify";
 import { Badge, NameCell, Table } from "../../ui/Table";
 import { changeShare, deleteShare, useHasOptions } from "./api";
 import { CopyButton } from "./CreatedLink";
+import { kindsOf } from "./downloads";
 import { lastDay } from "./endDay";
-import { enteredShare, ShareFields } from "./ShareFields";
+import { downloadsText, enteredShare, ShareFields } from "./ShareFields";
 import { REVIEW_LINKS as S } from "./strings";
 
 /** The node hides the URL of a link that offers originals from users who can't download them. */
@@ -73,12 +74,12 @@ function Title({ share, now }: { share: Share; now: number }) {
 }
 
 function Permissions({ share }: { share: Share }) {
+  const downloads = downloadsText(kindsOf(share));
   const allowed = [
     share.comments && S.comments,
-    share.verdicts && share.items.length > 0 && S.approvals,
-    share.download_mp4 && S.mp4,
-    ...share.download.map((kind) => S.downloads[kind]),
-  ].filter((text) => text !== false);
+    share.verdicts && (share.items.length > 0 || share.approves_stringouts) && S.approvals,
+    downloads && S.canDownload(downloads),
+  ].filter((text): text is string => Boolean(text));
   return (
     <div className="share-permissions">
       {allowed.length === 0 && <p>{S.viewOnly}</p>}

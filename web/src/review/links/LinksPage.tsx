@@ -1,9 +1,9 @@
-// The settings page that lists all review links.
+// The page that lists all review links.
 
 import "./share.css";
-import { Settings } from "../../access/Settings";
 import { useDeletedIds } from "../../lib/undoableDelete";
 import { LoadFailed } from "../../ui/LoadFailed";
+import { PageHeader } from "../../ui/PageHeader";
 import { Notice } from "../../ui/states";
 import { useShares } from "./api";
 import { LinkTable } from "./LinkTable";
@@ -14,7 +14,8 @@ export default function Links() {
   const hidden = useDeletedIds();
   const shares = query.data?.items.filter(({ id }) => !hidden.has(id));
   return (
-    <Settings title={S.title} hint={S.hint}>
+    <>
+      <PageHeader title={S.title} hint={S.hint} />
       <LoadFailed query={query} />
       {shares && <LinkTable shares={shares.toSorted((a, b) => Number(b.is_open) - Number(a.is_open))} />}
       {shares?.length === 0 && (
@@ -22,6 +23,6 @@ export default function Links() {
           <p>{S.emptyHint}</p>
         </Notice>
       )}
-    </Settings>
+    </>
   );
 }

@@ -3,10 +3,10 @@
 import { useState } from "react";
 import type { NewShare, Share, ShareDownload, ShareItem } from "../../api/types";
 import { Choice, Choices, Field } from "../../ui/Field";
+import { Select } from "../../ui/Select";
+import { downloadChoices, kindsOf, type Kind } from "./downloads";
 import { REVIEW_LINKS as S } from "./strings";
 import { endOf, lastDay } from "./endDay";
-
-const DOWNLOADS: readonly ShareDownload[] = ["proxy", "subclip", "original"];
 
 interface ShareFieldsProps {
   /** The title that is proposed. */
@@ -22,9 +22,11 @@ export function ShareFields({ title, items, share, hasOptions }: ShareFieldsProp
   const only = items.length === 1 ? items[0] : undefined;
   const hasSubclips = items.some(({ clip }) => clip);
   const [restricts, setRestricts] = useState(share?.restrict_subclips ?? true);
-  // String-outs and restricted subclips never offer the files of their sources.
-  const hasSources = items.some(({ clip }) => !(clip && restricts && hasOptions));
-  const hasMp4 = !hasSubclips || restricts || items.some(({ clip }) => !clip);
+  const saved = share ? kindsOf(share) : [];
+  const [downloads, setDownloads] = useState(saved);
+  // A link from the CLI can have any combination, which stays a choice.
+  const choices = [...downloadChoices(items, restricts, hasOptions), saved, downloads];
+  const byValue = new Map(choices.map((kinds) => [String(kinds), kinds]));
   return (
     <>
       {items.length === 0 && <p className="hint">{S.stringoutHint}</p>}
@@ -59,23 +61,23 @@ export function ShareFields({ title, items, share, hasOptions }: ShareFieldsProp
           hint={S.commentsHint}
           defaultChecked={share?.comments ?? true}
         />
-        {items.length > 0 && (
+        {(items.length > 0 || (share?.approves_stringouts ?? true)) && (
           <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? !hasSubclips} />
         )}
-        {hasOptions && hasMp4 && (
-          <Choice name="mp4" label={S.mp4} defaultChecked={share?.download_mp4 ?? false} />
-        )}
-        {(hasSources || Boolean(share?.download.length)) &&
-          DOWNLOADS.map((kind) => (
-            <Choice
-              key={kind}
-              name="download"
-              value={kind}
-              label={S.downloads[kind]}
-              defaultChecked={share?.download.includes(kind) ?? false}
-            />
-          ))}
       </Choices>
+      <Field label={S.download}>
+        <Select
+          name="download"
+          value={String(downloads)}
+          onChange={(event) => setDownloads(byValue.get(event.currentTarget.value) ?? [])}
+        >
+          {[...byValue].map(([value, kinds]) => (
+            <option key={value} value={value}>
+              {downloadsText(kinds) || S.noDownloads}
+            </option>
+          ))}
+        </Select>
+      </Field>
       {hasOptions ? (
         <Choices label={S.protection}>
           {hasSubclips && (
@@ -133,21 +135,25 @@ export function ShareFields({ title, items, share, hasOptions }: ShareFieldsProp
   );
 }
 
+export const downloadsText = (kinds: readonly Kind[]): string =>
+  kinds.map((kind) => S.downloads[kind]).join(" + ");
+
 /** What was entered. The passphrase is missing if the field was left empty. */
 export function enteredShare(fields: FormData, items: readonly ShareItem[], hasOptions: boolean): NewShare {
   const text = (name: string) => String(fields.get(name) ?? "").trim();
   const only = items[0]?.video ?? items[0]?.newest_of;
   const shown = text("shown");
   const passphrase = text("passphrase");
+  const kinds = text("download").split(",");
   return {
     title: text("title"),
     welcome: text("welcome"),
     items: only && shown ? [{ [shown]: only }] : [...items],
     comments: fields.has("comments"),
     verdicts: fields.has("verdicts"),
-    download: fields.getAll("download") as ShareDownload[],
+    download: kinds.filter((kind) => kind && kind !== "mp4") as ShareDownload[],
     ends_at: endOf(text("day")),
-    ...(hasOptions && { watermark: fields.has("watermark"), download_mp4: fields.has("mp4") }),
+    ...(hasOptions && { watermark: fields.has("watermark"), download_mp4: kinds.includes("mp4") }),
     ...(hasOptions && items.some(({ clip }) => clip) && { restrict_subclips: fields.has("restrict") }),
     ...(fields.has("open") ? { passphrase: null } : passphrase && { passphrase }),
   };

@@ -37,6 +37,9 @@ export function Note({ note, number, video, picture }: NoteProps) {
           <span className="thread-dot" data-colour={note.colour} />
           {number}. {video.is_still ? COMMENTS.untitled : place}
           {length > 1 && <span className="hint"> {COMMENTS.frames(length)}</span>}
+          {note.carried_from && (
+            <span className="hint"> · {COMMENTS.fromVersion(note.carried_from_version)}</span>
+          )}
         </h2>
         <Byline by={note.author} at={note.created_at} />
         {note.text && <p className="note-text">{note.text}</p>}

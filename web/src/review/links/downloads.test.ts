@@ -1,0 +1,14 @@
+import { expect, test } from "vitest";
+import { downloadChoices, kindsOf } from "./downloads";
+
+test("a link offers only the downloads that its items have", () => {
+  const choices = (...given: Parameters<typeof downloadChoices>) => downloadChoices(...given).map(String);
+  expect(choices([{ video: "a" }], true, true)).toEqual(["", "mp4", "mp4,proxy", "mp4,proxy,original"]);
+  expect(choices([], true, true)).toEqual(["", "mp4"]);
+  expect(choices([{ clip: "a" }], true, true)).toEqual(["", "mp4"]);
+  expect(choices([{ clip: "a" }], false, true)).toEqual(["", "subclip"]);
+  expect(kindsOf({ download: ["original", "subclip"], download_mp4: false })).toEqual([
+    "subclip",
+    "original",
+  ]);
+});

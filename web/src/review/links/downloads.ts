@@ -1,0 +1,30 @@
+// Pure: the choices of what guests can download from a review link.
+
+import type { Share, ShareDownload, ShareItem } from "../../api/types";
+
+export type Kind = ShareDownload | "mp4";
+
+/** From the least to the most that a guest gets. */
+const KINDS: readonly Kind[] = ["mp4", "subclip", "proxy", "original"];
+
+export const kindsOf = (share: Pick<Share, "download" | "download_mp4">): Kind[] =>
+  KINDS.filter((kind) => (kind === "mp4" ? share.download_mp4 : share.download.includes(kind)));
+
+/** Each choice adds one kind to the previous one. `items` is empty for string-outs. */
+export function downloadChoices(
+  items: readonly ShareItem[],
+  restricts: boolean,
+  hasOptions: boolean,
+): Kind[][] {
+  const hasVideos = items.some(({ clip }) => !clip);
+  // String-outs and restricted subclips never offer the files of their sources.
+  const subclip = items.some(({ clip }) => clip) && !(restricts && hasOptions);
+  const offers = {
+    mp4: hasOptions && (hasVideos || !subclip),
+    subclip,
+    proxy: hasVideos,
+    original: hasVideos,
+  };
+  const kinds = KINDS.filter((kind) => offers[kind]);
+  return [[], ...kinds.map((_, index) => kinds.slice(0, index + 1))];
+}
