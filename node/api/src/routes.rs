@@ -157,6 +157,7 @@ fn videos() -> Vec<Route> {
         route!(card::file, CheckedByHandler, Keyed),
         route!(card_match::match_card, CheckedByHandler, Safe).body_limit(card_match::MANIFEST_MAX_BYTES),
         route!(card::one, On(Card, Permission::Watch), Safe),
+        route!(folder::of_card, On(Card, Permission::Watch), Safe),
         route!(card::remove, On(Card, Permission::Edit), Keyed),
         route!(zip_download::of_card, On(Card, Permission::DownloadOriginal), Safe),
         route!(rerender::again, On(Video, Permission::Edit), Keyed),

@@ -162,6 +162,10 @@ rules! {
     uploads_batches = 4,
     /// A video can have an ASC CDL.
     has_grades = 4,
+    /// Guests can approve the string-outs of new review links.
+    approves_stringouts = 4,
+    /// Inboxes list approvals and change requests.
+    has_approvals_in_inbox = 4,
     /// Editors and API tokens can upload LUTs, and administrators can rename them.
     lets_editors_upload_luts = 4,
     /// Subtitle files attach to their videos, and speech can be transcribed.

@@ -4,6 +4,7 @@
 //! are the same name (Unicode Standard Annex 15), so names are compared in NFC but stored
 //! unchanged.
 
+mod folder;
 mod natural;
 mod portable;
 
@@ -12,6 +13,7 @@ use std::path::{Path, PathBuf};
 
 use unicode_normalization::{UnicodeNormalization, is_nfc};
 
+pub use folder::{folder_prefix, is_in_folder};
 pub use natural::{natural_cmp, natural_key};
 pub use portable::{numbered, portable, portable_name};
 

@@ -58,6 +58,7 @@ test("a comment survives an edit of the string-out, and can't land in a gap", as
   await loadPlayer(page);
   await expectAccessible(page);
   await page.getByLabel("Go to shot").selectOption({ index: 1 });
+  await expect(page.locator(".time")).toHaveText("01:00:00:10");
   await button(page, "Send").click();
   await poll(() => api.list(`/videos/${videos.main.id}/markers`)).toMatchObject([
     { in_frame: 50, text: "Use this take" },

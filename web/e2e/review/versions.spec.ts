@@ -31,7 +31,7 @@ test(
     await button(question, "No").click();
     await expect(question).toHaveCount(0);
     await page.reload();
-    await expect(button(page, "Approve")).toBeVisible();
+    await expect(page.getByRole("tab", { name: /^Comments/ })).toBeVisible();
     await expect(question, "the answer is remembered").toHaveCount(0);
 
     await page.evaluate(() => localStorage.clear());
@@ -111,6 +111,10 @@ test("approves, requests changes and asks for approval", async ({ page, api, vid
   const approvals = poll(async () => (await api.get(path)).verdicts);
   const section = page.getByRole("region", { name: "Approvals" });
   await openVideo(page, videos.main);
+  await expect(section).toHaveCount(0);
+  await page.getByRole("textbox", { name: /^Comment at/ }).focus();
+  await expect(page.locator(".player-poster"), "a comment's frame replaces the poster").toHaveCount(0);
+  await chooseFromMenu(page, "More actions", "Approve or request changes");
   await button(section, "Approve").press("Enter");
   await enter(page, "Ana");
   await expectText(section, "Ana approved");

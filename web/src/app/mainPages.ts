@@ -1,12 +1,13 @@
 // Pure: the pages in the main navigation, by the user's roles. The others can still be opened by URL.
 
-import { hasRole } from "../access/projectRole";
+import { canUpload, hasRole } from "../access/projectRole";
 import type { Me } from "../api/types";
 
 const PAGES = [
   ["/", "library"],
   ["/subclips", "subclips"],
   ["/stringouts", "stringouts"],
+  ["/links", "links"],
   ["/jobs", "jobs"],
   ["/nodes", "nodes"],
 ] as const;
@@ -16,5 +17,5 @@ export function mainPages(me: Me | undefined, path: string): (typeof PAGES)[numb
   const isAdmin = me?.is_admin || me?.has_people === false;
   const isListed = (to: string) =>
     to === "/nodes" ? isAdmin : to !== "/jobs" || isAdmin || (me && hasRole(me, "manager"));
-  return PAGES.filter(([to]) => to === path || isListed(to));
+  return PAGES.filter(([to]) => to === path || (to === "/links" ? canUpload(me) : isListed(to)));
 }

@@ -51,7 +51,7 @@ export function filmOf(video: ReviewVideo, watermark: string | null = null): Fil
     rate: video.frame_rate ?? { num: 25, den: 1 },
     first: clip?.in_frame ?? 0,
     end: Math.max(1, clip?.out_frame ?? video.duration_frames ?? 1),
-    startTimecode: video.start_timecode,
+    startTimecode: timeline?.start_timecode ?? video.start_timecode,
     numbering: numberingOf(video),
     firstNumber: firstNumberOf(video),
     revision: sequence ? `${video.generation} ${sequence.files} ${sequence.bad_frames}` : null,

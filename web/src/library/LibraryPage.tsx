@@ -2,6 +2,8 @@
 
 import { lazy, Suspense, useCallback, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { useMe } from "../access/api";
+import { loadChunk } from "../app/chunks";
+import { firstInteraction } from "../lib/firstInteraction";
 import { deleteVideos } from "./trash/deleteVideos";
 import { useVideos } from "../api/queries";
 import { CardSkeleton } from "./video-list/VideoCard";
@@ -28,13 +30,15 @@ import { addToStringout } from "../editing/stringouts/add";
 import { rateByKey } from "./rating/keys";
 import { targetsOf, usePlainKeys } from "./usePlainKeys";
 
-const SelectionBar = lazy(() => import("./selection/SelectionBar"));
+const loadSelectionBar = () => import("./selection/SelectionBar");
+const SelectionBar = lazy(loadSelectionBar);
 const ContextMenu = lazy(() => import("./actions/ContextMenu"));
 const List = lazy(() => import("./video-list/List"));
 const EmptyLibrary = lazy(() => import("./EmptyLibrary"));
 const Chips = lazy(() => import("./search/FilterChips"));
 const AddResults = lazy(() => import("./search/AddResults"));
 const ViewActions = lazy(() => import("../storage/ViewActions"));
+const FolderNav = lazy(() => import("./folders/FolderNav"));
 const Places = lazy(() => import("./sidebar/Sidebar"));
 const PlacesDialog = lazy(() => import("./sidebar/SidebarDialog"));
 
@@ -109,6 +113,8 @@ export function Library() {
     setLoadingAll(false);
   };
   const client = useQueryClient();
+  // Preloaded, because it handles a T that is pressed right after selecting.
+  useLayoutEffect(() => void firstInteraction().then(() => loadChunk(loadSelectionBar).catch(() => null)), []);
   usePlainKeys((event) => {
     const targets = isLoadingAll ? [] : targetsOf(event, items, selection.ids);
     if (targets.length === 0 || !targets.every(({ project }) => hasRole(me, "editor", project))) return false;
@@ -186,6 +192,9 @@ export function Library() {
             </Suspense>
           </div>
         )}
+        <Suspense fallback={null}>
+          {(view.card || view.folder) && <FolderNav view={view} total={total} />}
+        </Suspense>
         {videos.isPending ? (
           <Skeletons />
         ) : videos.isError && items.length === 0 ? (

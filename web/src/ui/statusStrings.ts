@@ -17,6 +17,9 @@ export const APPROVAL_WORDS = texts("APPROVAL_WORDS", {
   approved: "Approved",
   needs_changes: "Changes requested",
   waiting: "Awaiting approval",
+  waitingForGuests: "Awaiting guest approval",
+  guests: "guests",
+  open: "Approve or request changes",
   waitingFor: ([first, second, ...others]: readonly (string | undefined)[]) =>
     others.length > 0
       ? `Awaiting ${first} and ${count(others.length + 1, "other")}`

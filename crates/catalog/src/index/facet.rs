@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use protocol::http::library::video::MediaKind;
 use protocol::id::{BinId, CardId, NodeId, ProjectId, RuleId};
 use protocol::media::probe::Recording;
 use protocol::name::folder_prefix;
@@ -37,6 +38,7 @@ pub(crate) enum Facet {
     Slate(Arc<str>),
     /// Recording date, such as `2026-12-20`.
     RecordedOn(Arc<str>),
+    Kind(MediaKind),
     Hdr(bool),
     /// Bit depth.
     Bits(u8),
@@ -71,6 +73,7 @@ pub(super) fn facets(video: &Video) -> Vec<Facet> {
     facets.extend(Holding::of(video).map(Arc::new).map(Facet::Holding));
     facets.extend(video.is_cold().then_some(Facet::Cold));
     facets.push(Facet::Project(video.project));
+    facets.push(Facet::Kind(video.media_kind()));
     facets.push(Facet::Rating(video.annotation.rating));
     let fields = video.fields.iter();
     facets.extend(fields.map(|(name, value)| Facet::field(name, value)));

@@ -220,6 +220,7 @@ pub(crate) fn folded(name: &str) -> Arc<str> {
 fn named(video: &Video, name: Arc<str>) -> NameEntry {
     NameEntry {
         created_at: video.created_at,
+        natural: protocol::name::natural_key(&name).into(),
         name,
         id: video.id,
         length_ms: length_ms(video),

@@ -220,7 +220,9 @@ impl Catalog {
 
     /// Like [`Self::video`], but finds only media and documents.
     pub fn listed_file(&self, id: VideoId) -> Option<&Video> {
-        self.video(id).filter(|it| it.is_listed()).map(AsRef::as_ref)
+        self.video(id)
+            .filter(|it| it.is_listed())
+            .map(AsRef::as_ref)
     }
 
     pub(crate) fn rename_video(

@@ -118,6 +118,7 @@ impl Catalog {
             Some(self.stringout_to_approve(context, video)?)
         } else {
             self.video_or_refuse(video)?;
+            self.check_not_document(video)?;
             None
         };
         let changed = match timeline {
@@ -174,9 +175,11 @@ impl Catalog {
     /// The timeline of a string-out. A guest needs a link that shows it and lets them approve it.
     fn stringout_to_approve(&self, context: &Context, id: VideoId) -> Result<Timeline, Rejection> {
         let is_allowed = match context.by.map(|by| by.who) {
-            Some(Principal::Guest { share, .. }) => self.open_share(share, self.at).is_some_and(|it| {
-                it.approvals && it.approves_stringouts && self.shared_timeline(it, id).is_some()
-            }),
+            Some(Principal::Guest { share, .. }) => {
+                self.open_share(share, self.at).is_some_and(|it| {
+                    it.approvals && it.approves_stringouts && self.shared_timeline(it, id).is_some()
+                })
+            }
             _ => true,
         };
         if !is_allowed {

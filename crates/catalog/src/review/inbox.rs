@@ -165,7 +165,9 @@ impl Catalog {
             Some(Item {
                 post,
                 at,
-                video: self.video(video).filter(|it| permissions.sees(it.project))?,
+                video: self
+                    .video(video)
+                    .filter(|it| permissions.sees(it.project))?,
                 marker: None,
                 approval: Some(approval),
                 text: "",
@@ -245,7 +247,8 @@ impl Catalog {
             state.until = state.until.max(until);
             state.exceptions.retain(|(at, _)| *at > until);
         }
-        let approvals: BTreeMap<_, _> = (self.recent_approvals().map(|(id, it)| (id, it.at))).collect();
+        let approvals: BTreeMap<_, _> =
+            (self.recent_approvals().map(|(id, it)| (id, it.at))).collect();
         for (post, is_read) in posts {
             let at = match post {
                 Post::Comment(id) => self.marker(id).map(|marker| marker.created_at),

@@ -377,6 +377,11 @@ impl Catalog {
             count(self.reviews.shares.shares.len() + 1),
             count(SHARES_MAX),
         )?;
+        for item in &command.items {
+            if let ShareItem::Video(id) | ShareItem::NewestOf(id) = *item {
+                self.check_not_document(id)?;
+            }
+        }
         let share = Share {
             id: command.share,
             secret: command.secret,

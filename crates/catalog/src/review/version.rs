@@ -166,6 +166,8 @@ impl Catalog {
         command: AddVersion,
     ) -> Result<Reply, Rejection> {
         let AddVersion { video, onto, stack } = command;
+        self.check_not_document(video)?;
+        self.check_not_document(onto)?;
         let project = self.video_or_refuse(onto)?.project;
         if self.video_or_refuse(video)?.project != project {
             return Err(Rejection::WrongState {

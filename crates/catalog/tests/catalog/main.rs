@@ -8,6 +8,7 @@ mod documents;
 mod failures;
 mod fields;
 mod finished_jobs;
+mod folders;
 mod golden;
 mod in_place;
 mod in_place_edits;

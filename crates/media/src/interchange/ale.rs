@@ -121,7 +121,10 @@ pub(super) fn write(track: &Track<'_>, format: VideoFormat, warnings: &mut Vec<S
 fn field_heading(name: &str) -> String {
     let normalised = heading(name);
     let mut reserved = RESERVED.split(' ');
-    if reserved.any(|it| it == normalised) || identifies_media(name) || name.starts_with(FIELD_PREFIX) {
+    if reserved.any(|it| it == normalised)
+        || identifies_media(name)
+        || name.starts_with(FIELD_PREFIX)
+    {
         return format!("{FIELD_PREFIX}{name}");
     }
     let standard = SLATE.into_iter().find(|it| it.eq_ignore_ascii_case(name));

@@ -75,7 +75,10 @@ pub(super) fn write(track: &Track<'_>) -> String {
             } else {
                 "needs changes"
             };
-            add(named, row(named, "", whole, ["verdict", said, "", &name, ""]));
+            add(
+                named,
+                row(named, "", whole, ["verdict", said, "", &name, ""]),
+            );
         }
     }
     lines.join("\r\n") + "\r\n"
@@ -121,7 +124,8 @@ fn with_record_columns(
     marker: impl Fn(&Named<'_>, &Marker) -> String,
 ) -> String {
     let last = logged.head();
-    let mut text = format!("{head},record_in,record_out,record_in_frame,record_out_frame{last}\r\n");
+    let mut text =
+        format!("{head},record_in,record_out,record_in_frame,record_out_frame{last}\r\n");
     let mut add = |row: &str, FrameRange { start, end }: FrameRange, logging: &Logging| {
         let last = logged.cells(logging);
         let (from, to) = (track.clock.at(start), track.clock.at(end));

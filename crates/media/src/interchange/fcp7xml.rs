@@ -340,7 +340,11 @@ fn logging_info(xml: &mut Xml, logging: &Logging) {
     if logging.is_empty() {
         return;
     }
-    let good = if logging.is_favourite() { "TRUE" } else { "FALSE" };
+    let good = if logging.is_favourite() {
+        "TRUE"
+    } else {
+        "FALSE"
+    };
     xml.element("logginginfo", &[], |xml| {
         xml.text("description", &logging.description);
         xml.text("scene", logging.field("scene"));

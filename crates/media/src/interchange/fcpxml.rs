@@ -9,8 +9,8 @@ use protocol::media::{FrameRange, FrameRate};
 use super::recording::Recording;
 use super::xml::Xml;
 use super::{
-    Event, FrameFormat, Item, Location, Logging, Marker, Named, TimecodeOrigin, Track, counting, one_line,
-    warn_loose_markers, warn_mixed,
+    Event, FrameFormat, Item, Location, Logging, Marker, Named, TimecodeOrigin, Track, counting,
+    one_line, warn_loose_markers, warn_mixed,
 };
 
 /// The ID of a string-out's own format.

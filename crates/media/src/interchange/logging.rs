@@ -119,7 +119,8 @@ mod tests {
             Table::parse(text(format, &[source]).as_bytes(), is_heading).unwrap()
         };
         let ale = "DESCRIPT Keywords Rating field_end field_field_end Scene shot field_tape";
-        let csv = "description tags rating field_end field_field_end field_scene field_shot field_tape";
+        let csv =
+            "description tags rating field_end field_field_end field_scene field_shot field_tape";
         for (format, added) in [(ALE, ale), (Format::Csv, csv)] {
             let plain = table(format, source(25, 1, false)).columns;
             let Table { columns, rows, .. } = table(format, logged());

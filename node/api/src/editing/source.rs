@@ -48,7 +48,7 @@ impl Source {
             .video(video)
             .ok_or(EditError::VideoNotFound(video))?;
         let probe = record.probe.as_deref();
-        let probe = probe.ok_or(EditError::VideoNotProbed(video))?;
+        let probe = probe.ok_or_else(|| EditError::no_probe(record))?;
         Ok(Self {
             probe: Box::new(probe.clone()),
             filename: record.filename.clone(),

@@ -83,7 +83,9 @@ pub(crate) async fn of_card(
     let project = query.projects.take().and_then(|all| all.first().copied());
     query.card = Some(card);
     query.projects = api.catalog.read(|catalog| {
-        let visible = catalog.card(card).map(|_| video::seen(catalog, &access, project));
+        let visible = catalog
+            .card(card)
+            .map(|_| video::seen(catalog, &access, project));
         visible.ok_or_else(|| Error::card_not_found(card))
     })?;
     let search = video::spoken_search(&api, &query);

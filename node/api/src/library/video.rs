@@ -65,7 +65,7 @@ pub(crate) struct List {
     /// Only items of this kind.
     kind: Option<MediaKind>,
     /// Search terms in any order, ignoring case and accents. Each term must match the video's file
-    /// name, one of its tags, bins, cards, subclips, markers or comments, its camera or reel,
+    /// name, one of its tags, bins, cards, folders, subclips, markers or comments, its camera or reel,
     /// its description, the value of one of its fields, or its recording date, such as `2026-12-20`.
     /// A term also matches if it is a whole word in a transcript, and words in double quotes match
     /// a spoken phrase.
@@ -79,8 +79,10 @@ pub(crate) struct List {
     #[param(value_type = Option<String>)]
     card: Option<CardId>,
     /// Only videos whose original is in this folder of an external storage, such as `san/Day 4`, or
-    /// in one of its subfolders.
+    /// in one of its subfolders. With `card`, it can be a folder of that card, such as `Interviews`.
     folder: Option<String>,
+    /// `false` for only the videos directly in `folder`, or else in the top folder of `card`.
+    subfolders: Option<bool>,
     /// Only videos with this frame rate, such as `25`, `30000/1001` or `29.97`.
     rate: Option<String>,
     /// Only videos whose original has this BLAKE3 hash.
@@ -221,6 +223,7 @@ pub(crate) fn query(
         bin: list.bin,
         card: list.card,
         folder: list.folder,
+        excludes_subfolders: list.subfolders == Some(false),
         rate: list.rate.as_deref().map(rate).transpose()?,
         site: list.site,
         original: states.transpose()?.map(|states| SafetyFilter {
@@ -274,7 +277,7 @@ fn duplicates(api: &Api, access: &Access, hash: &str) -> Result<Page<Video>, Err
     let mut page = api.catalog.read(|catalog| {
         let videos = catalog.videos_of_blob(&hash);
         let is_shown = |video: &&Arc<catalog::library::video::Video>| {
-            video.is_media() && access.0.sees(video.project)
+            video.is_listed() && access.0.sees(video.project)
         };
         let videos: Vec<_> = videos.filter(is_shown).collect();
         let shown = videos.iter().take(LIMIT_MAX);

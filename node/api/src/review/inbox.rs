@@ -167,12 +167,15 @@ fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> Inbo
 
 fn approved_stringout(catalog: &Catalog, item: &Item<'_>) -> Option<InboxStringout> {
     let stringout = catalog.stringout(item.approval?.stringout()?)?;
+    let timeline = catalog.timeline_of(stringout);
+    let clock = view::stringout::record_clock(catalog, &timeline);
     Some(InboxStringout {
         id: stringout.id,
         name: stringout.name.clone(),
         frame: 0,
         timecode: String::new(),
-        frame_rate: catalog.timeline_of(stringout).format.rate,
+        timecode: clock.start().to_string(),
+        frame_rate: timeline.format.rate,
     })
 }
 
@@ -197,9 +200,12 @@ fn guest_thread<'a>(
         .find_map(|thread| {
             let stringout = link.options.stringouts.iter().find_map(|id| {
                 let timeline = catalog.timeline_of(catalog.stringout(*id)?);
+                let frame = timeline.locate(thread.video, thread.frames)?.start;
+                let clock = view::stringout::record_clock(catalog, &timeline);
                 Some(InboxStringout {
                     id: *id,
-                    frame: timeline.locate(thread.video, thread.frames)?.start,
+                    frame,
+                    timecode: clock.at(frame).to_string(),
                     frame_rate: timeline.format.rate,
                     name: timeline.name,
                 })

@@ -126,6 +126,7 @@ pub(crate) async fn decide(
         video,
         name: author(&api, &access, &new.name),
         decision: new.decision,
+        revision: None,
     });
     propose(&api, caller, set).await?;
     approvals(State(api), Id(video)).await

@@ -13,7 +13,7 @@ use protocol::http::storage::policies::{
     PolicyPreview, PolicySettings, PolicySkip, PolicyVideo, StoragePolicy,
 };
 use protocol::id::{PolicyId, VideoId};
-use protocol::name::{fold_for_search, is_same};
+use protocol::name::{is_same, natural_key};
 use protocol::time::{Span, Timestamp};
 
 use crate::access::permissions::Access;
@@ -36,7 +36,7 @@ pub(crate) async fn list(
         let policies = visible(catalog, &access);
         policies.map(|policy| shown(catalog, policy)).collect()
     });
-    items.sort_by_cached_key(|policy| fold_for_search(&policy.settings.name));
+    items.sort_by_cached_key(|policy| natural_key(&policy.settings.name));
     axum::Json(Page::of_all(items))
 }
 

@@ -22,7 +22,14 @@ use crate::state::Api;
 const BATCH: usize = 1000;
 
 /// Parameters of the list of videos that don't narrow it enough to be a selection.
-const NOT_FILTERS: [&str; 5] = ["sort", "limit", "cursor", "offset", "versions"];
+const NOT_FILTERS: [&str; 6] = [
+    "sort",
+    "limit",
+    "cursor",
+    "offset",
+    "versions",
+    "subfolders",
+];
 
 /// Whether the account has a permission for the originals of a project. Unlike elsewhere, the
 /// managers of an archived project do.

@@ -38,6 +38,7 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
         guest: is_guest(marker.by),
         strokes: strokes(catalog, marker.id),
         carried_from: marker.carried.map(|carried| carried.from),
+        carried_from_version: catalog.carried_from_version(marker),
         is_doubtful: marker.carried.is_some_and(|carried| !carried.is_sure),
         created_at: marker.created_at,
         edited_at: marker.edited_at,
@@ -86,7 +87,7 @@ pub(crate) fn strokes(
         .collect()
 }
 
-/// The approvals and change requests for a version, oldest first.
+/// The approvals and change requests for a version or a string-out, oldest first.
 pub(crate) fn approvals(
     catalog: &Catalog,
     video: VideoId,
@@ -102,6 +103,7 @@ pub(crate) fn approvals(
                 Reviewer::Guest(_) | Reviewer::Named(_) => None,
             },
             link: approval.link.clone(),
+            is_outdated: catalog.is_outdated_approval(approval),
         })
         .collect()
 }

@@ -51,6 +51,7 @@ pub(crate) fn summary(
         item_count: timeline.items.len() as u64,
         gap_count: (timeline.items.len() - timeline.sources().count()) as u64,
         is_shared: catalog.is_stringout_shared(stringout.id),
+        approvals: super::approvals(catalog, timeline.id.for_guests()),
         private: catalog.is_playback_private(),
         items: Vec::new(),
         revision: String::new(),

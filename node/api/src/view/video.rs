@@ -149,7 +149,12 @@ pub(crate) fn video(
             .clips_of_video(video.id)
             .map(|clip| self::clip(catalog, figures, clip))
             .collect(),
-        tags: video.labels.tags.iter().cloned().collect(),
+        kind: Some(video.media_kind()),
+        tags: {
+            let mut tags: Vec<String> = video.labels.tags.iter().cloned().collect();
+            tags.sort_by_cached_key(|tag| protocol::name::natural_key(tag));
+            tags
+        },
         fields: video.fields.clone(),
         first_frame_number: video.first_frame_number(),
         rating: video.annotation.rating,

@@ -189,7 +189,10 @@ async fn download(
         let value = crate::json!({ "file": file, "proxy": proxy });
         output::report(Some(&file), value);
     } else {
-        output::report(Some(&file), format!("Downloaded to {}.", output::name(&file)));
+        output::report(
+            Some(&file),
+            format!("Downloaded to {}.", output::name(&file)),
+        );
     }
     Ok(())
 }

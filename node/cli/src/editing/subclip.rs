@@ -256,7 +256,10 @@ async fn download(shared: &Shared, id: ClipId, target: &Target) -> Result<(), Er
         let value = crate::json!({ "file": file, "clip": clip });
         output::report(Some(&file), value);
     } else {
-        output::report(Some(&file), format!("Downloaded to {}.", output::name(&file)));
+        output::report(
+            Some(&file),
+            format!("Downloaded to {}.", output::name(&file)),
+        );
     }
     Ok(())
 }

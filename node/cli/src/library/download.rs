@@ -76,7 +76,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         .await;
     }
     let is_for_card_files = filter.contains(&("status", "kept".to_owned()));
-    let videos = Box::pin(select(&client, args.query.as_deref(), filter)).await?;
+    let mut videos = Box::pin(select(&client, args.query.as_deref(), filter)).await?;
+    if args.mp4 {
+        videos.retain(|video| !video.document);
+    }
     if videos.is_empty() {
         let error = Error::new(Kind::NotFound, "no videos match");
         return Err(if is_for_card_files {

@@ -56,8 +56,12 @@ pub(crate) struct Filter {
     #[arg(long, value_name = "NAME")]
     card: Option<String>,
     /// Only videos whose originals are in this folder on external storage, such as "san/Day 4".
+    /// With --card, it can be a folder of that card, such as "Day 1/Interviews".
     #[arg(long, value_name = "PATH")]
     folder: Option<String>,
+    /// With --folder or --card, leave out the videos in subfolders.
+    #[arg(long)]
+    no_subfolders: bool,
     /// Only videos in this project.
     #[arg(long, value_name = "NAME")]
     project: Option<String>,
@@ -139,6 +143,7 @@ impl Filter {
         set("original", self.original.as_deref().map(api_value));
         set("archived", self.archived.then(|| "true".to_owned()));
         set("folder", self.folder.clone());
+        set("subfolders", self.no_subfolders.then(|| "false".to_owned()));
         set("camera", self.camera.clone());
         set("reel", self.reel.clone());
         set("shot", self.shot.clone());

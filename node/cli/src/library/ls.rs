@@ -13,14 +13,14 @@ use crate::{Error, Shared, table};
 #[derive(Debug, clap::Args)]
 pub(crate) struct Args {
     /// Search terms, in any order. Searches names, tags, bins, cards, cameras, reels, subclips,
-    /// descriptions, comments, transcripts and the folders of image sequences. Words in double quotes
+    /// descriptions, comments, transcripts and folders. Words in double quotes
     /// match a spoken phrase.
     query: Option<String>,
     #[command(flatten)]
     filter: Filter,
     /// Sort by `created_at`, `filename`, `duration`, `size`, `timecode` or `recorded_at`. Prefix
     /// with `-` for descending order [default: the order of the saved search, or `-created_at`].
-    #[arg(long, value_name = "FIELD", allow_hyphen_values = true)]
+    #[arg(long, value_name = "FIELD", allow_hyphen_values = true, value_parser = sort_field)]
     sort: Option<String>,
     /// Maximum number of videos to list [default: all].
     #[arg(long, value_name = "N")]
@@ -183,6 +183,24 @@ fn is_listed(video: &Video) -> bool {
     location.is_some_and(|location| location.state == InPlaceState::Listed)
 }
 
+/// Parses `--sort`, in which `name` is an alias of `filename`.
+#[expect(clippy::unnecessary_wraps, reason = "clap's parsers return a result")]
+pub(crate) fn sort_field(text: &str) -> Result<String, std::convert::Infallible> {
+    let field = match text {
+        "name" => "filename",
+        "-name" => "-filename",
+        other => other,
+    };
+    Ok(field.to_owned())
+}
+
+/// Whether no node has started on a video's frames. Its thumbnails and audio can already be done.
+fn is_queued(progress_permille: u16, active_nodes: &[String]) -> bool {
+    const STARTED_PERMILLE: u16 = 50;
+
+    progress_permille < STARTED_PERMILLE && active_nodes.is_empty()
+}
+
 /// The status in words, with its progress.
 pub(crate) fn status(video: &Video) -> String {
     let percent = table::percent(video.progress_permille);
@@ -191,9 +209,26 @@ pub(crate) fn status(video: &Video) -> String {
         // An in-place file that is still queued for probing.
         VideoStatus::Probing if is_listed(video) => table::term("queued", "waiting").to_owned(),
         VideoStatus::Probing => table::term("analysing", "probing").to_owned(),
+        VideoStatus::Rendering
+            if table::is_terminal() && is_queued(video.progress_permille, &video.at_work) =>
+        {
+            "queued".to_owned()
+        }
         VideoStatus::Rendering => format!("rendering {percent}"),
         VideoStatus::Ready => "ready".to_owned(),
         VideoStatus::Failed => "failed".to_owned(),
         VideoStatus::Kept => table::term("stored", "kept").to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_video_is_queued_until_a_node_starts_on_its_frames() {
+        assert!(is_queued(12, &[]));
+        assert!(!is_queued(12, &["alpha".to_owned()]));
+        assert!(!is_queued(400, &[]), "between two pieces");
     }
 }

@@ -94,11 +94,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
         Action::Ls { video, stringout } => {
             if stringout {
                 let found = find_stringout(&client, &video, Accept::Partial).await?;
-                let empty = "No approvals. Ask for one with `reelmesh links create --stringout NAME`.";
+                let empty =
+                    "No approvals. Ask for one with `reelmesh links create --stringout NAME`.";
                 list(shared, found.approvals, Vec::new(), empty);
             } else {
                 let video = client.video(&video).await?;
-                let empty = "No approvals. Request one with `reelmesh approvals request VIDEO USER`.";
+                let empty =
+                    "No approvals. Request one with `reelmesh approvals request VIDEO USER`.";
                 list(shared, video.approvals, video.waits_for, empty);
             }
             return Ok(());

@@ -29,6 +29,9 @@ pub struct Stringout {
     pub gap_count: u64,
     /// Whether an active review link shows it. Editing it then needs permission to share.
     pub is_shared: bool,
+    /// The guests' approvals and change requests, oldest first.
+    #[serde(default, rename = "verdicts")]
+    pub approvals: Vec<crate::http::review::review_link::Approval>,
     /// Whether the media of its videos needs a playback grant, like `private` of a video.
     #[serde(default)]
     pub private: bool,

@@ -26,7 +26,7 @@ use crate::review_link::ReviewState;
 use crate::time::Timestamp;
 
 /// Status of a video. `probing`: its original is being analysed. `kept`: it is not a video but
-/// another file of a camera card, and appears in no list of videos.
+/// a `document`, or a sidecar file, which appears in no list of videos.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -231,6 +231,10 @@ pub struct Video {
     /// Whether the original is a still image.
     #[serde(default)]
     pub is_still: bool,
+    /// Whether it is a document, such as a PDF, which is stored but not analysed or rendered. Its
+    /// status is `kept` once it has been uploaded.
+    #[serde(default)]
+    pub document: bool,
     /// Set if the video is an image sequence.
     #[serde(default)]
     pub sequence: Option<Sequence>,

@@ -59,6 +59,9 @@ pub struct InboxStringout {
     pub name: String,
     /// The frame on the string-out's timeline.
     pub frame: u64,
+    /// `frame` as the timecode that the string-out's exports have.
+    #[serde(default)]
+    pub timecode: String,
     pub frame_rate: FrameRate,
 }
 

@@ -239,6 +239,10 @@ pub struct Marker {
     /// The comment on an earlier version that this one was carried over from.
     #[serde(default)]
     pub carried_from: Option<MarkerId>,
+    /// The number of the version on which it was first written; `null` if it wasn't carried over, or
+    /// that comment no longer exists.
+    #[serde(default)]
+    pub carried_from_version: Option<u64>,
     /// Whether the carried-over comment's position needs checking, because the frame match was
     /// uncertain.
     #[serde(default)]

@@ -449,6 +449,9 @@ pub struct ReviewVideo {
 pub struct ReviewTimeline {
     /// Whether it is a string-out.
     pub is_stringout: bool,
+    /// The timecode of a string-out's first frame, as in its exports; `null` for a subclip.
+    #[serde(default)]
+    pub start_timecode: Option<String>,
     /// Whether the link's `verdicts` applies to it.
     #[serde(default)]
     pub can_approve: bool,

@@ -5,6 +5,7 @@ import { useId, useLayoutEffect, useMemo, useState, type KeyboardEvent } from "r
 import { useQuery } from "@tanstack/react-query";
 import { useMe, useProjects } from "../../access/api";
 import { canUpload } from "../../access/projectRole";
+import { SHELL } from "../strings";
 import { settingsPages } from "../../access/settingsPages";
 import { ACCESS } from "../../access/strings";
 import { listVideos } from "../../api/client";
@@ -45,6 +46,7 @@ const links = (me: Me | undefined, projects?: readonly Project[]): Entry[] => [
   link(PALETTE.inbox, "/inbox", "inbox"),
   link(PALETTE.jobs, "/jobs", "queue"),
   link(PALETTE.nodes, "/nodes", "node"),
+  ...(canUpload(me) ? [link(SHELL.pages.links, "/links", "link")] : []),
   link(PALETTE.trash, "/trash", "trash"),
   link(PALETTE.audioSync, "/sound", "volume"),
   ...(canUpload(me) ? [link(PALETTE.upload, "/upload", "upload")] : []),

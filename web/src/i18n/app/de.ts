@@ -21,6 +21,9 @@ export default {
     approved: "Freigegeben",
     needs_changes: "Änderungen angefordert",
     waiting: "Freigabe ausstehend",
+    waitingForGuests: "Wartet auf Freigabe durch Gäste",
+    guests: "Gäste",
+    open: "Freigeben oder Änderungen anfordern",
     waitingFor: ([first, second, ...others]) =>
       others.length > 0
         ? `Wartet auf ${first} und ${n(others.length + 1, "weiteren", "weitere")}`
@@ -36,6 +39,7 @@ export default {
       library: "Bibliothek",
       subclips: "Subclips",
       stringouts: "String-outs",
+      links: "Review-Links",
       inbox: "Posteingang",
       jobs: "Jobs",
       nodes: "Knoten",

@@ -21,6 +21,9 @@ export default {
     approved: "Validée",
     needs_changes: "Modifications demandées",
     waiting: "En attente de validation",
+    waitingForGuests: "En attente de validation des invités",
+    guests: "des invités",
+    open: "Valider ou demander des modifications",
     waitingFor: ([first, second, ...others]) =>
       others.length > 0
         ? `En attente de ${first} et ${n(others.length + 1, "autre", "autres")}`
@@ -36,6 +39,7 @@ export default {
       library: "Bibliothèque",
       subclips: "Sous-clips",
       stringouts: "Bout-à-bout",
+      links: "Liens de révision",
       inbox: "Boîte de réception",
       jobs: "Tâches",
       nodes: "Nœuds",

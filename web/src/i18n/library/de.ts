@@ -103,6 +103,13 @@ export default {
     countsHint:
       "Die Zahlen enthalten auch Sidecar-Dateien und den Papierkorb, die in der Bibliothek nicht erscheinen.",
   },
+  FOLDERS: {
+    label: "Ordner",
+    showAll: "Alle Ordner anzeigen",
+    showFewer: "Weniger Ordner anzeigen",
+    download: "Ordner herunterladen",
+    loadFailed: "Die Ordner konnten nicht geladen werden.",
+  },
   SIDEBAR: {
     label: "Seitenleiste",
     all: "Alle Videos",
@@ -149,6 +156,15 @@ export default {
     label: "Filter",
     remove: (filter) => `Filter ${filter} entfernen`,
     status: "Status",
+    kind: "Art",
+    kinds: {
+      video: "Video",
+      audio: "Audio",
+      still: "Standbild",
+      sequence: "Bildsequenz",
+      document: "Dokument",
+    },
+    field: "Feld",
     suggestions: "Filtern nach",
     searchHelp:
       "Findet Wörter in beliebiger Reihenfolge. Durchsucht auch Beschreibungen, Bins, Karten, Reels, Subclips und Kommentare.",
@@ -299,6 +315,12 @@ export default {
     name: "Name",
     value: "Wert",
     add: "Feld hinzufügen",
+    of: (videos) => `Felder von ${videos}`,
+    mixed: "Verschiedene Werte",
+    removed: "Wird entfernt",
+    changed: (videos) => `Felder von ${videos} geändert.`,
+    filterBy: "Nach Feld filtern",
+    filter: "Filtern",
     remove: "Entfernen",
     duplicate: (name) => `Zwei Felder heißen „${name}“. Benennen Sie eines um oder entfernen Sie es.`,
     save: "Speichern",
@@ -374,7 +396,7 @@ export default {
       mentions: "Keine Erwähnungen",
     },
     emptyHint:
-      "Kommentare, Antworten und Erwähnungen von Ihrem Team und Ihren Gästen erscheinen hier 30 Tage lang.",
+      "Kommentare, Erwähnungen und Freigaben von Ihrem Team und Ihren Gästen erscheinen hier 30 Tage lang.",
   },
   TRASH: {
     empty: "Der Papierkorb ist leer",

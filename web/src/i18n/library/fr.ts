@@ -104,6 +104,13 @@ export default {
     countsHint:
       "Ces nombres incluent les fichiers annexes et la corbeille, que la bibliothèque n’affiche pas.",
   },
+  FOLDERS: {
+    label: "Dossiers",
+    showAll: "Afficher tous les dossiers",
+    showFewer: "Afficher moins de dossiers",
+    download: "Télécharger le dossier",
+    loadFailed: "Impossible de charger les dossiers.",
+  },
   SIDEBAR: {
     label: "Barre latérale",
     all: "Toutes les vidéos",
@@ -151,6 +158,15 @@ export default {
     label: "Filtres",
     remove: (filter) => `Retirer le filtre ${filter}`,
     status: "État",
+    kind: "Type",
+    kinds: {
+      video: "Vidéo",
+      audio: "Audio",
+      still: "Image fixe",
+      sequence: "Séquence d’images",
+      document: "Document",
+    },
+    field: "Champ",
     suggestions: "Filtrer par",
     searchHelp:
       "L’ordre des mots n’a pas d’importance. La recherche porte aussi sur les descriptions, chutiers, cartes, bobines, sous-clips et commentaires.",
@@ -298,6 +314,12 @@ export default {
     name: "Nom",
     value: "Valeur",
     add: "Ajouter un champ",
+    of: (videos) => `Champs de ${videos}`,
+    mixed: "Valeurs multiples",
+    removed: "Sera retiré",
+    changed: (videos) => `Champs de ${videos} modifiés.`,
+    filterBy: "Filtrer par champ",
+    filter: "Filtrer",
     remove: "Retirer",
     duplicate: (name) => `Deux champs s’appellent « ${name} ». Renommez ou retirez l’un des deux.`,
     save: "Enregistrer",
@@ -370,7 +392,7 @@ export default {
     loadFailed: "Impossible de charger la boîte de réception",
     empty: { all: "Aucun nouveau commentaire", unread: "Vous avez tout lu", mentions: "Aucune mention" },
     emptyHint:
-      "Les commentaires, réponses et mentions de votre équipe et de vos invités s’affichent ici pendant 30 jours.",
+      "Les commentaires, mentions et validations de votre équipe et de vos invités s’affichent ici pendant 30 jours.",
   },
   TRASH: {
     empty: "La corbeille est vide",

@@ -3,6 +3,7 @@
 import type { TRASH } from "../../library/trash/strings";
 import type { BINS } from "../../library/bins/strings";
 import type { CARD } from "../../library/video-info/cardStrings";
+import type { FOLDERS } from "../../library/folders/strings";
 import type { FILTERS } from "../../library/search/strings";
 import type { LABELS } from "../../library/tags/strings";
 import type { LIBRARY } from "../../library/strings";
@@ -26,6 +27,7 @@ export interface Translation {
   COPIES: Text<typeof COPIES>;
   FIELDS: Text<typeof FIELDS>;
   FILTERS: Text<typeof FILTERS>;
+  FOLDERS: Text<typeof FOLDERS>;
   LABELS: Text<typeof LABELS>;
   LIBRARY: Text<typeof LIBRARY>;
   LIST: Text<typeof LIST>;

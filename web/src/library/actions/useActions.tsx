@@ -25,6 +25,7 @@ import {
   originalsOf,
   pathsOf,
 } from "../downloads/downloads";
+import { FIELDS } from "../fields/strings";
 import { managed } from "../move/moveVideos";
 import { useMove } from "../move/useMove";
 import { filesOf, hasOriginal } from "../parts";
@@ -41,6 +42,8 @@ import { RATING } from "../rating/strings";
 import { LIBRARY } from "../strings";
 
 const LabelDialog = lazy(() => import("../tags/LabelDialog"));
+
+const BulkFieldsDialog = lazy(() => import("../fields/BulkFieldsDialog"));
 
 interface Choice {
   key: string;
@@ -66,7 +69,7 @@ const only = <T,>(condition: boolean, ...items: T[]) => (condition ? items : [])
 export function useActions(videos: readonly Video[], onDelete: (ids: readonly string[]) => void) {
   const [busy, setBusy] = useState<"download" | "proxies" | "export" | "retry" | null>(null);
   const [downloaded, setDownloaded] = useState(0);
-  const [dialog, setDialog] = useState<"labels" | "share" | null>(null);
+  const [dialog, setDialog] = useState<"labels" | "fields" | "share" | null>(null);
   const client = useQueryClient();
   const me = useMe().data;
   const homes = videos.map(({ project }) => project);
@@ -77,6 +80,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
   const originals = videos.filter(hasOriginal);
   const originalFiles = originals.flatMap(filesOf);
   const analysed = videos.filter(({ duration_frames, is_still }) => duration_frames !== null && !is_still);
+  const media = videos.filter(({ document }) => !document);
   const remuxable = allowed.download ? videos.filter(hasMp4) : [];
   const hasOriginals = allowed.originals && originals.length > 0;
   const exportable = videos.filter(isExportable);
@@ -162,7 +166,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
     });
 
   const actions: Action[] = [
-    ...only<Action>(allowed.share, {
+    ...only<Action>(allowed.share && media.length > 0, {
       key: "share",
       name: SELECTION.share,
       icon: "link",
@@ -229,7 +233,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
         { key: "", name: SELECTION.downloadProxies, run: saveProxies },
       ],
     }),
-    ...only<Action>(allowed.edit && videos.length === 2, {
+    ...only<Action>(allowed.edit && videos.length === 2 && media.length === 2, {
       key: "stack",
       name: SELECTION.stack,
       icon: "film",
@@ -240,6 +244,12 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       name: SELECTION.tags,
       icon: "tag",
       run: () => setDialog("labels"),
+    }),
+    ...only<Action>(allowed.edit, {
+      key: "fields",
+      name: FIELDS.edit,
+      icon: "pencil",
+      run: () => setDialog("fields"),
     }),
     ...only<Action>(allowed.move && projects.length > 1, {
       key: "move",
@@ -287,14 +297,19 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
     <>
       {dialog === "share" && (
         <LazyShareDialog
-          name={name}
-          items={videos.map(({ id }) => ({ video: id }))}
+          name={plural(media.length, media[0]?.filename ?? "", SELECTION.videos(media.length))}
+          items={media.map(({ id }) => ({ video: id }))}
           onClose={() => setDialog(null)}
         />
       )}
       {dialog === "labels" && (
         <Suspense fallback={<TypeAhead onClose={() => setDialog(null)} />}>
           <LabelDialog videos={videos} onClose={() => setDialog(null)} />
+        </Suspense>
+      )}
+      {dialog === "fields" && (
+        <Suspense fallback={<TypeAhead onClose={() => setDialog(null)} />}>
+          <BulkFieldsDialog videos={videos} onClose={() => setDialog(null)} />
         </Suspense>
       )}
       {moveDialog}

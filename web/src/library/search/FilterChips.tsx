@@ -5,6 +5,7 @@ import { useMe } from "../../access/api";
 import { rateText } from "./filter";
 import { useFacets } from "../tags/queries";
 import { cardArchiveUrl } from "../api";
+import { FOLDERS } from "../folders/strings";
 import { frameRate } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { ruleUrl } from "../../editing/proxy-rules/filter";
@@ -39,8 +40,8 @@ export default function Chips({ view, onChange }: ChipsProps) {
   if (view.kind) chips.push([F.kind, F.kinds[view.kind], { kind: null }]);
   if (status) chips.push([F.status, STATUS_WORDS[status], { status: null }]);
   if (bin) chips.push([F.bin, bins.find(({ id }) => id === bin)?.path ?? "…", { bin: null }]);
-  if (card) chips.push([F.card, nameOf(facets?.cards, card), { card: null }]);
-  if (folder) chips.push([F.folder, folder, { folder: null }]);
+  if (card) chips.push([F.card, nameOf(facets?.cards, card), { card: null, folder: null }]);
+  if (folder && !card) chips.push([F.folder, folder, { folder: null }]);
   for (const tag of tags) chips.push([F.tag, tag, { tags: tags.filter((other) => other !== tag) }]);
   for (const field of view.fields) {
     const at = field.indexOf("=");
@@ -78,13 +79,13 @@ export default function Chips({ view, onChange }: ChipsProps) {
         </button>
       ))}
       {card && mayEdit && (
-        <a className="button button-small" href={cardArchiveUrl(card)} download>
+        <a className="button button-small" href={cardArchiveUrl(card, folder)} download>
           <Icon name="download" />
-          {F.downloadCard}
+          {folder ? FOLDERS.download : F.downloadCard}
         </a>
       )}
-      {/* A rule can't filter by rating, archive state, kind or field, so it would apply to other videos too. */}
-      {mayEdit && view.rating === null && !view.archived && !view.kind && view.fields.length === 0 && (
+      {/* A rule can't filter by a card's folder, rating, archive state, kind or field, so it would apply to other videos too. */}
+      {mayEdit && view.rating === null && !view.archived && !(card && folder) && !view.kind && view.fields.length === 0 && (
         <Link className="button button-small button-quiet" to={ruleUrl(view)}>
           {F.rule}
         </Link>

@@ -36,7 +36,7 @@ export function filterChoices(view: View, facets: Partial<Facets>, bins: readonl
         .map(({ name, videos }) => [name, { tags: [...view.tags, name] }, videos]),
     ],
     [F.bin, "folder", bins.map(({ id, path, videos }) => [path, { bin: id }, videos])],
-    [F.card, "card", cards.map(({ id, name, videos }) => [name, { card: id }, videos])],
+    [F.card, "card", cards.map(({ id, name, videos }) => [name, { card: id, folder: null }, videos])],
     [F.camera, "camera", cameras.map(({ name, videos }) => [name, { camera: name }, videos])],
     [F.reel, "reel", reels.map(({ name, videos }) => [name, { reel: name }, videos])],
     [

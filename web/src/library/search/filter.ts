@@ -48,7 +48,7 @@ export interface VideoFilter {
   bin: string | null;
   /** Id of a card. */
   card: string | null;
-  /** A folder of a storage, such as `san/Day 4`. */
+  /** A folder of a storage, such as `san/Day 4`, or of `card`. */
   folder: string | null;
   /** Such as `25` or `30000/1001`. */
   rate: string | null;
@@ -162,9 +162,11 @@ function hasWords(video: Video, q: string): boolean {
     .every((word) => text.includes(word));
 }
 
-/** Whether the original lies in a folder of a storage, or inside it. */
-function isBelow({ in_place: place }: Video, folder: string): boolean {
-  return Boolean(place && `${place.folder}/${place.path}`.startsWith(`${folder}/`));
+/** Whether the original is under a folder of a storage or of `card`. */
+function isBelow({ in_place: place, cards = [] }: Video, folder: string, card: string | null): boolean {
+  const isInside = (path: string) => path.normalize().startsWith(folder.normalize().replace(/\/?$/, "/"));
+  const isOnCard = cards.some((each) => each.card === card && isInside(each.path));
+  return isOnCard || Boolean(place && isInside(`${place.folder}/${place.path}`));
 }
 
 function hasField(video: Video, field: string): boolean {
@@ -197,7 +199,7 @@ export function matches(video: Video, filter: VideoFilter, bins: Places = [], is
   return (
     !video.part_of &&
     // A sidecar file of a camera card.
-    video.status !== "kept" &&
+    (video.status !== "kept" || video.document) &&
     (!status || status === video.status) &&
     (!filter.kind || filter.kind === video.kind) &&
     (filter.fields ?? []).every((field) => hasField(video, field)) &&
@@ -205,7 +207,7 @@ export function matches(video: Video, filter: VideoFilter, bins: Places = [], is
     tags.every((tag) => own.includes(folded(tag))) &&
     (!bin || (video.bins ?? []).some((own) => isWithin(bins, own, bin))) &&
     (!card || (video.cards ?? []).some((place) => place.card === card)) &&
-    (!folder || isBelow(video, folder)) &&
+    (!folder || isBelow(video, folder, card)) &&
     (!rate || (video.frame_rate !== null && rateText(video.frame_rate) === rate)) &&
     (!site || (video.copies ?? []).some((copy) => copy.site === site)) &&
     (!original || hasOriginal(video, original)) &&

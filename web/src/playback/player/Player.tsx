@@ -98,7 +98,8 @@ export function Player(props: PlayerProps) {
       reveal();
     },
     seek: playback.seek,
-    pause: playback.pause,
+    // The poster is a later frame. A seek replaces it with the frame that a comment would be on.
+    pause: () => (state.started ? playback.pause() : playback.show(state.frame)),
     focus,
     lut: () => (look.isOn && !look.problem ? look.look : null),
   }));

@@ -15,6 +15,10 @@ import { useCommands } from "../../app/command-palette/commands";
 import { LazyShareDialog } from "../../review/links/LazyShareDialog";
 import { LINKS, RENDER_AGAIN, VIDEO } from "./strings";
 import { ActionMenu } from "../../ui/ActionMenu";
+import { approvalControls } from "../../review/approvals/LazyApprovals";
+import { isInReview } from "../../review/approvals/reviewText";
+import { APPROVAL_WORDS } from "../../ui/statusStrings";
+import { isPlayable } from "./Stage";
 import { VERSIONS } from "../../review/versions/strings";
 import { useNewVersion } from "../../review/versions/useNewVersion";
 import { VersionMenu } from "../../review/versions/VersionMenu";
@@ -158,7 +162,12 @@ function Actions({ video, can, onRename, onDialog, onUpload }: ActionsProps) {
   const me = useMe().data;
   const canRepair = me?.is_admin || me?.has_people === false;
   const { missing, missingNote, all, allNote, lazyNote } = RENDER_AGAIN;
-  if (!can.edit) return null;
+  const approve =
+    can.comment && isPlayable(video) && !video.waiting_to_sync && !isInReview(video)
+      ? [{ key: "approve", name: APPROVAL_WORDS.open, run: () => approvalControls.open() }]
+      : [];
+  if (!can.edit)
+    return approve.length > 0 && <ActionMenu label={VIDEO.more} text="" icon="dots" down items={approve} />;
   const hasProxies = video.duration_frames !== null && !video.is_still && hasOriginal(video);
   return (
     <ActionMenu
@@ -168,6 +177,7 @@ function Actions({ video, can, onRename, onDialog, onUpload }: ActionsProps) {
       down
       items={[
         ...(onUpload ? [{ key: "version", name: VERSIONS.upload, run: onUpload }] : []),
+        ...approve,
         { key: "rename", name: VIDEO.rename, run: onRename },
         { key: "labels", name: VIDEO.labels, run: () => onDialog("labels") },
         ...(hasProxies ? [{ key: "proxies", name: VIDEO.proxies, run: () => onDialog("proxies") }] : []),

@@ -3,7 +3,6 @@
 import { ago, dayAndTime } from "../../lib/format";
 import { Link } from "../../lib/router";
 import { SmallPoster } from "../../library/video-list/SmallPoster";
-import { timecodeAt } from "../../playback/timecode";
 import { FrameThumbnail } from "../../editing/timeline-import/CutPicture";
 import { placeUrl } from "../../playback/video-page/deepLink";
 import { Avatar } from "../../ui/Avatar";
@@ -32,7 +31,7 @@ function urlOf({ stringout, verdict, marker_id, video_id }: InboxItem): string {
 
 export function InboxRow({ item, nowMs, onMark }: InboxRowProps) {
   const { id, read, created_at, stringout, verdict } = item;
-  const timecode = stringout ? timecodeAt(stringout.frame, stringout.frame_rate, null) : item.timecode;
+  const timecode = stringout ? stringout.timecode : item.timecode;
   const name = item.author || COMMENTS.anonymous;
   const toggleName = read ? I.markUnread : I.markRead;
   const onOpen = () => read || onMark({ read: [id] });

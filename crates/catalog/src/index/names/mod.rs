@@ -27,7 +27,7 @@ mod order;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use protocol::id::VideoId;
+use protocol::id::{CardId, VideoId};
 use protocol::name::without_accents;
 use protocol::time::Timestamp;
 use roaring::RoaringBitmap;
@@ -303,10 +303,21 @@ impl NameIndex {
         videos.filter_map(slot).collect()
     }
 
-    /// All facets except fields, and the videos with each. There can be as many different fields as
-    /// videos, which would slow down every caller.
+    /// All facets except folders and fields, and the videos with each. There can be as many of those
+    /// as videos, which would slow down every caller.
     pub(crate) fn facets(&self) -> impl Iterator<Item = (&Facet, &RoaringBitmap)> {
-        self.by_facet.range(..Facet::field("", ""))
+        (self.by_facet).range(Facet::Tag("".into())..Facet::field("", ""))
+    }
+
+    /// The folders from `first` on, in order: the card and path of each, and the videos in it.
+    pub(crate) fn folders_from(
+        &self,
+        first: Facet,
+    ) -> impl Iterator<Item = (Option<CardId>, &str, &RoaringBitmap)> {
+        (self.by_facet.range(first..)).map_while(|(facet, set)| match facet {
+            Facet::Folder(folder) => Some((folder.0, folder.1.as_str(), set)),
+            _ => None,
+        })
     }
 
     /// The facets of all fields, and the videos with each.

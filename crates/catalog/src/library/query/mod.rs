@@ -44,8 +44,8 @@ pub struct VideoQuery {
     pub status: Option<Status>,
     pub kind: Option<MediaKind>,
     /// Search words, in any order. Case, accents and Unicode normalisation are ignored. Each word
-    /// must occur in the video's name, or in one of its tags, bins, cards, subclips, comments or
-    /// replies, or in its description, camera, reel, recording date or the value of a field.
+    /// must occur in the video's name, or in one of its tags, bins, cards, folders, subclips,
+    /// comments or replies, or in its description, camera, reel, recording date or the value of a field.
     pub text: Option<String>,
     /// The parts of `text` that occur in transcripts, and so match too.
     pub spoken: SpokenTerms,
@@ -56,8 +56,10 @@ pub struct VideoQuery {
     /// A bin, including its nested bins.
     pub bin: Option<BinId>,
     pub card: Option<CardId>,
-    /// A folder on external storage, such as `san/Day 4`, including its subfolders.
+    /// A folder on external storage, such as `san/Day 4`, or a folder of `card`.
     pub folder: Option<String>,
+    /// Only videos directly in `folder`, or else in the top folder of `card`.
+    pub excludes_subfolders: bool,
     /// Frames per second.
     pub rate: Option<FrameRate>,
     /// A site with a copy of the original.
@@ -249,9 +251,8 @@ impl Catalog {
         if let Some(bin) = query.bin {
             found &= self.in_bins(&self.with_descendants(bin));
         }
-        if let Some(folder) = &query.folder {
-            let videos = self.videos_below(folder);
-            found &= index.set_of(videos.map(|video| (video.created_at, video.id)));
+        if let Some(videos) = self.in_folder(query) {
+            found &= videos;
         }
         if let Some(site) = &query.site {
             let there = (self.members().filter(|node| node.site == *site))

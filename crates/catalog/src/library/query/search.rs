@@ -29,20 +29,20 @@ impl Catalog {
     /// The `videos` that match all words of `text`.
     pub(super) fn with_words(&self, mut videos: RoaringBitmap, text: &str) -> RoaringBitmap {
         for word in fold_for_search(text).split_whitespace() {
-            videos &= self.with_word(word) | self.with_sequence_folder(word);
+            videos &= self.with_word(word) | self.with_folder(word);
         }
         videos
     }
 
-    /// The image sequences whose folder contains `word`. Proxy rules leave these out, because they
+    /// The videos and sequences whose folder has `word`. Proxy rules leave these out, because they
     /// are part of `apply`, whose results a newer release must not change.
-    fn with_sequence_folder(&self, word: &str) -> RoaringBitmap {
+    fn with_folder(&self, word: &str) -> RoaringBitmap {
         if word.chars().count() < 2 {
             return RoaringBitmap::new();
         }
         let ids = self.index.sequences.with_folder(word);
         let videos = ids.filter_map(|id| Some((self.video(id)?.created_at, id)));
-        self.index.videos.by_text.set_of(videos)
+        self.index.videos.by_text.set_of(videos) | self.with_folder_word(word)
     }
 
     /// The `videos` for which each term is in a transcript or matches as in [`Self::with_words`].
@@ -116,6 +116,7 @@ impl Catalog {
                 | Facet::Holder(_)
                 | Facet::Holding(_)
                 | Facet::Cold
+                | Facet::Folder(_)
                 | Facet::Project(_)
                 | Facet::Kind(_)
                 | Facet::Hdr(_)

@@ -1,4 +1,4 @@
-//! Pure: collects videos with their subclips, comments and approvals for export to an NLE.
+//! Pure: collects videos with their subclips, comments, approvals and logging for an NLE.
 
 #![deny(
     clippy::disallowed_methods,
@@ -12,8 +12,8 @@ use catalog::library::query::{VideoCursor, VideoOrder, VideoQuery};
 use catalog::library::video::Video;
 use media::interchange::read::markers::KnownComments;
 use media::interchange::{
-    self, Approval, AudioFile, Document, Format, FrameFormat, Location, Marker, Recording, Reel,
-    Sequence, Source, Stringout, Subclip, TimecodeOrigin,
+    self, Approval, AudioFile, Document, Format, FrameFormat, Location, Logging, Marker, Recording,
+    Reel, Sequence, Source, Stringout, Subclip, TimecodeOrigin,
 };
 use protocol::id::{MarkerId, VideoId};
 use protocol::media::probe::Probe;
@@ -120,7 +120,7 @@ pub(crate) fn exported(
 ) -> Result<Exported, EditError> {
     let video = catalog.video(id).ok_or(EditError::VideoNotFound(id))?;
     let probe = video.probe.as_deref();
-    let probe = probe.ok_or(EditError::VideoNotProbed(id))?;
+    let probe = probe.ok_or_else(|| EditError::no_probe(video))?;
     let clock = Clock::of(probe).ok_or_else(|| {
         let detail = format!(
             "{:?} has a frame rate of {} fps, which timecode doesn't support.",
@@ -170,6 +170,12 @@ pub(crate) fn exported(
         markers: markers(catalog, id),
         approvals: approvals(catalog, id),
         grade: video.grade(),
+        logging: Logging {
+            description: video.annotation.description.clone(),
+            tags: video.labels.tags.iter().cloned().collect(),
+            rating: video.annotation.rating,
+            fields: video.fields.clone(),
+        },
     };
     Ok(Exported {
         video: id,
@@ -302,7 +308,7 @@ fn has_namesake(catalog: &Catalog, video: &Video) -> bool {
         ..VideoQuery::default()
     });
     let mut others = page.items.iter().filter(|other| other.id != video.id);
-    others.any(|other| stem(&other.filename) == own)
+    others.any(|other| other.is_media() && stem(&other.filename) == own)
 }
 
 /// Replies are appended to the marker's text, since the exported formats have no replies.

@@ -134,7 +134,7 @@ pub(super) fn resolve(
             (None, None, Some(id)) => {
                 let bin = catalog.bin(id).filter(|it| access.0.sees(it.project));
                 bin.ok_or_else(|| Error::bin_not_found(id))?;
-                let mut videos = catalog.videos_within_bin(id, usize::MAX);
+                let mut videos = catalog.bin_by_name(id);
                 videos.retain(|id| visible(*id).is_some_and(|it| footage_probe(it).is_some()));
                 (videos, None)
             }

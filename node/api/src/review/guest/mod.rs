@@ -109,16 +109,24 @@ async fn decide(
     let (video, revision) = match guest.timeline(&api) {
         Some(shown) => {
             let revision = shown.revision();
-            if new.revision.is_some_and(|seen| seen != revision.to_string()) {
-                let detail = "The video was edited after you opened it. Watch it again, then decide.";
+            if new
+                .revision
+                .is_some_and(|seen| seen != revision.to_string())
+            {
+                let detail =
+                    "The video was edited after you opened it. Watch it again, then decide.";
                 return Err(Error::conflict("timeline_changed", detail));
             }
             let is_stringout = matches!(shown.id, TimelineId::Stringout(_));
             if is_stringout && !guest.share.approves_stringouts {
-                let detail = "A string-out can't be approved through this link. Leave a comment instead.";
+                let detail =
+                    "A string-out can't be approved through this link. Leave a comment instead.";
                 return Err(Error::not_allowed(detail));
             }
-            (timeline::approved_id(&shown), is_stringout.then_some(revision))
+            (
+                timeline::approved_id(&shown),
+                is_stringout.then_some(revision),
+            )
         }
         None => (guest.video(&api)?, None),
     };

@@ -25,6 +25,7 @@ use super::view;
 use crate::error::Error;
 use crate::playback::{self, hls_subtitles};
 use crate::state::Api;
+use crate::view::stringout::record_clock;
 
 const POSTER_WIDTH: u32 = 640;
 
@@ -136,6 +137,8 @@ pub(super) fn video(catalog: &Catalog, guest: &Guest, timeline: &Timeline) -> bo
         timeline: Some(body::ReviewTimeline {
             is_stringout,
             can_approve: !is_stringout || guest.share.approves_stringouts,
+            start_timecode: matches!(timeline.id, TimelineId::Stringout(_))
+                .then(|| record_clock(catalog, timeline).start().to_string()),
             revision: timeline.revision().to_string(),
             progress_permille,
             items: items.collect(),
@@ -204,7 +207,7 @@ pub(super) fn letterbox(catalog: &Catalog, timeline: &Timeline, video: VideoId) 
     Letterbox::new(probe.map_or(frame, |it| it.video.display), frame)
 }
 
-/// The source timecode of a subclip's frame. A string-out counts from zero, and has none.
+/// The source timecode of a subclip's frame. A string-out has only a record timecode.
 fn timecode(catalog: &Catalog, timeline: &Timeline, frame: u64) -> Option<String> {
     let video = catalog.video(subclip_video(timeline)?)?;
     let conform = timeline.sources().next()?.conform;

@@ -103,7 +103,7 @@ fn video(
         })
     };
     let comments = catalog
-        .markers_of_video(id)
+        .sorted_markers(id)
         .filter(|marker| marker.is_shared)
         .filter(is_within);
     let peaks = |generation| match &clip {
@@ -203,6 +203,7 @@ pub(super) fn shared_comment(
         edited_at: marker.edited_at,
         resolved_at: marker.resolved.as_ref().map(|resolved| resolved.at),
         strokes: view::strokes(catalog, marker.id),
+        carried_from_version: catalog.carried_from_version(marker),
         comments: comments
             .map(|comment| body::ReviewComment {
                 id: comment.id,
@@ -224,6 +225,7 @@ pub(super) fn approvals(
 ) -> Vec<body::ReviewApproval> {
     let approvals = catalog.approvals(video).into_iter();
     approvals
+        .filter(|approval| !catalog.is_outdated_approval(approval))
         .map(|approval| body::ReviewApproval {
             name: public_name(
                 &approval.name,

@@ -55,7 +55,10 @@ async fn opening_a_sequence_adds_fields() {
     assert_eq!(video["fields"], json!({"shot": "sh010", "artist": "Ana"}));
     assert_eq!(video["kind"], "sequence");
     for (kind, total) in [("sequence", 1), ("video", 0)] {
-        let page: Page<Video> = node.get(&format!("/api/v1/videos?kind={kind}")).await.json();
+        let page: Page<Video> = node
+            .get(&format!("/api/v1/videos?kind={kind}"))
+            .await
+            .json();
         assert_eq!(page.total, total, "{kind}");
     }
 }
@@ -140,5 +143,9 @@ async fn fields_of_several_videos_follow_roles() {
     assert!(node.column("viewer", "/fields?", "/name").await.is_empty());
     node.succeed("editor", "PATCH", "/fields", body).await;
     assert_eq!(node.column("viewer", "/fields?", "/name").await, ["shot"]);
-    assert!(node.column("outsider", "/fields?", "/name").await.is_empty());
+    assert!(
+        node.column("outsider", "/fields?", "/name")
+            .await
+            .is_empty()
+    );
 }
