@@ -174,7 +174,6 @@ pub(crate) fn video(
         notices: [notices(video), current_warnings.clone()].concat(),
         warnings: [warnings::stored(video), current_warnings].concat(),
         is_still: probe.is_some_and(Probe::is_still),
-        document: video.is_document(),
         sequence: sequence(catalog, video),
         parts: span::parts(catalog, video),
         part_of: (whole.id != video.id).then_some(whole.id),

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use protocol::http::editing::proxy::{Proxies, ProxyStatus};
-use protocol::http::library::video::{ArchiveSummary, MISSING_FILES_HEADER, Video};
+use protocol::http::library::video::{ArchiveSummary, MISSING_FILES_HEADER, MediaKind, Video};
 use protocol::id::{ProjectId, VideoId};
 use protocol::sequence::set::FrameSet;
 use reqwest::header::HeaderMap;
@@ -78,7 +78,7 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let is_for_card_files = filter.contains(&("status", "kept".to_owned()));
     let mut videos = Box::pin(select(&client, args.query.as_deref(), filter)).await?;
     if args.mp4 {
-        videos.retain(|video| !video.document);
+        videos.retain(|video| video.kind != Some(MediaKind::Document));
     }
     if videos.is_empty() {
         let error = Error::new(Kind::NotFound, "no videos match");

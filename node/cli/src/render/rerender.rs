@@ -1,7 +1,7 @@
 //! `reelmesh render`: renders finished videos again, or only what is missing from the origin.
 
 use protocol::http::Page;
-use protocol::http::library::video::Video;
+use protocol::http::library::video::{MediaKind, Video};
 
 use crate::client::Client;
 use crate::library::outcomes::Outcomes;
@@ -90,7 +90,7 @@ pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Erro
         ];
         query.extend(cursor.map(|cursor: String| ("cursor", cursor)));
         let page: Page<Video> = client.fetch("/videos", &query).await?;
-        for video in page.items.iter().filter(|video| !video.document) {
+        for video in page.items.iter().filter(|video| video.kind != Some(MediaKind::Document)) {
             checked += 1;
             match again(client, video, options).await {
                 Ok(done) if done.is_nothing() => {}

@@ -40,7 +40,8 @@ pub enum VideoStatus {
 }
 
 /// The kind of a library item. `sequence` is an image sequence. Audio files and stills count as
-/// `video` until they have been analysed.
+/// `video` until they have been analysed. A `document`, such as a PDF, is stored but not rendered,
+/// and has the status `kept`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -231,10 +232,6 @@ pub struct Video {
     /// Whether the original is a still image.
     #[serde(default)]
     pub is_still: bool,
-    /// Whether it is a document, such as a PDF, which is stored but not analysed or rendered. Its
-    /// status is `kept` once it has been uploaded.
-    #[serde(default)]
-    pub document: bool,
     /// Set if the video is an image sequence.
     #[serde(default)]
     pub sequence: Option<Sequence>,

@@ -22,7 +22,7 @@ const RecordingDialog = lazy(() => import("./RecordingDialog"));
 
 export function Section({ video }: { video: Video }) {
   const items = useSyncedSound(video.id).data?.items;
-  if (!items || video.document) return null;
+  if (!items || video.kind === "document") return null;
   if (video.video_codec !== "none") return <SoundOf video={video} items={items} />;
   return items.length > 0 ? <Videos items={items} /> : null;
 }

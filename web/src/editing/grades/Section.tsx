@@ -16,7 +16,7 @@ export function Section({ video }: { video: Video }) {
   const { busy, run } = useChange("video");
   const picker = useRef<HTMLInputElement>(null);
   const { grade } = video;
-  if (!grade && (!canEdit || video.document || video.video_codec === "none")) return null;
+  if (!grade && (!canEdit || video.kind === "document" || video.video_codec === "none")) return null;
   const path = `/videos/${encode(video.id)}/grade`;
   const remove = async () => {
     await request("DELETE", path);

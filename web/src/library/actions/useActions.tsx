@@ -80,7 +80,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
   const originals = videos.filter(hasOriginal);
   const originalFiles = originals.flatMap(filesOf);
   const analysed = videos.filter(({ duration_frames, is_still }) => duration_frames !== null && !is_still);
-  const media = videos.filter(({ document }) => !document);
+  const media = videos.filter(({ kind }) => kind !== "document");
   const remuxable = allowed.download ? videos.filter(hasMp4) : [];
   const hasOriginals = allowed.originals && originals.length > 0;
   const exportable = videos.filter(isExportable);

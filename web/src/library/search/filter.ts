@@ -199,7 +199,7 @@ export function matches(video: Video, filter: VideoFilter, bins: Places = [], is
   return (
     !video.part_of &&
     // A sidecar file of a camera card.
-    (video.status !== "kept" || video.document) &&
+    (video.status !== "kept" || video.kind === "document") &&
     (!status || status === video.status) &&
     (!filter.kind || filter.kind === video.kind) &&
     (filter.fields ?? []).every((field) => hasField(video, field)) &&

@@ -22,7 +22,7 @@ export function Poster({ video, sizes, eager = false }: PosterProps) {
   const largest = thumbnails.at(-1);
   if (!isSettled) return null;
   const isAudio = video.video_codec === "none";
-  if (video.document) {
+  if (video.kind === "document") {
     return (
       <span className="poster-empty poster-document">
         <Icon name="file" />

@@ -44,7 +44,7 @@ export default function VideoPage({ id }: { id: string }) {
     return <Failed what={VIDEO.loadFailed} error={query.error} onRetry={() => void query.refetch()} />;
   }
   if (!video || whole) return <VideoSkeleton />;
-  if (video.document)
+  if (video.kind === "document")
     return (
       <Suspense fallback={null}>
         <DocumentPage video={video} heading={heading} />

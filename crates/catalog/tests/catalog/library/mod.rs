@@ -1,0 +1,6 @@
+//! The library: lists, fields, folders and documents.
+
+mod documents;
+mod fields;
+mod folders;
+mod list;
