@@ -28,6 +28,18 @@ impl Format {
     }
 }
 
+/// The kind of source that an item has. Append only.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
+#[repr(u8)]
+pub enum ItemKind {
+    #[default]
+    Video = 0,
+    /// An audio-only file, which plays over black.
+    Audio = 1,
+    /// One frame, which is held for the item's duration.
+    Still = 2,
+}
+
 /// A range of a source, conformed to the frame rate of a timeline. An *offset* counts timeline
 /// frames from the start of the range.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
@@ -39,6 +51,17 @@ pub struct Conform {
 }
 
 impl Conform {
+    /// Holds frame 0 for `frames` timeline frames, by giving it a frame rate at which it lasts that
+    /// long. Such a rate exists for up to nine hours.
+    pub fn held(frames: u64, rate: FrameRate) -> Self {
+        let den = u32::try_from(frames.saturating_mul(rate.den().into())).unwrap_or(u32::MAX);
+        Self {
+            source: FrameRange { start: 0, end: 1 },
+            source_rate: FrameRate::new(rate.num(), den).unwrap_or(rate),
+            rate,
+        }
+    }
+
     /// Source frames per timeline frame, as a fraction.
     fn ratio(self) -> (u128, u128) {
         (
@@ -135,6 +158,14 @@ mod tests {
     }
 
     proptest! {
+        #[test]
+        fn a_held_frame_lasts_exactly_as_long_as_requested(
+            rate in 0..RATES.len(), frames in 1..=432_000_u64,
+        ) {
+            let still = Conform::held(frames, FrameRate::parse(RATES[rate]).expect("a rate"));
+            prop_assert_eq!((still.frames(), still.source_frame(frames - 1)), (frames, 0));
+        }
+
         #[test]
         fn a_comment_maps_back_to_the_frame_that_it_was_made_on(
             from in 0..RATES.len(), to in 0..RATES.len(), start in 0..9_000_u64, length in 1..200_u64,

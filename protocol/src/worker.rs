@@ -29,7 +29,7 @@ use crate::media::probe::Probe;
 use crate::media::{FrameRange, Rendition, Resolution, waveform};
 use crate::preset::{Lut, Preset};
 use crate::sequence::FrameNumber;
-use crate::stringout::{Format, Piece};
+use crate::stringout::{Conform, Format, Piece};
 use crate::subclip::Mode;
 use crate::transcript::Cue;
 use crate::transcript::speech::PIECE_MARGIN_MS;
@@ -552,6 +552,12 @@ pub struct StringoutPieceTask {
 impl StringoutPieceTask {
     /// Maximum width of the poster in pixels.
     pub const POSTER_WIDTH: u32 = 640;
+
+    /// The item whose frames are decoded; `None` if the piece is black.
+    pub fn visible_item(&self) -> Option<Conform> {
+        let is_audio = self.probe.as_ref().is_some_and(Probe::is_audio);
+        self.piece.item.filter(|_| !is_audio)
+    }
 
     /// The frames of the result, which starts at time 0.
     pub const fn frames(&self) -> FrameRange {

@@ -1,5 +1,6 @@
 // Renders a string-out of clips in mixed formats on two nodes, and checks every frame and click with ffmpeg.
 // Then checks that guests of a string-out and of a restricted subclip get nothing else from the sources.
+// The last string-out has only a still and an audio file.
 //
 //   node tests/system/stringouts.mjs PROGRAM [--clips 26]
 //
@@ -14,7 +15,7 @@ import { readArguments } from "../support/arguments.mjs";
 import { TestCluster } from "../support/node.mjs";
 import { choosePassword } from "../support/people.mjs";
 import { checkLink, checkRefused, checkSourceRefused } from "../support/stringouts/guest.mjs";
-import { makeSources, SOURCE_FRAMES, TITLE, Timeline } from "../support/stringouts/media.mjs";
+import { makeSources, SOURCE_FRAMES, STILL_AND_AUDIO, TITLE, Timeline } from "../support/stringouts/media.mjs";
 import { until } from "../support/wait.mjs";
 
 const [{ clips }, program] = readArguments("stringouts.mjs PROGRAM [--clips N]", { clips: 26 });
@@ -61,13 +62,22 @@ const create = (items) =>
   post("stringouts", {
     name: "Selects",
     ...FORMAT,
-    items: items.map(({ source, from, to }) => ({ video: source.id, in_frame: from, out_frame: to })),
+    items: items.map(({ source, from, to }) => ({
+      video: source.id,
+      ...(!source.isStill && { in_frame: from, out_frame: to }),
+    })),
   });
 
-for (const { id, filename } of (await get("videos")).items) {
-  sources.find(({ path }) => path.endsWith(`/${filename}`)).id = id;
-  await ready(`videos/${id}`);
-}
+/** Sets the IDs of uploaded files, and waits until they play. */
+const identify = async (/** @type {import("../support/stringouts/media.mjs").Source[]} */ files) => {
+  const { items } = await get("videos");
+  for (const file of files) {
+    file.id = items.find(({ filename }) => file.path.endsWith(`/${filename}`)).id;
+    await ready(`videos/${file.id}`);
+  }
+};
+
+await identify(sources);
 const items = Array.from({ length: clips }, (_, index) => {
   const length = 1 + ((index * 5) % 13);
   const from = (index * 37) % (SOURCE_FRAMES - length + 1);
@@ -149,4 +159,19 @@ const clipLink = await share({ items: [{ clip: clip.id }], restrict_subclips: tr
 await checkLink(clipLink, new Timeline(sources[1], [shared[0]]), secrets, cluster.folder);
 await checkSourceRefused(clipLink, source);
 console.log(`guests get only the shared frames and audio; ${urls.length} outdated URLs are refused`);
+
+// The audio file is uploaded last, so that it can't be synced to a video that is still to be checked.
+const [still, voice] = await makeSources(cluster.folder, STILL_AND_AUDIO);
+await cluster.run("upload", "--to", url, still.path, voice.path);
+await identify([still, voice]);
+const held = [
+  { source: still, from: 0, to: 15 },
+  { source: voice, from: 41, to: 53 },
+  { source: still, from: 0, to: 150 },
+];
+const titles = await create(held);
+await cluster.run("stringouts", "trim", titles.id, "1", "--duration", "0.5s", "--to", url);
+const titlesLink = await share({ stringouts: [titles.id] });
+await checkLink(titlesLink, new Timeline(FORMAT, held), [TITLE, still.id, voice.id], cluster.folder);
+console.log("stills are held, and an audio file plays over black");
 await cluster.remove();

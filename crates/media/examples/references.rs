@@ -22,6 +22,7 @@ use media::interchange::{
 };
 use protocol::marker::Colour;
 use protocol::media::{FrameRange, FrameRate, Resolution};
+use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 use serde_json::json;
 
@@ -75,6 +76,7 @@ fn source(rate: FrameRate, drop_frame: bool) -> anyhow::Result<Source> {
     };
     Ok(Source {
         filename: "A001C003.mov".to_owned(),
+        kind: ItemKind::Video,
         location: Location::Name("A001C003.mov".to_owned()),
         reel: Reel::OfFile("A001R1AB".to_owned()),
         clock,

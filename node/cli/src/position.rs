@@ -38,6 +38,15 @@ pub(crate) fn frame(text: &str, video: &Video) -> Result<u64, Error> {
     })
 }
 
+/// Returns the number of frames at `rate` in a duration, which is written like a position.
+pub(crate) fn duration(text: &str, rate: FrameRate) -> Result<u64, Error> {
+    let frames = text.parse::<u64>().or_else(|_| frame_at(text, rate, None));
+    frames.map_err(|reason| {
+        Error::new(Kind::Usage, format!("invalid duration {text:?}: {reason}"))
+            .hint("use seconds (2.5s), a timecode (00:00:02:12) or a number of frames (60)")
+    })
+}
+
 /// The numbers of the first and last frame; `None` if the video has none, or hasn't been analysed.
 pub(crate) fn frame_numbers(video: &Video) -> Option<NumberRange> {
     // Older nodes don't send `first_frame_number`.

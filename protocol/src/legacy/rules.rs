@@ -164,6 +164,8 @@ rules! {
     has_grades = 4,
     /// Guests can approve the string-outs of new review links.
     approves_stringouts = 4,
+    /// Stills and audio-only files can be items of string-outs.
+    has_still_and_audio_items = 4,
     /// Inboxes list approvals and change requests.
     has_approvals_in_inbox = 4,
     /// Editors and API tokens can upload LUTs, and administrators can rename them.

@@ -10,7 +10,7 @@ import { run } from "../process.mjs";
 /**
  * @typedef {{ num: number, den: number }} Rate
  * @typedef {{ size: { width: number, height: number }, frame_rate: Rate }} Format
- * @typedef {Format & { number: number, path: string, hasAudio: boolean, id?: string }} Source
+ * @typedef {Format & { number: number, path: string, hasAudio: boolean, isStill?: boolean, isAudio?: boolean, id?: string }} Source
  * @typedef {{ source: Source, from: number, to: number, isGap?: boolean }} Item
  */
 
@@ -29,6 +29,11 @@ const SOURCES = [
   ["prores.mov", 60000, 1001, 192, 80, "-c:v prores_ks -pix_fmt yuv422p10le -c:a pcm_s16le -ar 44100"],
   ["mpeg2.mxf", 50, 1, 128, 72, "-c:v mpeg2video -g 12 -bf 2 -q:v 2 -pix_fmt yuv420p -c:a pcm_s16le"],
 ];
+/** The still has the frame rate of the timeline that holds it. */
+export const STILL_AND_AUDIO = [
+  ["title.png", 30000, 1001, 96, 72, "-frames:v 1 -update 1"],
+  ["voice.wav", 25, 1, 128, 72, "-c:a pcm_s16le -ac 2"],
+];
 
 /** @type {(...words: string[]) => Promise<Buffer>} */
 const ffmpeg = async (...words) => {
@@ -44,10 +49,10 @@ const codeOf = (source, frame) => source.number * 1000 + frame;
 /** @type {(source: Source, frame: number) => number} */
 const clickOf = (source, frame) => sampleAt(frame, source.frame_rate) + 200 + ((codeOf(source, frame) * 149) % 400);
 
-/** @type {(folder: string) => Promise<Source[]>} */
-export const makeSources = (folder) =>
+/** @type {(folder: string, list?: typeof SOURCES) => Promise<Source[]>} */
+export const makeSources = (folder, list = SOURCES) =>
   Promise.all(
-    SOURCES.map(async ([name, num, den, width, height, options], index) => {
+    list.map(async ([name, num, den, width, height, options], index) => {
       const [path, hasAudio] = [join(folder, name), options.includes("-c:a")];
       const source = { number: index + 1, path, hasAudio, size: { width, height }, frame_rate: { num, den } };
       const pixels = new Uint8Array(SOURCE_FRAMES * 16);
@@ -64,7 +69,7 @@ export const makeSources = (folder) =>
         ...["-vf", `scale=${width}:${height}:flags=neighbor,setsar=1`, ...options.split(" ")],
         ...["-metadata", `title=${TITLE}`, path],
       );
-      return source;
+      return { ...source, isStill: name.endsWith(".png"), isAudio: name.endsWith(".wav") };
     }),
   );
 
@@ -85,7 +90,8 @@ export class Timeline {
       const [num, den] = [source.frame_rate.num * rate.den, source.frame_rate.den * rate.num];
       const shift = sampleAt(this.frames.length, rate) - sampleAt(from, source.frame_rate);
       for (let offset = 0; offset < Math.max(1, Math.round(((to - from) * den) / num)); offset += 1) {
-        const code = isGap ? "black" : codeOf(source, from + Math.floor((offset * num) / den));
+        const frame = source.isStill ? 0 : from + Math.floor((offset * num) / den);
+        const code = isGap || source.isAudio ? "black" : codeOf(source, frame);
         this.frames.push({ source, code });
       }
       const end = sampleAt(this.frames.length, rate);

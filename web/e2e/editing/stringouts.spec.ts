@@ -1,8 +1,10 @@
+import { join } from "node:path";
 import type { Locator, Page } from "@playwright/test";
 import { expectAccessible } from "../support/accessibility.mjs";
 import type { Client } from "../support/client.mjs";
 import { expect, PHONE, poll, test } from "../support/fixtures.mjs";
 import { giveName, openLink } from "../support/guest.mjs";
+import { makeImage, makeRecording, makeSpeech } from "../support/media.mjs";
 import { playable, screenshot } from "../support/page.mjs";
 import {
   button,
@@ -238,6 +240,38 @@ test("trims, undoes, comments, downloads and restores", async ({ page, api, vide
     await button(page, "Restore: Selects").click();
     await ranges.toHaveLength(2);
   });
+});
+
+test("holds a still, and plays an audio file over black", async ({ page, node, api }) => {
+  const path = (name: string) => join(node.folder, name);
+  const still = await api.upload(await makeImage(path("title.png"), "320x180"));
+  const voice = await api.upload(
+    await makeRecording(path("voice.wav"), makeSpeech(path("voice.raw"), 1, 1), 5),
+  );
+  for (const video of [still, voice]) await api.waitForVideo(video);
+  const { id } = await api.post("/stringouts", {
+    name: "Titles",
+    items: [{ video: still }, { video: voice }],
+  });
+  const isBlack = poll(() =>
+    page.locator(".stringout-screen canvas").evaluate((canvas: HTMLCanvasElement) => {
+      const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
+      return data.every((value, index) => index % 4 === 3 || value === 0);
+    }),
+  );
+  await page.goto(`/stringouts/${id}`);
+  await isBlack.toBe(false);
+  const duration = page.getByRole("spinbutton", { name: "Duration in seconds" });
+  await expect(duration).toHaveValue("5");
+  await duration.fill("0.4");
+  await press(page, "Enter");
+  await poll(async () => (await api.get(`/stringouts/${id}`)).duration_frames).toBe(35);
+  await press(page, "Home", "Space");
+  await expect(page.locator(".player-time")).toContainText("01:00:01:09");
+  await isBlack.toBe(true);
+  await expectText(page, "Plays over black.");
+  await press(page, "Control+z", "Home");
+  await expect(duration).toHaveValue("5");
 });
 
 test("undo returns to the earlier version, and waits for a deleted source", async ({

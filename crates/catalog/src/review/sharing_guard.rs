@@ -14,6 +14,7 @@ use protocol::media::FrameRange;
 use protocol::media::audio_roles::AudioChoice;
 use protocol::review_link::Download;
 use protocol::sequence::{NumberRange, Settings};
+use protocol::stringout::ItemKind;
 use protocol::subclip::Mode;
 
 use super::review_link::{Share, ShareItem};
@@ -240,10 +241,12 @@ impl Catalog {
         let stringouts = link.options.stringouts.iter();
         let stringouts = stringouts.filter_map(|id| self.stringout(*id));
         let items = stringouts.flat_map(|it| &it.items);
-        let is_skipped = |id: &VideoId| self.video(*id).and_then(|it| footage_probe(it)).is_none();
+        let probe = |id: VideoId, kind: ItemKind| footage_probe(self.video(id)?, kind);
         let newest_first = |id| self.versions(id).into_iter().rev();
         (items.filter(|item| item.follows_newest))
-            .flat_map(|item| newest_first(item.video).take_while(is_skipped))
+            .flat_map(|item| {
+                newest_first(item.video).take_while(move |id| probe(*id, item.kind).is_none())
+            })
             .collect()
     }
 

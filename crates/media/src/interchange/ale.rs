@@ -139,7 +139,7 @@ fn shortened(text: &str) -> String {
 fn row(track: &Track<'_>, event: &Event<'_>) -> Vec<(&'static str, String)> {
     let (named, frames) = (event.named, event.clip.frames);
     let (source, clock) = (named.source, named.clock());
-    let mut tracks = "V".to_owned();
+    let mut tracks = String::from(if named.has_video() { "V" } else { "" });
     for channel in 1..=named.channels().min(AUDIO_TRACKS_MAX) {
         let _ = write!(tracks, "A{channel}");
     }

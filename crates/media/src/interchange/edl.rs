@@ -70,10 +70,12 @@ pub(super) fn write(
         match item {
             Item::Gap(record) => text.push_str(&line("BL", "V", *record)),
             Item::Event(event) => {
-                let channels = match event.named.channels() {
-                    0 => "V",
-                    1 => "B",
-                    _ => "AA/V",
+                let channels = match (event.named.has_video(), event.named.channels()) {
+                    (true, 0) => "V",
+                    (true, 1) => "B",
+                    (true, _) => "AA/V",
+                    (false, 0 | 1) => "A",
+                    (false, _) => "AA",
                 };
                 let reel = event.named.source.reel.short();
                 text.push_str(&line(&reel.name, channels, event.record));

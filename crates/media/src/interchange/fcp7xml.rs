@@ -148,12 +148,14 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, number: u32, described: &mut [bool]
         // Marker positions count from the first frame of the subclip.
         markers(xml, event.markers(), frames.start);
         xml.element("media", &[], |xml| {
-            xml.element("video", &[], |xml| {
-                xml.element("track", &[], |xml| {
-                    let id = format!("{id}-v");
-                    item(xml, event, &id, None, Media::Video, described, |_| ());
+            if named.has_video() {
+                xml.element("video", &[], |xml| {
+                    xml.element("track", &[], |xml| {
+                        let id = format!("{id}-v");
+                        item(xml, event, &id, None, Media::Video, described, |_| ());
+                    });
                 });
-            });
+            }
             if named.channels() > 0 {
                 xml.element("audio", &[], |xml| {
                     for channel in 1..=named.channels().min(AUDIO_TRACKS_MAX) {
@@ -235,6 +237,9 @@ fn sequence(
                 });
                 xml.element("track", &[], |xml| {
                     for ((event, number), linked) in events.iter().zip(1..).zip(&linked) {
+                        if !event.named.has_video() {
+                            continue;
+                        }
                         let id = format!("item-{number}-v");
                         let links = |xml: &mut Xml| links(xml, linked);
                         let at = Some(event.record.start);
@@ -313,14 +318,21 @@ fn item(
             xml.text("start", at);
             xml.text("end", at + frames.len());
         }
+        if named.is_still() {
+            xml.text("stillframe", "TRUE");
+        }
         if is_conformed {
             let start = in_ticks(event.clip.frames.start, own_rate);
             xml.text("pproTicksIn", start);
             xml.text("pproTicksOut", start + in_ticks(frames.len(), event.rate));
         }
         file(xml, named, event.source, described);
-        // Write markers and logging only once, with the video. Markers count from its in point.
-        if matches!(track, Media::Video) && at.is_some() {
+        // Write markers and logging only once, on the first track. Markers count from its in point.
+        let is_first = match track {
+            Media::Video => true,
+            Media::Audio(channel) => channel == 1 && !named.has_video(),
+        };
+        if is_first && at.is_some() {
             let placed: Vec<Marker> = event.markers_from(frames.start).collect();
             markers(xml, placed.iter(), 0);
             logging_info(xml, &named.logging);
@@ -483,7 +495,10 @@ fn linked(events: &[Event<'_>], channels: u64, recorded: u64) -> Vec<Vec<Linked>
         }
     };
     let events = events.iter().zip(1..).map(|(event, number)| {
-        let mut items = vec![item(format!("item-{number}-v"), 0)];
+        let mut items = Vec::new();
+        if event.named.has_video() {
+            items.push(item(format!("item-{number}-v"), 0));
+        }
         for channel in 1..=event.named.channels().min(channels) {
             items.push(item(format!("item-{number}-a{channel}"), channel));
         }
@@ -532,12 +547,14 @@ fn file(xml: &mut Xml, named: &Named<'_>, index: usize, described: &mut [bool]) 
         xml.text("duration", source.frames);
         timecode(xml, &source.clock, source.reel.of_file());
         xml.element("media", &[], |xml| {
-            xml.element("video", &[], |xml| {
-                xml.element("samplecharacteristics", &[], |xml| {
-                    rate(xml, named.clock().rate());
-                    frame_format(xml, &source.frame_format);
+            if named.has_video() {
+                xml.element("video", &[], |xml| {
+                    xml.element("samplecharacteristics", &[], |xml| {
+                        rate(xml, named.clock().rate());
+                        frame_format(xml, &source.frame_format);
+                    });
                 });
-            });
+            }
             audio_formats(xml, &source.audio, source.sample_rate);
         });
     });

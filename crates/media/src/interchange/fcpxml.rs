@@ -66,7 +66,7 @@ pub(super) fn write(
                 video_format(
                     xml,
                     TIMELINE_FORMAT.to_owned(),
-                    track.clock.rate(),
+                    Some(track.clock.rate()),
                     &track.frame_format,
                 );
             }
@@ -102,8 +102,13 @@ pub(super) fn write(
     xml.finish()
 }
 
-fn video_format(xml: &mut Xml, id: String, rate: FrameRate, frame: &FrameFormat) {
-    let mut format = vec![("id", id), ("frameDuration", seconds(1, rate))];
+/// Writes a format. That of a still has no `rate`.
+fn video_format(xml: &mut Xml, id: String, rate: Option<FrameRate>, frame: &FrameFormat) {
+    let timing = match rate {
+        Some(rate) => ("frameDuration", seconds(1, rate)),
+        None => ("name", "FFVideoFormatRateUndefined".to_owned()),
+    };
+    let mut format = vec![("id", id), timing];
     format.extend(
         frame
             .field_order()
@@ -122,16 +127,23 @@ fn video_format(xml: &mut Xml, id: String, rate: FrameRate, frame: &FrameFormat)
 fn resource(xml: &mut Xml, index: usize, named: &Named<'_>, reader: Reader) {
     let source = named.source;
     let rate = source.clock.rate();
-    video_format(xml, format_id(index), rate, &source.frame_format);
+    // Final Cut recognises a still by its duration of zero.
+    let frames = if named.is_still() { 0 } else { source.frames };
     let mut asset = vec![
         ("id", asset_id(index)),
         ("name", named.filename.clone()),
         ("start", seconds(reader.start(named), rate)),
-        ("duration", seconds(source.frames, rate)),
-        ("hasVideo", "1".to_owned()),
-        ("format", format_id(index)),
-        ("videoSources", "1".to_owned()),
+        ("duration", seconds(frames, rate)),
     ];
+    if named.has_video() {
+        let rate = (!named.is_still()).then_some(rate);
+        video_format(xml, format_id(index), rate, &source.frame_format);
+        asset.extend([
+            ("hasVideo", "1".to_owned()),
+            ("format", format_id(index)),
+            ("videoSources", "1".to_owned()),
+        ]);
+    }
     if let Some(channels) = source.audio.iter().max() {
         asset.extend([
             ("hasAudio", "1".to_owned()),
@@ -245,9 +257,23 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, offset: Option<String>, reader: Rea
         ("name", name.clone()),
         ("start", seconds(start, rate)),
         ("duration", duration),
-        ("format", format_id(event.source)),
-        ("tcFormat", reader.counting(named).to_owned()),
     ]);
+    // On a timeline, a still is a `video` element, which has no format or metadata.
+    if named.is_still() && on_track.is_some() {
+        xml.element("video", &borrowed(&attributes), |xml| {
+            if let Some(note) = note {
+                xml.text("note", note);
+            }
+            for comment in event.markers() {
+                marker(xml, comment, 0, rate);
+            }
+        });
+        return;
+    }
+    if named.has_video() {
+        attributes.push(("format", format_id(event.source)));
+    }
+    attributes.push(("tcFormat", reader.counting(named).to_owned()));
     let markers = event.markers();
     clip(xml, &attributes, note, on_track, markers, named, reader);
 }
@@ -294,7 +320,7 @@ fn clip<'a>(
             xml.text("note", note);
         }
         if let Some(event) = on_track {
-            if event.is_conformed() {
+            if event.is_conformed() && named.has_video() {
                 conform_rate(xml, named.clock().rate());
             }
             connected(xml, event, reader.start(named) + event.clip.frames.start);

@@ -44,6 +44,7 @@ use protocol::media::FrameRange;
 use protocol::media::timecode::Timecode;
 use protocol::sequence::FrameNumber;
 use protocol::sequence::name::Pattern;
+use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 
 pub use frame_format::FrameFormat;
@@ -61,6 +62,8 @@ use track::{Event, Item, Track};
 pub struct Source {
     /// Name of the media file that the NLE links to.
     pub filename: String,
+    /// How a string-out uses the file. Other exports treat every file as a video.
+    pub kind: ItemKind,
     pub location: Location,
     pub reel: Reel,
     pub clock: Clock,
@@ -318,6 +321,14 @@ impl Named<'_> {
     fn frame_files(&self) -> Option<(&Pattern, FrameNumber)> {
         let sequence = self.source.sequence.as_ref()?;
         Some((sequence.pattern.as_ref()?, sequence.first))
+    }
+
+    fn has_video(&self) -> bool {
+        self.source.kind != ItemKind::Audio
+    }
+
+    fn is_still(&self) -> bool {
+        self.source.kind == ItemKind::Still
     }
 
     fn is_drop_frame(&self) -> bool {

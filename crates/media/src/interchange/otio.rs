@@ -15,25 +15,11 @@ const NAME_CHARS: usize = 60;
 pub(super) fn write(title: &str, layout: &Track<'_>, warnings: &mut Vec<String>) -> String {
     let sources = layout.sources;
     let mut tracks = vec![track("V1", "Video", layout, |event| {
-        let markers = event.markers().map(|it| marker(it, event.named));
-        let mut clip = clip(event, &markers.collect::<Vec<_>>());
-        // This is the layout of OTIO's adapters for EDLs and ALEs.
-        if let Some(grade) = &event.named.source.grade {
-            clip["metadata"]["cdl"] = json!({
-                "asc_sop": { "slope": grade.slope, "offset": grade.offset, "power": grade.power },
-                "asc_sat": grade.saturation,
-            });
-        }
-        // Unlike the other formats, JSON can keep the description's line breaks.
-        let logging = &event.named.source.logging;
-        if !logging.is_empty() {
-            let own = &mut clip["metadata"]["reelmesh"];
-            own["description"] = json!(logging.description);
-            own["tags"] = json!(logging.tags);
-            own["rating"] = json!(logging.rating);
-            own["fields"] = json!(logging.fields);
-        }
-        vec![clip]
+        vec![if event.named.has_video() {
+            annotated_clip(event)
+        } else {
+            gap(event.rate, event.record.len())
+        }]
     })];
     let audio_tracks = sources.iter().map(|named| named.source.audio.len());
     let audio_tracks = audio_tracks.max().unwrap_or(0);
@@ -42,8 +28,12 @@ pub(super) fn write(title: &str, layout: &Track<'_>, warnings: &mut Vec<String>)
             if event.named.source.audio.len() < number {
                 return vec![gap(event.rate, event.record.len())];
             }
-            // Markers go on the video track only.
-            let mut clip = clip(event, &[]);
+            // Markers go on the event's first track only.
+            let mut clip = if number == 1 && !event.named.has_video() {
+                annotated_clip(event)
+            } else {
+                clip(event, &[])
+            };
             if event.recording().is_some() {
                 clip["enabled"] = json!(false);
             }
@@ -113,6 +103,29 @@ fn track(
         "metadata": {},
         "children": children,
     })
+}
+
+/// A clip with its markers, grade and logging.
+fn annotated_clip(event: &Event<'_>) -> Value {
+    let markers = event.markers().map(|it| marker(it, event.named));
+    let mut clip = clip(event, &markers.collect::<Vec<_>>());
+    // This is the layout of OTIO's adapters for EDLs and ALEs.
+    if let Some(grade) = &event.named.source.grade {
+        clip["metadata"]["cdl"] = json!({
+            "asc_sop": { "slope": grade.slope, "offset": grade.offset, "power": grade.power },
+            "asc_sat": grade.saturation,
+        });
+    }
+    // Unlike the other formats, JSON can keep the description's line breaks.
+    let logging = &event.named.source.logging;
+    if !logging.is_empty() {
+        let own = &mut clip["metadata"]["reelmesh"];
+        own["description"] = json!(logging.description);
+        own["tags"] = json!(logging.tags);
+        own["rating"] = json!(logging.rating);
+        own["fields"] = json!(logging.fields);
+    }
+    clip
 }
 
 fn clip(event: &Event<'_>, markers: &[Value]) -> Value {

@@ -81,6 +81,7 @@ pub(super) fn source(num: u32, den: u32, drop_frame: bool) -> Source {
     let second = u64::from(clock.start().counting().per_second());
     Source {
         filename: FILENAME.to_owned(),
+        kind: ItemKind::Video,
         location: Location::Name(FILENAME.to_owned()),
         reel: Reel::OfFile("A001R1AB".to_owned()),
         clock,

@@ -96,7 +96,7 @@ fn video(
     };
     encoders.play()?;
 
-    if let Some(item) = task.piece.item {
+    if let Some(item) = task.visible_item() {
         let (decoder, decoding) = open_source(task, item, input, top, &canvas)?;
         count_buffers(
             &pad(&decoder, Pipeline::GATE, "sink")?,

@@ -47,11 +47,11 @@ pub(super) fn decode(
 pub(super) fn encode(task: &StringoutPieceTask) -> Pipeline {
     let (all, rate) = (&task.renditions, task.piece.format.rate);
     let keys = KeyframeInterval::fixed(task.gop_frames);
-    // The frames of a gap share their memory, so they can all be queued.
+    // Black frames share their memory, so they can all be queued.
     let text = format!(
         "appsrc name={} format=time block={} max-bytes=8388608 ! {}",
         Pipeline::SOURCE,
-        task.piece.item.is_some(),
+        task.visible_item().is_some(),
         encoders(all, all, rate, keys, threads(task)),
     );
     Pipeline { text }

@@ -234,11 +234,35 @@ fn audio_has_exactly_the_samples_of_the_item() {
         assert!(expected.eq(synced(-900_000_000).pcm()));
         assert_eq!(synced(-60_000_000_000).manifest.clip, None);
     }
-    // A restricted subclip can be of an audio file.
+    // An audio file plays over black.
     let probe = probe(&recording).unwrap();
     let second = probe.video.frame_rate.frames_in_ms(1000);
     let task = piece(&probe, second..2 * second, SIZE, probe.video.frame_rate);
-    assert!(counted(48_000..96_000).eq(Rendered::piece(&recording, &task).pcm()));
+    let result = Rendered::piece(&recording, &task);
+    assert!(counted(48_000..96_000).eq(result.pcm()));
+    let pixels = result.decoded("-fps_mode passthrough -pix_fmt gray -f rawvideo");
+    assert_eq!(pixels.len(), 25 * 128 * 72);
+    assert!(pixels.iter().all(|luma| *luma < 20));
+}
+
+#[test]
+fn a_still_is_held_in_every_piece() {
+    let folder = tempfile::tempdir().unwrap();
+    let options = "-f lavfi -i color=white:s=96x96 -frames:v 1 -update 1";
+    let path = made(folder.path(), "a.png", options);
+    let mut task = piece(&probe(&path).unwrap(), 0..1, SIZE, rate("29.97"));
+    task.piece.item = Some(Conform::held(150, rate("29.97")));
+    task.piece.offsets = FrameRange {
+        start: 90,
+        end: 150,
+    };
+    let result = Rendered::piece(&path, &task);
+    assert_eq!(result.manifest.clip, None);
+    let pixels = result.decoded("-fps_mode passthrough -pix_fmt gray -f rawvideo");
+    assert_eq!(pixels.len(), 60 * 128 * 72);
+    for frame in pixels.chunks(128 * 72) {
+        assert!(frame[36 * 128 + 4] < 20 && frame[36 * 128 + 64] > 225);
+    }
 }
 
 #[test]

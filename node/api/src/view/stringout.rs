@@ -9,6 +9,7 @@ use catalog::editing::stringout::timeline::{ItemSource, Timeline, TimelineId};
 use media::interchange;
 use protocol::http::editing::stringout as body;
 use protocol::http::editing::subclip::ClipStatus;
+use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 
 use super::stills::thumbnails;
@@ -19,7 +20,8 @@ use crate::playback::hls_audio_sync::peaks_url;
 /// exports.
 pub(crate) fn record_clock(catalog: &Catalog, timeline: &Timeline) -> Clock {
     let clock = |source: &ItemSource| Clock::of(catalog.video(source.video)?.probe.as_deref()?);
-    interchange::Stringout::clock(timeline.format.rate, timeline.sources().filter_map(clock))
+    let videos = timeline.sources().filter(|it| it.kind == ItemKind::Video);
+    interchange::Stringout::clock(timeline.format.rate, videos.filter_map(clock))
 }
 
 /// A string-out without its items. `needed` are the timelines that the leader renders.
@@ -39,7 +41,8 @@ pub(crate) fn summary(
         } => (ClipStatus::Queued, 0, None),
         RenderState::Incomplete { permille, .. } => (ClipStatus::Rendering, permille, None),
     };
-    let first = timeline.sources().find_map(|it| catalog.video(it.video));
+    let first = timeline.sources().find(|it| it.kind != ItemKind::Audio);
+    let first = first.and_then(|it| catalog.video(it.video));
     body::Stringout {
         id: stringout.id,
         name: stringout.name.clone(),
@@ -89,21 +92,24 @@ fn source(catalog: &Catalog, source: ItemSource) -> Option<body::StringoutSource
     let (conform, versions) = (source.conform, catalog.versions(video.id));
     let comments = catalog.markers_of_video(video.id);
     let comments = comments.filter(|it| conform.offsets(it.frames).is_some());
+    let is_audio = source.kind == ItemKind::Audio;
     Some(body::StringoutSource {
         video_id: video.id,
         filename: video.filename.clone(),
         name: source.name,
-        frame_rate: conform.source_rate,
+        frame_rate: probe.video.frame_rate,
         video_frames: probe.video.frames,
         in_frame: conform.source.start,
         out_frame: conform.source.end,
         in_timecode: timecode(conform.source.start),
         out_timecode: timecode(conform.source.end),
+        hold_frames: (source.kind == ItemKind::Still).then(|| conform.frames()),
+        is_audio,
         follow_newest: source.follows_newest,
         version: versions.iter().take_while(|id| **id != video.id).count() as u64 + 1,
         versions: versions.len() as u64,
         comments: comments.count() as u64,
-        thumbnail: thumbnails(catalog, video).into_iter().next(),
+        thumbnail: thumbnails(catalog, video).into_iter().find(|_| !is_audio),
         peaks_url: stored(catalog, video).and_then(|it| peaks_url(catalog, video.id, it)),
     })
 }

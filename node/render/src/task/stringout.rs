@@ -48,10 +48,12 @@ pub(super) fn task(
     };
     if piece.item.is_some() {
         let probe = video.probe.as_deref().cloned();
-        task.probe = Some(probe.ok_or_else(|| missing("its probe result"))?);
+        let probe = probe.ok_or_else(|| missing("its probe result"))?;
+        let is_silent = probe.is_still();
+        task.probe = Some(probe);
         task.lut = colour_transform::of_video(catalog, video).cloned();
         task.grade = video.grade_before_lut();
-        if catalog.active_recording(video.id).is_some() {
+        if !is_silent && catalog.active_recording(video.id).is_some() {
             // Don't fall back to the camera's audio, because the piece would be reused with it.
             let (_, recording) = recording(catalog, video).ok_or_else(recording_unavailable)?;
             task.recording = Some(Box::new(recording));

@@ -15,7 +15,7 @@ pub struct Stringout {
     pub id: StringoutId,
     pub name: String,
     pub project: ProjectId,
-    /// The timeline's frame rate. Unless it is set, the first item that is added decides it.
+    /// The timeline's frame rate. Unless it is set, the first video that is added decides it.
     pub frame_rate: FrameRate,
     /// The frame size of the rendered file, which is chosen in the same way.
     pub size: Resolution,
@@ -73,7 +73,7 @@ pub struct StringoutItem {
 }
 
 /// The frames that an item shows. Its timeline frame `n` shows the source frame
-/// `in_frame + floor(n × source rate / timeline rate)`.
+/// `in_frame + floor(n × source rate / timeline rate)`. A still always shows frame 0.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct StringoutSource {
@@ -92,6 +92,12 @@ pub struct StringoutSource {
     pub in_timecode: Option<String>,
     #[serde(rename = "out")]
     pub out_timecode: Option<String>,
+    /// How long a still is held, in timeline frames; `null` for other sources.
+    #[serde(default)]
+    pub hold_frames: Option<u64>,
+    /// Whether it is an audio-only file, which plays over black.
+    #[serde(default)]
+    pub is_audio: bool,
     pub follow_newest: bool,
     /// The video's version number, starting at 1. `versions` is the total.
     pub version: u64,
@@ -144,6 +150,9 @@ pub struct NewStringoutItem {
     pub in_frame: Option<u64>,
     /// First frame after the item. Defaults to the end of the video or subclip.
     pub out_frame: Option<u64>,
+    /// How long a still is held, in frames at the string-out's current rate. Defaults to 5 seconds.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hold_frames: Option<u64>,
     pub name: Option<String>,
     /// Always show the newest version of the video.
     pub follow_newest: Option<bool>,
@@ -169,6 +178,9 @@ pub struct StringoutItemChange {
     pub in_frame: Option<u64>,
     /// First frame after the item.
     pub out_frame: Option<u64>,
+    /// How long a still is held, in timeline frames.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hold_frames: Option<u64>,
     /// `false` keeps the version that the item shows now.
     pub follow_newest: Option<bool>,
 }

@@ -57,7 +57,7 @@ export function AddDialog({ stringouts, current, binName, onAdd, onCreate, onClo
       {binName === undefined ? (
         <p className="hint stringout-key-hint">{S.addHint}</p>
       ) : (
-        <p className="hint">{S.onlyVideos}</p>
+        <p className="hint">{S.binHint}</p>
       )}
     </FormDialog>
   );

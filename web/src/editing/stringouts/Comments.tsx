@@ -142,6 +142,7 @@ function Composer({ workspace, item, source }: ComposerProps) {
         drawing,
         first: 0,
         isStill: false,
+        isAudio: source.is_audio,
         addMarker,
       }}
       player={{

@@ -27,7 +27,7 @@ export function addFootage(client: QueryClient, footage: Footage, choose: boolea
 async function add(client: QueryClient, footage: Footage, choose: boolean): Promise<void> {
   const { items, projects, leftOut } = additionOf(footage);
   const [project] = projects;
-  if (project === undefined) throw new Error(S.onlyVideos);
+  if (project === undefined) throw new Error(S.onlyMedia);
   if (projects.length > 1) throw new Error(S.oneProject);
   const bin = "bin" in footage ? footage.bin : null;
   const list = async () => (await listStringouts({ project })).items;
@@ -38,8 +38,8 @@ async function add(client: QueryClient, footage: Footage, choose: boolean): Prom
     const text = [S.added(added, stringout.name)];
     if (stringout.item_count > added) text.push(S.total(stringout.item_count));
     if (stringout.is_shared) text.push(S.sharedHint);
-    if (leftOut > 0) text.push(S.leftOut(leftOut));
-    if (leftOut > 0 || added === 0) text.push(S.onlyVideos);
+    if (leftOut > 0) text.push(S.leftOut(leftOut), S.onlyMedia);
+    if (added === 0) text.push(S.binHint);
     const run = () => void undo().catch((error: Error) => notify(error.message, { tone: "bad" }));
     closeToast?.();
     closeToast = notifyUntil(text.join(" "), {

@@ -3,7 +3,9 @@
 import type { NewStringoutItem, StringoutItem, StringoutSource } from "../../api/types";
 import { conformedFrames, type Timeline } from "./timeline";
 
-export type ItemChange = Partial<Pick<StringoutSource, "name" | "in_frame" | "out_frame" | "follow_newest">>;
+const EDITABLE = ["name", "in_frame", "out_frame", "hold_frames", "follow_newest"] as const;
+
+export type ItemChange = Partial<Pick<StringoutSource, (typeof EDITABLE)[number]>>;
 
 /** `ids` are adjacent items. `before` is `null` for the end. */
 export type Edit = { ids: number[] } & (
@@ -69,13 +71,14 @@ export function inverseOf({ items }: Timeline, edit: Edit): Edit | null {
 }
 
 function newItemOf(source: StringoutSource): NewStringoutItem {
-  const { in_frame, out_frame, name, follow_newest } = source;
+  const { in_frame, out_frame, hold_frames, name, follow_newest } = source;
   // Without a range or a name, an item takes those of its video, also after a new version.
   const isWhole = in_frame === 0 && out_frame === source.video_frames;
   return {
     video: source.video_id,
     follow_newest,
     ...(!isWhole && { in_frame, out_frame }),
+    ...(hold_frames ? { hold_frames } : {}),
     ...(name !== source.filename && { name }),
   };
 }
@@ -121,8 +124,7 @@ export function overwrites(edit: Edit, result: Result, { items }: Timeline): boo
       return place?.id !== id || (place.left !== left && place.right !== right);
     });
   }
-  const all: (keyof ItemChange)[] = ["name", "in_frame", "out_frame", "follow_newest"];
-  const keys = edit.kind === "change" ? all.filter((key) => key in edit.change) : all;
+  const keys = edit.kind === "change" ? EDITABLE.filter((key) => key in edit.change) : EDITABLE;
   return edit.ids.some((id, index) => {
     const [then, now] = [result.sources[index], current.get(id)];
     return then && now && keys.some((key) => then[key] !== now[key]);
@@ -150,13 +152,23 @@ export function withNewIds(edit: Edit, newIds: ReadonlyMap<number, number>): Edi
     : { ...edit, ids };
 }
 
-/** An item's first or last source frame, and the frames that it can be trimmed or extended to. */
+/**
+ * An item's first or last source frame, and the frames that it can be trimmed or extended to. For a still, these are
+ * timeline frames from its start.
+ */
 export function trimLimits(
   source: StringoutSource,
   edge: "in" | "out",
 ): Record<"frame" | "min" | "max", number> {
-  const last = source.out_frame - 1;
+  const last = (source.hold_frames ?? source.out_frame) - 1;
+  const [min, max] = source.hold_frames ? [-Infinity, Infinity] : [0, source.video_frames - 1];
   return edge === "in"
-    ? { frame: source.in_frame, min: 0, max: last }
-    : { frame: last, min: source.in_frame, max: source.video_frames - 1 };
+    ? { frame: source.in_frame, min, max: last }
+    : { frame: last, min: source.in_frame, max };
+}
+
+/** Makes `frame` the item's first or last frame. It counts as in `trimLimits`. */
+export function trimChange({ hold_frames }: StringoutSource, edge: "in" | "out", frame: number): ItemChange {
+  if (hold_frames) return { hold_frames: edge === "in" ? hold_frames - frame : frame + 1 };
+  return edge === "in" ? { in_frame: frame } : { out_frame: frame + 1 };
 }

@@ -3,10 +3,7 @@
 import type { NewStringoutItem, Video } from "../../api/types";
 import type { Range } from "../../playback/timeline/marks";
 
-export type FootageVideo = Pick<
-  Video,
-  "id" | "project" | "is_still" | "video_codec" | "duration_frames" | "clips"
->;
+export type FootageVideo = Pick<Video, "id" | "project" | "duration_frames" | "clips">;
 
 export type Footage =
   | { videos: readonly FootageVideo[]; range?: Range | null }
@@ -29,9 +26,7 @@ export function additionOf(footage: Footage): Addition {
       projects: projectsOf(footage.clips),
       leftOut: 0,
     };
-  const usable = footage.videos.filter(
-    (video) => !video.is_still && video.video_codec !== "none" && video.duration_frames !== null,
-  );
+  const usable = footage.videos.filter((video) => video.duration_frames !== null);
   return {
     items: usable.map((video) => itemOf(video, footage.range ?? null)),
     projects: projectsOf(usable),

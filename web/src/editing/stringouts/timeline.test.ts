@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import type { Marker, StringoutSource } from "../../api/types";
-import { applyEdit, inverseOf, withNewIds, type Edit } from "./edits";
+import { applyEdit, inverseOf, trimChange, withNewIds, type Edit } from "./edits";
 import {
   carriedFrame,
   conformedFrames,
@@ -37,6 +37,16 @@ const TIMELINE: Timeline = {
     { id: 4, start_frame: 25, duration_frames: 100, source: source(0, 100) },
   ],
 };
+
+it("trims a still by changing its duration, and restores it with that duration", () => {
+  const still = { ...source(0, 1, fps(1)), video_frames: 1, hold_frames: 125 };
+  const timeline = { ...TIMELINE, items: [{ id: 1, start_frame: 0, duration_frames: 125, source: still }] };
+  const trimmed = (edge: "in" | "out", frame: number) =>
+    applyEdit(timeline, { kind: "change", ids: [1], change: trimChange(still, edge, frame) }).duration_frames;
+  expect([trimmed("in", 25), trimmed("in", -25), trimmed("out", 49)]).toEqual([100, 150, 50]);
+  expect(sourceFrame(still, fps(25), 124)).toBe(0);
+  expect(inverseOf(timeline, { kind: "remove", ids: [1] })).toMatchObject({ items: [{ hold_frames: 125 }] });
+});
 
 it("drops and repeats the same frames as the node", () => {
   const shown = (item: StringoutSource, rate: number) =>

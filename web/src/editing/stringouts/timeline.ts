@@ -5,7 +5,7 @@ import { timecodeAt } from "../../playback/timecode";
 import type { View } from "../../playback/timeline/zoom";
 
 export type Timeline = Pick<Stringout, "items" | "frame_rate" | "duration_frames">;
-type SourceRange = Pick<StringoutSource, "in_frame" | "out_frame" | "frame_rate">;
+type SourceRange = Pick<StringoutSource, "in_frame" | "out_frame" | "frame_rate" | "hold_frames">;
 
 export const clamp = (value: number, min: number, max: number): number => Math.max(min, Math.min(max, value));
 
@@ -16,6 +16,7 @@ function ratio({ frame_rate }: SourceRange, rate: FrameRate): [bigint, bigint] {
 
 /** The duration in timeline frames. */
 export function conformedFrames(source: SourceRange, rate: FrameRate): number {
+  if (source.hold_frames) return source.hold_frames;
   const [num, den] = ratio(source, rate);
   return Math.max(1, Number((BigInt(source.out_frame - source.in_frame) * den + num / 2n) / num));
 }

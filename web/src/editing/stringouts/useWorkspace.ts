@@ -10,7 +10,7 @@ import { timecodeAt } from "../../playback/timecode";
 import { placeUrl } from "../../playback/video-page/deepLink";
 import { useDrawing } from "../../review/drawings/useDrawing";
 import { SUBCLIPS } from "../subclips/strings";
-import type { ItemChange } from "./edits";
+import { trimChange, trimLimits, type ItemChange } from "./edits";
 import { saveFrame, useEngine, useEngineValue } from "./player/useEngine";
 import { STRINGOUTS as S } from "./strings";
 import { useComments } from "./useComments";
@@ -134,11 +134,11 @@ export function useWorkspace(saved: Stringout) {
       engine.seek(target.start_frame);
     },
     move: (by: 1 | -1) => moveTo(currentId, by < 0 ? first - 1 : last + 2),
-    /** Makes a source frame the item's first or last frame. */
+    /** Makes a frame the item's first or last. It counts as in `trimLimits`. */
     trim(edge: Edge, frame: number) {
-      if (!can.edit || !source || frame === (edge === "in" ? source.in_frame : source.out_frame - 1)) return;
+      if (!can.edit || !source || frame === trimLimits(source, edge).frame) return;
       trimmed.current = edge;
-      change(edge === "in" ? { in_frame: frame } : { out_frame: frame + 1 });
+      change(trimChange(source, edge, frame));
     },
     remove() {
       if (can.edit && item) edit({ kind: "remove", ids: idsOf(first, last) }, S.removed(nameOf(first, last)));

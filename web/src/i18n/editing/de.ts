@@ -150,8 +150,9 @@ export default {
     added: (number, name) => `${n(number, "Element", "Elemente")} zu ${name} hinzugefügt.`,
     leftOut: (number) => `${files(number)} ausgelassen.`,
     total: (number) => `Er enthält jetzt ${n(number, "Element", "Elemente")}.`,
-    onlyVideos:
-      "Nur analysierte Videos lassen sich hinzufügen. Exportieren Sie den String-out, um Standbilder oder Voice-over in Ihrem NLE zu ergänzen.",
+    onlyMedia: "Nur analysierte Videos, Standbilder und Audiodateien lassen sich hinzufügen.",
+    binHint:
+      "Aus einer Bin werden nur die Videos hinzugefügt. Wählen Sie Standbilder und Audiodateien einzeln aus.",
     oneProject: "Ein String-out gehört zu einem Projekt. Wählen Sie Videos aus nur einem Projekt aus.",
     open: "Öffnen",
     missing: "String-out nicht gefunden",
@@ -191,6 +192,8 @@ export default {
     trimOut: "Ende bis zum Abspielkopf trimmen",
     pointHint: "Timecode oder Versatz wie +10 eingeben. ↑ und ↓ trimmen um einen Frame.",
     follow: "Neuester Version folgen",
+    stillSeconds: "Dauer in Sekunden",
+    overBlack: "Läuft über Schwarz. Ein String-out hat nur eine Spur.",
     audioHint: "Spielt die gewählten Audiospuren des Quellvideos.",
     openSource: "Quellvideo öffnen",
     renameItem: "Element umbenennen",

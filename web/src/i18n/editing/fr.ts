@@ -152,8 +152,9 @@ export default {
     added: (number, name) => `${n(number, "élément ajouté", "éléments ajoutés")} à ${name}.`,
     leftOut: (number) => `${n(number, "fichier ignoré", "fichiers ignorés")}.`,
     total: (number) => `Il contient maintenant ${n(number, "élément", "éléments")}.`,
-    onlyVideos:
-      "Seules les vidéos analysées peuvent être ajoutées. Pour des images fixes ou une voix off, exportez le bout-à-bout et ajoutez-les dans votre logiciel de montage.",
+    onlyMedia: "Seuls les vidéos, images fixes et fichiers audio analysés peuvent être ajoutés.",
+    binHint:
+      "Un chutier n’ajoute que ses vidéos. Sélectionnez les images fixes et les fichiers audio pour les ajouter.",
     oneProject: "Un bout-à-bout appartient à un seul projet. Sélectionnez des vidéos d’un même projet.",
     open: "Ouvrir",
     missing: "Bout-à-bout introuvable",
@@ -191,6 +192,8 @@ export default {
     trimOut: "Raccourcir la fin jusqu’à la tête de lecture",
     pointHint: "Saisissez un timecode ou un décalage tel que +10. ↑ et ↓ ajustent d’une image.",
     follow: "Suivre la dernière version",
+    stillSeconds: "Durée en secondes",
+    overBlack: "Lu sur fond noir. Un bout-à-bout n’a qu’une piste.",
     audioHint: "Lit les pistes audio choisies pour la vidéo source.",
     openSource: "Ouvrir la vidéo source",
     renameItem: "Renommer l’élément",

@@ -8,8 +8,9 @@ use std::ops::RangeInclusive;
 use protocol::Record;
 use protocol::id::VideoId;
 use protocol::media::{FrameRange, FrameRate, Resolution};
+use protocol::stringout::ItemKind;
 
-use super::timeline::{default_format, footage_probe};
+use super::timeline::default_format;
 use super::{Item, Stringout, refusal};
 use crate::Catalog;
 use crate::limits::{self, CLIP_NAME_MAX_CHARS, count};
@@ -21,6 +22,9 @@ pub const ITEMS_MAX: usize = 2_000;
 pub const DURATION_MAX_HOURS: u64 = 12;
 /// Highest frame rate of a string-out.
 pub const FPS_MAX: u64 = 120;
+/// Maximum duration of a still.
+pub const STILL_MAX_MINUTES: u64 = 60;
+const STILL_DEFAULT_MS: u64 = 5_000;
 const SIDES: RangeInclusive<u32> = 16..=4096;
 /// An item's name is cut to this length, so that a full string-out fits into one record.
 const ITEM_NAME_BYTES: usize = 400;
@@ -53,12 +57,13 @@ pub enum Edit {
 pub struct NewItem {
     pub video: VideoId,
     pub name: String,
-    /// `None` for the whole video.
+    /// `None` for the whole video. For a still, `end` is its duration in timeline frames.
     pub frames: Option<FrameRange>,
     pub follows_newest: bool,
 }
 
-/// Changes an item. The points are frames of the version that it shows now.
+/// Changes an item. The points are frames of the version that it shows now. For a still, `end` is
+/// its duration in timeline frames.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct ChangeItem {
     pub item: u32,
@@ -123,26 +128,39 @@ impl Catalog {
             let video = video.ok_or_else(|| Rejection::NotFound {
                 what: format!("video {} in the string-out's project", new.video),
             })?;
-            let probe = footage_probe(video)
+            let (kind, probe) = self
+                .as_item(video)
                 .ok_or_else(|| refusal(format!("{:?}", video.filename), "not an analysed video"))?;
-            let whole = FrameRange {
-                start: 0,
-                end: probe.video.frames,
+            let (frames, rate) = if kind == ItemKind::Still {
+                let rate = stringout.format().rate;
+                let default = rate.frames_in_ms(STILL_DEFAULT_MS);
+                let duration = new.frames.map_or(default, |frames| frames.end);
+                (held_frames(duration, rate)?, rate)
+            } else {
+                let whole = FrameRange {
+                    start: 0,
+                    end: probe.video.frames,
+                };
+                let frames = new.frames.unwrap_or(whole);
+                self.check_frames("the item", video.id, frames)?;
+                (frames, probe.video.frame_rate)
             };
-            let frames = new.frames.unwrap_or(whole);
-            self.check_frames("the item", video.id, frames)?;
-            let format = default_format(probe);
-            stringout.rate.get_or_insert(format.rate);
-            stringout.size.get_or_insert(format.size);
+            // A title card or a voice-over at the start must not decide the format.
+            if kind == ItemKind::Video {
+                let format = default_format(probe);
+                stringout.rate.get_or_insert(format.rate);
+                stringout.size.get_or_insert(format.size);
+            }
             stringout.last_item = stringout.last_item.wrapping_add(1);
             stringout.items.push(Item {
                 id: stringout.last_item,
                 video: video.id,
                 name: item_name(new.name)?,
                 frames,
-                rate: probe.video.frame_rate,
+                rate,
                 is_whole: new.frames.is_none(),
                 follows_newest: new.follows_newest,
+                kind,
             });
         }
         stringout.items.extend(following);
@@ -151,9 +169,19 @@ impl Catalog {
 
     fn change_item(&self, stringout: &mut Stringout, change: ChangeItem) -> Result<(), Rejection> {
         let position = stringout.position(change.item)?;
+        let timeline_rate = stringout.format().rate;
         let item = &mut stringout.items[position];
         let is_trim = change.start.is_some() || change.end.is_some();
         match self.resolve_item(stringout.project, item) {
+            Some((video, ..)) if item.kind == ItemKind::Still => {
+                if change.follows_newest == Some(false) {
+                    item.video = video.id;
+                }
+                if let Some(duration) = change.end {
+                    item.frames = held_frames(duration, timeline_rate)?;
+                    item.rate = timeline_rate;
+                }
+            }
             Some((video, frames, rate)) if is_trim || change.follows_newest == Some(false) => {
                 (item.video, item.rate) = (video.id, rate);
                 item.frames = FrameRange {
@@ -200,6 +228,18 @@ impl Stringout {
     fn position_before(&self, id: Option<u32>) -> Result<usize, Rejection> {
         id.map_or(Ok(self.items.len()), |id| self.position(id))
     }
+}
+
+/// The frames of a still that lasts for `duration` frames at `rate`.
+fn held_frames(duration: u64, rate: FrameRate) -> Result<FrameRange, Rejection> {
+    if !(1..=rate.frames_in_ms(STILL_MAX_MINUTES * 60_000)).contains(&duration) {
+        let state = format!("not between one frame and {STILL_MAX_MINUTES} minutes");
+        return Err(refusal("the still's duration", state));
+    }
+    Ok(FrameRange {
+        start: 0,
+        end: duration,
+    })
 }
 
 fn item_name(mut name: String) -> Result<String, Rejection> {

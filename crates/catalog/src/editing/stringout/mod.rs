@@ -1,4 +1,4 @@
-//! Pure: string-outs: ordered lists of subclips and whole videos from one project.
+//! Pure: string-outs: ordered lists of videos, subclips, stills and audio files from one project.
 //!
 //! An item only refers to its video, so deleting, moving or restoring the video changes no
 //! string-out. [`timeline`] decides what each item shows now.
@@ -12,6 +12,7 @@ use std::sync::Arc;
 use protocol::Record;
 use protocol::id::{GenerationId, ProjectId, StringoutId, VideoId};
 use protocol::media::{FrameRange, FrameRate, Resolution};
+use protocol::stringout::ItemKind;
 use protocol::time::Timestamp;
 
 use self::edit::Edit;
@@ -30,9 +31,9 @@ pub struct Stringout {
     pub id: StringoutId,
     pub project: ProjectId,
     pub name: String,
-    /// `None` until a user or the first item sets it.
+    /// `None` until a user or the first video sets it.
     pub rate: Option<FrameRate>,
-    /// `None` until a user or the first item sets it.
+    /// `None` until a user or the first video sets it.
     pub size: Option<Resolution>,
     pub items: Vec<Item>,
     /// The highest item ID so far. IDs aren't reused, so a stale edit can't hit another item.
@@ -58,12 +59,16 @@ pub struct Item {
     pub video: VideoId,
     /// Empty if the item has its video's name.
     pub name: String,
+    /// For a still, only their number matters.
     pub frames: FrameRange,
     /// The frame rate that `frames` count in. It gives a gap its duration.
     pub rate: FrameRate,
     /// Whether the item is the whole video, even if that gets longer.
     pub is_whole: bool,
     pub follows_newest: bool,
+    /// It never changes, so the item skips versions of another kind.
+    #[since(4)]
+    pub kind: ItemKind,
 }
 
 /// Changes to string-outs. Append only.

@@ -10,7 +10,7 @@ use protocol::Record;
 use protocol::id::{BlobHash, ClipId, ProjectId, StringoutId, VideoId};
 use protocol::media::probe::Probe;
 use protocol::media::{FrameRange, FrameRate, Resolution};
-use protocol::stringout::{Conform, Format};
+use protocol::stringout::{Conform, Format, ItemKind};
 
 use super::edit::{DURATION_MAX_HOURS, FPS_MAX, is_supported};
 use super::{Item, Stringout};
@@ -18,7 +18,7 @@ use crate::Catalog;
 use crate::library::video::Video;
 use crate::render::plan::fit;
 
-/// The format of a string-out that has never had an item.
+/// The format of a string-out that has never had a video.
 const DEFAULT_FORMAT: Format = Format {
     size: Resolution {
         width: 1920,
@@ -72,6 +72,7 @@ pub struct ItemSource {
     pub video: VideoId,
     /// The item's own name, or else the video's.
     pub name: String,
+    pub kind: ItemKind,
     pub conform: Conform,
     pub follows_newest: bool,
 }
@@ -168,6 +169,7 @@ impl Catalog {
             source: Some(ItemSource {
                 video: video.id,
                 name: clip.name.clone(),
+                kind: kind_of(probe),
                 conform,
                 follows_newest: false,
             }),
@@ -182,10 +184,7 @@ impl Catalog {
     }
 
     pub fn timeline_of(&self, stringout: &Stringout) -> Timeline {
-        let format = Format {
-            size: stringout.size.unwrap_or(DEFAULT_FORMAT.size),
-            rate: stringout.rate.unwrap_or(DEFAULT_FORMAT.rate),
-        };
+        let format = stringout.format();
         let mut end = 0_u64;
         let items = stringout.items.iter().map(|item| {
             let shown = self.resolve_item(stringout.project, item);
@@ -207,7 +206,11 @@ impl Catalog {
                         "" => video.filename.clone(),
                         name => name.to_owned(),
                     },
-                    conform,
+                    kind: item.kind,
+                    conform: match item.kind {
+                        ItemKind::Still => Conform::held(conform.frames(), format.rate),
+                        ItemKind::Video | ItemKind::Audio => conform,
+                    },
                     follows_newest: item.follows_newest,
                 }),
             }
@@ -221,6 +224,13 @@ impl Catalog {
         }
     }
 
+    /// The kind of item that `video` becomes, with its probe result; `None` if it can't be added.
+    pub fn as_item<'a>(&self, video: &'a Video) -> Option<(ItemKind, &'a Probe)> {
+        let probe = video.probe.as_deref().filter(|_| video.is_media())?;
+        let kind = kind_of(probe);
+        (kind == ItemKind::Video || self.level.has_still_and_audio_items()).then_some((kind, probe))
+    }
+
     /// The video that an item shows, with its frames and their rate; `None` for a gap.
     pub(super) fn resolve_item(
         &self,
@@ -229,13 +239,16 @@ impl Catalog {
     ) -> Option<(&Video, FrameRange, FrameRate)> {
         let usable = |id: VideoId| {
             let video = self.video(id).filter(|video| video.project == project)?;
-            Some((video.as_ref(), &footage_probe(video)?.video))
+            Some((video.as_ref(), &footage_probe(video, item.kind)?.video))
         };
         let (video, track) = if item.follows_newest {
             self.versions(item.video).into_iter().rev().find_map(usable)
         } else {
             usable(item.video)
         }?;
+        if item.kind == ItemKind::Still {
+            return Some((video, item.frames, item.rate));
+        }
         // Another version can have another frame rate, so the points keep their time.
         let same_time = |frame| track.frame_rate.ns_to_frame(item.rate.frame_to_ns(frame));
         let (start, end) = if item.is_whole {
@@ -248,10 +261,29 @@ impl Catalog {
     }
 }
 
-/// The probe result of a video that can be an item: one that is neither a still nor an audio file.
-pub fn footage_probe(video: &Video) -> Option<&Probe> {
+impl Stringout {
+    pub(super) fn format(&self) -> Format {
+        Format {
+            size: self.size.unwrap_or(DEFAULT_FORMAT.size),
+            rate: self.rate.unwrap_or(DEFAULT_FORMAT.rate),
+        }
+    }
+}
+
+/// The probe result of a file that an item of this `kind` can show.
+pub fn footage_probe(video: &Video, kind: ItemKind) -> Option<&Probe> {
     let probe = video.probe.as_deref();
-    probe.filter(|probe| video.is_media() && !probe.is_still() && !probe.is_audio())
+    probe.filter(|probe| video.is_media() && kind_of(probe) == kind)
+}
+
+fn kind_of(probe: &Probe) -> ItemKind {
+    if probe.is_still() {
+        ItemKind::Still
+    } else if probe.is_audio() {
+        ItemKind::Audio
+    } else {
+        ItemKind::Video
+    }
 }
 
 /// The source's own format, scaled down to HD. An unusual frame rate is rounded.

@@ -1327,7 +1327,7 @@ pub(crate) fn samples() -> Vec<Command> {
     commands.extend(transcripts::commands());
     commands.push(Command::RecordUsage(usage::sample()));
     let changes = [("artist", None), ("shot", Some("sh010"))];
-    commands.push(crate::fields::change(1, &changes));
+    commands.push(crate::library::fields::change(1, &changes));
     commands
 }
 

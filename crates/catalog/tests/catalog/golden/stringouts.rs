@@ -8,7 +8,7 @@ use catalog::editing::stringout::{Item, Stringout, StringoutCommand, Trashed};
 use catalog::snapshot::Record;
 use protocol::id::{ProjectId, StringoutId};
 use protocol::media::{FrameRange, FrameRate, Resolution};
-use protocol::stringout::{Conform, Format, Piece};
+use protocol::stringout::{Conform, Format, ItemKind, Piece};
 use testkit::world::{at_ms, blob, clip_id, video_id};
 
 const FRAMES: FrameRange = FrameRange { start: 3, end: 300 };
@@ -92,6 +92,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         rate: FORMAT.rate,
         is_whole: false,
         follows_newest: true,
+        kind: ItemKind::Video,
     };
     let stringout = Stringout {
         rate: Some(FORMAT.rate),
@@ -105,6 +106,8 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         }),
         ..Stringout::new(id(), ProjectId::LIBRARY, "Selects".to_owned(), at_ms(1))
     };
+    let mut with_still = stringout.clone();
+    with_still.items[0].kind = ItemKind::Still;
     let piece = Content::Piece(Piece {
         format: FORMAT,
         item: Some(Conform {
@@ -136,6 +139,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     };
     vec![
         ("stringout", Record::Stringout(stringout)),
+        ("stringout_still", Record::Stringout(with_still)),
         ("stringout_piece", generation(piece)),
         ("stringout_audio", generation(audio)),
     ]

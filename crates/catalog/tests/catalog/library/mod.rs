@@ -1,6 +1,6 @@
 //! The library: lists, fields, folders and documents.
 
 mod documents;
-mod fields;
+pub(crate) mod fields;
 mod folders;
 mod list;

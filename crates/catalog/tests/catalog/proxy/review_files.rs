@@ -200,7 +200,7 @@ fn a_proxy_is_outdated_only_by_a_field_that_it_shows() {
     add(&mut world, 1, "a.mov", 0);
     complete(&mut world, 1);
     finish_probe(&mut world, 1, probe(1920, 1080, 100, true));
-    let set = |name, value| crate::fields::change(1, &[(name, Some(value))]);
+    let set = |name, value| crate::library::fields::change(1, &[(name, Some(value))]);
     apply(&mut world, set("shot", "sh010")).unwrap();
     let create = CreateProxy {
         proxy: proxy_id(1),

@@ -5,8 +5,10 @@ use catalog::editing::stringout::edit::{ChangeItem, Edit, ITEMS_MAX, NewItem};
 use catalog::editing::stringout::render::{Content, RenderState};
 use catalog::editing::stringout::timeline::{Timeline, TimelineId};
 use catalog::render::job::{Job, Kind, State};
+use protocol::format_level::FormatLevel;
 use protocol::id::StringoutId;
 use protocol::media::FrameRate;
+use protocol::media::probe::VideoTrack;
 use testkit::commands;
 use testkit::world::rendered;
 
@@ -47,7 +49,7 @@ pub(super) fn trash(world: &mut World, action: fn(VideoId) -> TrashCommand, vide
 /// A string-out with 10, 20 and 30 frames of the videos 1, 3 and 4.
 pub(super) fn selects() -> World {
     let mut world = World::cinema();
-    crate::fields::raise_to_third(&mut world);
+    crate::library::fields::raise_to_third(&mut world);
     let create = StringoutCommand::Create {
         stringout: ID,
         name: "Selects".to_owned(),
@@ -107,6 +109,86 @@ fn render(world: &mut World) -> usize {
             world.apply(None, step).expect("accepted");
         }
         count += 1;
+    }
+}
+
+/// `selects` with the still 6 and the audio file 7.
+fn with_still_and_audio() -> World {
+    let mut world = selects();
+    let (mut still, mut audio) = (probe(640, 480, 1, false), probe(160, 90, 50, true));
+    "png".clone_into(&mut still.container);
+    VideoTrack::PLACEHOLDER_CODEC.clone_into(&mut audio.video.codec);
+    for (number, found) in [(6, still), (7, audio)] {
+        world.upload(number, project(1));
+        let job = (world.catalog.jobs()).find(|job| job.video == video_id(number));
+        let id = job.expect("its probe").id;
+        let assign = catalog::command::AssignJob::new(id, NodeId(1), at_ms(1_000_000));
+        (world.apply(None, Command::AssignJob(assign))).expect("assigned");
+        let epoch = world.catalog.job(id).expect("the job").epoch;
+        let finish = commands::finish_probe(id, epoch, NodeId(1), found);
+        world.apply(None, finish).expect("analysed");
+    }
+    world
+}
+
+#[test]
+fn stills_and_audio_files_are_items_from_format_level_4() {
+    let mut world = with_still_and_audio();
+    let still = NewItem {
+        frames: None,
+        ..item(6, 0, 1)
+    };
+    world.editor(add(vec![still.clone()])).unwrap_err();
+    world.editor(add(vec![item(7, 10, 30)])).unwrap_err();
+    let raise = commands::raise_level(FormatLevel::FOURTH);
+    world.apply(None, raise).unwrap();
+    world.editor(add(vec![still, item(7, 10, 30)])).unwrap();
+    let before = timeline(&world);
+    assert_eq!(before.frames(), 60 + 125 + 20);
+    let range = |start: u64, end: u64| FrameRange { start, end };
+    let commented = before.to_source(range(100, 120));
+    assert_eq!(commented, Some((video_id(6), range(0, 1))));
+    assert_eq!(before.locate(video_id(6), range(0, 1)), Some(range(60, 61)));
+
+    let hold = |frames: u64| {
+        edit(Edit::Change(ChangeItem {
+            item: 4,
+            end: Some(frames),
+            ..ChangeItem::default()
+        }))
+    };
+    for invalid in [0, 25 * 3600 + 1] {
+        world.editor(hold(invalid)).unwrap_err();
+    }
+    world.editor(hold(50)).unwrap();
+    assert_ne!(timeline(&world).revision(), before.revision());
+    assert_eq!(render(&mut world), 6);
+
+    // A still keeps its duration at another frame rate, and as a gap.
+    let faster = Edit::Set {
+        name: None,
+        rate: FrameRate::new(50, 1),
+        size: None,
+    };
+    world.editor(edit(faster)).unwrap();
+    assert_eq!(timeline(&world).items[3].record, range(120, 220));
+    trash(&mut world, |video| TrashCommand::Put { video }, 6);
+    assert_eq!(timeline(&world).items[3].record, range(120, 220));
+}
+
+#[test]
+fn an_item_skips_versions_of_another_kind() {
+    let mut world = with_still_and_audio();
+    let raise = commands::raise_level(FormatLevel::FOURTH);
+    world.apply(None, raise).unwrap();
+    let following = NewItem {
+        follows_newest: true,
+        ..item(5, 0, 1)
+    };
+    world.editor(add(vec![following])).unwrap();
+    for version in [6, 7] {
+        world.editor(stacked(version, 5)).unwrap();
+        assert_eq!(videos(&world), [1, 3, 4, 5]);
     }
 }
 

@@ -12,7 +12,7 @@ use testkit::commands;
 use testkit::world::{upload_id, video_id};
 
 use super::{NODE, pattern};
-use crate::fields::studio;
+use crate::library::fields::studio;
 use crate::model::actor;
 use crate::users::{World, is_denied, project};
 

@@ -5,6 +5,7 @@ mod tests;
 
 use protocol::media::probe::Colour;
 use protocol::media::{FrameRange, FrameRate};
+use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 
 use super::track::Track;
@@ -33,7 +34,15 @@ impl Stringout {
         title: &str,
         mut sources: Vec<Source>,
     ) -> Result<Document, Error> {
-        sources.iter_mut().for_each(keep_included_markers);
+        for source in &mut sources {
+            keep_included_markers(source);
+            match source.kind {
+                ItemKind::Video => {}
+                // Final Cut reads an audio file's timecode from its metadata too.
+                ItemKind::Audio => source.timecode = TimecodeOrigin::Track,
+                ItemKind::Still => self.hold(source),
+            }
+        }
         let sources = named(&sources, format);
         let track = self.track(&sources).ok_or(Error::Empty)?;
         let title = one_line(title);
@@ -51,17 +60,30 @@ impl Stringout {
         Ok(document)
     }
 
-    /// The record timecode. It starts at 01:00:00:00, and drops frames if all `sources` do so at
-    /// the string-out's `rate`.
+    /// The record timecode. It starts at 01:00:00:00, and drops frames if it has `videos` and all
+    /// of them do so at the string-out's `rate`.
     ///
     /// # Panics
     /// `rate` has no timecode, so no string-out can have it.
-    pub fn clock(rate: FrameRate, mut sources: impl Iterator<Item = Clock>) -> Clock {
-        let drops = sources.all(|it| it.start().counting().is_drop_frame() && it.rate() == rate);
+    pub fn clock(rate: FrameRate, videos: impl Iterator<Item = Clock>) -> Clock {
+        let mut videos = videos.peekable();
+        let drops = videos.peek().is_some()
+            && videos.all(|it| it.start().counting().is_drop_frame() && it.rate() == rate);
         let start = if drops { "01:00:00;00" } else { "01:00:00:00" };
         Clock::starting(rate, start)
             .or_else(|_| Clock::starting(rate, "01:00:00:00"))
             .expect("a string-out's rate has a timecode")
+    }
+
+    /// Turns a still into a clip at the string-out's rate that lasts as long as its items do.
+    fn hold(&self, still: &mut Source) {
+        still.clock = Clock::starting(self.format.rate, "00:00:00:00")
+            .expect("a string-out's rate has a timecode");
+        still.recording = None;
+        for clip in &mut still.clips {
+            clip.frames.end = self.items[clip.position].len();
+            still.frames = still.frames.max(clip.frames.end);
+        }
     }
 
     fn track<'a>(&self, sources: &'a [Named<'a>]) -> Option<Track<'a>> {
@@ -70,8 +92,9 @@ impl Stringout {
         for event in &mut track.events {
             (event.record, event.rate) = (self.items[event.clip.position], rate);
         }
+        let videos = (sources.iter()).filter(|named| named.source.kind == ItemKind::Video);
         Some(Track {
-            clock: Self::clock(rate, sources.iter().map(|named| *named.clock())),
+            clock: Self::clock(rate, videos.map(|named| *named.clock())),
             frame_format: FrameFormat {
                 size,
                 pixel_aspect: (1, 1),

@@ -149,6 +149,45 @@ fn synced_audio_is_conformed_with_its_item() {
 }
 
 #[test]
+fn audio_files_have_no_video_and_stills_have_their_duration() {
+    let (stringout, mut sources) = fixture();
+    sources[0].kind = ItemKind::Audio;
+    let still = &mut sources[2];
+    (still.kind, still.frames, still.audio) = (ItemKind::Still, 1, Vec::new());
+    still.clips[0].frames = range(0, 1);
+    let text = |format: Format| stringout.write(format, "t", sources.clone()).unwrap().text;
+
+    let events = [
+        "002  A001R1AB AA    C ",
+        "005  A001R1AB V     C        00:00:00:00 00:00:01:00 01:00:01:13 01:00:02:13",
+    ];
+    check(&text(Format::Edl), &events);
+    let rows = ["take\tA1A2\t", "take\tV\t00:00:00:00\t00:00:01:00"];
+    check(&text(Format::Ale(ale::VideoFormat::DEFAULT)), &rows);
+    check(&text(Format::Csv), &["00:00:00:00,00:00:01:00,0,25,25,"]);
+
+    let xml = text(Format::Fcp7xml);
+    assert!(!xml.contains("item-1-v") && !xml.contains("subclip-1-v"));
+    let still = ["id=\"item-3-v\"", "<start>38<", "<end>63<", "<stillframe>TRUE<"];
+    check(&xml, &still);
+    check(&xml, &["id=\"item-1-a1\"", "inside", "id=\"item-1-a2\""]);
+
+    let elements = [
+        "name=\"50.mov\" start=\"86398s\" duration=\"1000s\" hasAudio=",
+        "FFVideoFormatRateUndefined",
+        "start=\"0s\" duration=\"0s\" hasVideo=",
+        "<video ref=\"r6\" offset=\"90038/25s\" name=\"take\" start=\"0s\" duration=\"1s\"",
+    ];
+    check(&text(Format::Fcpxml), &elements);
+
+    let otio: serde_json::Value = serde_json::from_str(&text(Format::Otio)).unwrap();
+    let item = |track: usize, index: usize| &otio["tracks"]["children"][track]["children"][index];
+    assert_eq!(item(0, 1)["OTIO_SCHEMA"], "Gap.1");
+    assert_eq!(item(1, 1)["markers"][1]["name"], "inside");
+    assert_eq!(item(0, 4)["source_range"]["duration"]["value"], 25);
+}
+
+#[test]
 fn an_edited_event_overrides_its_native_timecodes() {
     for format in [Format::Ale(ale::VideoFormat::DEFAULT), Format::Edl] {
         let text = export(format).text;

@@ -18,6 +18,7 @@ use media::interchange::{
 use protocol::id::{MarkerId, VideoId};
 use protocol::media::probe::Probe;
 use protocol::review_link::Decision;
+use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 use serde::Deserialize;
 
@@ -71,7 +72,8 @@ pub(crate) fn write(
     let (sources, without): (Vec<Source>, Vec<Option<String>>) = exported
         .into_iter()
         .map(|one| {
-            let is_without = media == MediaFiles::Proxies && !one.is_proxy;
+            let is_video = one.source.kind == ItemKind::Video;
+            let is_without = media == MediaFiles::Proxies && is_video && !one.is_proxy;
             (one.source, is_without.then_some(one.original))
         })
         .unzip();
@@ -157,6 +159,7 @@ pub(crate) fn exported(
     let source = Source {
         location: location(catalog, folder, original, &filename),
         filename,
+        kind: ItemKind::Video,
         reel: reel(catalog, video, probe),
         clock,
         timecode: timecode_origin(probe, proxy.is_some()),

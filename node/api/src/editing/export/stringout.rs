@@ -84,6 +84,7 @@ fn sources(
             Entry::Vacant(entry) => {
                 let mut video = model::exported(catalog, media, folder, shown.video)?;
                 video.source.clips.clear();
+                video.source.kind = shown.kind;
                 entry.insert(video)
             }
         };

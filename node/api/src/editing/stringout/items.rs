@@ -13,7 +13,7 @@ use protocol::http::editing::stringout::{
 use protocol::http::problem::Problem;
 use protocol::id::{ProjectId, StringoutId, VideoId};
 use protocol::media::FrameRange;
-use protocol::media::probe::Probe;
+use protocol::stringout::ItemKind;
 
 use super::{check_edits, edit, timeline};
 use crate::access::permissions::{Access, check_synced};
@@ -27,7 +27,7 @@ use crate::state::Api;
 const BATCH_BYTES: usize = 56_000;
 const ITEM_BYTES: usize = 40;
 
-/// Add videos, subclips or bins to a string-out
+/// Add videos, stills, audio files, subclips or bins to a string-out
 #[utoipa::path(post, path = "/api/v1/stringouts/{id}/items", tag = "stringouts",
     params(("id" = StringoutId, Path), Expected), request_body = NewStringoutItems,
     responses((status = 200, body = Stringout), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
@@ -66,6 +66,8 @@ pub(crate) async fn change_stringout_item(
     let Path((id, item)) = path.map_err(|error| Error::bad_id(error.body_text()))?;
     let mut items = timeline(&api, id)?.items.into_iter();
     if let Some(source) = items.find(|it| it.id == item).and_then(|it| it.source) {
+        let has_points = change.in_frame.is_some() || change.out_frame.is_some();
+        check_timing(source.kind, has_points, change.hold_frames)?;
         Source::of(&api, source.video)?.checked(FrameRange {
             start: change.in_frame.unwrap_or(source.conform.source.start),
             end: change.out_frame.unwrap_or(source.conform.source.end),
@@ -75,7 +77,7 @@ pub(crate) async fn change_stringout_item(
         item,
         name: change.name.map(|name| name.trim().to_owned()),
         start: change.in_frame,
-        end: change.out_frame,
+        end: change.out_frame.or(change.hold_frames),
         follows_newest: change.follow_newest,
     });
     edit(&api, caller, id, &expected, vec![change]).await
@@ -135,7 +137,10 @@ pub(super) fn resolve(
                 let bin = catalog.bin(id).filter(|it| access.0.sees(it.project));
                 bin.ok_or_else(|| Error::bin_not_found(id))?;
                 let mut videos = catalog.bin_by_name(id);
-                videos.retain(|id| visible(*id).is_some_and(|it| footage_probe(it).is_some()));
+                // A bin of dailies also has the audio recordings of its videos.
+                videos.retain(|id| {
+                    visible(*id).is_some_and(|it| footage_probe(it, ItemKind::Video).is_some())
+                });
                 (videos, None)
             }
             _ => {
@@ -173,15 +178,9 @@ fn frames(
 ) -> Result<Option<FrameRange>, Error> {
     check_synced(catalog, id)?;
     let source = Source::in_catalog(catalog, id)?;
-    let Some(probe) = catalog.video(id).and_then(|video| footage_probe(video)) else {
-        let probe = catalog.video(id).and_then(|video| video.probe.as_deref());
-        let advice = if probe.is_some_and(Probe::is_audio) {
-            "Sync this audio file to a video, or export the string-out and add the file in your NLE."
-        } else {
-            "Export the string-out, and add this file in your NLE."
-        };
+    let Some((kind, probe)) = catalog.video(id).and_then(|video| catalog.as_item(video)) else {
         return Err(invalid(format!(
-            "{:?} can't be added, because a string-out can only contain videos. {advice}",
+            "{:?} can't be added. A string-out can contain videos, and from format level 4 also stills and audio files.",
             source.filename()
         )));
     };
@@ -190,11 +189,29 @@ fn frames(
         end: probe.video.frames,
     };
     let default = subclip.unwrap_or(whole);
-    let frames = source.checked(FrameRange {
+    let frames = FrameRange {
         start: new.in_frame.unwrap_or(default.start),
         end: new.out_frame.unwrap_or(default.end),
-    })?;
+    };
+    check_timing(kind, frames != whole, new.hold_frames)?;
+    if let Some(end) = new.hold_frames {
+        return Ok(Some(FrameRange { start: 0, end }));
+    }
+    let frames = source.checked(frames)?;
     Ok((frames != whole).then_some(frames))
+}
+
+/// Checks that only a still gets a duration, and that it gets no in or out point.
+fn check_timing(kind: ItemKind, has_points: bool, hold_frames: Option<u64>) -> Result<(), Error> {
+    match kind {
+        ItemKind::Still if has_points => Err(invalid(
+            "A still has no in or out point. Set its duration instead.",
+        )),
+        ItemKind::Video | ItemKind::Audio if hold_frames.is_some() => Err(invalid(
+            "Only a still has a duration of its own. Set the item's in or out point instead.",
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// Splits `items` into edits that each fit into a command.

@@ -147,22 +147,42 @@ async fn users_and_guests_see_the_timecode_of_the_exports() {
 }
 
 #[tokio::test]
-async fn refusing_a_still_or_an_audio_file_says_what_to_do() {
+async fn a_stringout_can_have_only_stills_and_audio_files() {
     let node = Node::new().await;
     let still = ProbeBuilder::new(1280, 720, 1).container("png").build();
     let track = stereo_track("aac", 2_000_000_000);
     let mut audio = ProbeBuilder::new(1280, 720, 50).audio(track).build();
     VideoTrack::PLACEHOLDER_CODEC.clone_into(&mut audio.video.codec);
-    for (number, name, probe, advice) in [
-        (1, "title.png", still, "add this file in your NLE"),
-        (2, "voice.m4a", audio, "Sync this audio file to a video"),
-    ] {
+    let mut items = Vec::new();
+    for (number, name, probe) in [(1, "title.png", still), (2, "voice.m4a", audio)] {
         let bytes = name.as_bytes();
         let (video, _) = fixture::probed_as(&node.catalog, number, name, bytes, probe).await;
-        let new = json!({ "name": "Selects", "items": [{ "video": video }] }).to_string();
-        let answer = node.json(Method::POST, "/api/v1/stringouts", &new).await;
-        answer.check_problem(422, "bad_stringout_item");
-        assert!(String::from_utf8_lossy(&answer.body).contains(advice));
+        items.push(json!({ "video": video }));
+    }
+    let new = json!({ "name": "Selects", "items": items }).to_string();
+    let created = node.json(Method::POST, "/api/v1/stringouts", &new).await;
+    let created: Stringout = created.json();
+    assert_eq!((created.size.width, created.duration_frames), (1920, 175));
+    let sources = created.items.iter().filter_map(|it| it.source.as_ref());
+    let kinds: Vec<_> = sources.map(|it| (it.hold_frames, it.is_audio)).collect();
+    assert_eq!(kinds, [(Some(125), false), (None, true)]);
+
+    let path = format!("/api/v1/stringouts/{}", created.id);
+    let (still, audio) = (format!("{path}/items/1"), format!("{path}/items/2"));
+    let (hold, trim) = (r#"{"hold_frames":50}"#, r#"{"out_frame":10}"#);
+    for (item, valid, invalid) in [(&still, hold, trim), (&audio, trim, hold)] {
+        let refused = node.json(Method::PATCH, item, invalid).await;
+        refused.check_problem(422, "bad_stringout_item");
+        let changed = node.json(Method::PATCH, item, valid).await;
+        assert!(changed.status.is_success());
+    }
+    let edl = node.get(&format!("{path}/export?format=edl")).await;
+    let edl = String::from_utf8_lossy(&edl.body);
+    for event in [
+        " V     C        00:00:00:00 00:00:02:00 01:00:00:00 01:00:02:00",
+        " AA    C        00:00:00:00 00:00:00:10 01:00:02:00 01:00:02:10",
+    ] {
+        assert!(edl.contains(event), "{edl}");
     }
 }
 

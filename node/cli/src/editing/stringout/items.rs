@@ -46,7 +46,7 @@ pub(super) struct MoveArgs {
 }
 
 #[derive(Debug, clap::Args)]
-#[command(group = clap::ArgGroup::new("point").required(true).multiple(true).args(["start", "end"]))]
+#[command(group = clap::ArgGroup::new("point").required(true).multiple(true).args(["start", "end", "duration"]))]
 pub(super) struct TrimArgs {
     /// Name or ID of the string-out.
     stringout: String,
@@ -54,6 +54,9 @@ pub(super) struct TrimArgs {
     item: usize,
     #[command(flatten)]
     points: Points,
+    /// Duration of a still: seconds (2.5s), a timecode (00:00:02:12), or a number of frames.
+    #[arg(long, conflicts_with_all = ["start", "end"])]
+    duration: Option<String>,
 }
 
 pub(super) async fn add(shared: &Shared, client: &Client, args: AddArgs) -> Result<(), Error> {
@@ -102,9 +105,12 @@ pub(super) async fn trim(shared: &Shared, client: &Client, args: TrimArgs) -> Re
     };
     let video = client.video(&source.video_id.to_string()).await?;
     let (in_frame, out_frame) = args.points.frames(&video)?;
+    let duration = args.duration.as_deref();
+    let duration = duration.map(|text| position::duration(text, stringout.frame_rate));
     let trimmed = StringoutItemChange {
         in_frame,
         out_frame,
+        hold_frames: duration.transpose()?,
         ..StringoutItemChange::default()
     };
     change(shared, client, &stringout, args.item, &trimmed).await
@@ -155,8 +161,10 @@ pub(super) fn print(stringout: &Stringout) {
             "(gap)".clone_into(&mut row[6]);
             return row;
         };
-        row[3] = position::label(None, source.in_timecode.as_deref(), source.in_frame);
-        row[4] = position::label(None, source.out_timecode.as_deref(), source.out_frame);
+        if source.hold_frames.is_none() {
+            row[3] = position::label(None, source.in_timecode.as_deref(), source.in_frame);
+            row[4] = position::label(None, source.out_timecode.as_deref(), source.out_frame);
+        }
         let follows = if source.follow_newest {
             ", follows"
         } else {

@@ -48,11 +48,11 @@ enum Action {
     },
     /// Create a string-out, empty or with its first items.
     ///
-    /// It is created in the project that --project names, or else in that of its first item. That
-    /// item also sets the default frame rate and size.
+    /// It is created in the project that --project names, or else in that of its first item. The
+    /// first video sets the default frame rate and size.
     #[command(after_help = examples!("stringouts create Selects --project Documentary --fps 25", "stringouts create \"Day 4\" --card A004", "stringouts create Assembly --timeline cut.edl"))]
     Create(Box<CreateArgs>),
-    /// Add videos, a range, subclips, search results or the events of a timeline.
+    /// Add videos, stills, audio files, a range, subclips, search results or the events of a timeline.
     #[command(after_help = examples!("stringouts add Selects interview.mov --in 10s --out 25s --name Intro", "stringouts add Selects --bin Interviews --follow-newest", "stringouts add Selects --tag best --subclips --position 1"))]
     Add(Box<items::AddArgs>),
     /// Change the name, frame rate or size of a string-out, or change one item.
@@ -61,8 +61,8 @@ enum Action {
     /// Move items to another position.
     #[command(alias = "mv", after_help = examples!("stringouts move Selects 5 8-10 --position 1"))]
     Move(items::MoveArgs),
-    /// Change the in or out point of an item.
-    #[command(after_help = examples!("stringouts trim Selects 3 --in 01:00:12:00 --out 01:00:20:00"))]
+    /// Change the in or out point of an item, or the duration of a still.
+    #[command(after_help = examples!("stringouts trim Selects 3 --in 01:00:12:00 --out 01:00:20:00", "stringouts trim Selects 1 --duration 3s"))]
     Trim(items::TrimArgs),
     /// Remove items from a string-out.
     #[command(after_help = examples!("stringouts remove Selects 2 5-7"))]

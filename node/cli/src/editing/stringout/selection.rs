@@ -18,7 +18,7 @@ use crate::{Error, Kind, position, table};
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 #[derive(Debug, clap::Args)]
 pub(super) struct Selection {
-    /// Names or IDs of videos to add, in this order.
+    /// Names or IDs of videos, stills and audio files to add, in this order.
     #[arg(conflicts_with_all = ["subclip", "timeline"])]
     videos: Vec<String>,
     #[command(flatten)]
@@ -100,7 +100,9 @@ impl Selection {
                     query.push((name, value.clone()));
                 }
             }
-            self.items_of(&footage(ls::find(client, &query, usize::MAX).await?)?)?
+            let has_kind = query.iter().any(|(name, _)| *name == "kind");
+            let found = ls::find(client, &query, usize::MAX).await?;
+            self.items_of(&footage(found, has_kind)?)?
         } else {
             let mut videos = Vec::new();
             for name in &self.videos {
@@ -222,17 +224,17 @@ fn subclip(id: ClipId) -> NewStringoutItem {
     }
 }
 
-/// The search results that can be items.
-fn footage(mut videos: Vec<Video>) -> Result<Vec<Video>, Error> {
+/// The search results to add. Stills and audio files count only if the search names their kind.
+fn footage(mut videos: Vec<Video>, has_kind: bool) -> Result<Vec<Video>, Error> {
     let found = videos.len();
     videos.retain(|video| {
         let is_audio = video.video_codec.as_deref() == Some(VideoTrack::PLACEHOLDER_CODEC);
-        video.duration_frames.is_some() && !video.is_still && !is_audio
+        video.duration_frames.is_some() && (has_kind || !(video.is_still || is_audio))
     });
     if videos.len() < found {
         let count = table::count((found - videos.len()) as u64, "file");
         print_notice(&format!(
-            "Skipped {count}: stills, audio files and videos that haven't been analysed can't be added."
+            "Skipped {count}: a search adds only analysed videos. To add stills or audio files, name them or use --kind."
         ));
     }
     if videos.is_empty() {

@@ -1,4 +1,4 @@
-// The selected item's name, in and out points, version setting and actions.
+// The selected item's name, in and out points or duration, version setting and actions.
 
 import { useState } from "react";
 import type { StringoutSource } from "../../../api/types";
@@ -8,6 +8,7 @@ import { framesPerSecond, typedFrame } from "../../../playback/timecode";
 import { Icon, type IconName } from "../../../ui/Icon";
 import { NameField } from "../../../ui/NameField";
 import { trimLimits } from "../edits";
+import { framesIn, secondsOf } from "../player/capture";
 import { STRINGOUTS as S } from "../strings";
 import { clamp } from "../timeline";
 import type { Edge, Workspace } from "../useWorkspace";
@@ -17,6 +18,8 @@ import { SourceWaveform } from "./SourceWaveform";
 const CUT_SECONDS = 2;
 /** It is stretched to the width of its field. */
 const CUT_WIDTH_PX = 180;
+/** The API's limit. */
+const STILL_MAX_SECONDS = 3600;
 
 export function Inspector({ workspace }: { workspace: Workspace }) {
   const { selection, can, engine, item } = workspace;
@@ -66,10 +69,18 @@ export function Inspector({ workspace }: { workspace: Workspace }) {
       {source && (
         <>
           <div className="stringout-points" key={item?.id}>
-            <PointField workspace={workspace} source={source} edge="in" />
-            <PointField workspace={workspace} source={source} edge="out" />
+            {source.hold_frames ? (
+              <DurationField key={source.hold_frames} workspace={workspace} frames={source.hold_frames} />
+            ) : (
+              <>
+                <PointField workspace={workspace} source={source} edge="in" />
+                <PointField workspace={workspace} source={source} edge="out" />
+              </>
+            )}
           </div>
-          <p className="stringout-audio hint">{source.peaks_url && S.audioHint}</p>
+          <p className="stringout-audio hint">
+            {source.is_audio ? S.overBlack : source.peaks_url && S.audioHint}
+          </p>
           <div className="composer-foot">
             <label className="check">
               <input
@@ -93,6 +104,40 @@ export function Inspector({ workspace }: { workspace: Workspace }) {
       )}
       {count === 1 && !source && <p className="hint">{S.gapHint}</p>}
     </section>
+  );
+}
+
+/** Shows how long a still is held. */
+function DurationField({ workspace, frames }: { workspace: Workspace; frames: number }) {
+  const rate = workspace.stringout.frame_rate;
+  const seconds = String(Number(secondsOf(frames, rate).toFixed(3)));
+  const commit = (input: HTMLInputElement) => {
+    const held = Math.max(1, Math.round(framesIn(input.valueAsNumber, rate)));
+    if (input.validity.valid && held !== frames) workspace.trim("out", held - 1);
+    else input.value = seconds;
+  };
+  return (
+    <label className="stringout-duration">
+      {S.stillSeconds}
+      <input
+        className="text-field numeric"
+        type="number"
+        min={0.001}
+        max={STILL_MAX_SECONDS}
+        step="any"
+        required
+        defaultValue={seconds}
+        readOnly={!workspace.can.edit}
+        onFocus={({ currentTarget }) => currentTarget.select()}
+        onBlur={({ currentTarget }) => commit(currentTarget)}
+        onKeyDown={(event) => {
+          if (event.key === "Escape") event.currentTarget.value = seconds;
+          else if (event.key !== "Enter") return;
+          event.preventDefault();
+          if (event.currentTarget.reportValidity()) workspace.focusPlayer();
+        }}
+      />
+    </label>
   );
 }
 

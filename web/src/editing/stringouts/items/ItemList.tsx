@@ -110,7 +110,7 @@ export function ItemList({ workspace }: { workspace: Workspace }) {
 
 function Summary({ item, workspace }: { item: StringoutItem; workspace: Workspace }) {
   const { source } = item;
-  const rate = source && frameRate(source.frame_rate);
+  const rate = source && !source.is_audio && !source.hold_frames && frameRate(source.frame_rate);
   return (
     <>
       {source ? (

@@ -16,7 +16,7 @@ const DELAY_MS = 150;
 export const Thumbnail = memo(function Thumbnail({ source }: { source: StringoutSource }) {
   const { node } = useEndpoint();
   const isSettled = useDelay(DELAY_MS);
-  const isWhole = source.out_frame - source.in_frame === source.video_frames;
+  const isWhole = source.is_audio || source.out_frame - source.in_frame === source.video_frames;
   const video = useQuery({ ...videoQuery(source.video_id), enabled: isSettled && !isWhole }).data;
   const showsPoster = isSettled && (isWhole || video);
   return (
@@ -34,7 +34,7 @@ export const Thumbnail = memo(function Thumbnail({ source }: { source: Stringout
           crossOrigin={node === null ? undefined : "anonymous"}
         />
       ) : (
-        <Icon name="film" />
+        <Icon name={source.is_audio ? "waveform" : "film"} />
       )}
     </span>
   );

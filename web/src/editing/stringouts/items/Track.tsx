@@ -35,6 +35,7 @@ export const Track = memo(function Track({ workspace, view, width }: TrackProps)
   latest.current = workspace;
   const [slot, setSlot] = useState<number | null>(null);
   const [trim, setTrim] = useState<{ edge: Edge; by: number } | null>(null);
+  const trimRate = source && !source.hold_frames ? source.frame_rate : rate;
   const scale = width / (view.to - view.from);
   const left = (frame: number) => clamp((frame - view.from) * scale, -20, width + 20);
   const place = (from: number, to: number) => ({ left: left(from), width: left(to) - left(from) });
@@ -75,17 +76,13 @@ export const Track = memo(function Track({ workspace, view, width }: TrackProps)
     engine.play(0);
     const { frame: from, min, max } = trimLimits(source, edge);
     const sourceFrameAt = (x: number) =>
-      clamp(
-        from + Math.round(framesIn(secondsOf((x - event.clientX) / scale, rate), source.frame_rate)),
-        min,
-        max,
-      );
+      clamp(from + Math.round(framesIn(secondsOf((x - event.clientX) / scale, rate), trimRate)), min, max);
     let shown: number | null = null;
     startDrag(event, {
       onMove: ({ clientX }) => {
         if (shown === sourceFrameAt(clientX)) return;
         shown = sourceFrameAt(clientX);
-        engine.preview(shown);
+        if (!source.hold_frames) engine.preview(shown);
         setTrim({ edge, by: shown - from });
       },
       onDrop: ({ clientX }) =>
@@ -118,8 +115,7 @@ export const Track = memo(function Track({ workspace, view, width }: TrackProps)
   }
 
   const [first, last] = [items[selection.first], items[selection.last]];
-  const shift = (edge: Edge) =>
-    source && trim?.edge === edge ? framesIn(secondsOf(trim.by, source.frame_rate), rate) : 0;
+  const shift = (edge: Edge) => (trim?.edge === edge ? framesIn(secondsOf(trim.by, trimRate), rate) : 0);
   const hasHandles =
     can.edit && source && item && first === last && item.duration_frames * scale >= DETAIL_MIN_PX;
   const selected = first && last && place(first.start_frame + shift("in"), endOf(last) + shift("out"));

@@ -59,7 +59,7 @@ export function Controls({ workspace, transport }: { workspace: Workspace; trans
           / {durationLabel(stringout, frames)}
         </span>
         <span className="player-frames hint">
-          {source ? S.sourceAt(workspace.sourceLabel(engine.sourceFrame)) : S.gap}
+          {source ? !source.hold_frames && S.sourceAt(workspace.sourceLabel(engine.sourceFrame)) : S.gap}
         </span>
       </div>
       <div className="player-group">

@@ -84,6 +84,7 @@ export class Deck {
     const rate = source.frame_rate;
     this.pause();
     if (!feed) return false;
+    if (source.hold_frames) return feed.still !== null && feed.lut !== "loading";
     const seconds = timeOf(frame, rate);
     feed.position = seconds;
     feed.limitBuffer(Math.min(BUFFER_CUED_S, secondsOf(Math.max(0, source.out_frame - frame), rate) + 1));
@@ -109,11 +110,11 @@ export class Deck {
     if (this.seek?.isVerified && performance.now() - (this.seek.finishedAt ?? 0) > IDLE_MS) this.seek = null;
   }
 
-  /** Starts at the cued frame. */
+  /** Starts at the cued frame. A still has nothing to start. */
   play(speed: number): void {
     const { element } = this;
     if (element.playbackRate !== speed) element.playbackRate = speed;
-    if (this.started) return;
+    if (this.started || this.feed?.still) return;
     this.started = { at: performance.now(), position: element.currentTime };
     this.readings = [this.started];
     this.latency = null;

@@ -179,7 +179,8 @@ export class Engine {
     const rate = this.timeline.frame_rate;
     if (!item || state.speed === 0) return Infinity;
     const deck = this.deckOf(item);
-    if (state.speed < 0 || !item.source || deck?.feed?.stream === null) {
+    // Without a playing element, the wall clock moves the playhead.
+    if (state.speed < 0 || !item.source || deck?.feed?.stream === null || deck?.feed?.still) {
       this.fraction += framesIn(elapsed * state.speed, rate);
       const frame = state.frame + Math.trunc(this.fraction);
       this.fraction %= 1;
@@ -234,10 +235,16 @@ export class Engine {
     if (isCued && (!deck.isPlaying || element.readyState >= element.HAVE_FUTURE_DATA)) state.status = "ready";
     // During a drag, the deck lags behind the playhead.
     const isCurrent = isCued || state.speed < 0 || (isScrubbing && state.speed === 0);
-    if (!held || !isCurrent || feed.lut === "loading") return;
-    if (this.previewed === null && (held.frame < item.source.in_frame || held.frame >= item.source.out_frame))
+    const shown = feed.still ? { image: feed.still, frame: 0 } : held;
+    if (!shown || !isCurrent || feed.lut === "loading") return;
+    if (
+      this.previewed === null &&
+      (shown.frame < item.source.in_frame || shown.frame >= item.source.out_frame)
+    )
       return;
-    screen.show(held.image, state.isLutOn && feed.lut !== "failed" ? feed.lut : null);
+    // The stream of an audio file has only a placeholder image.
+    if (item.source.is_audio) screen.clear();
+    else screen.show(shown.image, state.isLutOn && feed.lut !== "failed" ? feed.lut : null);
     state.lut = feed.lut === "failed" || screen.hasLutFailed ? "failed" : feed.lut ? "available" : "none";
   }
 

@@ -1,4 +1,5 @@
 // Streams one source video into an element, and follows changes to its stream and its LUT.
+// A still is loaded as an image instead.
 
 import { QueryObserver, type QueryClient } from "@tanstack/react-query";
 import type Hls from "hls.js";
@@ -6,6 +7,7 @@ import { hasRole } from "../../../access/projectRole";
 import { at } from "../../../api/endpoint";
 import type { Me, Video } from "../../../api/types";
 import { videoQuery } from "../../../library/useVideo";
+import { largeImage } from "../../../playback/still/image";
 import { GrantRenewal, requestGrant } from "../../../playback/streaming/grant";
 import { needsReload, sourceOf, type StreamSource } from "../../../playback/streaming/source";
 import { PROBLEMS } from "../../../playback/strings";
@@ -17,10 +19,14 @@ import type { Table } from "../../luts/table";
 
 /** In bit/s. All feeds share the estimate, so that the quality doesn't drop at each cut. */
 let bandwidth = 8_000_000;
+/** Stills are reduced to this width and height, because every deck can hold one. */
+const STILL_MAX_PX = 1920;
 
 export class Feed {
   /** `undefined` while loading, and `null` if the video can't be played yet. */
   stream: StreamSource | null | undefined;
+  /** The image of a still, once it is loaded. */
+  still: HTMLCanvasElement | null = null;
   lut: Table | "loading" | "failed" | null = null;
   /** Where to start loading, in seconds. */
   position = 0;
@@ -29,6 +35,7 @@ export class Feed {
   problem: string | null = null;
   isRendering = false;
   private lutName: string | null = null;
+  private stillUrl: string | null = null;
   private hls: Hls | null = null;
   private stopped = new AbortController();
   private readonly unsubscribe: () => void;
@@ -61,11 +68,33 @@ export class Feed {
 
   private follow(video: Video): void {
     void this.loadLut(video);
+    if (video.is_still) {
+      this.loadStill(video).catch(() => this.report(PROBLEMS.network));
+      return;
+    }
     const stream = sourceOf(video);
     if (this.stream !== undefined && !needsReload(this.stream, stream)) return;
     this.stream = stream;
     this.detach();
     if (stream) this.attach(stream).catch(() => this.report(PROBLEMS.network));
+  }
+
+  private async loadStill(video: Video): Promise<void> {
+    const url = largeImage(video.thumbnails)?.webp_url ?? null;
+    this.stream = url === null ? null : undefined;
+    if (url === null || url === this.stillUrl) return;
+    this.stillUrl = url;
+    const image = new Image();
+    image.crossOrigin = "anonymous";
+    image.src = at(url);
+    await image.decode();
+    if (url !== this.stillUrl) return;
+    const scale = Math.min(1, STILL_MAX_PX / Math.max(image.width, image.height));
+    const canvas = document.createElement("canvas");
+    [canvas.width, canvas.height] = [Math.ceil(image.width * scale), Math.ceil(image.height * scale)];
+    canvas.getContext("2d")?.drawImage(image, 0, 0, canvas.width, canvas.height);
+    this.still = canvas;
+    this.report(null);
   }
 
   private async loadLut(video: Video): Promise<void> {

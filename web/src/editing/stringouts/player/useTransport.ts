@@ -73,7 +73,10 @@ export function useTransport(workspace: Workspace) {
         return engine.seek(next.in_frame);
       }
       case "trim":
-        return workspace.trim(action.what, engine.sourceFrame);
+        return workspace.trim(
+          action.what,
+          item?.source?.hold_frames ? state.frame - item.start_frame : engine.sourceFrame,
+        );
       case "move":
         return workspace.move(action.by);
       case "remove":
