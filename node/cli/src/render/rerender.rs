@@ -90,7 +90,11 @@ pub(crate) async fn missing(shared: &Shared, client: &Client) -> Result<(), Erro
         ];
         query.extend(cursor.map(|cursor: String| ("cursor", cursor)));
         let page: Page<Video> = client.fetch("/videos", &query).await?;
-        for video in page.items.iter().filter(|video| video.kind != Some(MediaKind::Document)) {
+        for video in page
+            .items
+            .iter()
+            .filter(|video| video.kind != Some(MediaKind::Document))
+        {
             checked += 1;
             match again(client, video, options).await {
                 Ok(done) if done.is_nothing() => {}

@@ -168,7 +168,12 @@ fn audio_files_have_no_video_and_stills_have_their_duration() {
 
     let xml = text(Format::Fcp7xml);
     assert!(!xml.contains("item-1-v") && !xml.contains("subclip-1-v"));
-    let still = ["id=\"item-3-v\"", "<start>38<", "<end>63<", "<stillframe>TRUE<"];
+    let still = [
+        "id=\"item-3-v\"",
+        "<start>38<",
+        "<end>63<",
+        "<stillframe>TRUE<",
+    ];
     check(&xml, &still);
     check(&xml, &["id=\"item-1-a1\"", "inside", "id=\"item-1-a2\""]);
 
