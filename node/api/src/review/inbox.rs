@@ -173,7 +173,6 @@ fn approved_stringout(catalog: &Catalog, item: &Item<'_>) -> Option<InboxStringo
         id: stringout.id,
         name: stringout.name.clone(),
         frame: 0,
-        timecode: String::new(),
         timecode: clock.start().to_string(),
         frame_rate: timeline.format.rate,
     })

@@ -17,7 +17,7 @@ impl Catalog {
     }
 
     /// All videos in a bin and its nested bins, in natural order.
-    pub fn bin_by_name(&self, bin: BinId) -> Vec<VideoId> {
+    pub fn videos_in_bin_by_name(&self, bin: BinId) -> Vec<VideoId> {
         self.first_in_bin(bin, Sort::Natural, usize::MAX)
     }
 

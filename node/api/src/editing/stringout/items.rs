@@ -136,7 +136,7 @@ pub(super) fn resolve(
             (None, None, Some(id)) => {
                 let bin = catalog.bin(id).filter(|it| access.0.sees(it.project));
                 bin.ok_or_else(|| Error::bin_not_found(id))?;
-                let mut videos = catalog.bin_by_name(id);
+                let mut videos = catalog.videos_in_bin_by_name(id);
                 // A bin of dailies also has the audio recordings of its videos.
                 videos.retain(|id| {
                     visible(*id).is_some_and(|it| footage_probe(it, ItemKind::Video).is_some())
