@@ -166,6 +166,18 @@ pub(super) fn commands() -> Vec<Command> {
     review.chain(shares).collect()
 }
 
+fn approval() -> Approval {
+    Approval {
+        video: video_id(3),
+        reviewer: Reviewer::Guest(guest_id()),
+        name: "Ruth".to_owned(),
+        decision: Decision::Approved,
+        at: at_ms(4),
+        link: Some("Cut 3".to_owned()),
+        revision: None,
+    }
+}
+
 pub(super) fn records() -> Vec<(&'static str, Record)> {
     let records = [
         (
@@ -209,28 +221,13 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
                 videos: vec![video_id(3), video_id(4)],
             }),
         ),
-        (
-            "verdict",
-            ReviewRecord::Approval(Approval {
-                video: video_id(3),
-                reviewer: Reviewer::Guest(guest_id()),
-                name: "Ruth".to_owned(),
-                decision: Decision::Approved,
-                at: at_ms(4),
-                link: Some("Cut 3".to_owned()),
-                revision: None,
-            }),
-        ),
+        ("verdict", ReviewRecord::Approval(approval())),
         (
             "stringout_approval",
             ReviewRecord::Approval(Approval {
-                video: video_id(3),
-                reviewer: Reviewer::Guest(guest_id()),
-                name: "Ruth".to_owned(),
-                decision: Decision::Approved,
-                at: at_ms(4),
                 link: None,
                 revision: Some(testkit::world::blob(1)),
+                ..approval()
             }),
         ),
         (

@@ -127,8 +127,8 @@ fn notice(reason: Concern, subject: NoticeSubject) -> NotifyRecord {
     }))
 }
 
-pub(super) fn records() -> Vec<(&'static str, Record)> {
-    let webhook = Webhook {
+fn webhook() -> Webhook {
+    Webhook {
         id: webhook_id(),
         url: url(),
         kinds: [EventKind::CommentCreated, EventKind::ShareOpened].into(),
@@ -145,7 +145,10 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
         }),
         dropped: 3,
         alerts: false,
-    };
+    }
+}
+
+pub(super) fn records() -> Vec<(&'static str, Record)> {
     let delivery = |what| {
         let delivery = Delivery {
             webhook: webhook_id(),
@@ -169,7 +172,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     let decision = Decision::Approved;
     let why = text.clone();
     let records = [
-        ("webhook", NotifyRecord::Webhook(Box::new(webhook.clone()))),
+        ("webhook", NotifyRecord::Webhook(Box::new(webhook()))),
         ("told_ready", delivery(EventDetail::VideoReady)),
         ("told_failed", delivery(EventDetail::VideoFailed { why })),
         (
@@ -230,7 +233,7 @@ pub(super) fn records() -> Vec<(&'static str, Record)> {
     ];
     records
         .into_iter()
-        .chain(alert_records(webhook))
+        .chain(alert_records(webhook()))
         .map(|(name, record)| (name, Record::Notify(record)))
         .collect()
 }

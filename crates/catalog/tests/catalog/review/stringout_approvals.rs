@@ -8,10 +8,12 @@ use super::stringouts::{ID, TIMELINE, command, edit, selects, timeline, trash};
 use super::*;
 
 fn link(world: &mut World, number: u64) {
-    world.editor(share(number, vec![video(5)])).unwrap();
+    world
+        .editor(share(number, vec![video(5)]))
+        .expect("the link is new");
     let mut link = change(number);
     link.options.stringouts = Some(vec![ID]);
-    world.editor(changed(link)).unwrap();
+    world.editor(changed(link)).expect("the link exists");
 }
 
 fn approve(world: &mut World, link: u64) -> Result<Reply, Rejection> {
@@ -29,7 +31,7 @@ fn shared() -> World {
     let mut world = selects();
     link(&mut world, 1);
     let raise = commands::raise_level(FormatLevel::FOURTH);
-    world.apply(None, raise).unwrap();
+    world.apply(None, raise).expect("the level can be raised");
     link(&mut world, 2);
     world
 }
@@ -42,7 +44,7 @@ fn outdated(world: &World) -> Vec<bool> {
 #[test]
 fn only_a_new_link_that_shows_it_can_approve_a_stringout() {
     let mut world = shared();
-    world.editor(share(3, vec![video(1)])).unwrap();
+    world.editor(share(3, vec![video(5)])).unwrap();
     assert!(is_denied(&approve(&mut world, 1)));
     assert!(is_denied(&approve(&mut world, 3)));
     assert_eq!(approve(&mut world, 2), Ok(Reply::Done));
