@@ -197,6 +197,11 @@ await test("cards --forget counts the files in the trash", async () => {
   assert.equal(trashed_files, (await api("trash")).items.length);
 });
 
+await test("upload --wait reports the ID of a document", () => {
+  put("brief.pdf", "%PDF-1.4\n%%EOF\n");
+  assert.match(cli("upload --wait brief.pdf").stderr, /^brief.pdf is stored as document [\da-f-]{36}$/m);
+});
+
 await test("login reads a piped password", async () => {
   const password = "correct horse battery";
   await choosePassword(cli("people add ana --admin").stdout.trim(), password);

@@ -8,6 +8,7 @@
 
 import { execFileSync, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
+import { join } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
 import { TestNode } from "../support/node.mjs";
 import { runPythonTool } from "../support/python.mjs";
@@ -42,5 +43,8 @@ for (const command of [
 
 const node = await TestNode.create(program, "studio", { settings: `[notify]\nprivate_targets = ["${RECEIVER}/32"]` });
 await node.start();
+const clip = join(node.folder, "clip.mov");
+execFileSync("ffmpeg", [..."-v error -f lavfi -i testsrc2=s=160x90:r=25:d=0.4 -pix_fmt yuv420p".split(" "), clip]);
+execFileSync(node.program, ["upload", "--wait", "--to", node.url, clip]);
 runPythonTool("python", ["receive_webhook.py", node.url, RECEIVER]);
 process.exit(0);

@@ -3,9 +3,11 @@
 Usage: receive_webhook.py NODE_URL RECEIVER_ADDRESS
 """
 
+import json
 import sys
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from urllib.parse import urlsplit
 
 import httpx
 from standardwebhooks import Webhook, WebhookVerificationError
@@ -41,6 +43,19 @@ def is_valid(secret: str, body: bytes, headers: dict[str, str]) -> bool:
     return True
 
 
+def check_stringout_comment(url: str, api: httpx.Client, receiver: Receiver) -> None:
+    """A new guest's first comment names the string-out as well as the source."""
+    video = api.get("/videos").json()["items"][0]["id"]
+    items = [{"video": video, "in_frame": 4, "out_frame": 8}]
+    stringout = api.post("/stringouts", json={"name": "Cut", "items": items}).raise_for_status().json()["id"]
+    link = api.post("/shares", json={"stringouts": [stringout]}).raise_for_status().json()
+    notes = f"{url}{urlsplit(link['url']).path}/videos/{stringout}/notes"
+    api.post(notes, json={"in_frame": 1, "name": "Mia", "text": "Shorter"}).raise_for_status()
+    events = (json.loads(receiver.receive()[0]) for _ in range(3))
+    data = next(event["data"] for event in events if event["type"] == "comment.created")
+    assert [data[key] for key in ("video", "frame", "stringout", "title")] == [video, 5, stringout, "Cut"], data
+
+
 def main(url: str, address: str) -> None:
     receiver = Receiver((address, 0), Handler)
     api = httpx.Client(base_url=f"{url}/api/v1", trust_env=False, timeout=60)
@@ -66,6 +81,7 @@ def main(url: str, address: str) -> None:
     assert is_valid(replaced["secret"], body, headers)
     assert is_valid(created["secret"], body, headers), "the previous secret stays valid for a day"
     print("standardwebhooks verified the deliveries, before and after replacing the secret")
+    check_stringout_comment(url, api, receiver)
 
 
 if __name__ == "__main__":

@@ -148,6 +148,11 @@ test.describe("on a phone", () => {
     await expectPosition(ben, "01:00:07:24");
     await button(ann, "Stop").click();
     await expect(button(ben, "Present")).toBeVisible();
+
+    await test.step("a new comment is scrolled into view", async () => {
+      for (const text of ["First", "Second", "Third", "Fourth"]) await send(ben, text);
+      await expect(thread(ben, "Fourth")).toBeInViewport({ ratio: 0.9 });
+    });
   });
 
   test(
@@ -159,7 +164,7 @@ test.describe("on a phone", () => {
       await button(page, "Approve").click();
       await giveName(page, "Ann");
       await expectText(page, "You approved this video.");
-      await expect(button(page, "Approve")).toHaveAttribute("aria-pressed", "true");
+      await expect(button(page, "Approved")).toHaveAttribute("aria-pressed", "true");
       await approvals.toMatchObject([{ name: "Ann", decision: "approved" }]);
       await button(page, "Undo").click();
       await expect(button(page, "Approve")).toHaveAttribute("aria-pressed", "false");

@@ -184,7 +184,7 @@ test("new frames appear for users and guests, who keep their place", async ({ pa
   await expect(position).toHaveAttribute("max", "7");
   await expect(position).toHaveAttribute("aria-valuetext", "1004");
   await expect(guest.getByText(MISSING)).toHaveCount(0);
-  await expectText(guest, "Your approval was withdrawn because the frames have changed.");
+  await expectText(guest, "This video has been edited since you approved it.");
   await expect(guest.getByText("You approved this video.")).toHaveCount(0);
 
   await page.goto(`/videos/${id}?frame_number=1005`);

@@ -27,7 +27,7 @@ export function Verdict({ session, video: { id, verdicts, timeline }, isWithdraw
         decision === null ? W.approvalRemoved : decision === "approved" ? W.approved : W.changesRequested;
       tell(text, () => decide(mine, true));
     });
-  const button = (decision: Decision, text: string) => (
+  const button = (decision: Decision, text: string, chosenText: string) => (
     <button
       className={`button verdict-${decision}`}
       type="button"
@@ -35,14 +35,14 @@ export function Verdict({ session, video: { id, verdicts, timeline }, isWithdraw
       onClick={() => decide(mine === decision ? null : decision)}
     >
       {mine === decision && <Icon name="check" />}
-      {text}
+      {mine === decision ? chosenText : text}
     </button>
   );
   return (
     <section className="verdict" aria-label={W.approval}>
       <div className="verdict-buttons">
-        {button("approved", W.approve)}
-        {button("needs_changes", W.requestChanges)}
+        {button("approved", W.approve, W.isApproved)}
+        {button("needs_changes", W.requestChanges, W.hasRequestedChanges)}
       </div>
       {isWithdrawn && mine === null && (
         <p className="withdrawn" role="alert">

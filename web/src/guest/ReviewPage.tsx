@@ -54,6 +54,7 @@ export function ReviewPage({ session, state, review, watermark }: ReviewPageProp
   }, []);
   const video = videos.find(({ id }) => id === chosen) ?? videos[0];
   const film = video ? filmOf(video, watermark) : null;
+  const download = film?.isAudio ? W.downloadAudio : W.downloadMp4;
   const [player] = useState(() => new Cell<PlayerHandle | null>(null));
   const together = useTogether({ session, film, player, leading: review.leading, choose });
   const [visit] = useState(() => {
@@ -86,9 +87,9 @@ export function ReviewPage({ session, state, review, watermark }: ReviewPageProp
         </div>
         {film?.url && <Present leading={review.leading} together={together} />}
         {video?.mp4_url && (
-          <a className="button" href={video.mp4_url} download aria-label={W.downloadMp4}>
+          <a className="button" href={video.mp4_url} download aria-label={download}>
             <Icon name="download" />
-            <span>{W.downloadMp4}</span>
+            <span>{download}</span>
           </a>
         )}
       </header>

@@ -1,6 +1,7 @@
 // The films behind one link, to choose from.
 
 import { StillLook } from "../editing/luts/StillLut";
+import { Icon } from "../ui/Icon";
 import { durationOf, filmOf } from "./video";
 import type { ReviewVideo } from "./types";
 import { W } from "./i18n";
@@ -18,7 +19,7 @@ export function Films({ link, videos, chosen, onChoose }: FilmsProps) {
     <nav className="films" aria-label={W.videos}>
       {videos.map((video) => {
         const { id, thumbnails } = video;
-        const { title, look, ...timing } = filmOf(video);
+        const { title, look, isAudio, ...timing } = filmOf(video);
         return (
           <a
             key={id}
@@ -32,7 +33,7 @@ export function Films({ link, videos, chosen, onChoose }: FilmsProps) {
             {thumbnails[0] ? (
               <img src={thumbnails[0].webp_url} width="112" height="63" alt="" loading="lazy" />
             ) : (
-              <span className="no-picture" />
+              <span className="no-picture">{isAudio && <Icon name="waveform" className="audio" />}</span>
             )}
             {thumbnails[0] && look && (
               <StillLook

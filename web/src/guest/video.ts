@@ -32,6 +32,8 @@ export interface Film {
   /** Whether the stream has only the part, and not the whole film. */
   isCut: boolean;
   hasSound: boolean;
+  /** Whether it is an audio file, which has a waveform but no poster. */
+  isAudio: boolean;
   thumbnails: readonly Thumbnail[];
   /** The large image of a still, which is shown instead of the player. */
   still: Thumbnail | null;
@@ -61,6 +63,7 @@ export function filmOf(video: ReviewVideo, watermark: string | null = null): Fil
     isCut: clip !== null,
     // The waveform is missing until all audio is rendered, and timelines have none.
     hasSound: video.peaks_url !== null || video.status !== "ready" || Boolean(timeline),
+    isAudio: video.status === "ready" && video.peaks_url !== null && video.thumbnails.length === 0,
     thumbnails: video.thumbnails,
     still: largeImage(video.thumbnails),
     look: look && sharedLook(look) !== "off" ? { ...look, look: sharedLook(look) } : null,

@@ -28,7 +28,7 @@ interface Thumbnail {
 export function FrameThumbnail({ id, ...thumbnail }: Thumbnail & { id: string }) {
   const video = useVideo(id).data;
   if (!video) return null;
-  if (!video.sprites_url) return <Poster video={video} sizes="96px" />;
+  if (!video.sprites_url || video.kind === "audio") return <Poster video={video} sizes="96px" />;
   return <FromSprites video={video} url={video.sprites_url} {...thumbnail} />;
 }
 

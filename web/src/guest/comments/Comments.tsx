@@ -26,9 +26,18 @@ interface NotesProps {
   onShow: (frame: number) => void;
 }
 
+const JUST_SENT_MS = 1000;
+
+/** Scrolls a comment to just above the composer, because the player covers the top of a phone's screen. */
+function reveal(comment: HTMLElement | null): void {
+  comment?.scrollIntoView({ block: "end" });
+}
+
 export function Notes({ notes, rest, film, mayWrite, ...more }: NotesProps) {
   const frame = useValue(rest);
   const here = new Set(film.still ? [] : notesAt(notes, frame).filter((note) => !isOnWhole(film, note)));
+  // Comments that are still pending after a reload must not move the page.
+  const sent = more.pending.findLast(({ atMs }) => Date.now() - atMs < JUST_SENT_MS)?.key;
   return (
     <section className="notes" aria-label={W.comments}>
       {notes.length === 0 && (
@@ -38,7 +47,12 @@ export function Notes({ notes, rest, film, mayWrite, ...more }: NotesProps) {
       )}
       <ul>
         {inOrder(notes).map((note) => (
-          <li key={note.id} className="note" data-here={here.has(note) || undefined}>
+          <li
+            key={note.id}
+            ref={note.id === sent ? reveal : null}
+            className="note"
+            data-here={here.has(note) || undefined}
+          >
             <Note note={note} film={film} mayWrite={mayWrite} {...more} />
           </li>
         ))}

@@ -44,12 +44,13 @@ export default {
   downloads: "Downloads",
   approve: "Freigeben",
   requestChanges: "Änderungen anfordern",
+  isApproved: "Freigegeben",
+  hasRequestedChanges: "Änderungen angefordert",
   approval: "Freigabe",
   approved: "Sie haben dieses Video freigegeben.",
   changesRequested: "Sie haben Änderungen angefordert.",
   approvalRemoved: "Freigabestatus zurückgesetzt.",
-  approvalWithdrawn:
-    "Ihre Freigabe wurde zurückgezogen, weil sich die Frames geändert haben. Bitte prüfen Sie dieses Video erneut.",
+  approvalWithdrawn: "Dieses Video wurde seit Ihrer Freigabe geändert. Bitte prüfen Sie es erneut.",
   approvedBy: (name) => `${name} hat dieses Video freigegeben.`,
   changesBy: (name) => `${name} hat Änderungen angefordert.`,
   comments: "Kommentare",
@@ -136,6 +137,7 @@ export default {
   watermarkHint: "Geben Sie zum Ansehen Ihren Namen ein. Er wird als Wasserzeichen über dem Video angezeigt.",
   originalUnavailable:
     "Das Original kann gerade nicht heruntergeladen werden. Bitten Sie den Absender, es bereitzustellen.",
+  downloadAudio: "Audio herunterladen (MP4)",
   downloadMp4: "MP4 herunterladen",
   preparing: "Dieses Video wird vorbereitet…",
   notPrepared: "Dieses Video ist nicht verfügbar. Wenden Sie sich an den Absender.",

@@ -43,12 +43,13 @@ export const en = {
 
   approve: "Approve",
   requestChanges: "Request changes",
+  isApproved: "Approved",
+  hasRequestedChanges: "Changes requested",
   approval: "Approval",
   approved: "You approved this video.",
   changesRequested: "You requested changes.",
   approvalRemoved: "Approval removed.",
-  approvalWithdrawn:
-    "Your approval was withdrawn because the frames have changed. Please review this video again.",
+  approvalWithdrawn: "This video has been edited since you approved it. Please review it again.",
   approvedBy: (name: string) => `${name} approved this video.`,
   changesBy: (name: string) => `${name} requested changes.`,
 
@@ -140,6 +141,7 @@ export const en = {
   sharedBy: (name: string) => `Shared by ${name}`,
   watermarkHint: "Enter your name to watch. It will be shown over the video as a watermark.",
   originalUnavailable: "The original can’t be downloaded at the moment. Ask the sender to make it available.",
+  downloadAudio: "Download audio (MP4)",
   downloadMp4: "Download MP4",
   preparing: "Preparing this video…",
   notPrepared: "This video isn’t available. Contact the sender.",

@@ -45,12 +45,13 @@ export default {
 
   approve: "Valider",
   requestChanges: "Demander des modifications",
+  isApproved: "Validée",
+  hasRequestedChanges: "Modifications demandées",
   approval: "Validation",
   approved: "Vous avez validé cette vidéo.",
   changesRequested: "Vous avez demandé des modifications.",
   approvalRemoved: "Validation retirée.",
-  approvalWithdrawn:
-    "Votre validation a été retirée, car les images ont changé. Veuillez revoir cette vidéo.",
+  approvalWithdrawn: "Cette vidéo a été modifiée depuis votre validation. Veuillez la revoir.",
   approvedBy: (name) => `${name} a validé cette vidéo.`,
   changesBy: (name) => `${name} a demandé des modifications.`,
 
@@ -143,6 +144,7 @@ export default {
   watermarkHint: "Saisissez votre nom pour visionner. Il sera affiché en filigrane sur la vidéo.",
   originalUnavailable:
     "L’original ne peut pas être téléchargé pour le moment. Demandez à l’expéditeur de le rendre disponible.",
+  downloadAudio: "Télécharger l’audio (MP4)",
   downloadMp4: "Télécharger le MP4",
   preparing: "Préparation de la vidéo…",
   notPrepared: "Cette vidéo n’est pas disponible. Contactez l’expéditeur.",

@@ -15,7 +15,7 @@ export function Present({ leading, together: { isLeading, lead, stop } }: Togeth
   if (!isLeading && leading && !leading.is_me) return null;
   return (
     <button
-      className="quiet"
+      className="button present"
       type="button"
       title={W.presentHint}
       onClick={isLeading ? stop : () => withName(lead)}

@@ -81,6 +81,7 @@ export function Player({ link, notes, board, onPlayed, ...options }: PlayerProps
           }}
         />
         {!state.started && <Poster film={film} />}
+        {film.isAudio && <Icon name="waveform" className="audio" />}
         {look && (
           <look.Layer
             video={video}

@@ -74,6 +74,7 @@ export function Scrubber({ film, frame, marks, onSeek, onHold, children }: Scrub
             key={id}
             className="mark"
             data-drawing={colour}
+            data-range={out_frame > in_frame + 1 || undefined}
             style={{
               left: share(Math.max(first, in_frame)),
               right: `calc(100% - ${share(Math.min(end, out_frame) - 1)})`,

@@ -310,7 +310,7 @@ export default {
   },
   FIELDS: {
     title: "Felder",
-    none: "Noch keine Felder. Burn-ins und Slates können Felder wie shot oder artist anzeigen.",
+    none: "Noch keine Felder. Felder enthalten Angaben wie Kunde oder Shot.",
     edit: "Felder bearbeiten",
     name: "Name",
     value: "Wert",

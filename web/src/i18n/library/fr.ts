@@ -309,7 +309,7 @@ export default {
   },
   FIELDS: {
     title: "Champs",
-    none: "Aucun champ. Les incrustations et les cartons peuvent afficher des champs comme shot ou artist.",
+    none: "Aucun champ. Les champs contiennent des informations comme le client ou le plan.",
     edit: "Modifier les champs",
     name: "Nom",
     value: "Valeur",

@@ -88,6 +88,9 @@ export default {
     watermark: "Wasserzeichen",
     watermarkHint: "Zeigt den Namen des Gastes im Player, aber nicht in Downloads.",
     stringouts: (number) => `${n(number, "String-out", "String-outs")}`,
+    binHint: "Gäste sehen die Dokumente in dieser Bin nicht.",
+    oldLinkHint:
+      "Damit Gäste einen String-out freigeben können, erstellen Sie nach dem Upgrade des Clusters einen neuen Link.",
     stringoutHint:
       "Gäste erhalten nur die Frames dieses String-outs. Spätere Änderungen aktualisieren den Link.",
     removePassword: "Passwort entfernen",

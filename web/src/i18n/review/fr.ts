@@ -88,6 +88,9 @@ export default {
     watermark: "Filigrane",
     watermarkHint: "Affiche le nom de l’invité dans le lecteur, mais pas dans les téléchargements.",
     stringouts: (number) => `${n(number, "bout-à-bout", "bout-à-bout")}`,
+    binHint: "Les invités ne voient pas les documents de ce chutier.",
+    oldLinkHint:
+      "Pour que les invités valident un bout-à-bout, créez un nouveau lien après la mise à niveau du cluster.",
     stringoutHint:
       "Les invités ne reçoivent que les images de ce bout-à-bout. Vos modifications mettent le lien à jour.",
     removePassword: "Supprimer le mot de passe",

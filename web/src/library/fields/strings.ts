@@ -4,7 +4,7 @@ import { texts } from "../../i18n/language";
 
 export const FIELDS = texts("FIELDS", {
   title: "Fields",
-  none: "No fields yet. Burn-ins and slates can show fields such as shot or artist.",
+  none: "No fields yet. Fields hold details such as client or shot.",
   edit: "Edit fields",
   name: "Name",
   value: "Value",

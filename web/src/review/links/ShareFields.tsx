@@ -30,6 +30,7 @@ export function ShareFields({ title, items, share, hasOptions }: ShareFieldsProp
   return (
     <>
       {items.length === 0 && <p className="hint">{S.stringoutHint}</p>}
+      {items.some(({ bin }) => bin) && <p className="hint">{S.binHint}</p>}
       <Field label={S.name}>
         <input
           className="text-field"
@@ -64,6 +65,7 @@ export function ShareFields({ title, items, share, hasOptions }: ShareFieldsProp
         {(items.length > 0 || (share?.approves_stringouts ?? true)) && (
           <Choice name="verdicts" label={S.approvals} defaultChecked={share?.verdicts ?? !hasSubclips} />
         )}
+        {share?.stringouts?.[0] && !share.approves_stringouts && <p className="hint">{S.oldLinkHint}</p>}
       </Choices>
       <Field label={S.download}>
         <Select

@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import type { ShareItem } from "../../api/types";
 import { downloadChoices, kindsOf } from "./downloads";
 
 test("a link offers only the downloads that its items have", () => {
@@ -7,8 +8,13 @@ test("a link offers only the downloads that its items have", () => {
   expect(choices([], true, true)).toEqual(["", "mp4"]);
   expect(choices([{ clip: "a" }], true, true)).toEqual(["", "mp4"]);
   expect(choices([{ clip: "a" }], false, true)).toEqual(["", "subclip"]);
-  expect(kindsOf({ download: ["original", "subclip"], download_mp4: false })).toEqual([
-    "subclip",
-    "original",
+  const kinds = (items: ShareItem[]) =>
+    String(
+      kindsOf({ items, download: ["original", "subclip"], download_mp4: true, restrict_subclips: true }),
+    );
+  expect([[{ video: "a" }], [{ clip: "a" }], []].map(kinds)).toEqual([
+    "mp4,subclip,original",
+    "mp4,subclip",
+    "mp4",
   ]);
 });

@@ -7,8 +7,16 @@ export type Kind = ShareDownload | "mp4";
 /** From the least to the most that a guest gets. */
 const KINDS: readonly Kind[] = ["mp4", "subclip", "proxy", "original"];
 
-export const kindsOf = (share: Pick<Share, "download" | "download_mp4">): Kind[] =>
-  KINDS.filter((kind) => (kind === "mp4" ? share.download_mp4 : share.download.includes(kind)));
+/** The kinds that guests get. String-outs and restricted subclips never offer the files of their sources. */
+export function kindsOf(
+  share: Pick<Share, "download" | "download_mp4" | "items" | "restrict_subclips">,
+): Kind[] {
+  const hasSources = share.items.some(({ clip }) => !clip || !share.restrict_subclips);
+  const applies = (kind: Kind) => (kind === "subclip" ? share.items.length > 0 : hasSources);
+  return KINDS.filter((kind) =>
+    kind === "mp4" ? share.download_mp4 : share.download.includes(kind) && applies(kind),
+  );
+}
 
 /** Each choice adds one kind to the previous one. `items` is empty for string-outs. */
 export function downloadChoices(

@@ -4,9 +4,9 @@ import { useEffect, useLayoutEffect, useState, useSyncExternalStore } from "reac
 import { useQueryClient } from "@tanstack/react-query";
 import { routePath } from "../../../lib/basePath";
 import { replaceAddress } from "../../../lib/router";
-import { parsePlace } from "../../../playback/video-page/deepLink";
 import type { Timeline } from "../timeline";
 import { Engine } from "./Engine";
+import { linkedFrame } from "./linkedFrame";
 
 /** Browsers limit how often the URL can change. */
 const URL_DELAY_MS = 400;
@@ -14,10 +14,7 @@ const URL_DELAY_MS = 400;
 /** Creates the engine. The URL has the paused frame, for links and for the way back from a source video. */
 export function useEngine(timeline: Timeline): Engine {
   const client = useQueryClient();
-  const [engine] = useState(() => {
-    const place = parsePlace(location.search, timeline.duration_frames);
-    return new Engine(client, timeline, place?.kind === "frame" ? place.frame : 0);
-  });
+  const [engine] = useState(() => new Engine(client, timeline, linkedFrame(location.search)));
   useLayoutEffect(() => engine.setTimeline(timeline), [engine, timeline]);
   useEffect(() => {
     const path = routePath();
