@@ -63,7 +63,7 @@ test("asks before a move that affects a bin, a review link and a string-out, and
   await createLink(api, [videos.main], { title: "Cut 3" });
   await api.post("/stringouts", { name: "Assembly", items: [{ video: id }] });
   await openLibrary(page);
-  const dialog = page.getByRole("dialog", { name: "Move 1 video to Coast?" });
+  const dialog = page.getByRole("dialog", { name: "Move 1 item to Coast?" });
   await page
     .locator("a.card")
     .first()
@@ -78,7 +78,7 @@ test("asks before a move that affects a bin, a review link and a string-out, and
   await expect(dialog.getByRole("list", { name: /will have gaps/ })).toHaveText("Assembly");
   await expectAccessible(page, "move dialog");
   await button(dialog, "Move").click();
-  await expectText(page, "1 video moved to Coast.");
+  await expectText(page, "1 item moved to Coast.");
   await currentProject.not.toBe(source);
   await button(page, "Undo").click();
   await currentProject.toBe(source);

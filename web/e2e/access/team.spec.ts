@@ -73,7 +73,7 @@ test("the first administrator invites an editor, who works in one project until 
     await openLibrary(ana, "?q=A003_C012");
     await selectVideos(ana, 0);
     await chooseFromMenu(ana, "Move to another project", "Coast");
-    await expectText(ana, "1 video moved to Coast.");
+    await expectText(ana, "1 item moved to Coast.");
     await expect(card(ben, videos.main.filename)).toBeVisible();
   });
 
@@ -116,10 +116,10 @@ test.describe("with users", () => {
     await selectVideos(page, 0);
     await chooseFromMenu(page, "Move to another project", "Coast");
     const dialog = page.getByRole("dialog");
-    for (const text of ["Move 2 videos to Coast?", "Selects", "Masters", "Locked originals stay locked"])
+    for (const text of ["Move 2 items to Coast?", "Selects", "Masters", "Locked originals stay locked"])
       await expectText(dialog, text);
     await button(dialog, "Move").click();
-    await expectText(page, "2 videos moved to Coast.");
+    await expectText(page, "2 items moved to Coast.");
     expect((await api.get(`/videos/${older.id}`)).project).not.toBe(project);
 
     await button(page, "Undo").click();

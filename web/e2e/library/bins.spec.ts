@@ -78,12 +78,12 @@ test("fills a bin by dragging and finds it by name", { tag: "@long" }, async ({ 
   await expect(bin).toBeVisible();
   await selectVideos(page, 0, 3);
   await page.locator("a.card").first().dragTo(bin);
-  await expectText(page, "2 videos added to Harbour.");
+  await expectText(page, "2 items added to Harbour.");
   await press(page, "Escape");
   await bin.click();
   await expectVideoCount(page, 2);
 
-  await sidebar(page).getByRole("link", { name: "All videos" }).click();
+  await sidebar(page).getByRole("link", { name: "All items" }).click();
   await expectVideoCount(page, VIDEO_COUNT);
   await press(page, "/");
   await page.keyboard.type("harb");
@@ -113,7 +113,7 @@ test("nests, collapses, moves and deletes bins", { tag: "@long" }, async ({ page
   }
 
   await page.locator("a.card").first().dragTo(binsInside("Day 1"));
-  await expectText(page, "1 video added to A cam.");
+  await expectText(page, "1 item added to A cam.");
   await bin("Day 1").click();
   await expectVideoCount(page, 1);
   await expect(button(page, "Remove filter Bin Day 1")).toBeVisible();

@@ -64,7 +64,7 @@ test("saves a search, deletes it and undoes the deletion", { tag: "@long" }, asy
   await expect(saved).toBeVisible();
   await expect(save).toHaveCount(0);
 
-  await sidebar.getByRole("link", { name: "All videos" }).click();
+  await sidebar.getByRole("link", { name: "All items" }).click();
   await expectVideoCount(page, VIDEO_COUNT);
   await saved.click();
   await expect(button(page, "Remove filter Status Failed")).toBeVisible();

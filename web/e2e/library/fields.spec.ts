@@ -1,6 +1,6 @@
 import { expectAccessible } from "../support/accessibility.mjs";
-import { expect, test } from "../support/fixtures.mjs";
-import { button, expectVideoCount, openLibrary } from "../support/ui.mjs";
+import { expect, poll, test } from "../support/fixtures.mjs";
+import { button, expectVideoCount, openLibrary, press } from "../support/ui.mjs";
 
 test("edits, shows and filters by fields", async ({ page, api, videos }) => {
   await api.patch(`/videos/${videos.main.id}/fields`, { shot: "sh010" });
@@ -30,8 +30,10 @@ test("edits, shows and filters by fields", async ({ page, api, videos }) => {
   await page.getByRole("menuitem", { name: "Edit fields" }).click();
   await expect(page.getByPlaceholder("Mixed values")).toBeFocused();
   await expectAccessible(page);
-  await page.getByPlaceholder("Add field").fill("artist");
-  await page.getByPlaceholder("Value", { exact: true }).fill("Ana");
+  for (const [index, [name, value]] of Object.entries({ artist: "Ana", vendor: "North" }).entries()) {
+    await page.getByPlaceholder("Add field").nth(index).fill(name);
+    await page.getByPlaceholder("Value", { exact: true }).nth(index).fill(value);
+  }
   await button(page.getByRole("dialog"), "Save").click();
   await button(page, "Choose columns").click();
   await page.getByRole("menuitemcheckbox", { name: "artist" }).click();
@@ -44,4 +46,11 @@ test("edits, shows and filters by fields", async ({ page, api, videos }) => {
   await button(page.getByRole("dialog"), "Filter").click();
   await expect(page).toHaveURL(/field=shot%3DSH010/);
   await expectVideoCount(page, 1);
+
+  await row.click();
+  await page.getByRole("tab", { name: "Info" }).click();
+  await button(page, "Edit fields").click();
+  await press(page, "x", "Tab", "1", "Enter");
+  const fields = poll(async () => (await api.get(`/videos/${videos.main.id}`)).fields);
+  await fields.toEqual({ artist: "Ana", shot: "sh010", vendor: "North", x: "1" });
 });

@@ -24,8 +24,13 @@ test("rates and describes videos, and opens a search result at its comment", asy
   await card.press("4");
   await expectVideoCount(page, 5);
   await expect(card, "the next unrated video has the focus").toBeFocused();
+  await press(page, "t");
+  await enter(page, "x1");
+  await poll(() => api.countVideos("tags=x1"), "T applies to the focused video").toBe(1);
+  await press(page, "Escape");
+  await expect(card).toBeFocused();
   await press(page, "x", "Shift+ArrowRight", "2");
-  await expect(page.getByText("Rated 2 videos 2 stars.")).toBeVisible();
+  await expect(page.getByText("Rated 2 items 2 stars.")).toBeVisible();
   await ratings().toEqual([4, 2, 2]);
   await press(page, "Control+z");
   await ratings().toEqual([4, 0, 0]);

@@ -36,7 +36,7 @@ test("selects with mouse and keyboard, and deletes with undo", async ({ page, ap
   await press(page, "Home", "Space", "Shift+ArrowRight", "Shift+ArrowRight");
   await expect(selected).toHaveCount(3);
   await press(page, "Delete");
-  await expectText(page, "3 videos moved to the trash.");
+  await expectText(page, "3 items moved to the trash.");
   await expectVideoCount(page, VIDEO_COUNT - 3);
   expect(await api.countVideos(), "the deletion is not sent while it can be undone").toBe(VIDEO_COUNT);
   await button(page, "Undo").click();

@@ -17,7 +17,7 @@ const TEXT = "Too dark";
 async function withKeyboard(person) {
   await person.press("/");
   await person.type("flicker");
-  await person.sees("2 videos");
+  await person.sees("2 items");
   await person.press("Enter", "Enter");
   await person.sees(`of ${FRAMES}`);
   await person.press("Shift+2", "i", "Shift+ArrowRight", "o", "m");
@@ -32,7 +32,7 @@ async function withKeyboard(person) {
 async function withMouse(person) {
   await person.click("Search");
   await person.type("flicker");
-  await person.sees("2 videos");
+  await person.sees("2 items");
   await person.click("Take 3");
   await person.sees(`of ${FRAMES}`);
   await person.click("Position", 40.5 / FRAMES);

@@ -16,7 +16,7 @@ export const expectFrame = (page, frame) => poll(() => shownFrame(page), "the di
 
 /** Expects the number of videos that the library reports. */
 export function expectVideoCount(page, count) {
-  const hasText = new RegExp(`^${count.toLocaleString("en")} videos?$`);
+  const hasText = new RegExp(`^${count.toLocaleString("en")} items?$`);
   return expect(page.getByRole("status").filter({ hasText })).toBeVisible();
 }
 

@@ -4,6 +4,7 @@ import { numbersFor } from "./numbers";
 
 export const { count: n, grouped, plural } = numbersFor("fr");
 export const videos = (value: number) => n(value, "vidéo", "vidéos");
+export const items = (value: number) => n(value, "élément", "éléments");
 export const files = (value: number) => n(value, "fichier", "fichiers");
 export const frames = (value: number) => n(value, "image", "images");
 export const events = (value: number) => n(value, "plan", "plans");

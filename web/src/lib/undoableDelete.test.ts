@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { deleteWithUndo, keep } from "./undoableDelete";
+import { deleteWithUndo, finishTrashing, keep } from "./undoableDelete";
 import { pauseToasts, runLatestAction } from "../ui/notify";
 
 beforeEach(() => void vi.useFakeTimers());
@@ -24,6 +24,15 @@ it("deletes when the notification disappears", async () => {
   expect(sent).toEqual([]);
   await vi.advanceTimersByTimeAsync(2000);
   expect(sent).toEqual(["a", "b"]);
+});
+
+it("sends moves to the trash on demand, but no other deletions", async () => {
+  sent.length = 0;
+  deleteWithUndo(options(["bin"]));
+  deleteWithUndo({ ...options(["video"]), usesTrash: true });
+  await finishTrashing();
+  expect(sent).toEqual(["video"]);
+  expect([runLatestAction(), runLatestAction()]).toEqual([true, false]);
 });
 
 it("deletes nothing after an undo", async () => {

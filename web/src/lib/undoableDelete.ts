@@ -1,7 +1,7 @@
 // Deletion with undo: items are hidden at once, and deleted on the node when the notification disappears.
 
 import { useSyncExternalStore } from "react";
-import { notify } from "../ui/notify";
+import { notify, notifyUntil } from "../ui/notify";
 
 interface Deletion {
   /** Without those that are kept after all. */
@@ -14,6 +14,8 @@ const PARALLEL_REQUESTS = 4;
 
 let hidden: ReadonlySet<string> = new Set();
 const pending = new Set<Deletion>();
+/** Functions that complete a pending or running move to the trash. */
+const trashing = new Set<() => Promise<void>>();
 const listeners = new Set<() => void>();
 
 function setHidden(next: ReadonlySet<string>) {
@@ -45,25 +47,39 @@ interface DeleteOptions extends Deletion {
   /** Shown before the reason if the node rejects the request. */
   failed: string;
   onUndo?: (() => void) | undefined;
+  /** Whether the items can be restored from the trash. */
+  usesTrash?: boolean;
 }
 
-export function deleteWithUndo({ ids, send, text, undo, failed, onUndo }: DeleteOptions) {
+export function deleteWithUndo({ ids, send, text, undo, failed, onUndo, usesTrash }: DeleteOptions) {
   const deletion = { ids, send };
   pending.add(deletion);
   setHidden(new Set([...hidden, ...ids]));
-  notify(text, {
+  let sent: Promise<void> | undefined;
+  const finish = async () => {
+    close();
+    await sent;
+  };
+  if (usesTrash) trashing.add(finish);
+  const close = notifyUntil(text, {
     action: {
       name: undo,
       run: () => {
         pending.delete(deletion);
+        trashing.delete(finish);
         unhide(ids);
         onUndo?.();
       },
     },
     onExpire: () => {
-      if (pending.delete(deletion)) void sendAll(deletion, failed);
+      if (pending.delete(deletion)) sent = sendAll(deletion, failed).finally(() => trashing.delete(finish));
     },
   });
+}
+
+/** Completes all moves to the trash, so that it lists them. Other deletions keep their undo. */
+export async function finishTrashing(): Promise<void> {
+  await Promise.all([...trashing].map((finish) => finish()));
 }
 
 /** Forgets the deletion of an item that was not sent yet, because the user wants the item after all. */

@@ -2,8 +2,6 @@
 
 import { lazy, Suspense, useCallback, useLayoutEffect, useMemo, useRef, useState } from "react";
 import { useMe } from "../access/api";
-import { loadChunk } from "../app/chunks";
-import { firstInteraction } from "../lib/firstInteraction";
 import { deleteVideos } from "./trash/deleteVideos";
 import { useVideos } from "../api/queries";
 import { CardSkeleton } from "./video-list/VideoCard";
@@ -24,14 +22,15 @@ import { inPlayOrder } from "./playOrder";
 import { LIBRARY } from "./strings";
 import { Icon } from "../ui/Icon";
 import { Failed, Notice } from "../ui/states";
+import { TypeAhead } from "../ui/TypeAhead";
 import { routePath } from "../lib/basePath";
 import { useQueryClient } from "@tanstack/react-query";
 import { addToStringout } from "../editing/stringouts/add";
 import { rateByKey } from "./rating/keys";
 import { targetsOf, usePlainKeys } from "./usePlainKeys";
 
-const loadSelectionBar = () => import("./selection/SelectionBar");
-const SelectionBar = lazy(loadSelectionBar);
+const SelectionBar = lazy(() => import("./selection/SelectionBar"));
+const LabelDialog = lazy(() => import("./tags/LabelDialog"));
 const ContextMenu = lazy(() => import("./actions/ContextMenu"));
 const List = lazy(() => import("./video-list/List"));
 const EmptyLibrary = lazy(() => import("./EmptyLibrary"));
@@ -113,13 +112,18 @@ export function Library() {
     setLoadingAll(false);
   };
   const client = useQueryClient();
-  // Preloaded, because it handles a T that is pressed right after selecting.
-  useLayoutEffect(() => void firstInteraction().then(() => loadChunk(loadSelectionBar).catch(() => null)), []);
+  const [taggedIds, setTaggedIds] = useState<ReadonlySet<string> | null>(null);
+  const tagged = taggedIds ? items.filter(({ id }) => taggedIds.has(id)) : [];
+  const closeTags = () => setTaggedIds(null);
+  // Removing a tag can take the videos out of the filtered list.
+  if (taggedIds && tagged.length === 0) closeTags();
   usePlainKeys((event) => {
     const targets = isLoadingAll ? [] : targetsOf(event, items, selection.ids);
     if (targets.length === 0 || !targets.every(({ project }) => hasRole(me, "editor", project))) return false;
-    if (event.key.toLowerCase() !== "r") return rateByKey(event, client, targets);
-    addToStringout(client, { videos: inPlayOrder(targets) }, event.shiftKey);
+    const key = event.key.toLowerCase();
+    if (key === "t") setTaggedIds(new Set(targets.map(({ id }) => id)));
+    else if (key === "r") addToStringout(client, { videos: inPlayOrder(targets) }, event.shiftKey);
+    else return rateByKey(event, client, targets);
     return true;
   });
   const canAddAll =
@@ -183,7 +187,9 @@ export function Library() {
         )}
         {(filterCount > 0 || (isFiltered && hasRole(me, "editor"))) && (
           <div className="chips">
-            <Suspense fallback={null}>{filterCount > 0 && <Chips view={view} onChange={change} />}</Suspense>
+            <Suspense fallback={null}>
+              {filterCount > 0 && <Chips view={view} total={total} onChange={change} />}
+            </Suspense>
             <Suspense fallback={null}>
               <ViewActions view={view} videos={items} />
             </Suspense>
@@ -241,6 +247,11 @@ export function Library() {
             onClear={() => select(() => EMPTY_SELECTION)}
             onDelete={remove}
           />
+        </Suspense>
+      )}
+      {tagged.length > 0 && (
+        <Suspense fallback={<TypeAhead onClose={closeTags} />}>
+          <LabelDialog videos={tagged} onClose={closeTags} />
         </Suspense>
       )}
       {menu && (

@@ -3,16 +3,16 @@
 import { texts } from "../i18n/language";
 import { count, plural } from "../lib/format";
 
-const videos = (number: number) => count(number, "video");
+const items = (number: number) => count(number, "item");
 
 export const LIBRARY = texts("LIBRARY", {
-  skipped: (number: number) => `Skipped ${count(number, "video")} that you can no longer access.`,
+  skipped: (number: number) => `Skipped ${items(number)} that you can no longer access.`,
   title: "Library",
   /** The button that shows the sidebar on small screens. */
   browse: "Browse",
   waiting: "Awaiting your approval",
   failed: "Failed",
-  videos,
+  videos: items,
   loading: "Loading the library",
   search: "Search videos",
   /** The placeholder of the search field. */
@@ -36,23 +36,23 @@ export const LIBRARY = texts("LIBRARY", {
   grid: "Grid",
   list: "List",
   loadFailed: "Could not load the library",
-  noMatches: "No videos match your search and filters",
+  noMatches: "No items match your search and filters",
   noMatchesHint: "Try different search terms, or remove a filter.",
   filters: "Filters",
-  showAll: "Show all videos",
+  showAll: "Show all items",
   progress: "Progress",
   errorCode: (code: string) => `Error code: ${code}`,
   /** The nodes that receive, check or render the video; shown beside its status. */
   activeNodes: (nodes: readonly string[]) =>
     nodes.length > 2 ? `on ${count(nodes.length, "node")}` : `on ${nodes.join(" and ")}`,
-  moreFailed: "Could not load more videos.",
+  moreFailed: "Could not load more items.",
   tryAgain: "Try again",
   openComments: (number: number) => count(number, "open comment"),
   warnings: (number: number) => count(number, "warning"),
   select: (name: string) => `Select ${name}`,
-  deleted: (number: number, name: string) => `${plural(number, name, videos(number))} moved to the trash.`,
+  deleted: (number: number, name: string) => `${plural(number, name, items(number))} moved to the trash.`,
   deleteFailed: (number: number, name: string) =>
-    `Could not move ${plural(number, name, videos(number))} to the trash.`,
+    `Could not move ${plural(number, name, items(number))} to the trash.`,
   noFrames: "No frames yet",
   missingFrames: (number: number) => count(number, "missing", "missing"),
   results: "Results",

@@ -156,7 +156,7 @@ function DropZone({ isSmall }: { isSmall: boolean }) {
           {UPLOAD.choose}
         </span>
       </label>
-      <PickButton className="button button-quiet" isFolder onFolder={addFiles} />
+      <PickButton className="button" isFolder onFolder={addFiles} />
     </div>
   );
 }

@@ -160,6 +160,8 @@ export default {
     copies: "Gespeichert auf",
     site: (site) => `Standort ${site}`,
     storage: "Original",
+    noDownload:
+      "Dokumente haben keine Vorschau, und Sie dürfen in diesem Projekt keine Originale herunterladen. Wenden Sie sich an einen Manager des Projekts.",
     storageAway: "Dieser Speicher ist offline: Kein laufender Knoten kann darauf zugreifen.",
     fileMissing: (since) => `Das Original fehlt seit ${since}. Sie können das Video weiterhin abspielen.`,
     fileReplaced: (since) =>

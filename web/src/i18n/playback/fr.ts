@@ -161,6 +161,8 @@ export default {
     copies: "Stockée sur",
     site: (site) => `site ${site}`,
     storage: "Original",
+    noDownload:
+      "Les documents n’ont pas d’aperçu et vous n’êtes pas autorisé à télécharger les originaux de ce projet. Contactez l’un de ses gestionnaires.",
     storageAway: "Ce stockage est hors ligne : aucun nœud actif ne peut y accéder.",
     fileMissing: (since) =>
       `L’original est introuvable depuis le ${since}. Vous pouvez toujours lire la vidéo.`,

@@ -172,7 +172,7 @@ export function useActions(videos: readonly Video[], onDelete: (ids: readonly st
       icon: "link",
       run: () => setDialog("share"),
     }),
-    ...only<Action>(allowed.edit && analysed.some(({ video_codec }) => video_codec !== "none"), {
+    ...only<Action>(allowed.edit && videos.some(({ duration_frames }) => duration_frames !== null), {
       key: "stringout",
       name: MARKS.stringout,
       icon: "stringout",

@@ -17,6 +17,7 @@ import { ArchiveChip, VideoChip } from "../../ui/StateChip";
 import { OriginalLink } from "../downloads/OriginalLink";
 import { hasOriginal } from "../parts";
 import { deleteVideos } from "../trash/deleteVideos";
+import { FACTS } from "../video-info/factStrings";
 import Info from "../video-info/Info";
 
 interface DocumentPageProps {
@@ -50,6 +51,7 @@ export default function DocumentPage({ video, heading }: DocumentPageProps) {
         <p>
           <strong>{filename}</strong>
           <span className="hint numeric">{bytes(video.size_bytes)}</span>
+          {!can.originals && <span className="hint">{FACTS.noDownload}</span>}
         </p>
         {video.status !== "kept" && <VideoChip video={video} />}
         <ArchiveChip archive={video.archive} />

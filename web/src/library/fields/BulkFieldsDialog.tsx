@@ -11,7 +11,7 @@ import { notify } from "../../ui/notify";
 import { reportSkipped } from "../selection/skipped";
 import { LIBRARY } from "../strings";
 import { changeFields, useFields } from "./api";
-import { bulkChangeOf, commonFields } from "./change";
+import { bulkChangeOf, commonFields, duplicateName, type Row } from "./change";
 import { FIELDS as F } from "./strings";
 import { SuggestingInput } from "./SuggestingInput";
 
@@ -26,15 +26,25 @@ export default function BulkFieldsDialog({ videos: selected, onClose }: BulkFiel
   const [videos] = useState(selected);
   const [before] = useState(() => commonFields(videos));
   const [edits, setEdits] = useState<ReadonlyMap<string, string | null>>(new Map());
-  const [added, setAdded] = useState({ name: "", value: "" });
+  const [added, setAdded] = useState<readonly Row[]>([]);
   const known = useFields();
   const valuesOf = (name: string) => known.find((field) => field.name === name)?.values;
   const edit = (name: string, value: string | null) => setEdits((old) => new Map(old).set(name, value));
+  // There is always an empty row for one more field.
+  const newRows = added.some(({ name, value }) => !name && !value)
+    ? added
+    : [...added, { name: "", value: "" }];
+  const editNew = (index: number, part: Partial<Row>) =>
+    setAdded(newRows.map((row, at) => (at === index ? { ...row, ...part } : row)));
   const subject = (number: number) =>
     plural(videos.length, videos[0]?.filename ?? "", LIBRARY.videos(number));
   const submit = async () => {
-    const newField = added.value.trim() ? [[added.name.trim(), added.value] as const] : [];
-    const changes = bulkChangeOf(before, [...edits, ...newField]);
+    const duplicate = duplicateName(added);
+    if (duplicate) throw new Error(F.duplicate(duplicate));
+    const newFields = added
+      .filter(({ value }) => value.trim())
+      .map(({ name, value }) => [name.trim(), value] as const);
+    const changes = bulkChangeOf(before, [...edits, ...newFields]);
     if (Object.keys(changes).length === 0) return;
     const ids = videos.map(({ id }) => id);
     const skipped = await changeFields(ids, changes);
@@ -75,25 +85,28 @@ export default function BulkFieldsDialog({ videos: selected, onClose }: BulkFiel
             </fieldset>
           );
         })}
-        <fieldset aria-label={F.add}>
-          <SuggestingInput
-            aria-label={F.name}
-            suggestions={known.map(({ name }) => name).filter((name) => !before.has(name))}
-            placeholder={F.add}
-            value={added.name}
-            required={added.value !== ""}
-            autoCapitalize="off"
-            onChange={(event) => setAdded({ ...added, name: event.currentTarget.value.toLowerCase() })}
-          />
-          <SuggestingInput
-            aria-label={F.value}
-            suggestions={valuesOf(added.name)}
-            placeholder={F.value}
-            value={added.value}
-            required={added.name !== ""}
-            onChange={(event) => setAdded({ ...added, value: event.currentTarget.value })}
-          />
-        </fieldset>
+        {newRows.map((row, index) => (
+          // biome-ignore lint/suspicious/noArrayIndexKey: rows are only appended.
+          <fieldset key={index} aria-label={F.add}>
+            <SuggestingInput
+              aria-label={F.name}
+              suggestions={known.map(({ name }) => name).filter((name) => !before.has(name))}
+              placeholder={F.add}
+              value={row.name}
+              required={row.value !== ""}
+              autoCapitalize="off"
+              onChange={(event) => editNew(index, { name: event.currentTarget.value.toLowerCase() })}
+            />
+            <SuggestingInput
+              aria-label={F.value}
+              suggestions={valuesOf(row.name)}
+              placeholder={F.value}
+              value={row.value}
+              required={row.name !== ""}
+              onChange={(event) => editNew(index, { value: event.currentTarget.value })}
+            />
+          </fieldset>
+        ))}
       </div>
     </FormDialog>
   );

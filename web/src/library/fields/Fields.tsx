@@ -61,10 +61,10 @@ function Form({ video, fields, onClose }: { video: string; fields: Video["fields
   const [before] = useState(fields);
   const nextKey = useRef(0);
   const newRow = (name = "", value = "") => ({ key: nextKey.current++, name, value, isNew: name === "" });
-  const [rows, setRows] = useState(() => {
-    const saved = Object.entries(before).map(([name, value]) => newRow(name, value));
-    return saved.length > 0 ? saved : [newRow()];
-  });
+  const [rows, setRows] = useState(() => [
+    ...Object.entries(before).map(([name, value]) => newRow(name, value)),
+    newRow(),
+  ]);
   const addButton = useRef<HTMLButtonElement>(null);
   const edit = (key: number, part: Partial<Row>) =>
     setRows((all) => all.map((row) => (row.key === key ? { ...row, ...part } : row)));
@@ -85,7 +85,7 @@ function Form({ video, fields, onClose }: { video: string; fields: Video["fields
       {rows.map(({ key, name, value, isNew }) => (
         <fieldset key={key} aria-label={name || F.add}>
           <input
-            ref={isNew || key === 0 ? takeFocus : null}
+            ref={isNew ? takeFocus : null}
             className="text-field"
             aria-label={F.name}
             placeholder={F.name}

@@ -4,7 +4,7 @@ import { count } from "../../lib/format";
 import { texts } from "../../i18n/language";
 
 export const MOVE = texts("MOVE", {
-  title: (number: number, project: string) => `Move ${count(number, "video")} to ${project}?`,
+  title: (number: number, project: string) => `Move ${count(number, "item")} to ${project}?`,
   versions: "All versions of a video move together.",
   links: "These review links will no longer show the moved videos:",
   bins: "These bins will no longer contain the moved videos:",
@@ -12,7 +12,7 @@ export const MOVE = texts("MOVE", {
   undoHint: "If you move the videos back, they return to their bins and review links.",
   locked: (day: string) =>
     `Locked originals stay locked after the move. They can’t be deleted permanently until ${day}.`,
-  alreadyThere: (project: string) => `The selected videos are already in ${project}.`,
+  alreadyThere: (project: string) => `The selected items are already in ${project}.`,
   confirm: "Move",
   cancel: "Cancel",
 } as const);

@@ -21,10 +21,12 @@ import { RATING, ratingFilter } from "../rating/strings";
 
 interface ChipsProps {
   view: View;
+  /** The number of results. */
+  total: number;
   onChange: (part: Partial<View>) => void;
 }
 
-export default function Chips({ view, onChange }: ChipsProps) {
+export default function Chips({ view, total, onChange }: ChipsProps) {
   const { status, tags, bin, card, folder, rate, site, project, from, to } = view;
   const { camera, reel, shot, hdr, bits, review, waits_for, versions, original } = view;
   const me = useMe().data;
@@ -78,22 +80,27 @@ export default function Chips({ view, onChange }: ChipsProps) {
           <Icon name="cancel" />
         </button>
       ))}
-      {card && mayEdit && (
+      {card && mayEdit && (!folder || total > 0) && (
         <a className="button button-small" href={cardArchiveUrl(card, folder)} download>
           <Icon name="download" />
           {folder ? FOLDERS.download : F.downloadCard}
         </a>
       )}
       {/* A rule can't filter by a card's folder, rating, archive state, kind or field, so it would apply to other videos too. */}
-      {mayEdit && view.rating === null && !view.archived && !(card && folder) && !view.kind && view.fields.length === 0 && (
-        <Link className="button button-small button-quiet" to={ruleUrl(view)}>
-          {F.rule}
-        </Link>
-      )}
+      {mayEdit &&
+        view.rating === null &&
+        !view.archived &&
+        !(card && folder) &&
+        !view.kind &&
+        view.fields.length === 0 && (
+          <Link className="button button-small button-quiet" to={ruleUrl(view)}>
+            {F.rule}
+          </Link>
+        )}
       <button className="button button-small button-quiet" type="button" onClick={() => onChange(NO_FILTERS)}>
         {F.clear}
       </button>
-      {card && <CardSafety key={card} id={card} />}
+      {card && mayEdit && <CardSafety key={card} id={card} />}
     </>
   );
 }

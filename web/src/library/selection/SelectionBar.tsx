@@ -3,7 +3,6 @@
 import type { Video } from "../../api/types";
 import { useActions } from "../actions/useActions";
 import { SELECTION } from "./strings";
-import { usePlainKeys } from "../usePlainKeys";
 import { Toolbar } from "./Toolbar";
 
 interface SelectionBarProps {
@@ -19,11 +18,6 @@ interface SelectionBarProps {
 export default function SelectionBar(props: SelectionBarProps) {
   const { videos, total, isLoadingAll, onAll, onClear, onDelete } = props;
   const { actions, dialogs, isBusy } = useActions(videos, onDelete);
-  const openLabels = isLoadingAll ? undefined : actions.find(({ key }) => key === "labels")?.run;
-  usePlainKeys(({ key }) => {
-    if (key === "t") openLabels?.();
-    return key === "t";
-  });
   return (
     <Toolbar
       count={videos.length}

@@ -7,7 +7,7 @@ export const SELECTION = texts("SELECTION", {
   label: "Selection",
   selected: (number: number) => `${grouped(number)} selected`,
   selectAll: (number: number) => `Select all ${grouped(number)}`,
-  loading: "Loading all videos",
+  loading: "Loading all items",
   download: "Download",
   asArchive: "As a ZIP archive",
   /** Name of an archive. */
@@ -44,7 +44,7 @@ export const SELECTION = texts("SELECTION", {
   retryNone: "The selected videos have no failed jobs to retry.",
   project: "Move",
   moveLabel: "Move to another project",
-  moved: (number: number, project: string) => `${count(number, "video")} moved to ${project}.`,
+  moved: (number: number, project: string) => `${count(number, "item")} moved to ${project}.`,
   delete: "Delete",
   clear: "Clear selection",
   archiveLeftOut: (number: number) =>

@@ -4,7 +4,7 @@ import { texts } from "../../i18n/language";
 
 export const SIDEBAR = texts("SIDEBAR", {
   label: "Sidebar",
-  all: "All videos",
+  all: "All items",
   week: "Added this week",
   importTimeline: "Import timeline…",
   bins: "Bins",

@@ -3,10 +3,10 @@
 import { texts } from "../../i18n/language";
 import { count, grouped, plural } from "../../lib/format";
 
-const videos = (number: number) => count(number, "video");
+const items = (number: number) => count(number, "item");
 
 export const LABELS = texts("LABELS", {
-  title: (number: number, name: string) => `Edit tags and bins (${plural(number, name, videos(number))})`,
+  title: (number: number, name: string) => `Edit tags and bins (${plural(number, name, items(number))})`,
   tags: "Tags",
   bins: "Bins",
   noBins: "No bins yet.",
@@ -15,8 +15,8 @@ export const LABELS = texts("LABELS", {
   newBin: "New bin",
   some: (number: number, total: number) => `${grouped(number)} of ${grouped(total)}`,
   done: "Done",
-  tagAdded: (number: number, tag: string) => `Tag ${tag} added to ${videos(number)}.`,
-  tagRemoved: (number: number, tag: string) => `Tag ${tag} removed from ${videos(number)}.`,
-  binAdded: (number: number, bin: string) => `${videos(number)} added to ${bin}.`,
-  binRemoved: (number: number, bin: string) => `${videos(number)} removed from ${bin}.`,
+  tagAdded: (number: number, tag: string) => `Tag ${tag} added to ${items(number)}.`,
+  tagRemoved: (number: number, tag: string) => `Tag ${tag} removed from ${items(number)}.`,
+  binAdded: (number: number, bin: string) => `${items(number)} added to ${bin}.`,
+  binRemoved: (number: number, bin: string) => `${items(number)} removed from ${bin}.`,
 } as const);

@@ -15,6 +15,7 @@ import {
 import type { TrashedComment } from "../../api/types";
 import { bytes } from "../../lib/format";
 import { Link } from "../../lib/router";
+import { finishTrashing } from "../../lib/undoableDelete";
 import { ACCESS } from "../../access/strings";
 import { TRASH as T } from "./strings";
 import { COMMENTS } from "../../review/comments/strings";
@@ -37,19 +38,19 @@ const EXCERPT_LENGTH = 100;
 export default function Trash() {
   const videoQuery = useQuery({
     queryKey: ["trash"],
-    queryFn: ({ signal }) => listTrash(signal),
+    queryFn: ({ signal }) => finishTrashing().then(() => listTrash(signal)),
     staleTime: 0,
   });
   const commentQuery = useInfiniteQuery({
     queryKey: ["trash", "comments"],
-    queryFn: ({ pageParam, signal }) => listTrashedComments(pageParam, signal),
+    queryFn: ({ pageParam, signal }) => finishTrashing().then(() => listTrashedComments(pageParam, signal)),
     initialPageParam: null as string | null,
     getNextPageParam: (last) => last.next_cursor,
     staleTime: 0,
   });
   const subclipQuery = useQuery({
     queryKey: ["trash", "subclips"],
-    queryFn: ({ signal }) => listTrashedSubclips(signal),
+    queryFn: ({ signal }) => finishTrashing().then(() => listTrashedSubclips(signal)),
     staleTime: 0,
   });
   const subclips = subclipQuery.data?.items ?? [];
@@ -89,11 +90,14 @@ export default function Trash() {
     <div className="trash">
       <PageHeader title={ACCESS.trash} parent={{ name: SHELL.pages.library, to: "/" }} />
       <LoadFailed query={queries.find(({ error }) => error) ?? commentQuery} />
-      {queries.every(({ data }) => data) && videos?.length === 0 && items.length === 0 && (
-        <Notice icon="trash" title={T.empty}>
-          <p>{T.emptyHint}</p>
-        </Notice>
-      )}
+      {queries.every(({ data }) => data) &&
+        videoQuery.isFetchedAfterMount &&
+        videos?.length === 0 &&
+        items.length === 0 && (
+          <Notice icon="trash" title={T.empty}>
+            <p>{T.emptyHint}</p>
+          </Notice>
+        )}
       {items.length > 0 && (
         <TrashBar
           items={items}

@@ -23,6 +23,7 @@ export function moveToTrash(kind: "video" | "subclip", ids: readonly string[], o
       undo: SHELL.undo,
       failed: failed(ids.length),
       onUndo,
+      usesTrash: true,
     });
   else void loadChunk(() => import("./deleteAtOnce")).then((it) => it.deleteAtOnce(kind, ids, options));
   return isDeferred;

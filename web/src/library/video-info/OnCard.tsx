@@ -1,6 +1,7 @@
 // A video's place on its card, with the other parts and the sidecar files of the same recording.
 
 import { useQuery } from "@tanstack/react-query";
+import { useHasLevel } from "../../access/projectRole";
 import type { CardFile, Video } from "../../api/types";
 import { OriginalLink } from "../downloads/OriginalLink";
 import { PathLink } from "../folders/PathLink";
@@ -16,6 +17,7 @@ export function OnCard({ video, place }: { video: Video; place: Video["cards"][n
     queryKey: ["card", place.card],
     queryFn: ({ signal }) => fetchCard(place.card, signal),
   });
+  const canUpload = useHasLevel(video.project, "editor");
   const recording = data?.recordings.find(({ parts }) => parts.some(({ path }) => path === place.path));
   const parts = recording?.parts ?? [];
   // The video's own files are listed with its facts.
@@ -24,11 +26,9 @@ export function OnCard({ video, place }: { video: Video; place: Video["cards"][n
   const index = parts.findIndex(({ path }) => path === place.path);
   return (
     <div className="on-card">
-      <Link to={`/?card=${encodeURIComponent(place.card)}`}>{place.name}</Link>{" "}
-      <span className="hint">
-        <PathLink card={place.card} path={place.path} />
-      </span>
-      <CardSafety id={place.card} />
+      <Link to={`/?card=${encodeURIComponent(place.card)}`}>{place.name}</Link>/
+      <PathLink card={place.card} path={place.path} />
+      {canUpload && <CardSafety id={place.card} />}
       {!parts.every(isOwn) && (
         <div>
           {CARD.part(index + 1, parts.length)}

@@ -29,6 +29,8 @@ export const FACTS = texts("FACTS", {
   copies: "Stored on",
   site: (site: string) => `site ${site}`,
   storage: "Original",
+  noDownload:
+    "Documents have no preview, and you don’t have permission to download originals in this project. Ask one of its managers.",
   storageAway: "This storage is offline. None of the available nodes can access it.",
   fileMissing: (since: string) =>
     `The original has been missing since ${since}. You can still play the video.`,

@@ -43,7 +43,7 @@ export function Tags({ video, q }: { video: Video; q: string }) {
       </Suspense>
     );
   const { tags, proxy_status: status } = video;
-  const shown = tags.length > TAGS_MAX ? [...tags.slice(0, 2), `+${tags.length - 2}`] : tags;
+  const shown = tags.length > TAGS_MAX ? tags.slice(0, 2) : tags;
   return (
     <>
       {status && (
@@ -63,6 +63,11 @@ export function Tags({ video, q }: { video: Video; q: string }) {
           {tag}
         </span>
       ))}
+      {shown.length < tags.length && (
+        <span className="mark-tag mark-more" title={tags.join(", ")}>
+          +{tags.length - shown.length}
+        </span>
+      )}
     </>
   );
 }

@@ -131,7 +131,7 @@ function SecondLine({ video, project }: SecondLineProps) {
   const text = facts.filter(Boolean).join(" · ");
   return (
     <span className="marks">
-      {text && <span className="mark">{text}</span>}
+      {text && <span className="mark-text">{text}</span>}
       <Counts video={video} />
       <Tags video={video} q="" />
     </span>

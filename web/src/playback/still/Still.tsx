@@ -9,8 +9,10 @@ import { loadStills } from "../../library/video-list/Poster";
 import { NoteDrawings } from "../../review/drawings/CommentDrawings";
 import { CompareBar, useCompareView } from "../../review/versions/CompareBar";
 import { COMPARE, VERSIONS } from "../../review/versions/strings";
+import { Icon } from "../../ui/Icon";
 import { useFullscreen, useKeys } from "../player/hooks";
 import type { PlayerHandle } from "../player/Player";
+import { MARKS } from "../strings";
 import { copyLink } from "../video-page/copyLink";
 import type { Place } from "../video-page/deepLink";
 import { useAddress } from "../video-page/useAddress";
@@ -56,6 +58,7 @@ export default function Still({ handle, video, image, editor, onOpen }: StillPro
     else if (action.kind === "fullscreen") fullscreen.toggle();
     else if (action.kind === "look") setAppliesLut(!appliesLut);
     else if (action.kind === "link") void copyLink(video.id, null);
+    else if (action.kind === "stringout") editor.addToStringout?.(null, action.choose);
     else if (action.kind === "marker") {
       if (fullscreen.on) fullscreen.toggle();
       editor.write("comments");
@@ -98,7 +101,19 @@ export default function Still({ handle, video, image, editor, onOpen }: StillPro
         }
         lut={lookOf(video) ? { on: appliesLut, toggle: () => setAppliesLut(!appliesLut) } : null}
         fullscreen={fullscreen}
-      />
+      >
+        {editor.addToStringout && (
+          <button
+            className="control"
+            type="button"
+            aria-label={MARKS.stringout}
+            title={`${MARKS.stringout} (R)`}
+            onClick={() => editor.addToStringout?.(null, true)}
+          >
+            <Icon name="stringout" />
+          </button>
+        )}
+      </StillControls>
     </section>
   );
 }

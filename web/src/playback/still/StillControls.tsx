@@ -29,6 +29,7 @@ interface StillControlsProps {
   drawings: Switch | null;
   lut: Switch | null;
   fullscreen: Switch;
+  children?: ReactNode;
 }
 
 export function StillControls({
@@ -39,6 +40,7 @@ export function StillControls({
   drawings,
   lut,
   fullscreen,
+  children,
 }: StillControlsProps) {
   const isZoomed = zoom.size !== null;
   // Thumbnails have even sizes, so one missing pixel isn't a reduction.
@@ -51,6 +53,7 @@ export function StillControls({
       <span className="hint" role="status">
         {isZoomed && isReduced && words.reduced(image.width, image.height)}
       </span>
+      {children}
       {drawings && (
         <Toggle label={words.drawings} {...drawings}>
           <Icon name="eye" />

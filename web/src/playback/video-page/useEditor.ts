@@ -89,7 +89,7 @@ export interface Editor {
   saveClip: (range: Range, options: ClipOptions) => Promise<string | null>;
   /** The subclip that was just saved. Saving clears the marks, so it stands in for them until they change. */
   saved: Clip | undefined;
-  /** Adds a range, or else `saved`, or else the whole video. `null` if the user can't, or if this is an audio file. */
+  /** Adds a range, or else `saved`, or else the whole video. `null` if the user can't. */
   addToStringout: ((range: Range | null, choose: boolean) => void) | null;
   exportButton: RefObject<HTMLButtonElement | null>;
 }
@@ -224,13 +224,12 @@ export function useEditor(video: Video): Editor {
       }
     },
     saved,
-    addToStringout:
-      can.edit && video.video_codec !== "none"
-        ? (range, choose) => {
-            const subclip = saved && !range && { clips: [{ id: saved.id, project: video.project }] };
-            addToStringout(client, subclip || { videos: [video], range }, choose);
-          }
-        : null,
+    addToStringout: can.edit
+      ? (range, choose) => {
+          const subclip = saved && !range && { clips: [{ id: saved.id, project: video.project }] };
+          addToStringout(client, subclip || { videos: [video], range }, choose);
+        }
+      : null,
     exportButton,
   };
 }

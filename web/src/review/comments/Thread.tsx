@@ -84,6 +84,7 @@ export function Thread(props: ThreadProps) {
   };
   const remove = () =>
     deleteWithUndo({
+      usesTrash: true,
       ids: [id],
       send: async (_id, keepalive) => {
         await deleteMarker(id, keepalive);
@@ -231,6 +232,7 @@ export function Thread(props: ThreadProps) {
                       label={M.delete(comment.text)}
                       onPress={() =>
                         deleteWithUndo({
+                          usesTrash: true,
                           ids: [comment.id],
                           send: deleteComment,
                           text: M.replyDeleted,
