@@ -107,50 +107,48 @@ test(
   },
 );
 
-test("the web UI uses the nearest node until its site fails, which the Nodes page shows", async ({
-  page,
-  cluster,
-  node,
-  api,
-  errors,
-}) => {
-  errors.allow(/net::ERR_/);
-  const south = cluster.node("south-1");
-  // All nodes are on this machine, so the distance to the page's node is simulated.
-  await page.route(`${node.url}/api/v1/ping`, async (route) => {
-    await new Promise((resolve) => setTimeout(resolve, 600));
-    await route.fallback();
-  });
-  const atSouth = [];
-  page.on("response", (response) => {
-    if (response.ok() && response.url().startsWith(south.url))
-      atSouth.push(`${response.request().method()} ${response.url()}`);
-  });
-  const file = await makeVideo(`${cluster.folder}/take.mov`, SHORT);
-  await poll(async () => (await api.list("/nodes")).map(({ state }) => state)).toEqual(["up", "up", "up"]);
+test(
+  "the web UI uses the nearest node until its site fails, which the Nodes page shows",
+  { tag: "@long" },
+  async ({ page, cluster, node, api, errors }) => {
+    errors.allow(/net::ERR_/);
+    const south = cluster.node("south-1");
+    // All nodes are on this machine, so the distance to the page's node is simulated.
+    await page.route(`${node.url}/api/v1/ping`, async (route) => {
+      await new Promise((resolve) => setTimeout(resolve, 600));
+      await route.fallback();
+    });
+    const atSouth = [];
+    page.on("response", (response) => {
+      if (response.ok() && response.url().startsWith(south.url))
+        atSouth.push(`${response.request().method()} ${response.url()}`);
+    });
+    const file = await makeVideo(`${cluster.folder}/take.mov`, SHORT);
+    await poll(async () => (await api.list("/nodes")).map(({ state }) => state)).toEqual(["up", "up", "up"]);
 
-  await page.goto("/upload");
-  await expectText(page, "Uploading to south-1 at south");
-  await page.getByTestId("file-picker").setInputFiles(file);
-  const row = page.locator(".upload-row[data-phase=done]");
-  await expect(row).toContainText(/Stored on .*south-1/);
-  expect(atSouth).toContainEqual(expect.stringMatching(/^PATCH .*\/uploads\//));
-  const video = await api.waitForVideo(await row.getAttribute("data-video"));
-  await new Client(south.url).waitForVideo(video.id);
-  await row.getByTestId("open-video").click();
-  await playable(page);
-  expect(atSouth).toContainEqual(expect.stringMatching(/^GET .*\.m4s$/));
+    await page.goto("/upload");
+    await expectText(page, "Uploading to south-1 at south");
+    await page.getByTestId("file-picker").setInputFiles(file);
+    const row = page.locator(".upload-row[data-phase=done]");
+    await expect(row).toContainText(/Stored on .*south-1/);
+    expect(atSouth).toContainEqual(expect.stringMatching(/^PATCH .*\/uploads\//));
+    const video = await api.waitForVideo(await row.getAttribute("data-video"));
+    await new Client(south.url).waitForVideo(video.id);
+    await row.getByTestId("open-video").click();
+    await playable(page);
+    expect(atSouth).toContainEqual(expect.stringMatching(/^GET .*\.m4s$/));
 
-  const sites = page.getByRole("region", { name: "Sites", exact: true });
-  await navigate(page, "/nodes");
-  await expect(sites.getByRole("row", { name: /^north/ })).toContainText("This site");
-  await expect(sites.getByRole("row", { name: /^south/ })).toContainText(/Connected.*\d ms.*Unlimited/);
+    const sites = page.getByRole("region", { name: "Sites", exact: true });
+    await navigate(page, "/nodes");
+    await expect(sites.getByRole("row", { name: /^north/ })).toContainText("This site");
+    await expect(sites.getByRole("row", { name: /^south/ })).toContainText(/Connected.*\d ms.*Unlimited/);
 
-  await south.kill();
-  await expect(sites.getByRole("row", { name: /^south/ })).toContainText("Unreachable");
-  await expect(banner(page)).toHaveText(/^No connection to south.* You can keep working\.$/);
-  await page.setViewportSize({ width: 360, height: 800 });
-  await expectAccessible(page);
-  await openVideo(page, video);
-  await pollVideo(page, "duration").toBeGreaterThan(0);
-});
+    await south.kill();
+    await expect(sites.getByRole("row", { name: /^south/ })).toContainText("Unreachable");
+    await expect(banner(page)).toHaveText(/^No connection to south.* You can keep working\.$/);
+    await page.setViewportSize({ width: 360, height: 800 });
+    await expectAccessible(page);
+    await openVideo(page, video);
+    await pollVideo(page, "duration").toBeGreaterThan(0);
+  },
+);

@@ -61,7 +61,7 @@ test.describe("a video that is still rendering", () => {
     return { id };
   }
 
-  test("shows any frame, and takes a comment there", async ({ page, node, api }) => {
+  test("shows any frame, and takes a comment there", { tag: "@long" }, async ({ page, node, api }) => {
     const video = await uploadLongVideo(node, api);
     const segments = watchSegments(page);
 

@@ -289,7 +289,7 @@ test(
   },
 );
 
-test("prints comments with their frames and drawings", async ({ page, api, videos }) => {
+test("prints comments with their frames and drawings", { tag: "@long" }, async ({ page, api, videos }) => {
   const { id } = videos.main;
   const arrow = {
     shape: "arrow",

@@ -103,7 +103,7 @@ test(
   },
 );
 
-test("an animated GIF plays", async ({ page, node, api }) => {
+test("an animated GIF plays", { tag: "@long" }, async ({ page, node, api }) => {
   const gif = await api.waitForVideo(await api.upload(await makeGif(`${node.folder}/loop.gif`)));
   await openVideo(page, gif);
   await button(page, "Play").first().click();

@@ -1,20 +1,19 @@
 // Runs pool workers as a render farm does: unprivileged, with an empty environment, without the origin, and with one
 // host name. Stops, kills, suspends and pauses them while they render, and checks every frame.
 //
-//   node tests/system/pools.mjs PROGRAM
+//   node tests/system/long/cluster/pools.mjs PROGRAM
 //
 // @root
 // @setup test
-// @seconds 70
 
 import assert from "node:assert/strict";
 import { chmodSync, readdirSync } from "node:fs";
-import { readArguments } from "../support/arguments.mjs";
-import { FarmCluster, isPiece } from "../support/farm/cluster.mjs";
-import { enterNamespaces, HOST_NAME } from "../support/farm/namespaces.mjs";
-import { NOBODY, PoolWorker, processes, runAsNobody, signalAll } from "../support/farm/workers.mjs";
-import { stop, temporaryFolder } from "../support/process.mjs";
-import { until } from "../support/wait.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { FarmCluster, isPiece } from "../../../support/farm/cluster.mjs";
+import { enterNamespaces, HOST_NAME } from "../../../support/farm/namespaces.mjs";
+import { NOBODY, PoolWorker, processes, runAsNobody, signalAll } from "../../../support/farm/workers.mjs";
+import { stop, temporaryFolder } from "../../../support/process.mjs";
+import { until } from "../../../support/wait.mjs";
 
 const REJECTED = 5;
 

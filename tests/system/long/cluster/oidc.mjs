@@ -1,7 +1,7 @@
 // People sign in with the directory of their company: a certified OpenID Connect provider, a real browser, TLS, and two
 // host names.
 //
-//     node tests/system/oidc.mjs target/debug/reelmesh
+//     node tests/system/long/cluster/oidc.mjs target/debug/reelmesh
 //
 // @setup test
 
@@ -10,15 +10,15 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:https";
 import { join, resolve } from "node:path";
-import { isOk } from "../support/api.mjs";
-import { readArguments } from "../support/arguments.mjs";
-import { TestNode } from "../support/node.mjs";
-import { installPackages } from "../support/packages.mjs";
-import { freePort, run } from "../support/process.mjs";
-import { createSignedCertificate, startNginx } from "../support/proxy.mjs";
-import { until } from "../support/wait.mjs";
-import { openBrowser } from "../../web/e2e/support/browser.mjs";
-import { choosePassword } from "../../web/e2e/support/page.mjs";
+import { isOk } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { installPackages } from "../../../support/packages.mjs";
+import { freePort, run } from "../../../support/process.mjs";
+import { createSignedCertificate, startNginx } from "../../../support/proxy.mjs";
+import { until } from "../../../support/wait.mjs";
+import { openBrowser } from "../../../../web/e2e/support/browser.mjs";
+import { choosePassword } from "../../../../web/e2e/support/page.mjs";
 
 const [, program = "target/debug/reelmesh"] = readArguments("oidc.mjs [PROGRAM]", {});
 const PASSWORD = "correct horse battery";

@@ -1,10 +1,9 @@
 // Archives originals to a SeaweedFS bucket, a folder and a cold folder through the CLI, and uses, restores, repairs,
 // deletes and imports them.
 //
-//   node tests/system/archive.mjs PROGRAM
+//   node tests/system/long/cluster/archive.mjs PROGRAM
 //
 // @setup test seaweedfs rclone ascmhl
-// @seconds 80
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -19,27 +18,27 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { readArguments } from "../support/arguments.mjs";
-import { FarmCluster, ONE_RENDITION } from "../support/farm/cluster.mjs";
-import { assertExactFrames, assertFrames, makeNumberedVideo } from "../support/farm/frames.mjs";
-import { blobPath, freeBox, sha256, writeInFolder } from "../support/files.mjs";
-import { failsWith, jsonLines, run, temporaryFolder } from "../support/process.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { FarmCluster, ONE_RENDITION } from "../../../support/farm/cluster.mjs";
+import { assertExactFrames, assertFrames, makeNumberedVideo } from "../../../support/farm/frames.mjs";
+import { blobPath, freeBox, sha256, writeInFolder } from "../../../support/files.mjs";
+import { failsWith, jsonLines, run, temporaryFolder } from "../../../support/process.mjs";
 import {
   bucketSection,
   folderSection,
   startCountingProxy,
   startSeaweed,
   waitForArchives,
-} from "../support/storage/archives.mjs";
-import { Steps } from "../support/storage/steps.mjs";
-import { until, untilPasses } from "../support/wait.mjs";
+} from "../../../support/storage/archives.mjs";
+import { Steps } from "../../../support/storage/steps.mjs";
+import { until, untilPasses } from "../../../support/wait.mjs";
 
 const [, program] = readArguments("archive.mjs PROGRAM");
 const USAGE = 2;
 const MIB = 1 << 20;
 /** Ends a hung command, so that the other steps still run. */
 const COMMAND_LIMIT_MS = 90_000;
-const PYTHON = join(import.meta.dirname, "../../target/ascmhl/bin/python");
+const PYTHON = join(import.meta.dirname, "../../../../target/ascmhl/bin/python");
 /** The code of `ascmhl-debug verify`, without the online update check of its launcher. */
 const ASCMHL_VERIFY = "from ascmhl.commands import verify; verify()";
 const COMMENT = "Boom in shot";

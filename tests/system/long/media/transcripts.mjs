@@ -1,21 +1,20 @@
 // Tests transcripts with the real engine: setup, recognition, search, corrections, subtitle files and export.
 //
-//   node tests/system/transcripts.mjs PROGRAM
+//   node tests/system/long/media/transcripts.mjs PROGRAM
 //
 // WHISPER is the path of another `whisper-cli`. conda-forge's needs about a minute for the one sentence.
 //
 // @setup whisper
-// @seconds 100
 
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { fetchJson } from "../support/api.mjs";
-import { readArguments } from "../support/arguments.mjs";
-import { TestNode } from "../support/node.mjs";
-import { failsWith, jsonLines, run, temporaryFolder } from "../support/process.mjs";
-import { setUpSpeech, useEngine } from "../support/speech.mjs";
-import { until } from "../support/wait.mjs";
+import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { TestNode } from "../../../support/node.mjs";
+import { failsWith, jsonLines, run, temporaryFolder } from "../../../support/process.mjs";
+import { setUpSpeech, useEngine } from "../../../support/speech.mjs";
+import { until } from "../../../support/wait.mjs";
 
 const [, program] = readArguments("transcripts.mjs PROGRAM");
 const USAGE = 2;
@@ -29,7 +28,7 @@ await run("ffmpeg", [
   ...["-af", `adelay=${SILENCE_MS},apad`, "-ar", "48000", "-pix_fmt", "yuv420p", interview],
 ]);
 
-useEngine(process.env.WHISPER ?? join(import.meta.dirname, "../../target/tools/bin/whisper-cli"));
+useEngine(process.env.WHISPER ?? join(import.meta.dirname, "../../../../target/tools/bin/whisper-cli"));
 const node = await TestNode.create(program, "transcripts");
 await node.start();
 const cli = async (...words) => (await run(node.program, [...words, "--to", node.url])).stdout;
