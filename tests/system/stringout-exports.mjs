@@ -41,14 +41,18 @@ for (const [index, [name, rate, timecode]] of SOURCES.entries()) {
   const options = `-v error -f lavfi -i testsrc2=s=${64 + 16 * index}x48:r=${rate},trim=end_frame=90 ${audio}-timecode`;
   await run("ffmpeg", [...options.split(" "), timecode, "-preset", "ultrafast", file(name)]);
 }
-await run(program, ["upload", ...SOURCES.map(([name]) => file(name)), "--to", node.url]);
+const OTHERS = ["photo.jpg", "room.wav"];
+await run("ffmpeg", [..."-v error -f lavfi -i testsrc2=s=64x48 -frames:v 1".split(" "), file("photo.jpg")]);
+await run("ffmpeg", [..."-v error -f lavfi -i sine=d=2:r=48000".split(" "), file("room.wav")]);
+await run(program, ["upload", ...SOURCES.map(([name]) => file(name)), ...OTHERS.map(file), "--to", node.url]);
 let videos = [];
 await until(
   "all videos are analysed",
   async () => {
     const { items } = await fetchJson(`${node.url}/api/v1/videos`);
     videos = SOURCES.map(([name]) => items.find((video) => video.filename === name));
-    return videos.every((video) => video?.duration_frames);
+    const others = items.filter(({ kind }) => kind === "still" || kind === "audio");
+    return others.length === OTHERS.length && videos.every((video) => video?.duration_frames);
   },
   120,
   250,
@@ -104,4 +108,9 @@ for (const format of FORMATS) {
   }
 }
 console.log("ok: every export is imported again");
+
+writeFileSync(file("stringout.json"), JSON.stringify(cli("stringouts", "create", "Others", ...OTHERS)));
+for (const format of FORMATS)
+  writeFileSync(file(`export.${format}`), cli("stringouts", "export", "Others", "--format", format).document);
+execFileSync("target/otio/bin/python", ["tests/support/python/stringout_stills.py", node.folder], { stdio: "inherit" });
 await node.remove();

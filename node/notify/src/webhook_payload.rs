@@ -14,6 +14,8 @@ use base64::engine::general_purpose::STANDARD;
 use std::borrow::Cow;
 
 use catalog::Catalog;
+use catalog::access::caller::AuthorId;
+use catalog::editing::stringout::Stringout;
 use catalog::legacy::wording::reword;
 use catalog::notify::event::{Event, EventDetail};
 use catalog::playback::Secret;
@@ -83,6 +85,17 @@ struct Data<'a> {
     /// Title of the review link, or name of the string-out.
     #[serde(skip_serializing_if = "Option::is_none")]
     title: Option<&'a str>,
+    /// Link to the string-out, if `http.public_url` is set.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stringout_url: Option<String>,
+}
+
+impl<'a> Data<'a> {
+    fn set_stringout(&mut self, id: StringoutId, title: &'a str, page: Option<&str>) {
+        self.stringout = Some(id);
+        self.title = Some(title);
+        self.stringout_url = page.map(|page| format!("{page}/stringouts/{id}"));
+    }
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -153,6 +166,9 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
             data.frame_number =
                 (first.zip(data.frame)).map(|(first, frame)| first.saturating_add_unsigned(frame));
             data.text = Some(text.into());
+            if let Some(stringout) = commented_stringout(catalog, event.project, *marker) {
+                data.set_stringout(stringout.id, &stringout.name, page);
+            }
         }
         EventDetail::Alert { alert, .. } => (data.project, data.alert) = (None, Some(&**alert)),
         EventDetail::ApprovalSet { decision } => data.approval = Some(*decision),
@@ -161,9 +177,8 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
             decision,
         } => {
             data.approval = Some(*decision);
-            data.stringout = Some(*stringout);
-            data.title = Some(&event.subject);
-            data.url = page.map(|page| format!("{page}/stringouts/{stringout}"));
+            data.set_stringout(*stringout, &event.subject, page);
+            data.url.clone_from(&data.stringout_url);
         }
         EventDetail::ShareOpened { share } => {
             data.share = Some(*share);
@@ -171,6 +186,22 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
         }
     }
     data
+}
+
+/// The string-out on which a guest started a thread, if their link still shows that frame.
+fn commented_stringout(catalog: &Catalog, project: ProjectId, id: MarkerId) -> Option<&Stringout> {
+    let thread = catalog.marker(id)?;
+    let Some(AuthorId::Guest(guest)) = thread.by else {
+        return None;
+    };
+    let link = catalog
+        .shares()
+        .find(|it| it.project == project && catalog.visit(it.id, guest).is_some())?;
+    let ids = link.options.stringouts.iter();
+    ids.filter_map(|id| catalog.stringout(*id)).find(|it| {
+        let timeline = catalog.timeline_of(it);
+        timeline.locate(thread.video, thread.frames).is_some()
+    })
 }
 
 /// Formats a one-line Slack message. User input is escaped, so that it cannot create mentions or

@@ -155,6 +155,7 @@ for (const device of ["mouse", "keyboard @long"])
       await navigate(page, "/inbox");
       await page.getByRole("link", { name: /Use this one.*01:00:00:12/ }).click();
       await expect(page.locator(".comments [aria-current=true]")).toContainText("Use this one");
+      await expect(page).toHaveURL(/\?frame=12$/);
       await expectText(page.getByRole("banner"), "Shared");
       await button(page, "Share").click();
       await expect(button(page.getByRole("region", { name: "Active links" }), /^Copy/)).toBeVisible();
@@ -249,10 +250,18 @@ test("holds a still, and plays an audio file over black", async ({ page, node, a
     await makeRecording(path("voice.wav"), makeSpeech(path("voice.raw"), 1, 1), 5),
   );
   for (const video of [still, voice]) await api.waitForVideo(video);
-  const { id } = await api.post("/stringouts", {
-    name: "Titles",
-    items: [{ video: still }, { video: voice }],
-  });
+  await page.goto(`/videos/${still}`);
+  await expect(button(page, "Add to string-out")).toBeVisible();
+  await press(page, "r");
+  const dialog = page.getByRole("dialog", { name: "Add to string-out" });
+  await dialog.getByRole("textbox", { name: "Name" }).fill("Titles");
+  await button(dialog, "Add").click();
+  await expect(dialog).toBeHidden();
+  const [{ id }] = await api.list("/stringouts");
+  await page.goto(`/videos/${voice}`);
+  await button(page, "Add to string-out").click();
+  await button(dialog, "Add").click();
+  await poll(() => api.list(`/stringouts/${id}`)).toHaveLength(2);
   const isBlack = poll(() =>
     page.locator(".stringout-screen canvas").evaluate((canvas: HTMLCanvasElement) => {
       const { data } = canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height);
@@ -380,40 +389,38 @@ test.describe("in a project whose editors can't share", () => {
 test.describe("on a phone", () => {
   test.use({ ...PHONE, seed: "team" });
 
-  test("an editor reorders 2,000 items by touch, and a reviewer only sees it", async ({
-    page,
-    newPage,
-    node,
-    api,
-    videos,
-  }) => {
-    const items = Array.from({ length: 2000 }, (_, index) => ({
-      video: videos.main.id,
-      name: `Take ${index + 1}`,
-    }));
-    const { id } = await api.post("/stringouts", { name: "Dailies", items });
-    const reviewer = await newPage({ session: node.seed.sessions.kim });
-    await reviewer.goto("/stringouts");
-    await expectText(reviewer, "2,000 items");
-    await expectAccessible(reviewer);
-    await reviewer.getByRole("link", { name: "Dailies" }).tap();
-    await expect(rows(reviewer).first()).toContainText("Take 1");
-    await expect(button(reviewer, /^(Share|More actions|Remove|Trim|Move)/)).toHaveCount(0);
+  test(
+    "an editor reorders 2,000 items by touch, and a reviewer only sees it",
+    { tag: "@long" },
+    async ({ page, newPage, node, api, videos }) => {
+      const items = Array.from({ length: 2000 }, (_, index) => ({
+        video: videos.main.id,
+        name: `Take ${index + 1}`,
+      }));
+      const { id } = await api.post("/stringouts", { name: "Dailies", items });
+      const reviewer = await newPage({ session: node.seed.sessions.kim });
+      await reviewer.goto("/stringouts");
+      await expectText(reviewer, "2,000 items");
+      await expectAccessible(reviewer);
+      await reviewer.getByRole("link", { name: "Dailies" }).tap();
+      await expect(rows(reviewer).first()).toContainText("Take 1");
+      await expect(button(reviewer, /^(Share|More actions|Remove|Trim|Move)/)).toHaveCount(0);
 
-    await page.goto(`/stringouts/${id}`);
-    const { x, y, height } = await page.locator(".stringout-grip").first().boundingBox();
-    const session = await page.context().newCDPSession(page);
-    const touch = (type: string, ...offsets: number[]) =>
-      session.send("Input.dispatchTouchEvent", {
-        type,
-        touchPoints: offsets.map((rows) => ({ x: x + 20, y: y + rows * height })),
-      });
-    await touch("touchStart", 0.5);
-    await touch("touchMove", 2);
-    await touch("touchEnd");
-    await expect(rows(reviewer).first()).toContainText("Take 2");
-    await press(page, "End");
-    await expect(rows(page).last()).toContainText("Take 2000");
-    expect(await rows(page).count()).toBeLessThan(40);
-  });
+      await page.goto(`/stringouts/${id}`);
+      const { x, y, height } = await page.locator(".stringout-grip").first().boundingBox();
+      const session = await page.context().newCDPSession(page);
+      const touch = (type: string, ...offsets: number[]) =>
+        session.send("Input.dispatchTouchEvent", {
+          type,
+          touchPoints: offsets.map((rows) => ({ x: x + 20, y: y + rows * height })),
+        });
+      await touch("touchStart", 0.5);
+      await touch("touchMove", 2);
+      await touch("touchEnd");
+      await expect(rows(reviewer).first()).toContainText("Take 2");
+      await press(page, "End");
+      await expect(rows(page).last()).toContainText("Take 2000");
+      expect(await rows(page).count()).toBeLessThan(40);
+    },
+  );
 });

@@ -1,6 +1,7 @@
 import { expect, it } from "vitest";
 import { QueryClient } from "@tanstack/react-query";
-import { removed, replaced, withPosted } from "./events";
+import { NO_FILTER } from "../library/search/filter";
+import { removed, replaced, withPosted, withVideo } from "./events";
 import { applyEvents } from "./stream";
 import type { Marker, Node, Pool, Video } from "./types";
 
@@ -37,13 +38,14 @@ it("updates a video in lists and in its own query", () => {
   expect(client.getQueryData<ReturnType<typeof pages>>(all)?.pages[0]?.items).toEqual([]);
 });
 
-it("keeps an older version in search results, but not in the library", () => {
-  const client = new QueryClient();
-  const keys = ["boat", ""].map((q) => ["videos", { q, sort: "-created_at" }]);
-  for (const key of keys) client.setQueryData(key, pages([item("a")]));
-  applyEvents(client).video({ ...item("a"), version: 1, versions: 2, rating: 4 });
-  const lists = keys.map((key) => client.getQueryData<ReturnType<typeof pages>>(key)?.pages[0]?.items);
-  expect(lists).toMatchObject([[{ rating: 4 }], []]);
+it("updates a listed older version, and refetches if another version may take its place", () => {
+  const older = { ...item("a"), version: 1, versions: 2, tags: ["best"] };
+  const after = (video: Video) => withVideo(pages([older]), { ...NO_FILTER, tags: ["best"] }, video);
+  expect(after({ ...older, rating: 4 })?.pages[0]?.items).toMatchObject([{ rating: 4 }]);
+  expect(after({ ...older, id: "b", version: 2, tags: [] })?.pages[0]?.items).toEqual([older]);
+  expect(after({ ...older, id: "b", version: 2 })).toBeNull();
+  expect(after({ ...older, versions: 3 })).toBeNull();
+  expect(after({ ...older, tags: [] })).toBeNull();
 });
 
 it("drops a file from lists when it becomes a part of a spanned recording", () => {

@@ -44,6 +44,9 @@ export function withVideo(
   const { sort } = filter;
   const old = data.pages.flatMap((page) => page.items).find(({ id }) => id === video.id);
   const isMatch = matches(video, filter, bins, old !== undefined);
+  // Only the API knows which version of a stack is the newest match.
+  const isRestacked = old?.version !== video.version || old?.versions !== video.versions;
+  if (video.versions > 1 && !filter.versions && (isMatch ? isRestacked : old)) return null;
   if (old && !isMatch) return removed(data, video.id);
   if (!isMatch) return data;
   if (old) {

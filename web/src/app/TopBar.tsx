@@ -12,6 +12,7 @@ import { ConnectionNote } from "./Connection";
 import { lazyOverlay } from "./lazyPage";
 import { mainPages } from "./mainPages";
 import { PageBarSlot } from "./pageBar";
+import { LIBRARY } from "../library/strings";
 import { SHELL } from "./strings";
 import { useMedia } from "../lib/hooks";
 import { AfterPoster } from "../lib/posterPainted";
@@ -48,7 +49,7 @@ export function TopBar({ path, onPalette }: { path: string; onPalette: () => voi
           onClick={onPalette}
         >
           <Icon name={path === "/" ? "command" : "search"} />
-          <span>{paletteName}</span>
+          <span>{path === "/" ? SHELL.commands : LIBRARY.searchShort}</span>
           <kbd aria-hidden="true">{SHELL.searchKey}</kbd>
         </button>
         <UploadButton isPrimary={path === "/"} />
@@ -162,7 +163,11 @@ function Account({ onPalette }: { onPalette: () => void }) {
         onClick={() => setOpen(!isOpen)}
       >
         <Avatar name={name} />
-        {name && <span className="topbar-name">{name}</span>}
+        {name && (
+          <span className="topbar-name" title={name}>
+            {name}
+          </span>
+        )}
       </button>
       {isOpen !== undefined && (
         <Suspense fallback={null}>

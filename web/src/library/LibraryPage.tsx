@@ -160,7 +160,7 @@ export function Library() {
           <h1 ref={heading} tabIndex={-1}>
             <span className="library-title">{title}</span>
             <span className="library-count numeric" role="status">
-              {videos.data && (total > 0 || isFiltered) ? LIBRARY.videos(total) : ""}
+              {videos.data && (total > 0 || isFiltered) ? LIBRARY.items(total) : ""}
             </span>
           </h1>
           <button

@@ -12,11 +12,12 @@ export const LIBRARY = texts("LIBRARY", {
   browse: "Browse",
   waiting: "Awaiting your approval",
   failed: "Failed",
-  videos: items,
+  items,
   loading: "Loading the library",
   search: "Search videos",
   /** The placeholder of the search field. */
   searchable: "Name, tag, comment, camera",
+  searchShort: "Search",
   order: "Sort by",
   orders: {
     "-created_at": "Newest first",

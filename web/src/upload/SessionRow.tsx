@@ -9,7 +9,7 @@ import { useNow } from "../lib/hooks";
 import { Link } from "../lib/router";
 import { UPLOAD } from "./strings";
 import { Icon } from "../ui/Icon";
-import { NextVersion } from "../review/versions/NextVersion";
+import NextVersion from "../review/versions/NextVersion";
 import { pause, remove, resume, sequenceOfSession } from "./queue/queue";
 import { isSent, permille, rate, secondsLeft, type Session } from "./session";
 import { guarantee } from "../library/originals/guarantee";
@@ -34,7 +34,7 @@ export function SessionRow({ session, upload }: SessionRowProps) {
         {session.videoId && !isSubtitleFile(filename) ? (
           <Link to={`/videos/${session.videoId}`}>{filename}</Link>
         ) : (
-          <span>{filename}</span>
+          <span title={filename}>{filename}</span>
         )}
         <span className="hint numeric">{bytes(sizeBytes)}</span>
       </div>

@@ -105,15 +105,10 @@ impl Catalog {
 
     /// Updates the index of superseded versions for a video's stack.
     pub(crate) fn index_versions(&mut self, of: VideoId) {
-        let versions = self.versions(of);
-        let newest = versions.last().copied();
-        for id in versions {
-            let Some(created_at) = self.video(id).map(|video| video.created_at) else {
-                continue;
-            };
-            let index = &mut self.index.videos.by_text;
-            index.set_replaced(created_at, id, Some(id) != newest);
-        }
+        let versions: Vec<_> = (self.versions(of).into_iter())
+            .filter_map(|id| Some((self.video(id)?.created_at, id)))
+            .collect();
+        self.index.videos.by_text.set_versions(&versions);
     }
 
     pub(crate) fn load_review(&mut self, record: ReviewRecord) {

@@ -112,10 +112,11 @@ impl Catalog {
         self.cards.values()
     }
 
-    /// Number of files on a card, excluding empty files.
+    /// Number of files on a card, excluding empty files. The versions of a stack count once.
     pub fn count_on_card(&self, card: CardId, scope: &Scope) -> u64 {
         let facet = Facet::Card(card);
-        (self.index.videos.by_text.with(&facet)).map_or(0, |videos| scope.count(videos))
+        let videos = self.index.videos.by_text.with(&facet);
+        videos.map_or(0, |videos| self.count_in_scope(scope, videos))
     }
 
     /// The newest `limit` cards, newest first.

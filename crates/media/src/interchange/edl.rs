@@ -7,6 +7,7 @@ use std::fmt::Write as _;
 
 use protocol::media::FrameRange;
 use protocol::media::timecode::Timecode;
+use protocol::stringout::ItemKind;
 use protocol::subclip::Clock;
 
 use super::recording::warn_left_out;
@@ -153,7 +154,10 @@ fn details(text: &mut String, event: &Event<'_>, listed: Timecode, record: &Cloc
     // Premiere, Resolve and Avid show this file name as the clip name.
     let _ = write!(text, "* FROM CLIP NAME: {}\r\n", named.filename);
     let _ = write!(text, "* SOURCE FILE: {}\r\n", named.filename);
-    let _ = write!(text, "* COMMENT: SUBCLIP {}\r\n", event.clip.name);
+    // Stills and audio files have no subclips, so they need this line only to keep another name.
+    if named.source.kind == ItemKind::Video || event.clip.name != named.filename {
+        let _ = write!(text, "* COMMENT: SUBCLIP {}\r\n", event.clip.name);
+    }
     if let Some(id) = named.source.reel.video_id() {
         let _ = write!(text, "* COMMENT: VIDEO ID {id}\r\n");
     }

@@ -63,12 +63,8 @@ pub(super) fn write(
     xml.element("fcpxml", &[("version", "1.9")], |xml| {
         xml.element("resources", &[], |xml| {
             if track.is_stringout {
-                video_format(
-                    xml,
-                    TIMELINE_FORMAT.to_owned(),
-                    Some(track.clock.rate()),
-                    &track.frame_format,
-                );
+                let (id, rate) = (TIMELINE_FORMAT.to_owned(), track.clock.rate());
+                video_format(xml, id, None, rate, &track.frame_format);
             }
             for (index, named) in sources.iter().enumerate() {
                 resource(xml, index, named, reader);
@@ -102,13 +98,17 @@ pub(super) fn write(
     xml.finish()
 }
 
-/// Writes a format. That of a still has no `rate`.
-fn video_format(xml: &mut Xml, id: String, rate: Option<FrameRate>, frame: &FrameFormat) {
-    let timing = match rate {
-        Some(rate) => ("frameDuration", seconds(1, rate)),
-        None => ("name", "FFVideoFormatRateUndefined".to_owned()),
-    };
-    let mut format = vec![("id", id), timing];
+/// Writes a format. `OpenTimelineIO` needs a frame duration even in that of a still.
+fn video_format(
+    xml: &mut Xml,
+    id: String,
+    name: Option<&str>,
+    rate: FrameRate,
+    frame: &FrameFormat,
+) {
+    let mut format = vec![("id", id)];
+    format.extend(name.map(|name| ("name", name.to_owned())));
+    format.push(("frameDuration", seconds(1, rate)));
     format.extend(
         frame
             .field_order()
@@ -136,8 +136,8 @@ fn resource(xml: &mut Xml, index: usize, named: &Named<'_>, reader: Reader) {
         ("duration", seconds(frames, rate)),
     ];
     if named.has_video() {
-        let rate = (!named.is_still()).then_some(rate);
-        video_format(xml, format_id(index), rate, &source.frame_format);
+        let name = named.is_still().then_some("FFVideoFormatRateUndefined");
+        video_format(xml, format_id(index), name, rate, &source.frame_format);
         asset.extend([
             ("hasVideo", "1".to_owned()),
             ("format", format_id(index)),
@@ -258,16 +258,9 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, offset: Option<String>, reader: Rea
         ("start", seconds(start, rate)),
         ("duration", duration),
     ]);
-    // On a timeline, a still is a `video` element, which has no format or metadata.
     if named.is_still() && on_track.is_some() {
-        xml.element("video", &borrowed(&attributes), |xml| {
-            if let Some(note) = note {
-                xml.text("note", note);
-            }
-            for comment in event.markers() {
-                marker(xml, comment, 0, rate);
-            }
-        });
+        attributes.retain(|(key, _)| *key != "ref");
+        still(xml, event, &attributes, note);
         return;
     }
     if named.has_video() {
@@ -276,6 +269,31 @@ fn subclip(xml: &mut Xml, event: &Event<'_>, offset: Option<String>, reader: Rea
     attributes.push(("tcFormat", reader.counting(named).to_owned()));
     let markers = event.markers();
     clip(xml, &attributes, note, on_track, markers, named, reader);
+}
+
+/// Writes a still on a timeline, where it is a `video` element. The `clip` around it carries the
+/// logging, and `OpenTimelineIO` can't read a `video` without one.
+fn still(xml: &mut Xml, event: &Event<'_>, attributes: &[(&str, String)], note: Option<&str>) {
+    let logging = &event.named.logging;
+    let description = Some(logging.description.as_str()).filter(|it| !it.is_empty());
+    let video = [
+        ("ref", asset_id(event.source)),
+        ("offset", "0s".to_owned()),
+        ("start", "0s".to_owned()),
+        ("duration", seconds(event.record.len(), event.rate)),
+    ];
+    xml.element("clip", &borrowed(attributes), |xml| {
+        if let Some(note) = note.or(description) {
+            xml.text("note", note);
+        }
+        xml.empty("video", &borrowed(&video));
+        for comment in event.markers() {
+            marker(xml, comment, 0, event.rate);
+        }
+        if !logging.is_empty() {
+            write_logging(xml, logging);
+        }
+    });
 }
 
 /// Writes a clip of the whole video to carry any markers that are outside all subclips.

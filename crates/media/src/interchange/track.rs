@@ -92,10 +92,11 @@ impl<'a> Track<'a> {
         mixed(self.sources).filter(|_| !self.is_stringout)
     }
 
-    /// The first source whose frame rate differs from the track's.
+    /// The first video whose frame rate differs from the track's. Audio files and stills have none.
     pub(super) fn at_other_rate(&self) -> Option<&Named<'a>> {
-        let mut sources = self.sources.iter();
-        sources.find(|named| named.clock().rate() != self.clock.rate())
+        (self.sources.iter())
+            .filter(|named| named.has_video() && !named.is_still())
+            .find(|named| named.clock().rate() != self.clock.rate())
     }
 
     /// The timecode of a source's frame at the track's rate, for formats that have only one rate.
@@ -116,7 +117,7 @@ impl<'a> Track<'a> {
             .expect("non-drop-frame timecode skips no number")
     }
 
-    /// Adds a warning if [`Self::source_timecode`] converts any timecode.
+    /// Adds a warning if [`Self::source_timecode`] converts a video's timecode.
     pub(super) fn warn_converted(&self, format: &str, warnings: &mut Vec<String>) {
         if let Some(named) = self.at_other_rate() {
             warnings.push(format!(

@@ -113,7 +113,9 @@ pub(crate) struct List {
     /// Only videos awaiting approval from this reviewer: a user's id or name, or `me`. For guests,
     /// the title of their review link also works.
     waits_for: Option<String>,
-    /// `newest` leaves out videos that have a newer version; `all` is the default.
+    /// `newest` leaves out videos that have a newer version. `newest_match` lists each version
+    /// stack once, as the newest of its versions that match. `all` is the default.
+    #[param(inline)]
     versions: Option<Versions>,
     /// Only videos that were added at or after this time (RFC 3339).
     #[param(value_type = Option<String>)]
@@ -143,6 +145,7 @@ pub(crate) struct List {
 enum Versions {
     All,
     Newest,
+    NewestMatch,
 }
 
 /// List videos
@@ -246,6 +249,7 @@ pub(crate) fn query(
             .map(|who| waits_for(access, who))
             .transpose()?,
         is_newest: list.versions == Some(Versions::Newest),
+        collapses_stacks: list.versions == Some(Versions::NewestMatch),
         projects: list.project.map(|project| [project].into()),
         order,
         after: list

@@ -150,11 +150,7 @@ pub(crate) fn video(
             .map(|clip| self::clip(catalog, figures, clip))
             .collect(),
         kind: Some(video.media_kind()),
-        tags: {
-            let mut tags: Vec<String> = video.labels.tags.iter().cloned().collect();
-            tags.sort_by_cached_key(|tag| protocol::name::natural_key(tag));
-            tags
-        },
+        tags: sorted_tags(video),
         fields: video.fields.clone(),
         first_frame_number: video.first_frame_number(),
         rating: video.annotation.rating,
@@ -190,6 +186,12 @@ pub(crate) fn video(
         cards: cards(catalog, video),
         in_place: storage_location(catalog, video),
     }
+}
+
+fn sorted_tags(video: &Video) -> Vec<String> {
+    let mut tags: Vec<String> = video.labels.tags.iter().cloned().collect();
+    tags.sort_by_cached_key(|tag| protocol::name::natural_key(tag));
+    tags
 }
 
 fn encoded_because(generation: &Generation) -> Option<String> {

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use protocol::http::library::video::{Video, VideoStatus};
+use protocol::http::library::video::{MediaKind, Video, VideoStatus};
 use protocol::id::VideoId;
 use serde_json::json;
 use tokio::sync::{Mutex, Semaphore};
@@ -59,6 +59,10 @@ impl Waiter {
         progress.clear();
         let video = result?;
         match video.error {
+            None if video.kind == Some(MediaKind::Document) => {
+                progress.notice(&format!("{} is stored as document {id}", path.display()));
+                Ok(())
+            }
             // A photo stays a card file if it was stored below format level 3.
             None if video.status == VideoStatus::Kept => Ok(()),
             None => {

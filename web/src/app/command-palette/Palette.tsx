@@ -177,7 +177,9 @@ export default function Palette({ onClose }: { onClose: () => void }) {
                   onClick={() => run(entry)}
                 >
                   <Icon name={entry.icon} />
-                  <span className="palette-name">{entry.name}</span>
+                  <span className="palette-name" title={entry.name}>
+                    {entry.name}
+                  </span>
                   {entry.key && <kbd>{entry.key}</kbd>}
                   {entry.note && <span className="hint">{entry.note}</span>}
                 </div>

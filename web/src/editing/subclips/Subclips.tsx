@@ -260,7 +260,7 @@ function ClipRow({ clip, can, label, chosen, drag, onPlay, onAdd }: ClipRowProps
             onDone={(name) => void rename(name)}
           />
         ) : (
-          <span className="clip-title" onDoubleClick={() => setRenaming(can.edit)}>
+          <span className="clip-title" title={clip.name} onDoubleClick={() => setRenaming(can.edit)}>
             {clip.name}
           </span>
         )}

@@ -136,7 +136,7 @@ export default {
     none: "Aucun bout-à-bout",
     howToAdd:
       "Sélectionnez des vidéos ou des sous-clips dans la bibliothèque, ou marquez une plage dans le lecteur. Choisissez ensuite « Ajouter à un bout-à-bout » ou appuyez sur R.",
-    filter: "Rechercher un bout-à-bout",
+    filter: "Rechercher",
     noMatch: "Aucun bout-à-bout correspondant",
     showMore: "Afficher plus",
     new: "Nouveau bout-à-bout",

@@ -1,20 +1,21 @@
 // French texts of `src/library`.
 
 import { listed } from "../../lib/format";
-import { files, grouped, n, on, plural, videos } from "../terms.fr";
+import { files, grouped, items, n, on, plural, videos } from "../terms.fr";
 import type { Translation } from "./translation";
 
 export default {
   LIBRARY: {
-    skipped: (number) => `Modification ignorée pour ${videos(number)}, car vous n’y avez plus accès.`,
+    skipped: (number) => `Modification ignorée pour ${items(number)}, car vous n’y avez plus accès.`,
     title: "Bibliothèque",
     browse: "Parcourir",
     waiting: "À valider par vous",
     failed: "En échec",
-    videos,
+    items,
     loading: "Chargement de la bibliothèque",
     search: "Rechercher des vidéos",
     searchable: "Nom, tag, commentaire, caméra",
+    searchShort: "Rechercher",
     order: "Trier par",
     orders: {
       "-created_at": "Plus récentes",
@@ -34,22 +35,22 @@ export default {
     grid: "Grille",
     list: "Liste",
     loadFailed: "Impossible de charger la bibliothèque",
-    noMatches: "Aucune vidéo ne correspond à la recherche et aux filtres",
+    noMatches: "Aucun élément ne correspond à la recherche et aux filtres",
     noMatchesHint: "Essayez d’autres termes de recherche ou retirez un filtre.",
     filters: "Filtres",
-    showAll: "Afficher toutes les vidéos",
+    showAll: "Afficher tous les éléments",
     progress: "Progression",
     errorCode: (code) => `Code d’erreur : ${code}`,
     activeNodes: on,
-    moreFailed: "Impossible de charger d’autres vidéos.",
+    moreFailed: "Impossible de charger d’autres éléments.",
     tryAgain: "Réessayer",
     openComments: (number) => n(number, "commentaire non résolu", "commentaires non résolus"),
     warnings: (number) => n(number, "avertissement", "avertissements"),
     select: (name) => `Sélectionner ${name}`,
     deleted: (number, name) =>
-      `${plural(number, `${name} placée`, `${videos(number)} placées`)} dans la corbeille.`,
+      `${plural(number, `${name} placé`, `${items(number)} placés`)} dans la corbeille.`,
     deleteFailed: (number, name) =>
-      `Impossible de placer ${number === 1 ? name : n(number, "vidéo", "vidéos")} dans la corbeille.`,
+      `Impossible de placer ${number === 1 ? name : items(number)} dans la corbeille.`,
     noFrames: "Pas encore d’images",
     missingFrames: (number) => n(number, "manquante", "manquantes"),
     results: "Résultats",
@@ -113,7 +114,7 @@ export default {
   },
   SIDEBAR: {
     label: "Barre latérale",
-    all: "Toutes les vidéos",
+    all: "Tous les éléments",
     week: "Ajoutées cette semaine",
     importTimeline: "Importer une timeline…",
     bins: "Chutiers",
@@ -203,7 +204,7 @@ export default {
       `Un bout-à-bout est limité à ${grouped(limit)} éléments. Affinez d’abord la recherche.`,
   },
   LABELS: {
-    title: (number, name) => `Modifier les tags et chutiers (${plural(number, name, videos(number))})`,
+    title: (number, name) => `Modifier les tags et chutiers (${plural(number, name, items(number))})`,
     tags: "Tags",
     bins: "Chutiers",
     noBins: "Aucun chutier pour le moment.",
@@ -212,16 +213,16 @@ export default {
     newBin: "Nouveau chutier",
     some: (number, total) => `${grouped(number)} sur ${grouped(total)}`,
     done: "Terminé",
-    tagAdded: (number, tag) => `Tag ${tag} ajouté à ${videos(number)}.`,
-    tagRemoved: (number, tag) => `Tag ${tag} retiré de ${videos(number)}.`,
-    binAdded: (number, bin) => `${n(number, "vidéo ajoutée", "vidéos ajoutées")} à ${bin}.`,
-    binRemoved: (number, bin) => `${n(number, "vidéo retirée", "vidéos retirées")} de ${bin}.`,
+    tagAdded: (number, tag) => `Tag ${tag} ajouté à ${items(number)}.`,
+    tagRemoved: (number, tag) => `Tag ${tag} retiré de ${items(number)}.`,
+    binAdded: (number, bin) => `${n(number, "élément ajouté", "éléments ajoutés")} à ${bin}.`,
+    binRemoved: (number, bin) => `${n(number, "élément retiré", "éléments retirés")} de ${bin}.`,
   },
   SELECTION: {
     label: "Sélection",
     selected: (number) => n(number, "sélectionnée", "sélectionnées"),
     selectAll: (number) => `Tout sélectionner (${grouped(number)})`,
-    loading: "Chargement de toutes les vidéos",
+    loading: "Chargement de tous les éléments",
     download: "Télécharger",
     asArchive: "En archive ZIP",
     archive: "vidéos",
@@ -255,7 +256,7 @@ export default {
     retryNone: "Les vidéos sélectionnées n’ont pas de tâche en échec.",
     project: "Déplacer",
     moveLabel: "Déplacer vers un autre projet",
-    moved: (number, project) => `${n(number, "vidéo déplacée", "vidéos déplacées")} vers ${project}.`,
+    moved: (number, project) => `${n(number, "élément déplacé", "éléments déplacés")} vers ${project}.`,
     delete: "Supprimer",
     clear: "Tout désélectionner",
     archiveLeftOut: (number) =>
@@ -313,7 +314,7 @@ export default {
     edit: "Modifier les champs",
     name: "Nom",
     value: "Valeur",
-    add: "Ajouter un champ",
+    add: "Nouveau champ",
     of: (videos) => `Champs de ${videos}`,
     mixed: "Valeurs multiples",
     removed: "Sera retiré",
@@ -330,7 +331,7 @@ export default {
     part: (number, total) => `Clip fractionné, partie ${number} sur ${total}. Autres parties :`,
   },
   MOVE: {
-    title: (number, project) => `Déplacer ${videos(number)} vers le projet ${project} ?`,
+    title: (number, project) => `Déplacer ${items(number)} vers le projet ${project} ?`,
     versions: "Toutes les versions d’une vidéo sont déplacées ensemble.",
     links: "Ces liens de révision n’afficheront plus les vidéos déplacées :",
     stringouts: "Ces bout-à-bout auront des trous tant que les vidéos ne seront pas remises en place :",
@@ -339,7 +340,7 @@ export default {
       "Si vous remettez les vidéos dans leur projet, elles retrouvent leurs chutiers et leurs liens de révision.",
     locked: (day) =>
       `Les originaux verrouillés le restent après le déplacement. Ils ne peuvent pas être supprimés définitivement avant le ${day}.`,
-    alreadyThere: (project) => `Les vidéos sélectionnées sont déjà dans le projet ${project}.`,
+    alreadyThere: (project) => `Les éléments sélectionnés sont déjà dans le projet ${project}.`,
     confirm: "Déplacer",
     cancel: "Annuler",
   },
@@ -408,7 +409,7 @@ export default {
     purgeTitle: (name) => `Supprimer ${name} définitivement ?`,
     purgeHint:
       "L’original et tous les fichiers générés à partir de celui-ci seront supprimés. Les copies en archive le seront aussi, sauf si l’archive conserve les fichiers supprimés. Cette action est irréversible.",
-    videos: "Vidéos",
+    files: "Fichiers",
     quoted: (text) => `« ${text} »`,
     reply: "Réponse",
     moreComments: "Afficher plus de commentaires",

@@ -51,7 +51,7 @@ export default function ContextMenu({ videos, anchor, onDelete, onGone }: Contex
       {closed !== anchor && (
         <NestedMenu
           key={`${anchor.x} ${anchor.y}`}
-          label={LIBRARY.actions(isSingle ? video.filename : LIBRARY.videos(videos.length))}
+          label={LIBRARY.actions(isSingle ? video.filename : LIBRARY.items(videos.length))}
           anchor={anchor}
           items={isSingle || actions.length === 0 ? [...own, ...actions] : actions}
           onClose={() => setClosed(anchor)}

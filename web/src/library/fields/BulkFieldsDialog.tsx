@@ -36,8 +36,7 @@ export default function BulkFieldsDialog({ videos: selected, onClose }: BulkFiel
     : [...added, { name: "", value: "" }];
   const editNew = (index: number, part: Partial<Row>) =>
     setAdded(newRows.map((row, at) => (at === index ? { ...row, ...part } : row)));
-  const subject = (number: number) =>
-    plural(videos.length, videos[0]?.filename ?? "", LIBRARY.videos(number));
+  const subject = (number: number) => plural(videos.length, videos[0]?.filename ?? "", LIBRARY.items(number));
   const submit = async () => {
     const duplicate = duplicateName(added);
     if (duplicate) throw new Error(F.duplicate(duplicate));

@@ -28,7 +28,7 @@ export async function rate(client: QueryClient, selected: readonly Video[], rati
       void save(client, rated, old, rating);
     }
   };
-  const name = plural(videos.length, videos[0]?.filename ?? "", LIBRARY.videos(videos.length));
+  const name = plural(videos.length, videos[0]?.filename ?? "", LIBRARY.items(videos.length));
   // Rating one take after another must not pile up notifications.
   closeToast?.();
   closeToast = notifyUntil(rating > 0 ? RATING.rated(name, rating) : RATING.removed(name), {

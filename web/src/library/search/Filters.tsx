@@ -3,6 +3,7 @@
 import { lazy, Suspense, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { VIDEO_SORTS, type VideoSort } from "./filter";
 import { keysEverywhere } from "../../lib/singleKeys";
+import { useMedia } from "../../lib/hooks";
 import { LIBRARY } from "../strings";
 import { Icon } from "../../ui/Icon";
 import type { View } from "./viewUrl";
@@ -149,6 +150,7 @@ function SearchField({ view, onChange, isLoaded }: Pick<FiltersProps, "view" | "
     addEventListener("keydown", onKeyDown);
     return () => removeEventListener("keydown", onKeyDown);
   }, []);
+  const isNarrow = useMedia("(max-width: 560px)");
   return (
     // biome-ignore lint/a11y/noStaticElementInteractions: only watches where the focus is.
     <div
@@ -164,7 +166,7 @@ function SearchField({ view, onChange, isLoaded }: Pick<FiltersProps, "view" | "
         type="search"
         aria-label={LIBRARY.search}
         aria-describedby={isTyping && text === "" ? "search-help" : undefined}
-        placeholder={LIBRARY.searchable}
+        placeholder={isNarrow ? LIBRARY.searchShort : LIBRARY.searchable}
         value={text}
         spellCheck="false"
         autoComplete="off"

@@ -75,7 +75,7 @@ export interface VideoFilter {
   review: ReviewState | null;
   /** Id or name of somebody whose verdict is missing, or `me`. */
   waits_for: string | null;
-  /** Also versions that have a newer one. A search finds them anyway. */
+  /** Every matching version, instead of the newest match of each stack. */
   versions: "all" | null;
 }
 
@@ -123,17 +123,16 @@ export function dayStart(day: string, daysLater = 0): Date | null {
   return Number.isNaN(start.getTime()) ? null : start;
 }
 
-/** Whoever searches for `cut_v3` means that version. */
-function showsOlder({ q, versions }: VideoFilter): boolean {
-  return versions === "all" || q.trim() !== "";
-}
+/** A newer version supersedes an older one's failure, approval and missing rating. */
+const isAboutProgress = ({ status, review, waits_for, rating }: VideoFilter): boolean =>
+  Boolean(status || review || waits_for) || rating === 0;
 
 /** The query parameters of a filter. */
 export function parametersOf(filter: VideoFilter) {
   const { tags, fields, from, to, ...rest } = filter;
   return {
     ...rest,
-    versions: showsOlder(filter) ? null : "newest",
+    versions: filter.versions ? null : isAboutProgress(filter) ? "newest" : "newest_match",
     tags: tags.join(","),
     field: fields,
     from: from && dayStart(from)?.toISOString(),
@@ -223,7 +222,7 @@ export function matches(video: Video, filter: VideoFilter, bins: Places = [], is
     (!review || video.review === review) &&
     // Only the API knows who `me` is.
     (!waits_for || (video.waits_for ?? []).length > 0) &&
-    (showsOlder(filter) || video.version === video.versions) &&
+    (!isAboutProgress(filter) || Boolean(filter.versions) || video.version === video.versions) &&
     (start === undefined || created >= start) &&
     (end === undefined || created < end)
   );

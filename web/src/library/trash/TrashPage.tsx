@@ -107,7 +107,7 @@ export default function Trash() {
         />
       )}
       {videos && videos.length > 0 && (
-        <Section title={T.videos}>
+        <Section title={T.files}>
           <ul className="settings-card">
             {videos.map((video) => (
               <TrashRow

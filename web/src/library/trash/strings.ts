@@ -17,7 +17,7 @@ export const TRASH = texts("TRASH", {
   purgeTitle: (name: string) => `Delete ${name} permanently?`,
   purgeHint:
     "This deletes the original and all files rendered from it. Copies in archives are deleted too, unless the archive keeps deleted files. It can’t be undone.",
-  videos: "Files",
+  files: "Files",
   quoted: (text: string) => `“${text}”`,
   reply: "Reply",
   moreComments: "Show more comments",

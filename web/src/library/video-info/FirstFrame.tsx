@@ -12,7 +12,13 @@ import { DESCRIPTION as D } from "./descriptionStrings";
 export function FirstFrame({ video }: { video: Video }) {
   const client = useQueryClient();
   const canEdit = useHasLevel(video.project, "editor") && !video.waiting_to_sync;
-  if (!canEdit || video.sequence || video.is_still || video.video_codec === "none" || video.kind === "document")
+  if (
+    !canEdit ||
+    video.sequence ||
+    video.is_still ||
+    video.video_codec === "none" ||
+    video.kind === "document"
+  )
     return null;
   const saved = video.first_frame_number ?? 0;
   const save = async (input: HTMLInputElement) => {

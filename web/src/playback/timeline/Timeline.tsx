@@ -3,6 +3,8 @@
 
 import "./timeline.css";
 import {
+  lazy,
+  Suspense,
   useEffect,
   useImperativeHandle,
   useLayoutEffect,
@@ -19,7 +21,8 @@ import { withIn, withOut, type Marks, type Range } from "./marks";
 import { frameUnder, nearest, pinched, resized, scrolled, withFrame, zoomed, type View } from "./zoom";
 import { Ruler } from "./Ruler";
 import type { Scale } from "./ticks";
-import TimelineMedia from "./TimelineMedia";
+
+const TimelineMedia = lazy(() => import("./TimelineMedia"));
 
 export interface TimelineHandle {
   zoom: (by: 1 | -1) => void;
@@ -223,15 +226,17 @@ export function Timeline(props: TimelineProps) {
         </div>
         <div className="timeline-strip">
           {width > 0 && (props.spritesUrl || props.peaksUrl) && (
-            <TimelineMedia
-              view={view}
-              width={width}
-              rate={props.rate}
-              spritesUrl={props.spritesUrl}
-              peaksUrl={props.peaksUrl}
-              privateId={props.privateId}
-              hovered={hovered}
-            />
+            <Suspense fallback={null}>
+              <TimelineMedia
+                view={view}
+                width={width}
+                rate={props.rate}
+                spritesUrl={props.spritesUrl}
+                peaksUrl={props.peaksUrl}
+                privateId={props.privateId}
+                hovered={hovered}
+              />
+            </Suspense>
           )}
           {playable < frames && <span className="timeline-unrendered" style={place(playable, frames)} />}
           <span className="timeline-line">

@@ -21,7 +21,6 @@ import { APPROVAL_WORDS } from "../../ui/statusStrings";
 import { isPlayable } from "./Stage";
 import { VERSIONS } from "../../review/versions/strings";
 import { useNewVersion } from "../../review/versions/useNewVersion";
-import { VersionMenu } from "../../review/versions/VersionMenu";
 import { copyLink } from "./copyLink";
 import { Download } from "../../library/downloads/Download";
 import { hasOriginal } from "../../library/parts";
@@ -35,6 +34,7 @@ import { firstNumberOf } from "../sequence/numbers";
 import { useMedia } from "../../lib/hooks";
 
 const LabelDialog = lazy(() => import("../../library/tags/LabelDialog"));
+const VersionMenu = lazy(() => import("../../review/versions/VersionMenu"));
 const Stars = lazy(() => import("../../library/rating/Stars"));
 const ProxyDialog = lazy(() => import("../../editing/edit-proxies/ProxyDialog"));
 
@@ -61,7 +61,9 @@ export function Bar({ video, editor, heading, player }: BarProps) {
       <VideoChip video={video} />
       <ArchiveChip archive={video.archive} />
       {video.versions > 1 && (
-        <VersionMenu video={video} onCompare={editor.compare} onUpload={newVersion.choose} />
+        <Suspense fallback={null}>
+          <VersionMenu video={video} onCompare={editor.compare} onUpload={newVersion.choose} />
+        </Suspense>
       )}
       <span className="page-bar-space" />
       {hasStars && (

@@ -16,7 +16,6 @@ import type { Editor, Tab } from "./useEditor";
 import { SUBCLIPS } from "../../editing/subclips/strings";
 import { TABS } from "./strings";
 import { LeftNotes } from "../../review/versions/EarlierComments";
-import { NextVersion } from "../../review/versions/NextVersion";
 import { LazyApprovals } from "../../review/approvals/LazyApprovals";
 import { isPlayable } from "./Stage";
 import { OriginalNote } from "../../library/originals/OriginalNote";
@@ -27,6 +26,7 @@ import { firstNumberOf } from "../sequence/numbers";
 import { uploadTarget } from "../../upload/project";
 
 const ExportDialog = lazy(() => import("../../editing/timeline-export/ExportDialog"));
+const NextVersion = lazy(() => import("../../review/versions/NextVersion"));
 const Subclips = lazy(() => import("../../editing/subclips/Subclips"));
 const SyncQuestion = lazy(async () => ({
   default: (await import("../../editing/audio-sync/Question")).Question,
@@ -74,7 +74,11 @@ export function Panel({ video, editor, player }: PanelProps) {
       <OriginalNote video={video} />
       <Warnings video={video} />
       {isPlayable(video) && video.waiting_because.length > 0 && <WaitingNote video={video} />}
-      {editor.can.edit && !video.waiting_to_sync && <NextVersion video={video} />}
+      {editor.can.edit && !video.waiting_to_sync && (
+        <Suspense fallback={null}>
+          <NextVersion video={video} />
+        </Suspense>
+      )}
       {hasRecordings && (
         <Suspense fallback={null}>
           <SyncQuestion video={video} onListen={() => player.current?.pause()} />

@@ -90,30 +90,44 @@ export function Reviewers({ video }: { video: Video }) {
       {awaited.length > 0 && (
         <div className="reviewers">
           <span className="hint">{R.waitsFor}</span>
-          {awaited.map((who) =>
-            // A guest is waited for as long as the link works.
-            mayAsk && who.link === null ? (
-              <button
-                key={who.person ?? who.name}
-                className="label"
-                type="button"
-                aria-label={R.remove(who.name)}
-                title={R.remove(who.name)}
-                onClick={() => void change(who, false)}
-              >
-                {who.name}
-                <Icon name="cancel" />
-              </button>
-            ) : (
-              <span
-                key={`${who.link} ${who.name}`}
-                className="label"
-                title={who.link === null ? undefined : R.byLink(who.link)}
-              >
-                {who.link !== null && <Icon name="link" />}
-                {isAnyGuest(who) ? R.anyGuest : who.name}
-              </span>
-            ),
+          {awaited
+            .filter((who) => !isAnyGuest(who))
+            .map((who) =>
+              // A guest is waited for as long as the link works.
+              mayAsk && who.link === null ? (
+                <button
+                  key={who.person ?? who.name}
+                  className="label"
+                  type="button"
+                  aria-label={R.remove(who.name)}
+                  title={R.remove(who.name)}
+                  onClick={() => void change(who, false)}
+                >
+                  {who.name}
+                  <Icon name="cancel" />
+                </button>
+              ) : (
+                <span
+                  key={`${who.link} ${who.name}`}
+                  className="label"
+                  title={who.link === null ? undefined : R.byLink(who.link)}
+                >
+                  {who.link !== null && <Icon name="link" />}
+                  {who.name}
+                </span>
+              ),
+            )}
+          {awaited.some(isAnyGuest) && (
+            <span
+              className="label"
+              title={awaited
+                .filter(isAnyGuest)
+                .map(({ name }) => R.byLink(name))
+                .join("\n")}
+            >
+              <Icon name="link" />
+              {R.anyGuest}
+            </span>
           )}
         </div>
       )}

@@ -100,7 +100,9 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
           {title}
         </label>
         {writer.name !== null ? (
-          <span className="composer-name">{writer.name}</span>
+          <span className="composer-name" title={writer.name}>
+            {writer.name}
+          </span>
         ) : isNaming ? (
           <input
             aria-label={M.author}

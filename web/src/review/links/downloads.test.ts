@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { ShareItem } from "../../api/types";
+import type { Share, ShareItem } from "../../api/types";
 import { downloadChoices, kindsOf } from "./downloads";
 
 test("a link offers only the downloads that its items have", () => {
@@ -10,7 +10,12 @@ test("a link offers only the downloads that its items have", () => {
   expect(choices([{ clip: "a" }], false, true)).toEqual(["", "subclip"]);
   const kinds = (items: ShareItem[]) =>
     String(
-      kindsOf({ items, download: ["original", "subclip"], download_mp4: true, restrict_subclips: true }),
+      kindsOf({
+        items: items as Share["items"],
+        download: ["original", "subclip"],
+        download_mp4: true,
+        restrict_subclips: true,
+      }),
     );
   expect([[{ video: "a" }], [{ clip: "a" }], []].map(kinds)).toEqual([
     "mp4,subclip,original",

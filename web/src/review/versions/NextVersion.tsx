@@ -11,7 +11,7 @@ import { hasVersionNumber } from "./order";
 import { stack } from "./stack";
 import { useVersions } from "./versions";
 
-export function NextVersion({ video }: { video: Video }) {
+export default function NextVersion({ video }: { video: Video }) {
   const client = useQueryClient();
   const [isAsked, setAsked] = useState(() => isDeclined(video.id));
   const mayBe = !isAsked && video.versions === 1 && (Boolean(video.sequence) || hasVersionNumber(video));

@@ -19,7 +19,7 @@ interface VersionMenuProps {
   onUpload: (() => void) | null;
 }
 
-export function VersionMenu({ video, onCompare, onUpload }: VersionMenuProps) {
+export default function VersionMenu({ video, onCompare, onUpload }: VersionMenuProps) {
   const client = useQueryClient();
   const mayEdit = useHasLevel(video.project, "editor");
   const all = useVersions(video).data?.versions ?? [];

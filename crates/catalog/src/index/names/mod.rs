@@ -67,6 +67,8 @@ pub(crate) struct NameIndex {
     by_facet: BTreeMap<Facet, RoaringBitmap>,
     /// Videos that have a newer version.
     replaced: RoaringBitmap,
+    /// The next version of each video in `replaced`.
+    next_version: BTreeMap<Slot, Slot>,
 }
 
 /// The indexed fields of a video.
@@ -212,6 +214,7 @@ impl NameIndex {
         unlink(&mut self.by_status, &status, slot);
         self.all.remove(slot);
         self.replaced.remove(slot);
+        self.next_version.remove(&slot);
         self.named[index(slot)] = None;
         self.free.push(slot);
     }
@@ -238,15 +241,38 @@ impl NameIndex {
         }
     }
 
-    /// Records whether a video, identified by its creation time and id, has a newer version.
-    pub(crate) fn set_replaced(&mut self, created_at: Timestamp, id: VideoId, is_replaced: bool) {
-        let found = self.slot_at(Key::Created(created_at, id));
-        let slot = found.and_then(|(slot, named)| (named.id == id).then_some(slot));
-        match slot {
-            Some(slot) if is_replaced => self.replaced.insert(slot),
-            Some(slot) => self.replaced.remove(slot),
-            None => false,
-        };
+    /// Records the versions of a video, oldest first, each identified by its creation time and id.
+    pub(crate) fn set_versions(&mut self, versions: &[(Timestamp, VideoId)]) {
+        let mut next = None;
+        for (created_at, id) in versions.iter().rev() {
+            let found = self.slot_at(Key::Created(*created_at, *id));
+            let Some((slot, _)) = found.filter(|(_, named)| named.id == *id) else {
+                continue;
+            };
+            if let Some(newer) = next.replace(slot) {
+                self.replaced.insert(slot);
+                self.next_version.insert(slot, newer);
+            } else {
+                self.replaced.remove(slot);
+                self.next_version.remove(&slot);
+            }
+        }
+    }
+
+    /// The videos in `set` that have a newer version in `set`.
+    pub(crate) fn replaced_within(&self, set: &RoaringBitmap) -> RoaringBitmap {
+        let next = |slot: &Slot| self.next_version.get(slot).copied();
+        let is_hidden =
+            |slot: &Slot| std::iter::successors(next(slot), next).any(|it| set.contains(it));
+        (set & &self.replaced)
+            .into_iter()
+            .filter(is_hidden)
+            .collect()
+    }
+
+    /// The number of videos in `set`, counting the versions of a stack once.
+    pub(crate) fn count_stacks(&self, set: &RoaringBitmap) -> u64 {
+        set.len() - self.replaced_within(set).len()
     }
 
     /// The videos that have a newer version.

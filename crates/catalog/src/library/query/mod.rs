@@ -88,6 +88,8 @@ pub struct VideoQuery {
     pub waits_for: Option<ReviewerFilter>,
     /// Excludes videos that have a newer version.
     pub is_newest: bool,
+    /// Lists each version stack once, as the newest of its versions that match.
+    pub collapses_stacks: bool,
     /// Only videos of these projects.
     pub projects: Option<BTreeSet<ProjectId>>,
     pub order: VideoOrder,
@@ -193,7 +195,7 @@ impl Catalog {
     /// One page of the library.
     pub fn page_of_videos(&self, query: &VideoQuery) -> Page<Arc<Video>, VideoCursor> {
         let index = &self.index.videos.by_text;
-        let found = self.found(query);
+        let found = self.collapsed(query, self.found(query));
         let sort = query.order.sort();
         let by_name = (query.after.as_ref()).map(|after| self.name_position(after, query.order));
         let after = query.after.as_ref().and_then(|after| match sort {
@@ -212,6 +214,21 @@ impl Catalog {
         let first = index.first_of(&found, sort, query.order.is_descending(), after, most);
         let total = usize::try_from(found.len()).unwrap_or(usize::MAX);
         self.page_of(query, total, first.into_iter())
+    }
+
+    /// The matches in `found` that `query` lists.
+    fn collapsed(&self, query: &VideoQuery, mut found: RoaringBitmap) -> RoaringBitmap {
+        if query.collapses_stacks {
+            let older = self.index.videos.by_text.replaced_within(&found);
+            found -= older;
+        }
+        found
+    }
+
+    /// The number of videos of `set` in `scope`, counting the versions of a stack once.
+    pub(crate) fn count_in_scope(&self, scope: &Scope, set: &RoaringBitmap) -> u64 {
+        let older = self.index.videos.by_text.replaced_within(set);
+        scope.count(set) - scope.count(&older)
     }
 
     /// All matches of `query`, on all pages.
@@ -340,7 +357,7 @@ impl Catalog {
     ) -> Vec<(&'a str, u64)> {
         let facets = self.index.videos.by_text.facets();
         facets
-            .filter_map(|(facet, set)| Some((&**name(facet)?, scope.count(set))))
+            .filter_map(|(facet, set)| Some((&**name(facet)?, self.count_in_scope(scope, set))))
             .filter(|(_, count)| *count > 0)
             .collect()
     }
@@ -372,7 +389,7 @@ impl Catalog {
     pub fn rates(&self, scope: &Scope) -> impl Iterator<Item = (FrameRate, u64)> {
         (self.index.videos.by_text.facets()).filter_map(|(facet, set)| match facet {
             Facet::Rate(num, den) => {
-                let count = scope.count(set);
+                let count = self.count_in_scope(scope, set);
                 Some((FrameRate::new(*num, *den)?, count)).filter(|_| count > 0)
             }
             _ => None,
@@ -385,7 +402,7 @@ impl Catalog {
         [true, false].map(|hdr| {
             index
                 .with(&Facet::Hdr(hdr))
-                .map_or(0, |set| scope.count(set))
+                .map_or(0, |set| self.count_in_scope(scope, set))
         })
     }
 
@@ -393,7 +410,7 @@ impl Catalog {
     pub fn bit_depths(&self, scope: &Scope) -> Vec<(u8, u64)> {
         let facets = self.index.videos.by_text.facets();
         let depths = facets.filter_map(|(facet, set)| match facet {
-            Facet::Bits(bits) => Some((*bits, scope.count(set))),
+            Facet::Bits(bits) => Some((*bits, self.count_in_scope(scope, set))),
             _ => None,
         });
         depths.filter(|(_, count)| *count > 0).collect()
@@ -410,7 +427,7 @@ impl Catalog {
             }
         }
         (sites.into_iter())
-            .map(|(site, set)| (site, scope.count(&set)))
+            .map(|(site, set)| (site, self.count_in_scope(scope, &set)))
             .collect()
     }
 
@@ -464,7 +481,7 @@ impl Scope {
         seen.is_none_or(|seen| seen.projects.contains(&project))
     }
 
-    pub(crate) fn count(&self, set: &RoaringBitmap) -> u64 {
+    fn count(&self, set: &RoaringBitmap) -> u64 {
         match &self.0 {
             None => set.len(),
             Some(seen) => seen.videos.intersection_len(set),

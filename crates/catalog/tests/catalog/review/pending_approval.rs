@@ -113,6 +113,37 @@ fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
 }
 
 #[test]
+fn a_stack_is_listed_and_counted_once_if_any_version_matches() {
+    let mut world = World::cinema();
+    world.editor(stacked(3, 1)).expect("stacked");
+    world.editor(stacked(4, 3)).expect("stacked");
+    let all = || VideoQuery {
+        collapses_stacks: true,
+        projects: Some([project(1)].into()),
+        ..VideoQuery::default()
+    };
+    let tagged = || VideoQuery {
+        tags: vec!["best".to_owned()],
+        ..all()
+    };
+    assert_eq!(world.listed(all()), [4, 5]);
+    // The second step skips a version that doesn't match.
+    for (video, listed) in [(1, 1), (4, 4), (3, 4)] {
+        let tag = commands::add_tag(video_id(video), "best");
+        world.editor(tag).expect("tagged");
+        assert_eq!(world.listed(tagged()), [listed]);
+        let scope = world.catalog.scope(None);
+        assert!(world.catalog.tags(&scope).contains(&("best", 1)));
+    }
+    for (video, listed) in [(3, 4), (4, 1)] {
+        let video = video_id(video);
+        let delete = Command::Trash(TrashCommand::Put { video });
+        world.editor(delete).expect("deleted");
+        assert_eq!(world.listed(tagged()), [listed]);
+    }
+}
+
+#[test]
 fn a_video_waits_for_guests_while_their_link_requests_approval() {
     let mut world = World::cinema();
     world

@@ -59,7 +59,8 @@ pub(super) fn assets<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Asset>
             reel: reel.and_then(|reel| attribute(reel, "value")),
             start: time(node, "start").unwrap_or(0),
             duration: time(node, "duration").unwrap_or(0),
-            rate: formats.rate(node),
+            // A still has a duration of zero, and no frame rate of its own.
+            rate: (formats.rate(node)).filter(|_| time(node, "duration") != Some(0)),
             is_audio: has("hasAudio") && !has("hasVideo"),
         };
         Some((node.attribute("id")?, asset))

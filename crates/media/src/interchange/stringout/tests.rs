@@ -155,6 +155,7 @@ fn audio_files_have_no_video_and_stills_have_their_duration() {
     let still = &mut sources[2];
     (still.kind, still.frames, still.audio) = (ItemKind::Still, 1, Vec::new());
     still.clips[0].frames = range(0, 1);
+    still.logging.rating = 5;
     let text = |format: Format| stringout.write(format, "t", sources.clone()).unwrap().text;
 
     let events = [
@@ -179,9 +180,12 @@ fn audio_files_have_no_video_and_stills_have_their_duration() {
 
     let elements = [
         "name=\"50.mov\" start=\"86398s\" duration=\"1000s\" hasAudio=",
-        "FFVideoFormatRateUndefined",
+        "FFVideoFormatRateUndefined\" frameDuration=\"1/25s\"",
         "start=\"0s\" duration=\"0s\" hasVideo=",
-        "<video ref=\"r6\" offset=\"90038/25s\" name=\"take\" start=\"0s\" duration=\"1s\"",
+        "<clip offset=\"90038/25s\" name=\"take\" start=\"0s\" duration=\"1s\">",
+        "<video ref=\"r6\" offset=\"0s\" start=\"0s\" duration=\"1s\"/>",
+        "key=\"com.reelmesh.rating\" value=\"5\"",
+        "</clip>",
     ];
     check(&text(Format::Fcpxml), &elements);
 
@@ -190,6 +194,38 @@ fn audio_files_have_no_video_and_stills_have_their_duration() {
     assert_eq!(item(0, 1)["OTIO_SCHEMA"], "Gap.1");
     assert_eq!(item(1, 1)["markers"][1]["name"], "inside");
     assert_eq!(item(0, 4)["source_range"]["duration"]["value"], 25);
+}
+
+#[test]
+fn audio_files_and_stills_have_no_frame_rate_to_warn_about() {
+    let (stringout, mut sources) = fixture();
+    sources[0].kind = ItemKind::Audio;
+    let still = &mut sources[2];
+    (still.kind, still.frames, still.audio) = (ItemKind::Still, 1, Vec::new());
+    still.clips[0].frames = range(0, 1);
+    for format in Format::ALL {
+        let document = stringout.write(format, "t", sources.clone()).unwrap();
+        let warnings = document.warnings.join(" ");
+        assert!(!warnings.contains("videos such as"), "{warnings}");
+    }
+}
+
+#[test]
+fn an_edl_labels_a_still_or_an_audio_file_only_if_it_is_renamed() {
+    for (kind, labels) in [
+        (ItemKind::Video, 4),
+        (ItemKind::Audio, 3),
+        (ItemKind::Still, 3),
+    ] {
+        let (stringout, mut sources) = fixture();
+        sources[0].kind = kind;
+        for clip in &mut sources[0].clips {
+            clip.frames = range(0, 1);
+        }
+        sources[0].clips[0].name = "50.mov".to_owned();
+        let text = stringout.write(Format::Edl, "t", sources).unwrap().text;
+        assert_eq!(text.matches("COMMENT: SUBCLIP").count(), labels, "{text}");
+    }
 }
 
 #[test]

@@ -14,7 +14,7 @@ use protocol::id::{CommentId, MarkerId, StrokeId, VideoId};
 use protocol::media::FrameRange;
 
 use super::link::Guest;
-use super::{timeline, view};
+use super::{timeline, view, visits};
 use crate::editing::subclip::{Point, Source};
 use crate::error::Error;
 use crate::review::comment::text;
@@ -51,6 +51,10 @@ pub(super) async fn create(
         is_shared: true,
         ..Default::default()
     };
+    if on.is_some() && guest.share.comments {
+        // Webhooks find the comment's string-out through the visit.
+        visits::store_first(&api, &guest).await?;
+    }
     guest
         .propose(&api, drawing::with_drawings(create, new.strokes))
         .await?;

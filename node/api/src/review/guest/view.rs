@@ -11,7 +11,7 @@ use catalog::review::review_link::Leading;
 use media::hls::names;
 use node_storage::playlists::has_waveform;
 use protocol::http::library::sequence::Sequence;
-use protocol::http::library::video::Thumbnail;
+use protocol::http::library::video::{MediaKind, Thumbnail};
 use protocol::http::review::review_link as body;
 use protocol::id::{ClipId, GenerationId, VideoId};
 use protocol::review_link::Download;
@@ -159,8 +159,11 @@ fn has_audio(catalog: &Catalog, id: GenerationId) -> bool {
     catalog.generation(id).is_some_and(|of| has_waveform(of))
 }
 
-/// The poster images, with URLs under the link's path.
+/// The poster images, with URLs under the link's path. An audio file has none.
 fn thumbnails(catalog: &Catalog, guest: &Guest, video: &Video) -> Vec<Thumbnail> {
+    if video.media_kind() == MediaKind::Audio {
+        return Vec::new();
+    }
     let below = |url: String| url.replacen("/api/v1", &guest.path, 1);
     let thumbnails = view::thumbnails(catalog, video).into_iter();
     thumbnails

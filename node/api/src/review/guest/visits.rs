@@ -15,6 +15,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
 use super::link::Guest;
+use crate::error::Error;
 use crate::state::Api;
 
 const EVERY: Duration = Duration::from_mins(1);
@@ -32,6 +33,11 @@ impl Visits {
     pub(crate) fn contains(&self, share: ShareId, guest: GuestId) -> bool {
         let visits = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         visits.contains_key(&(share, guest))
+    }
+
+    fn get(&self, share: ShareId, guest: GuestId) -> Option<Visit> {
+        let visits = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        visits.get(&(share, guest)).cloned()
     }
 
     pub(super) fn opened(&self, guest: &Guest, now: Timestamp) {
@@ -112,6 +118,20 @@ pub(crate) async fn run(api: Api, shutdown: CancellationToken) {
             return;
         }
     }
+}
+
+/// Writes a guest's first visit immediately, so that the leader knows which link they use.
+pub(super) async fn store_first(api: &Api, guest: &Guest) -> Result<(), Error> {
+    let (share, id) = (guest.share.id, guest.id);
+    let is_known = (api.catalog).read(|catalog| catalog.visit(share, id).is_some());
+    if is_known || api.catalog.is_disconnected() {
+        return Ok(());
+    }
+    api.transient.guest_changes.check(guest)?;
+    if let Some(visit) = api.transient.visits.get(share, id) {
+        store(api, vec![visit]).await;
+    }
+    Ok(())
 }
 
 /// Writes one batch to the catalogue, and returns whether that succeeded.

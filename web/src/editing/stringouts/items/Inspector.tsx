@@ -53,7 +53,9 @@ export function Inspector({ workspace }: { workspace: Workspace }) {
             }}
           />
         ) : (
-          <h2 className="stringout-name">{count > 1 ? S.selected(count) : (source?.name ?? S.gap)}</h2>
+          <h2 className="stringout-name" title={source?.name}>
+            {count > 1 ? S.selected(count) : (source?.name ?? S.gap)}
+          </h2>
         )}
         {can.edit && (
           <>

@@ -121,7 +121,10 @@ function Summary({ item, workspace }: { item: StringoutItem; workspace: Workspac
         </span>
       )}
       <span className="stringout-summary">
-        <span className={source ? "stringout-name" : "stringout-name warn"} title={source?.filename}>
+        <span
+          className={source ? "stringout-name" : "stringout-name warn"}
+          title={[...new Set([source?.name, source?.filename])].join("\n")}
+        >
           {source?.name ?? S.gap}
         </span>
         <span className="stringout-facts numeric">
