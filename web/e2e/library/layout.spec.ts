@@ -1,7 +1,6 @@
-// Layout checks that cover all main pages.
+// Checks layout shifts and zoom on the main pages.
 
 import { pause } from "../../../tests/support/wait.mjs";
-import { expectAccessible } from "../support/accessibility.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { playable } from "../support/page.mjs";
 import { NODE_NAME } from "../support/seeds.mjs";
@@ -50,40 +49,6 @@ for (const width of [1440, 360])
       expect.soft(await page.evaluate(() => globalThis.shifts), path).toEqual([]);
     }
   });
-
-for (const locale of ["en", "de", "fr"])
-  test(
-    `pages fit on a phone in the language "${locale}"`,
-    { tag: "@long" },
-    async ({ newPage, api, videos, errors }) => {
-      errors.allow(/422.*uploads/);
-      await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
-      await api.post(`/videos/${videos.main.id}/proxies`, { preset: "h264-intra" });
-      const page = await newPage({ locale, viewport: { width: 390, height: 844 } });
-      for (const path of ["/", "/subclips", "/inbox", "/jobs", "/nodes", "/sound"]) {
-        await page.goto(path);
-        await expect(page.getByRole("heading", { level: 1 })).toBeVisible();
-        await expectToFit(page);
-      }
-      await page.locator(".topbar nav button").click();
-      await expect(page.getByRole("menuitem")).toHaveCount(5);
-      await expectToFit(page, "[role=menu]");
-
-      await page.goto("/jobs?state=waiting");
-      await page.locator(".work-actions [aria-haspopup]").first().click();
-      await expect(page.getByRole("menu")).toBeVisible();
-      await expectToFit(page, "[role=menu]");
-
-      await page.goto("/upload");
-      const file = (name) => ({ name, mimeType: "video/quicktime", buffer: Buffer.from(name) });
-      await page.getByTestId("file-picker").setInputFiles([file("one.mov"), file("two.txt")]);
-      await expect(page.locator(".upload-row").nth(1)).toBeVisible();
-      await expectToFit(page, ".drop > *");
-      const height = async (selector) => (await page.locator(selector).boundingBox()).height;
-      expect(await height(".drop")).toBeGreaterThan(await height(".drop-title"));
-      if (locale === "en") await expectAccessible(page);
-    },
-  );
 
 test(
   "the video and its controls are both in view at 200 % zoom",

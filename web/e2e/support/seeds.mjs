@@ -16,6 +16,7 @@ import { choosePassword } from "../../../tests/support/people.mjs";
 import { atExit } from "../../../tests/support/process.mjs";
 import { until } from "../../../tests/support/wait.mjs";
 import { BINARY, Client } from "./client.mjs";
+import { addLongNames } from "./long-names.mjs";
 import { makeRecording, makeSpeech, makeVideo } from "./media.mjs";
 import { makeNumbered } from "./numbered.mjs";
 
@@ -111,6 +112,9 @@ const SEEDS = {
       return { sessions };
     },
   },
+
+  /** The team, with an archive and long names for everything. */
+  longNames: { from: "team", archive: "nas", build: addLongNames },
 
   /**
    * Five videos, each with a separate recording that starts one second earlier. `T01.WAV` is synced. The timecode of the
