@@ -21,6 +21,14 @@ const RELEASED_IN_AA2FE677 = [
   "POST /api/v1/luts body: lost the content type text/plain",
 ];
 
+/** The parameter `versions` was described as the response of the same name. It still accepts the same strings. */
+const MISDESCRIBED_VERSIONS = [
+  "GET /api/v1/videos query versions: no longer accepts the type object",
+  "Versions: lost the field candidates",
+  "Versions: lost the field versions",
+  "Versions: no longer accepts the value *",
+];
+
 /** The changes that later releases already have. Don't add to them: use a new field instead. */
 const EXCEPTIONS = {
   "464a10b": [
@@ -30,7 +38,8 @@ const EXCEPTIONS = {
     "Colour: can now return the value *",
   ],
   // The changelog lists this break too.
-  f5b1a520: [...RELEASED_IN_AA2FE677, "Format: can now return the value teams"],
+  f5b1a520: [...RELEASED_IN_AA2FE677, ...MISDESCRIBED_VERSIONS, "Format: can now return the value teams"],
+  aa2fe677: MISDESCRIBED_VERSIONS,
 };
 
 for (const name of readdirSync(RELEASES)) {
