@@ -8,7 +8,7 @@ test("a view selects its place, and searches only if it has other filters", () =
   const of = (query: string) => selectionOf(parseView(query));
   expect(of("?sort=-size&view=list&versions=all")).toBeNull();
   expect(of("?card=c&sort=-size")).toEqual({ project: null, card: "c", bin: null, search: null });
-  expect(of("?bin=b&rating=0")).toMatchObject({ bin: "b", search: "rating=0&versions=newest_match" });
+  expect(of("?bin=b&rating=0")).toMatchObject({ bin: "b", search: "rating=0&versions=newest" });
   expect(of("?q=a%26b%23&versions=all")?.search).toBe("q=a%26b%23");
 });
 

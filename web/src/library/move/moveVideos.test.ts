@@ -21,7 +21,7 @@ test("the toast counts all versions, and undo returns each video to its own proj
   const plan = await planMove([video("v2"), video("other", "city"), video("there", "coast")], TARGET);
   expect(needsConfirmation(plan)).toBe(false);
   await runMove(new QueryClient(), plan);
-  expect(lastToast()[0]).toBe("3 videos moved to Coast.");
+  expect(lastToast()[0]).toBe("3 items moved to Coast.");
   lastToast()[1]?.action?.run();
   await vi.waitFor(() =>
     expect(vi.mocked(moveVideos).mock.calls).toEqual([
@@ -62,6 +62,6 @@ test("if a move fails halfway, the toast counts only the moved videos", async ()
   await runMove(new QueryClient(), await planMove(MANY, TARGET));
   expect(vi.mocked(notify).mock.calls.map(([text]) => text)).toEqual([
     "The project is full.",
-    "200 videos moved to Coast.",
+    "200 items moved to Coast.",
   ]);
 });
