@@ -159,7 +159,7 @@ install_python_tools() {
   cmp -s "$list" "$folder/requirements.txt" && return
   echo "Installing from PyPI: $list"
   python3 -m venv --clear "$folder"
-  "$folder/bin/pip" install --quiet --disable-pip-version-check --requirement "$list"
+  "$folder/bin/pip" install --quiet --no-compile --disable-pip-version-check --requirement "$list"
   cp "$list" "$folder/requirements.txt"
 }
 case " $* " in *" python "*) install_python_tools requirements.txt python ;; esac
