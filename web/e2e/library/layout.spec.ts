@@ -1,6 +1,7 @@
 // Checks layout shifts and zoom on the main pages.
 
 import { pause } from "../../../tests/support/wait.mjs";
+import { expectAccessible } from "../support/accessibility.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { playable } from "../support/page.mjs";
 import { NODE_NAME } from "../support/seeds.mjs";
@@ -49,6 +50,27 @@ for (const width of [1440, 360])
       expect.soft(await page.evaluate(() => globalThis.shifts), path).toEqual([]);
     }
   });
+
+test(
+  "a job's menu and a busy upload page fit on a phone",
+  { tag: "@long" },
+  async ({ page, api, videos, errors }) => {
+    errors.allow(/422.*uploads/);
+    await api.post(`/nodes/${NODE_NAME}/drain`, { draining: true });
+    await api.post(`/videos/${videos.main.id}/proxies`, { preset: "h264-intra" });
+    await page.setViewportSize({ width: 390, height: 844 });
+    await page.goto("/jobs?state=waiting");
+    await page.locator(".work-actions [aria-haspopup]").first().click();
+    await expect(page.getByRole("menu")).toBeVisible();
+    await expectToFit(page, "[role=menu]");
+
+    await page.goto("/upload");
+    const file = (name) => ({ name, mimeType: "video/quicktime", buffer: Buffer.from(name) });
+    await page.getByTestId("file-picker").setInputFiles([file("one.mov"), file("two.txt")]);
+    await expect(page.locator(".upload-row").nth(1)).toBeVisible();
+    await expectAccessible(page);
+  },
+);
 
 test(
   "the video and its controls are both in view at 200 % zoom",

@@ -186,6 +186,8 @@ test("new frames appear for users and guests, who keep their place", async ({ pa
   await expect(guest.getByText(MISSING)).toHaveCount(0);
   await expectText(guest, "This video has been edited since you approved it.");
   await expect(guest.getByText("You approved this video.")).toHaveCount(0);
+  await guest.reload();
+  await expectText(guest, "This video has been edited since you approved it.");
 
   await page.goto(`/videos/${id}?frame_number=1005`);
   await expect(counter(page)).toHaveText("1005");

@@ -2,8 +2,10 @@
 
 import { useLayoutEffect } from "react";
 import { Icon } from "../ui/Icon";
+import { cutOf } from "./changes";
 import { withName } from "./name";
 import type { Session } from "./session";
+import { load, store } from "./storage";
 import { dismiss, tell } from "./toast";
 import type { Decision, ReviewVideo } from "./types";
 import { W } from "./i18n";
@@ -11,16 +13,20 @@ import { W } from "./i18n";
 interface VerdictProps {
   session: Session;
   video: ReviewVideo;
-  isWithdrawn: boolean;
 }
 
-export function Verdict({ session, video: { id, verdicts, timeline }, isWithdrawn }: VerdictProps) {
+export function Verdict({ session, video }: VerdictProps) {
+  const { id, verdicts, timeline } = video;
   const mine = verdicts.find(({ is_mine }) => is_mine)?.decision ?? null;
+  // The device remembers what was approved, so that a guest who returns learns why the approval is gone.
+  const approvedCut = load<string>(session.link, `approved:${id}`);
+  const isWithdrawn = mine === null && approvedCut !== null && approvedCut !== cutOf(video);
   useLayoutEffect(() => {
     if (isWithdrawn) dismiss(W.approved);
   }, [isWithdrawn]);
   const decide = (decision: Decision | null, isUndo = false) =>
     withName((name) => {
+      store(session.link, `approved:${id}`, decision === "approved" ? cutOf(video) : null);
       session.change({ kind: "verdict", video: id, decision, name, revision: timeline?.revision });
       if (isUndo) return;
       const text =
@@ -44,7 +50,7 @@ export function Verdict({ session, video: { id, verdicts, timeline }, isWithdraw
         {button("approved", W.approve, W.isApproved)}
         {button("needs_changes", W.requestChanges, W.hasRequestedChanges)}
       </div>
-      {isWithdrawn && mine === null && (
+      {isWithdrawn && (
         <p className="withdrawn" role="alert">
           {W.approvalWithdrawn}
         </p>

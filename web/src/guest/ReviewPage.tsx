@@ -286,7 +286,7 @@ function FilmView({ session, state, review, video, film, player, together, visit
         {parts.welcome && <p className="welcome">{parts.welcome}</p>}
         {!film.hasSound && !film.still && film.url && <p className="hint">{W.noAudio}</p>}
         {review.verdicts && film.url && (timeline?.can_approve ?? true) && (
-          <Verdict session={session} video={video} isWithdrawn={state.withdrawn.includes(video.id)} />
+          <Verdict session={session} video={video} />
         )}
         <Notes
           session={session}

@@ -1,13 +1,5 @@
 import { expect, test } from "vitest";
-import {
-  requestOf,
-  withAnswer,
-  withdrawnApprovals,
-  withIds,
-  withPending,
-  type Change,
-  type Pending,
-} from "./changes";
+import { cutOf, requestOf, withAnswer, withIds, withPending, type Change, type Pending } from "./changes";
 import type { Review, ReviewNote, ReviewVideo } from "./types";
 
 const pending = (key: string, change: Change): Pending => ({ key, change, atMs: 0, notBeforeMs: 0 });
@@ -72,19 +64,16 @@ test("deleting a comment keeps the replies of others", () => {
   expect(textsOf(deleted)).toEqual(["[deleted]", "Fixed"]);
 });
 
-test("an approval counts as withdrawn only if the frames changed", () => {
-  const shot = (isApproved: boolean, generation: number, is_updating = false) => {
-    const verdicts = isApproved ? [{ decision: "approved", is_mine: true }] : [];
-    return { videos: [{ id: "shot", verdicts, generation, sequence: { is_updating } }] } as unknown as Review;
-  };
-  expect(withdrawnApprovals(shot(true, 1), shot(false, 1, true))).toEqual(["shot"]);
-  expect(withdrawnApprovals(shot(true, 1), shot(false, 2))).toEqual(["shot"]);
-  expect(withdrawnApprovals(shot(true, 1), shot(false, 1))).toEqual([]);
-  expect(withdrawnApprovals(shot(true, 1), shot(true, 2))).toEqual([]);
-  expect(withdrawnApprovals(shot(false, 1), shot(false, 2))).toEqual([]);
-  const cut = (revision: string, ...verdicts: object[]) =>
-    ({ videos: [{ id: "cut", verdicts, timeline: { revision } }] }) as unknown as Review;
-  const approved = cut("a", { decision: "approved", is_mine: true });
-  expect(withdrawnApprovals(approved, cut("b"))).toEqual(["cut"]);
-  expect(withdrawnApprovals(approved, cut("a"))).toEqual([]);
+test("a cut changes only with its frames", () => {
+  const cuts = [
+    { generation: 1, sequence: { is_updating: false } },
+    { generation: 1, sequence: { is_updating: true } },
+    { generation: 2, sequence: { is_updating: false } },
+    { timeline: { revision: "a" } },
+    { timeline: { revision: "b" } },
+    // A video that is rendered again has the same frames.
+    { generation: 1 },
+    { generation: 2 },
+  ].map((video) => cutOf(video as unknown as ReviewVideo));
+  expect(cuts.map((cut) => cuts.indexOf(cut))).toEqual([0, 1, 2, 3, 4, 5, 5]);
 });

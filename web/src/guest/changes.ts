@@ -162,17 +162,9 @@ export function withIds(pending: readonly Pending[], { key, change }: Pending, a
   });
 }
 
-/** The videos whose approval by this guest the node has withdrawn, because their frames changed. */
-export function withdrawnApprovals(before: Review | null, after: Review): string[] {
-  const decisionIn = (video: Video | undefined) => video?.verdicts.find(({ is_mine }) => is_mine)?.decision;
-  return after.videos.flatMap((video) => {
-    const old = before?.videos.find(({ id }) => id === video.id);
-    // Otherwise, the guest removed the approval, perhaps in another tab.
-    const hasChanged = video.sequence
-      ? video.sequence.is_updating || video.generation !== old?.generation
-      : video.timeline?.revision !== old?.timeline?.revision;
-    return hasChanged && decisionIn(old) === "approved" && !decisionIn(video) ? video.id : [];
-  });
+/** Identifies the frames that a guest approves. It changes with an edit, or with a sequence's new frames. */
+export function cutOf({ sequence, generation, timeline }: Video): string {
+  return sequence ? `${generation} ${sequence.is_updating}` : (timeline?.revision ?? "");
 }
 
 const idOf = (answer: unknown) => (answer as { id?: string } | undefined)?.id;

@@ -1,15 +1,7 @@
 // What is behind a link, kept up to date, and what the guest changes: shown at once, sent in order, and kept on the device
 // until the node has it.
 
-import {
-  requestOf,
-  withAnswer,
-  withdrawnApprovals,
-  withIds,
-  withPending,
-  type Change,
-  type Pending,
-} from "./changes";
+import { requestOf, withAnswer, withIds, withPending, type Change, type Pending } from "./changes";
 import { load, store } from "./storage";
 import { clockOffset } from "./live-review/sync";
 import type { Leading, Review } from "./types";
@@ -31,8 +23,6 @@ export interface State {
   isOffline: boolean;
   /** Whether the last attempt reached a server that can't save changes now. */
   isDisconnected: boolean;
-  /** The videos whose approval was withdrawn, until the guest decides again. */
-  withdrawn: readonly string[];
 }
 
 /** A refused request. `status` is 0 if there was no answer. */
@@ -89,7 +79,6 @@ export class Session {
       pending,
       isOffline: false,
       isDisconnected: false,
-      withdrawn: [],
     };
   }
 
@@ -125,10 +114,9 @@ export class Session {
       if (!this.close(error)) this.renewAfter(RENEW_MIN_MS);
       return;
     }
-    const withdrawn = [...this.state.withdrawn, ...withdrawnApprovals(this.confirmed, review)];
     this.confirmed = review;
     const wasOpen = this.state.gate === "open";
-    this.set({ gate: "open", isOffline: false, withdrawn });
+    this.set({ gate: "open", isOffline: false });
     if (!wasOpen || !this.events) this.follow();
     this.scheduleRenewal();
   }
@@ -147,8 +135,6 @@ export class Session {
       atMs,
       notBeforeMs: atMs + delayMs,
     };
-    if (change.kind === "verdict")
-      this.set({ withdrawn: this.state.withdrawn.filter((id) => id !== change.video) });
     this.setPending([...this.state.pending, pending]);
     this.send();
     return pending.key;
