@@ -9,6 +9,7 @@ use std::time::Duration;
 use catalog::Command;
 use catalog::access::caller::Caller;
 use catalog::review::review_link::{ShareCommand, Visit};
+use coordinator::raft::idempotency::side_step;
 use protocol::id::{GuestId, ShareId, VideoId};
 use protocol::time::Timestamp;
 use tokio_util::sync::CancellationToken;
@@ -129,7 +130,7 @@ pub(super) async fn store_first(api: &Api, guest: &Guest) -> Result<(), Error> {
     }
     api.transient.guest_changes.check(guest)?;
     if let Some(visit) = api.transient.visits.get(share, id) {
-        store(api, vec![visit]).await;
+        side_step(store(api, vec![visit])).await;
     }
     Ok(())
 }
