@@ -162,7 +162,7 @@ console.log(`guests get only the shared frames and audio; ${urls.length} outdate
 
 // The audio file is uploaded last, so that it can't be synced to a video that is still to be checked.
 const [still, voice] = await makeSources(cluster.folder, STILL_AND_AUDIO);
-await cluster.run("upload", "--to", url, still.path, voice.path);
+await cluster.run("upload", "--to", url, "--api-token", token, still.path, voice.path);
 await identify([still, voice]);
 const held = [
   { source: still, from: 0, to: 15 },
@@ -170,7 +170,7 @@ const held = [
   { source: still, from: 0, to: 150 },
 ];
 const titles = await create(held);
-await cluster.run("stringouts", "trim", titles.id, "1", "--duration", "0.5s", "--to", url);
+await cluster.run("stringouts", "trim", titles.id, "1", "--duration", "0.5s", "--to", url, "--api-token", token);
 const titlesLink = await share({ stringouts: [titles.id] });
 await checkLink(titlesLink, new Timeline(FORMAT, held), [TITLE, still.id, voice.id], cluster.folder);
 console.log("stills are held, and an audio file plays over black");

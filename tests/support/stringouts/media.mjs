@@ -148,14 +148,13 @@ export class Timeline {
    * @param {string} file
    */
   async checkTimes(file) {
-    const entries = "packet=pts,stream_index:stream=time_base,start_pts:stream_tags=timecode";
+    const entries = "packet=pts,stream_index:stream=time_base,start_pts";
     const { stdout } = await run("ffprobe", ["-v", "error", "-show_entries", entries, "-of", "json", file]);
     const { packets, streams } = JSON.parse(stdout);
     assert.deepEqual(
       streams.map((stream) => stream.start_pts),
-      [0, 0, 0],
+      [0, 0],
     );
-    assert.match(streams[2].tags.timecode, /^01:00:00[:;]00$/);
     const ticks = (Number(streams[0].time_base.split("/")[1]) * this.rate.den) / this.rate.num;
     const times = packets.filter((packet) => packet.stream_index === 0).map(({ pts }) => pts / ticks);
     assert.deepEqual(

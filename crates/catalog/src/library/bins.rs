@@ -113,21 +113,19 @@ impl Catalog {
         std::iter::successors(Some(bin), |bin| self.bin(*bin)?.parent)
     }
 
-    /// Number of videos in a bin and its descendants. The versions of a stack count once.
+    /// Number of videos in a bin and its descendants.
     pub fn count_within_bin(&self, bin: BinId) -> u64 {
-        let videos = self.in_bins(&self.with_descendants(bin));
-        self.index.videos.by_text.count_stacks(&videos)
+        self.in_bins(&self.with_descendants(bin)).len()
     }
 
     /// Computes [`Self::count_within_bin`] for all bins, faster than calling it for each one.
     pub fn counts_of_bins(&self) -> BTreeMap<BinId, u64> {
         let inner = self.inner_bins();
-        let index = &self.index.videos.by_text;
         let bins = self.bins().map(|bin| {
             let count = if inner.contains_key(&bin.id) {
-                index.count_stacks(&self.in_bins(&with_descendants(&inner, bin.id)))
+                self.in_bins(&with_descendants(&inner, bin.id)).len()
             } else {
-                (index.with(&Facet::Bin(bin.id))).map_or(0, |set| index.count_stacks(set))
+                self.count_in_bin(bin.id)
             };
             (bin.id, count)
         });

@@ -56,7 +56,7 @@ impl Catalog {
         (index.tags.folded())
             .filter_map(|tag| {
                 let videos = index.by_text.with(&Facet::Tag(Arc::clone(tag)))?;
-                let count = self.count_in_scope(scope, videos);
+                let count = scope.count(videos);
                 let spelling = || Some((self.spelling_in(tag, scope)?, count));
                 (count > 0).then(spelling).flatten()
             })

@@ -112,11 +112,10 @@ impl Catalog {
         self.cards.values()
     }
 
-    /// Number of files on a card, excluding empty files. The versions of a stack count once.
+    /// Number of files on a card, excluding empty files.
     pub fn count_on_card(&self, card: CardId, scope: &Scope) -> u64 {
         let facet = Facet::Card(card);
-        let videos = self.index.videos.by_text.with(&facet);
-        videos.map_or(0, |videos| self.count_in_scope(scope, videos))
+        (self.index.videos.by_text.with(&facet)).map_or(0, |videos| scope.count(videos))
     }
 
     /// The newest `limit` cards, newest first.

@@ -54,8 +54,7 @@ pub(crate) async fn facets(State(api): State<Api>, access: Access) -> axum::Json
         let count = |bin: BinId| counts.get(&bin).copied().unwrap_or(0);
         let mut bins: Vec<Bin> = bins.map(|bin| view::bin(bin, count(bin.id))).collect();
         bins.sort_by_cached_key(|bin| (natural_key(&bin.name), bin.created_at));
-        let mut cards = catalog.newest_cards(CARDS_MAX);
-        cards.sort_by_cached_key(|card| (natural_key(&card.name), card.created_at));
+        let cards = catalog.newest_cards(CARDS_MAX);
         let [hdr, sdr] = catalog.dynamic_ranges(&scope);
         Facets {
             tags: tags.collect(),

@@ -270,11 +270,6 @@ impl NameIndex {
             .collect()
     }
 
-    /// The number of videos in `set`, counting the versions of a stack once.
-    pub(crate) fn count_stacks(&self, set: &RoaringBitmap) -> u64 {
-        set.len() - self.replaced_within(set).len()
-    }
-
     /// The videos that have a newer version.
     pub(crate) fn replaced(&self) -> &RoaringBitmap {
         &self.replaced

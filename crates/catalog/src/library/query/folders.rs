@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use protocol::id::{CardId, ProjectId, VideoId};
+use protocol::id::{CardId, ProjectId};
 use protocol::name::{fold_for_search, folder_prefix};
 use roaring::{MultiOps, RoaringBitmap};
 
@@ -91,7 +91,7 @@ impl Catalog {
     }
 
     /// The subfolders of `folder`, or all storages if it is `None`, with the number of videos under
-    /// each. If `projects` is given, only their videos are counted. A version stack counts once.
+    /// each. If `projects` is given, only their videos are counted.
     pub fn folders_in(
         &self,
         folder: Option<&str>,
@@ -100,14 +100,9 @@ impl Catalog {
         let is_seen =
             |video: &&Video| projects.is_none_or(|projects| projects.contains(&video.project));
         let mut found: BTreeMap<String, u64> = BTreeMap::new();
-        let mut stacks: BTreeSet<(String, VideoId)> = BTreeSet::new();
-        let mut is_counted = |folder: &str, id: VideoId| {
-            !self.has_versions(id) || stacks.insert((folder.to_owned(), self.newest_version(id)))
-        };
         let Some(folder) = folder else {
             for storage in self.folders() {
-                let videos = self.videos_below(&storage.name).filter(is_seen);
-                let videos = videos.filter(|it| is_counted(&storage.name, it.id)).count();
+                let videos = self.videos_below(&storage.name).filter(is_seen).count();
                 found.insert(storage.name.clone(), videos as u64);
             }
             found.retain(|_, videos| *videos > 0);
@@ -122,9 +117,7 @@ impl Catalog {
                 .as_deref()
                 .map_or("", |location| &location.path);
             let inner = path.get(skipped..).and_then(|rest| rest.split_once('/'));
-            let Some((name, _)) = inner.filter(|(name, _)| is_counted(name, video.id)) else {
-                continue;
-            };
+            let Some((name, _)) = inner else { continue };
             match &mut last {
                 // Videos are sorted by path, so the files of one folder are adjacent.
                 Some((known, videos)) if *known == name => *videos += 1,

@@ -225,12 +225,6 @@ impl Catalog {
         found
     }
 
-    /// The number of videos of `set` in `scope`, counting the versions of a stack once.
-    pub(crate) fn count_in_scope(&self, scope: &Scope, set: &RoaringBitmap) -> u64 {
-        let older = self.index.videos.by_text.replaced_within(set);
-        scope.count(set) - scope.count(&older)
-    }
-
     /// All matches of `query`, on all pages.
     fn found(&self, query: &VideoQuery) -> RoaringBitmap {
         let index = &self.index.videos.by_text;
@@ -357,7 +351,7 @@ impl Catalog {
     ) -> Vec<(&'a str, u64)> {
         let facets = self.index.videos.by_text.facets();
         facets
-            .filter_map(|(facet, set)| Some((&**name(facet)?, self.count_in_scope(scope, set))))
+            .filter_map(|(facet, set)| Some((&**name(facet)?, scope.count(set))))
             .filter(|(_, count)| *count > 0)
             .collect()
     }
@@ -389,7 +383,7 @@ impl Catalog {
     pub fn rates(&self, scope: &Scope) -> impl Iterator<Item = (FrameRate, u64)> {
         (self.index.videos.by_text.facets()).filter_map(|(facet, set)| match facet {
             Facet::Rate(num, den) => {
-                let count = self.count_in_scope(scope, set);
+                let count = scope.count(set);
                 Some((FrameRate::new(*num, *den)?, count)).filter(|_| count > 0)
             }
             _ => None,
@@ -402,7 +396,7 @@ impl Catalog {
         [true, false].map(|hdr| {
             index
                 .with(&Facet::Hdr(hdr))
-                .map_or(0, |set| self.count_in_scope(scope, set))
+                .map_or(0, |set| scope.count(set))
         })
     }
 
@@ -410,7 +404,7 @@ impl Catalog {
     pub fn bit_depths(&self, scope: &Scope) -> Vec<(u8, u64)> {
         let facets = self.index.videos.by_text.facets();
         let depths = facets.filter_map(|(facet, set)| match facet {
-            Facet::Bits(bits) => Some((*bits, self.count_in_scope(scope, set))),
+            Facet::Bits(bits) => Some((*bits, scope.count(set))),
             _ => None,
         });
         depths.filter(|(_, count)| *count > 0).collect()
@@ -427,7 +421,7 @@ impl Catalog {
             }
         }
         (sites.into_iter())
-            .map(|(site, set)| (site, self.count_in_scope(scope, &set)))
+            .map(|(site, set)| (site, scope.count(&set)))
             .collect()
     }
 
@@ -481,7 +475,7 @@ impl Scope {
         seen.is_none_or(|seen| seen.projects.contains(&project))
     }
 
-    fn count(&self, set: &RoaringBitmap) -> u64 {
+    pub(crate) fn count(&self, set: &RoaringBitmap) -> u64 {
         match &self.0 {
             None => set.len(),
             Some(seen) => seen.videos.intersection_len(set),

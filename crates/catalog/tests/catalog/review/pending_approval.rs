@@ -113,7 +113,7 @@ fn a_video_waits_for_requested_reviewers_and_those_of_earlier_versions() {
 }
 
 #[test]
-fn a_stack_is_listed_and_counted_once_if_any_version_matches() {
+fn a_stack_is_listed_once_if_any_version_matches() {
     let mut world = World::cinema();
     world.editor(stacked(3, 1)).expect("stacked");
     world.editor(stacked(4, 3)).expect("stacked");
@@ -132,8 +132,6 @@ fn a_stack_is_listed_and_counted_once_if_any_version_matches() {
         let tag = commands::add_tag(video_id(video), "best");
         world.editor(tag).expect("tagged");
         assert_eq!(world.listed(tagged()), [listed]);
-        let scope = world.catalog.scope(None);
-        assert!(world.catalog.tags(&scope).contains(&("best", 1)));
     }
     for (video, listed) in [(3, 4), (4, 1)] {
         let video = video_id(video);

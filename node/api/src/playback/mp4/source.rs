@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use catalog::Catalog;
 use catalog::editing::stringout::render::Rendered;
-use catalog::editing::stringout::timeline::{Timeline, TimelineId};
 use catalog::render::generation::Generation;
 use media::hls::audio_sync::RecordingOffset;
 use media::hls::concat::Concat;
@@ -20,12 +19,11 @@ use worker::container::mp4::remux::AAC_FRAME;
 use crate::error::Error;
 use crate::playback::{hls, hls_audio_sync, offline, timeline};
 use crate::state::Api;
-use crate::view::stringout::record_clock;
 
 /// The content of a file, as far as the catalogue knows it.
 #[derive(Debug)]
 pub(super) enum Source {
-    Timeline(Rendered, Option<Timecode>),
+    Timeline(Rendered),
     Video {
         generation: Arc<Generation>,
         /// `None` for an audio file, whose placeholder video is left out.
@@ -54,13 +52,6 @@ pub(super) struct Tracks {
 }
 
 impl Source {
-    /// A string-out's file starts at its record timecode, like its exports.
-    pub(super) fn of_timeline(api: &Api, timeline: &Timeline, rendered: Rendered) -> Self {
-        let start = || api.catalog.read(|it| record_clock(it, timeline).start());
-        let is_stringout = matches!(timeline.id, TimelineId::Stringout(_));
-        Self::Timeline(rendered, is_stringout.then(start))
-    }
-
     /// Also returns the file's name without an extension.
     pub(super) fn of_video(
         catalog: &Catalog,
@@ -112,9 +103,7 @@ impl Source {
     /// Identifies the content within this process.
     pub(super) fn key(&self) -> BlobHash {
         match self {
-            Self::Timeline(rendered, timecode) => {
-                BlobHash::of(format!("{} {timecode:?}", rendered.key).as_bytes())
-            }
+            Self::Timeline(rendered) => rendered.key,
             Self::Video {
                 generation,
                 rendition,
@@ -131,7 +120,7 @@ impl Source {
     /// Reads the manifests.
     pub(super) async fn tracks(&self, api: &Api) -> Result<Tracks, Error> {
         match self {
-            Self::Timeline(rendered, timecode) => {
+            Self::Timeline(rendered) => {
                 let index = timeline::index(api, rendered).await?;
                 Ok(Tracks {
                     video: index.tracks.first().cloned(),
@@ -139,7 +128,7 @@ impl Source {
                     timing: Timing {
                         rate: rendered.format.rate,
                         frames: rendered.frames,
-                        timecode: *timecode,
+                        timecode: None,
                         audio_start: 0,
                     },
                 })

@@ -46,7 +46,7 @@ pub(crate) async fn download_stringout(
     headers: HeaderMap,
 ) -> Result<Response, Error> {
     let (timeline, rendered) = find(&api, id)?;
-    super::of_timeline(&api, &rendered, &timeline, &headers).await
+    super::of_timeline(&api, &rendered, &timeline.name, &headers).await
 }
 
 /// Save a rendered string-out as a video
@@ -75,7 +75,7 @@ pub(crate) async fn save_stringout_as_video(
     let uploads = uploads.ok_or_else(|| Error::only_renders(None))?;
     // The task continues if the client disconnects.
     let task = tokio::spawn(async move {
-        let layout = Layout::of(&api, Source::of_timeline(&api, &timeline, rendered)).await?;
+        let layout = Layout::of(&api, Source::Timeline(rendered)).await?;
         let size_bytes = layout.size_bytes();
         let file = GeneratedFile {
             filename: super::filename(&timeline.name),
