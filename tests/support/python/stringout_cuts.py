@@ -132,7 +132,8 @@ DESCRIPTION = '=Marta & "Åsa" <on deck>'
 LABELLED = ["Keywords: boats, dawn", "Rating: 4", "scene=12A", "shot=sh010", "tape=T9"]
 CELLS = ["boats, dawn", "4", "12A", "sh010", "T9"]
 own = logged_clip("otio", "otio_json").metadata["reelmesh"]
-assert (own["description"], own["rating"]) == ('=Marta & "Åsa"\n<on\tdeck>', 4), own
+# The API stores a tab as a space.
+assert (own["description"], own["rating"]) == ('=Marta & "Åsa"\n<on deck>', 4), own
 assert (list(own["tags"]), own["fields"]["tape"]) == (["boats", "dawn"], "T9"), own
 own = logged_clip("edl", "cmx_3600", rate=RATE).metadata["cmx_3600"]["comments"]
 assert {f"COMMENT: {text}" for text in [f"Description: {DESCRIPTION}", *LABELLED]} <= set(own), own
