@@ -51,9 +51,30 @@ pub use super::thin_worker::eviction::Eviction;
 /// Handle to the catalogue. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Handle {
-    inner: Arc<Inner>,
+    inner: Shared,
     /// Whether [`Self::read`] sees the pending items too.
     has_local_view: bool,
+}
+
+/// An `Arc<Inner>` behind a trait object.
+///
+/// Hundreds of futures hold a [`Handle`]. To check that one is `Send`, the compiler would otherwise
+/// walk through all of openraft's types, several times for each future.
+#[derive(Clone)]
+struct Shared(Arc<dyn std::borrow::Borrow<Inner> + Send + Sync>);
+
+impl std::ops::Deref for Shared {
+    type Target = Inner;
+
+    fn deref(&self) -> &Inner {
+        (*self.0).borrow()
+    }
+}
+
+impl fmt::Debug for Shared {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        (**self).fmt(f)
+    }
 }
 
 #[derive(Debug)]
@@ -195,7 +216,7 @@ impl Handle {
 
     fn with_backend(node: NodeId, replica: Arc<Replica>, backend: Backend, items: Loaded) -> Self {
         Self {
-            inner: Arc::new(Inner {
+            inner: Shared(Arc::new(Inner {
                 node,
                 wakers: Wakers::new(replica.effects()),
                 pending: Pending::new(items, Arc::clone(&replica)),
@@ -204,7 +225,7 @@ impl Handle {
                 backend,
                 offline: Mutex::default(),
                 exclusion: Mutex::default(),
-            }),
+            })),
             has_local_view: false,
         }
     }

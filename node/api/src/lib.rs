@@ -31,7 +31,7 @@ pub use cluster::node_urls::Pages;
 pub use error::Error;
 pub use server::acceptor::Acceptor;
 pub use server::{Server, Tls, router};
-pub use state::{Api, Live, Transient};
+pub use state::{Api, ApiState, Live, Transient};
 pub use ui::WebUi;
 
 #[cfg(test)]

@@ -140,9 +140,35 @@ impl LiveStats {
 /// Playlists by file name.
 pub(super) type PlaylistTexts = BTreeMap<String, Bytes>;
 
-/// Shared state of all handlers; cheap to clone.
+/// Shared state of all handlers. Every route and every request clones it.
+#[derive(Clone, Debug)]
+pub struct Api(Arc<ApiState>);
+
+impl From<ApiState> for Api {
+    fn from(state: ApiState) -> Self {
+        Self(Arc::new(state))
+    }
+}
+
+impl std::ops::Deref for Api {
+    type Target = ApiState;
+
+    fn deref(&self) -> &ApiState {
+        &self.0
+    }
+}
+
+/// A change doesn't reach earlier clones.
+#[cfg(test)]
+impl std::ops::DerefMut for Api {
+    fn deref_mut(&mut self) -> &mut ApiState {
+        Arc::make_mut(&mut self.0)
+    }
+}
+
+/// The services and settings that handlers use.
 #[derive(Clone)]
-pub struct Api {
+pub struct ApiState {
     pub catalog: Handle,
     pub edge: Edge,
     pub blobs: blob::Store,
@@ -254,9 +280,9 @@ impl std::fmt::Debug for Transient {
     }
 }
 
-impl std::fmt::Debug for Api {
+impl std::fmt::Debug for ApiState {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("Api")
+        f.debug_struct("ApiState")
             .field("data_dir", &self.data_dir)
             .finish_non_exhaustive()
     }
@@ -281,7 +307,7 @@ impl Api {
             catalog: catalog.clone(),
             peers: None,
         };
-        Self {
+        Self::from(ApiState {
             logs,
             membership: Reading::new(|| Membership {
                 authority: protocol::id::BlobHash::of(b"authority"),
@@ -327,6 +353,6 @@ impl Api {
             delivery: Reading::new(grants::Options::default),
             web_ui: WebUi::for_tests(),
             transient: Transient::default(),
-        }
+        })
     }
 }

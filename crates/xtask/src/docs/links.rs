@@ -103,7 +103,9 @@ fn anchors(text: &str) -> BTreeSet<String> {
 
 /// The paths of manual pages in any text, relative to the repository's root.
 fn named_pages(text: &str) -> impl Iterator<Item = &str> {
-    let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"/._-#".contains(c));
+    let is_separator = |c: char| !c.is_ascii_alphanumeric() && !"/._-#".contains(c);
+    let lines = text.lines().filter(|line| line.contains("docs/"));
+    let words = lines.flat_map(move |line| line.split(is_separator));
     let paths = words.map(|word| word.trim_start_matches(['.', '/']).trim_end_matches('.'));
     paths.filter(|path| path.starts_with("docs/") && path.contains(".md"))
 }

@@ -60,7 +60,7 @@ impl Studio {
         let (reports, vitals) = watch::channel(Arc::default());
         let outage_s = Arc::new(AtomicU64::new(0));
         let elapsed = Arc::clone(&outage_s);
-        let api = Api {
+        let api = Api::from(crate::ApiState {
             catalog: node.catalog.with_local_view(),
             live: Live {
                 vitals,
@@ -71,8 +71,8 @@ impl Studio {
             out_of_contact: Reading::new(move || {
                 Duration::from_secs(elapsed.load(Ordering::Relaxed))
             }),
-            ..node.api.clone()
-        };
+            ..(*node.api).clone()
+        });
         let router = server::router(api.clone(), Router::new(), Router::new(), true);
         let node = Node {
             api,

@@ -9,7 +9,7 @@ use node_api::cluster::membership::Membership;
 use node_api::cluster::origin_sweep::SweepSettings;
 use node_api::server::{h3, thin_worker};
 use node_api::upload::{quic, tus};
-use node_api::{Acceptor, Api, Live, Pages, Transient};
+use node_api::{Acceptor, Api, ApiState, Live, Pages, Transient};
 use node_auth::oidc;
 use node_auth::public_certificate::HTTP3;
 use node_base::config::Node;
@@ -93,6 +93,7 @@ pub(crate) fn start(
     let (certificate, certificate_warnings) = watch::channel(Vec::new());
     let mut api = state(core, handles, certificate_warnings)?;
     api.warnings.push(start_ca(core, services)?);
+    let api = Api::from(api);
     services.add_on_replica("alerts", |stop| {
         let conditions = core.render_status.conditions.clone();
         node_api::cluster::alerts::run(api.clone(), conditions, stop)
@@ -130,7 +131,7 @@ pub(crate) fn start(
     Ok(())
 }
 
-fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result<Api> {
+fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result<ApiState> {
     let Core {
         config,
         catalog,
@@ -152,7 +153,7 @@ fn state(core: &Core, handles: Handles, certificate: Warnings) -> anyhow::Result
     let certified = public.and_then(|public| public.url_by_name(&core.node));
     let pages = Pages::new(config.nodes.iter().filter_map(url)).certified_as(certified);
     let (contact, connection) = (catalog.clone(), catalog.clone());
-    Ok(Api {
+    Ok(ApiState {
         web_ui: node_api::WebUi::new(crate::app::web_ui::FILES),
         catalog: core.view.clone(),
         edge: core.edge.clone(),

@@ -78,10 +78,10 @@ impl Fixture {
             ..Oidc::default()
         };
         let (node, _) = Node::studio().await;
-        let api = Api {
+        let api = Api::from(crate::ApiState {
             oidc: Provider::new(settings),
-            ..node.api.clone()
-        };
+            ..(*node.api).clone()
+        });
         let router = server::router(api.clone(), Router::new(), Router::new(), true);
         Self {
             node: Node {

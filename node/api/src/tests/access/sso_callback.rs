@@ -42,11 +42,11 @@ async fn provider() -> Provider {
 async fn node_with_sso(public: Option<&str>) -> Node {
     let (node, _) = Node::studio().await;
     let public = public.map(|public| PublicUrl::try_from(public.to_owned()).unwrap());
-    let api = Api {
+    let api = Api::from(crate::ApiState {
         oidc: Some(provider().await),
         pages: Pages::new([]).behind(public),
-        ..node.api.clone()
-    };
+        ..(*node.api).clone()
+    });
     let router = server::router(api.clone(), Router::new(), Router::new(), true);
     Node {
         api,

@@ -446,10 +446,10 @@ async fn the_initial_page_data_respects_permissions() {
 #[tokio::test]
 async fn a_partitioned_node_only_serves_local_clients() {
     let (node, _) = Node::studio().await;
-    let api = Api {
+    let api = Api::from(crate::ApiState {
         out_of_contact: node_base::runtime::Reading::new(|| Duration::from_secs(3601)),
-        ..node.api.clone()
-    };
+        ..(*node.api).clone()
+    });
     let router = server::router(api, Router::new(), Router::new(), true);
     let node = Node { router, ..node };
     node.by("admin", "GET", "/api/v1/videos", "")
