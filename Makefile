@@ -35,7 +35,7 @@ browser-test: ## Test the web UI in a browser against real nodes (web/e2e)
 	@scripts/browser-test.sh $(ONLY) $(ARGS)
 
 system-test: ## Test the binary with real clusters, proxies and clients (tests/system)
-	@$(RUNNER) tests/system --jobs 2 --minutes 15
+	@PATH="$(CURDIR)/target/tools/bin:$$PATH" $(RUNNER) tests/system --jobs 2 --minutes 15
 
 long-test: ## Run the tests that are too slow for CI; all of them take hours (tests/system/long)
 	@REELMESH_TEST_SHARED_MACHINE=0 $(RUNNER) tests/system/long --recursive --minutes 180

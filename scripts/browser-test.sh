@@ -4,6 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 scripts/setup.sh run web test
+PATH=$PWD/target/tools/bin:$PATH
 REELMESH=$(scripts/build.sh debug)
 export REELMESH
 # The headless shell has no browser UI, and needs less CPU time.

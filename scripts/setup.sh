@@ -206,6 +206,23 @@ install_conda_tool() {
   ln -sf "../$package-$version/bin/$program" "$tools/bin/"
 }
 
+# The tests start ffmpeg thousands of times, and it spends much of each start searching its 200 libraries for symbols.
+# These launchers put the libraries that supply the most symbols first, which saves about half. Benchmarks don't use them.
+write_ffmpeg_launchers() {
+  local PATH=${PATH//$tools\/bin:/} name libraries
+  [ "$tools/bin/ffprobe" -nt /etc/ld.so.cache ] && return
+  libraries=$(LD_DEBUG=bindings ffmpeg -version 2>&1 |
+    awk '$2 == "binding" && $7 ~ /\/lib[^\/]*$/ { uses[$7]++ } END { for (path in uses) print uses[path], path }' |
+    sort --numeric-sort --reverse | cut -d' ' -f2 | xargs)
+  mkdir -p "$tools/bin"
+  for name in ffmpeg ffprobe; do
+    printf '#!/bin/sh\nLD_PRELOAD="%s" exec "%s" "$@"\n' "$libraries" "$(command -v $name)" >"$tools/bin/$name.$$"
+    chmod +x "$tools/bin/$name.$$"
+    mv "$tools/bin/$name.$$" "$tools/bin/$name"
+  done
+}
+case " $* " in *" media "* | *" test "*) write_ffmpeg_launchers ;; esac
+
 # Builds the newest release in tests/released, whose folders are named after their commits, as target/older/PROFILE.
 build_previous_release() {
   local profile=$1 source=target/older/source releases=(tests/released/*) commit
