@@ -29,7 +29,9 @@ const sources = [];
 for (const entry of (await readdir(folder, { recursive: true })).sort()) {
   const bytes = await readFile(join(folder, entry)).catch(() => null);
   const fits = bytes && bytes.length > 4 && bytes.length < 4 << 20;
-  if (fits && !entry.endsWith(".tmp")) sources.push({ name: basename(entry), bytes });
+  // A file named .psd would be stored as a document, and never probed.
+  const name = basename(entry).replace(/\.psd$/, ".psd.mov");
+  if (fits && !entry.endsWith(".tmp")) sources.push({ name, bytes });
 }
 if (sources.length === 0) throw new Error(`there is no file to damage in ${folder}`);
 

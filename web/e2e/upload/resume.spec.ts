@@ -3,7 +3,7 @@ import { freeBox } from "../../../tests/support/files.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
 import { makeVideo } from "../support/media.mjs";
 import { limitUpload } from "../support/page.mjs";
-import { expectText } from "../support/ui.mjs";
+import { expectText, heading } from "../support/ui.mjs";
 
 test.use({ seed: "empty" });
 
@@ -20,7 +20,7 @@ test("resumes an upload after the page was closed", { tag: "@long" }, async ({ p
   await poll(async () => Number(await progress.getAttribute("aria-valuenow"))).toBeGreaterThanOrEqual(33);
 
   // The browser asks before leaving a page only after an interaction with it.
-  await page.mouse.click(600, 40);
+  await heading(page, "Upload").click();
   const dialogs = [];
   page.on("dialog", (dialog) => {
     dialogs.push(dialog.type());

@@ -30,9 +30,12 @@ const check = (text, holds, seen = "") => {
   if (!holds) failures += 1;
 };
 
-const statusOf = async (name) => {
+/** The status of a video, or "concealed" if it plays with a warning about its damage. */
+const outcomeOf = async (name) => {
   const { items } = await get("/api/v1/videos?limit=200");
-  return items.find(({ filename }) => filename === name)?.status;
+  const { status, warnings = [] } = items.find(({ filename }) => filename === name) ?? {};
+  const warns = warnings.some((text) => text.startsWith("The original is damaged"));
+  return status === "ready" && warns ? "concealed" : status;
 };
 
 /** Makes a film that no other one is like, since known files are not rendered twice. */
@@ -43,7 +46,7 @@ const makeNewFilm = async (name, seconds) => {
   return name;
 };
 
-/** Films that are refused, and films whose middle is lost, so that every attempt to render them fails. */
+/** Films that are refused, and films whose middle is lost, so that the render must conceal the damage. */
 const makeBroken = async () => {
   const names = ["text.mp4", "rest.mp4", "bitmap.mp4", "half.mp4"];
   await writeFile(film("text.mp4"), `This is no film, and number ${made}.\n`.repeat(1000));
@@ -92,8 +95,10 @@ const brokenFilms = async () => {
   console.log(`${FILMS} films take ${alone} ms alone and ${beside} ms behind ten broken ones: ${ratio} of the time`);
   const { items } = await get("/api/v1/nodes");
   check("the only node is barred from nothing", items[0].barred.length === 0);
-  const failed = async () => (await Promise.all(broken.map(statusOf))).every((status) => status === "failed");
-  check("all broken films failed", await eventually(failed, 300), (await Promise.all(broken.map(statusOf))).join(" "));
+  const expected = broken.map((name) => (name.startsWith("lost-") ? "concealed" : "failed")).join(" ");
+  const outcomes = async () => (await Promise.all(broken.map(outcomeOf))).join(" ");
+  const areExpected = await eventually(async () => (await outcomes()) === expected, 300, 500);
+  check("refused files fail, and damaged videos play with a warning", areExpected, await outcomes());
 };
 
 /** Status and content of a response; no content if it was interrupted. */
