@@ -7,6 +7,6 @@
 # @build none
 set -euo pipefail
 
-cargo build --locked --package frames --example decode
+cargo build --locked --package frames --package workspace-features --example decode
 program=${CARGO_TARGET_DIR:-target}/debug/examples/decode
 target/oiio/bin/python tests/support/python/frames_reference.py "$program" ${SAMPLES:+"$SAMPLES"}
