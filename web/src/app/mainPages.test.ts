@@ -14,3 +14,11 @@ test("Jobs is a main tab for managers, and Nodes for administrators", () => {
   expect(extraPages("viewer", { has_people: false })).toEqual(["/jobs", "/nodes"]);
   expect(extraPages("editor", {}, "/jobs")).toEqual(["/jobs"]);
 });
+
+test("the current page's link stays in place when the user has loaded", () => {
+  const admin = { has_people: false } as Me;
+  for (const path of ["/jobs", "/nodes"]) {
+    const position = (me?: Me) => mainPages(me, path).findIndex(([to]) => to === path);
+    expect(position()).toBe(position(admin));
+  }
+});

@@ -14,7 +14,8 @@ const PAGES = [
 
 /** The page at `path` is always listed. */
 export function mainPages(me: Me | undefined, path: string): (typeof PAGES)[number][] {
-  const isAdmin = me?.is_admin || me?.has_people === false;
+  // On the Nodes page, assume an administrator until `me` has loaded, or Jobs would push its link aside.
+  const isAdmin = me ? me.is_admin || !me.has_people : path === "/nodes";
   const isListed = (to: string) =>
     to === "/nodes" ? isAdmin : to !== "/jobs" || isAdmin || (me && hasRole(me, "manager"));
   return PAGES.filter(([to]) => to === path || (to === "/links" ? canUpload(me) : isListed(to)));
