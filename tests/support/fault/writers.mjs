@@ -6,6 +6,12 @@ import { uploadRequest } from "../api.mjs";
 import { measuresTimes } from "../node.mjs";
 import { eventually, pause } from "../wait.mjs";
 
+// Each write is an unfinished upload, and a cluster refuses more than 10,000 of those.
+/** The oldest uploads stay until the end. Later ones are cancelled once a check has found them on every node. */
+const KEPT = 1000;
+/** With this many uploads, the writers slow down until the next check. */
+const SLOW_FROM = 7000;
+
 /** Whether `node` has uploads that it accepted without a majority. It stores them before it acknowledges them. */
 const hasPendingUploads = (node) => {
   try {
@@ -19,8 +25,8 @@ const hasPendingUploads = (node) => {
 export class Writers {
   /** Writes that a majority has acknowledged: name, node, and the times of request and response. */
   acks = [];
-  /** Names of the writes that a disconnected node may have accepted alone. They don't show that Raft is available. */
-  #offline = [];
+  /** Node and path of each upload by its name, including those that a disconnected node may have accepted alone. */
+  #open = new Map();
   #isWriting = true;
   #written = 0;
   #running = [];
@@ -43,6 +49,7 @@ export class Writers {
     while (this.#isWriting) {
       await this.once(node).catch(() => pause(10));
       await pause(measuresTimes ? 5 : 50);
+      if (this.#open.size >= SLOW_FROM) await pause(500);
     }
   }
 
@@ -53,8 +60,9 @@ export class Writers {
     const answer = await this.cluster.ask(node, "/api/v1/uploads", uploadRequest(name, 1000));
     if (answer.status !== 201) throw new Error(`${answer.status}`);
     const ended = performance.now();
-    if (hasPendingUploads(node)) this.#offline.push(name);
-    else this.acks.push({ name, node, began, ended });
+    this.#open.set(name, { node, path: answer.headers.get("location") });
+    // An offline upload doesn't show that Raft is available.
+    if (!hasPendingUploads(node)) this.acks.push({ name, node, began, ended });
   }
 
   /** Milliseconds until a write completes that started after `since` on a node other than `not`. */
@@ -96,7 +104,7 @@ export class Writers {
   }
 
   async checkAll(when) {
-    const expected = [...this.acks.map((ack) => ack.name), ...this.#offline];
+    const expected = [...this.#open.keys()];
     if (!(await eventually(() => !this.cluster.nodes.some(hasPendingUploads), 60)))
       this.complain(`${when}: uploads are still waiting to sync after a minute`);
     for (const node of this.cluster.nodes) {
@@ -105,5 +113,14 @@ export class Writers {
       if (lost.length > 0)
         this.complain(`${when}: ${node.name} lacks ${lost.length} of ${expected.length} acknowledged writes, such as ${lost[0]}`);
     }
+    const surplus = expected.slice(KEPT);
+    while (surplus.length > 0) await Promise.all(surplus.splice(0, 30).map((name) => this.#cancel(name)));
+  }
+
+  async #cancel(name) {
+    const { node, path } = this.#open.get(name);
+    this.#open.delete(name);
+    // If this fails, the upload only stays open.
+    await this.cluster.ask(node, path, { method: "DELETE", headers: { "tus-resumable": "1.0.0" } }).catch(() => {});
   }
 }
