@@ -320,6 +320,10 @@ async fn passes_the_check(kind: ServerKind, expect: &[(&str, Outcome)]) {
     }
 }
 
+/// No node has published to these origins.
+const NO_MARK: (&str, Outcome) = ("mark", Outcome::Skipped);
+/// Only Moto lists the versions of objects.
+const NO_VERSIONS: (&str, Outcome) = ("versions", Outcome::Skipped);
 const CORS: [(&str, Outcome); 2] = [
     ("cors_preflight", Outcome::Warning),
     ("cors_get", Outcome::Warning),
@@ -341,19 +345,21 @@ async fn azurite_is_killed_in_the_middle() {
 #[ignore = "wants s3s-fs: make long-test ONLY=store"]
 async fn s3s_passes_the_check() {
     let unfinished = ("unfinished", Outcome::Warning);
-    passes_the_check(ServerKind::S3s, &[unfinished, CORS[0], CORS[1]]).await;
+    let expect = [NO_MARK, unfinished, CORS[0], CORS[1], NO_VERSIONS];
+    passes_the_check(ServerKind::S3s, &expect).await;
 }
 
 #[tokio::test]
 #[ignore = "wants Azurite: make long-test ONLY=store"]
 async fn azurite_passes_the_check() {
-    passes_the_check(ServerKind::Azurite, &CORS).await;
+    let expect = [NO_MARK, CORS[0], CORS[1], NO_VERSIONS];
+    passes_the_check(ServerKind::Azurite, &expect).await;
 }
 
 #[tokio::test]
 #[ignore = "wants moto: make long-test ONLY=store"]
 async fn moto_passes_the_check() {
-    passes_the_check(ServerKind::Moto, &CORS).await;
+    passes_the_check(ServerKind::Moto, &[NO_MARK, CORS[0], CORS[1]]).await;
 }
 
 /// A multipart upload interrupted by a node crash is found by its id and aborted.
