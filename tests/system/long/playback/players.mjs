@@ -46,6 +46,8 @@ const makeReel = (file, frames, keys = 60) =>
 async function startNode() {
   createCertificate(work, "DNS:localhost,IP:127.0.0.1");
   const node = await TestNode.create(program, "players", {
+    // The default ladder would add a third rendition between these.
+    settings: "[render]\nladder = [{ height = 720, video_kbps = 2800 }, { height = 360, video_kbps = 800 }]",
     // One slot, so that the growing video takes a while to render.
     section: `slots = 1\ncertificate = "${work}/cert.pem"\nprivate_key = "${work}/key.pem"`,
     env: { REELMESH_LOG: "warn" },
@@ -383,7 +385,7 @@ async function cues(url) {
   const names = list.split("\n").filter((line) => line && !line.startsWith("#"));
   const texts = await Promise.all(names.map(async (name) => (await fetch(new URL(name, url))).text()));
   return texts.flatMap((text) =>
-    text.split("\n\n").slice(1).map((block) => {
+    text.trimEnd().split("\n\n").slice(1).map((block) => {
       const [, start, end, said] = /^([\d:.]+) --> ([\d:.]+)\n([^]*?)\n?$/.exec(block);
       return [start, end, said];
     }),
