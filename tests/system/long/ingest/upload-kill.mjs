@@ -95,6 +95,7 @@ const check = async (done) => {
   const bytes = Buffer.from(await answer.arrayBuffer());
   if (sha256(bytes) !== done.sha256) complain(`${done.path}: the original differs from its source`);
   await fetch(`${url}/api/v1/videos/${done.done.video}`, { method: "DELETE" });
+  await fetch(`${url}/api/v1/trash/${done.done.video}`, { method: "DELETE" });
   await rm(done.path);
 };
 

@@ -202,6 +202,8 @@ try {
       if (victim) {
         const gone = await fetch(`${url}/api/v1/videos/${victim.id}`, { method: "DELETE", signal: AbortSignal.timeout(10_000) }).then((r) => r.ok, () => false);
         if (gone) deleted.add(victim.id);
+        // A video in the trash keeps its files.
+        if (gone) await fetch(`${url}/api/v1/trash/${victim.id}`, { method: "DELETE", signal: AbortSignal.timeout(10_000) });
       }
     }
   }
