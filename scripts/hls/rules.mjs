@@ -250,7 +250,7 @@ async function subtitles(url, context) {
     const head = /^WEBVTT\nX-TIMESTAMP-MAP=MPEGTS:0,LOCAL:00:00:00\.000\n/.test(text);
     must(context, at, head, "it does not begin as WebVTT in HLS does");
     let last = 0;
-    for (const block of text.split("\n\n").slice(1)) {
+    for (const block of text.trimEnd().split("\n\n").slice(1)) {
       const [, start, end, said] = /^([\d:.]+) --> ([\d:.]+)\n([^]*)$/.exec(block) ?? [];
       const [from, to] = [start, end].map((time) => microseconds(time));
       must(context, at, from < to && from >= last, `a cue from ${start} to ${end}`);

@@ -69,6 +69,7 @@ const BREAKS = {
     list.replace(/BYTERANGE:(\d+)@/, (_, size) => `BYTERANGE:${Number(size) - 1}@`),
   ),
   "listed at": text(/480p\/iframes\.m3u8$/, (list) => list.replace(/#EXTINF:2\./, "#EXTINF:1.")),
+  "a cue from": text(/\.vtt$/, (cues) => cues.replace("00:00:02.500", "00:00:00.500")),
   "a gap": nth(1, /480p\/.*m4s$/, (bytes) => {
     const time = box(bytes, "tfdt") + 8;
     bytes.writeBigUInt64BE(bytes.readBigUInt64BE(time) + 1n, time);
