@@ -12,6 +12,7 @@ tests/support/rust-test.sh --release --package protocol --lib fuzz
 tests/support/rust-test.sh --release --package node-api --lib fuzz
 tests/support/rust-test.sh --release --package prores --lib fuzz
 tests/support/rust-test.sh --release --package frames --lib fuzz
+tests/support/rust-test.sh --release --package worker --lib fuzz
 # Each of these cases is a history of hundreds of commands.
 histories=$((PROPTEST_CASES / 1000 + 40))
 MODEL_SEEDS=$histories PROPTEST_CASES=$histories tests/support/rust-test.sh --package catalog --test catalog

@@ -6,7 +6,6 @@ use std::sync::LazyLock;
 
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
-use proptest::test_runner::RngSeed;
 
 use super::tests::{LAYOUTS, decoded, decoded_with, encoded};
 use super::{Band, Frame, Layout};
@@ -26,8 +25,6 @@ fn check(mut bytes: Vec<u8>, layout: Layout, is_444: bool) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(36), ..ProptestConfig::default() })]
-
     #[test]
     fn any_header_byte_can_change(
         at in 0..190_usize,
