@@ -44,7 +44,7 @@ bench: ## Measure the figures in docs/internals/performance.md (bench/scripts)
 	@REELMESH_TEST_SHARED_MACHINE=0 $(RUNNER) bench/scripts --minutes 120
 
 screenshots: ## Regenerate the images in docs/images (CLIP=file uses your copy of the footage)
-	@scripts/setup.sh run web test $(if $(CLIP),,footage)
+	@scripts/setup.sh run web test $(if $(CLIP),,footage-sources)
 	@binary=$$(scripts/build.sh debug) && REELMESH=$$binary \
 		node web/e2e/screens.mjs docs/images $(ONLY) --clip '$(or $(CLIP),target/footage/bunny.mp4)'
 

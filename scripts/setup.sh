@@ -52,7 +52,7 @@ for purpose in "$@"; do
     piper) wanted+=("${packages_python[@]}" curl ffmpeg) ;;
     whisper) wanted+=("${packages_whisper[@]}") ;;
     moto) wanted+=("${packages_python[@]}") ;;
-    footage | quality-clips | takes | clip) wanted+=(ffmpeg) ;;
+    footage | footage-sources | quality-clips | takes | clip) wanted+=(ffmpeg) ;;
     web | nextest | linters | monitoring | slurm | s3s | azurite | seaweedfs | rclone | older | older-debug) ;;
     python | ascmhl | colour | oiio | otio) wanted+=("${packages_python[@]}") ;;
     references) wanted+=("${packages_references[@]}") ;;
@@ -293,6 +293,7 @@ for group in "$@"; do
     rclone) install_conda_tool rclone 1.73.3 rclone ;;
     whisper) [ -n "${WHISPER:-}" ] || install_conda_tool whisper.cpp 1.8.3 whisper-cli ;;
     footage) tests/support/footage.sh target/footage ;;
+    footage-sources) tests/support/footage.sh target/footage --sources ;;
     quality-clips) bench/support/quality-clips.sh target/footage ;;
     takes) tests/support/takes.sh target/takes ;;
     # The defaults of CLIP and OLDER.

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Injects every kind of fault into three nodes, during writes and a render.
 #
-# @setup test faults footage
+# @setup test faults footage-sources
 # @build release
 set -euo pipefail
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Re-edits real footage, and checks that comments carry over to the right frames.
 #
-# @setup test nextest footage
+# @setup test nextest footage-sources
 # @build none
 set -euo pipefail
 
