@@ -6,4 +6,4 @@
 # @build release
 set -euo pipefail
 
-exec node tests/system/upgrade.mjs "$REELMESH" "${OLDER:-target/older/release}" "${CLIP:-target/clip.mp4}" "$@"
+exec node tests/system/long/cluster/upgrade-short.mjs "$REELMESH" "${OLDER:-target/older/release}" "${CLIP:-target/clip.mp4}" "$@"

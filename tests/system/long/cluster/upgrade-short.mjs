@@ -2,21 +2,20 @@
 // level. All the time it is edited, uploaded to, watched and followed. Nothing acknowledged may be lost, and the
 // catalogues of all nodes must stay equal.
 //
-//     node tests/system/upgrade.mjs PROGRAM OLDER CLIP [--short] [--rounds 1] [--seed 1]
+//     node tests/system/long/cluster/upgrade-short.mjs PROGRAM OLDER CLIP [--short] [--rounds 1] [--seed 1]
 //
 // Each round has new folders. The seed determines which nodes are killed, and when. With --short, there is less
 // traffic, only one node goes back and forth again, and no restored node is started.
 // OLDER can be the binary of any release.
 //
 // @setup clip older-debug
-// @seconds 70
 // @args "${OLDER:-target/older/debug}" "${CLIP:-target/clip.mp4}" --short
 
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { readArguments } from "../support/arguments.mjs";
-import { skip } from "../support/farm/namespaces.mjs";
-import { Round } from "../support/upgrade/round.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
+import { skip } from "../../../support/farm/namespaces.mjs";
+import { Round } from "../../../support/upgrade/round.mjs";
 
 const usage = "upgrade.mjs PROGRAM OLDER CLIP [--short] [--rounds N] [--seed N]";
 const [{ short, rounds, seed }, ...paths] = readArguments(usage, { short: false, rounds: 1, seed: 1 });
