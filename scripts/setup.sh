@@ -207,7 +207,7 @@ install_conda_tool() {
 }
 
 # The tests start ffmpeg thousands of times, and it spends much of each start searching its 200 libraries for symbols.
-# These launchers put the libraries that supply the most symbols first, which saves about half. Benchmarks don't use them.
+# These launchers put the libraries that supply the most symbols first, which saves about half.
 write_ffmpeg_launchers() {
   local PATH=${PATH//$tools\/bin:/} name libraries
   [ "$tools/bin/ffprobe" -nt /etc/ld.so.cache ] && return

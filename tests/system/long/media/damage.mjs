@@ -46,7 +46,7 @@ const makeNewFilm = async (name, seconds) => {
   return name;
 };
 
-/** Films that are refused, and films whose middle is lost, so that the render must conceal the damage. */
+/** Files that are refused, and videos whose middle is lost, so that the render must conceal the damage. */
 const makeBroken = async () => {
   const names = ["text.mp4", "rest.mp4", "bitmap.mp4", "half.mp4"];
   await writeFile(film("text.mp4"), `This is no film, and number ${made}.\n`.repeat(1000));
