@@ -86,6 +86,7 @@ pub(crate) const CODES: [&str; 21] = [
 /// A reason to refuse a file.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Refusal {
+    ChainedOgg,
     Damaged,
     Empty,
     Encrypted,
@@ -158,7 +159,9 @@ impl Refusal {
             Self::TooLong => "too_long",
             Self::TooManyTracks { .. } => "too_many_tracks",
             Self::Truncated { .. } | Self::TruncatedImage => "truncated",
-            Self::Undecodable { .. } | Self::UndecodableImage { .. } => "undecodable",
+            Self::ChainedOgg | Self::Undecodable { .. } | Self::UndecodableImage { .. } => {
+                "undecodable"
+            }
             Self::Unreadable => "source_unreadable",
             Self::UnsupportedCodec { .. }
             | Self::UnsupportedAudioCodec { .. }
@@ -171,6 +174,7 @@ impl Refusal {
     /// A message that states the problem and the remedy.
     fn message(&self) -> String {
         match self {
+            Self::ChainedOgg => "This Ogg file contains several streams in a row (chained Ogg), which is not supported. Convert it to one stream, for example as WAV, FLAC or MP4, and upload the new file.".into(),
             Self::Damaged => "This file's index is damaged. Copy the file from the camera or card again, or re-export it.".into(),
             Self::Empty => "This file is empty. Check the original and upload it again.".into(),
             Self::Encrypted => "This file is encrypted and cannot be read. Upload an unprotected copy.".into(),
@@ -455,6 +459,7 @@ mod tests {
                 missing_bytes: 123_456_789,
             },
             Refusal::TruncatedImage,
+            Refusal::ChainedOgg,
             Refusal::Undecodable {
                 codec: "h264".into(),
             },

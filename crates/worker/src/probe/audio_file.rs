@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use protocol::failure::{Failure, FailureClass};
+use protocol::failure::Failure;
 use protocol::media::FrameRate;
 use protocol::media::probe::{
     AudioTrack, Found, Keyframes, Probe, Recording, SourceTimecode, VideoTrack,
@@ -21,7 +21,6 @@ use crate::container::pcm_tracks;
 use crate::container::recorder::RecorderMetadata;
 use crate::elements::is_audio_decodable;
 use crate::input::check::{MAX_TRACKS, Refusal, check_time};
-use crate::input::original::Original;
 
 /// Frame rate of the placeholder video if the file specifies none.
 const RATE: (u32, u32) = (25, 1);
@@ -142,36 +141,7 @@ pub(super) fn of_streams(
     if scan.is_rewritten {
         probe.found.programme = Programme::Rewritten;
     }
-    audio_check::run(&path.to_string_lossy(), probe).map_err(|mut failure| {
-        if failure.class == FailureClass::Input && is_chained_ogg(path) {
-            "This Ogg file contains several streams in a row (chained Ogg), which is not supported. Convert it to one stream, for example as WAV or FLAC, and upload the new file."
-                .clone_into(&mut failure.message);
-        }
-        failure
-    })
-}
-
-/// Whether `path` is an Ogg file in which a stream begins after the data of another (RFC 3533).
-fn is_chained_ogg(path: &Path) -> bool {
-    const BEGINS_STREAM: u8 = 2;
-    let Ok(file) = Original::open(path) else {
-        return false;
-    };
-    let (mut header, mut offset, mut has_data) = ([0; 27], 0, false);
-    while file.read_exact_at(&mut header, offset).is_ok() && header.starts_with(b"OggS") {
-        let begins = header[5] & BEGINS_STREAM != 0;
-        if begins && has_data {
-            return true;
-        }
-        has_data = !begins;
-        offset += header.len() as u64;
-        let mut sizes = vec![0; usize::from(header[26])];
-        if file.read_exact_at(&mut sizes, offset).is_err() {
-            break;
-        }
-        offset += sizes.iter().map(|size| 1 + u64::from(*size)).sum::<u64>();
-    }
-    false
+    audio_check::run(&path.to_string_lossy(), probe)
 }
 
 fn default_rate() -> FrameRate {

@@ -61,6 +61,10 @@ impl Headers {
             located: None,
             cut_off_bytes: None,
         };
+        // What `oggdemux` makes of the later streams depends on the timing of its threads.
+        if headers.container.name == "ogg" && is_chained_ogg(&file) {
+            return Err(Refusal::ChainedOgg.into());
+        }
         if matches!(headers.container.name, "wav" | "aiff") {
             let pcm = PcmFile::read(&mut file, size_bytes);
             let pcm = pcm.map_err(|error| match error {
@@ -201,6 +205,26 @@ impl Headers {
 #[expect(clippy::needless_pass_by_value, reason = "it is passed to `map_err`")]
 fn unreadable(error: io::Error) -> Failure {
     Refusal::Unreadable.with_detail(error.to_string())
+}
+
+/// Whether a stream of an Ogg file begins after the data of another (RFC 3533).
+fn is_chained_ogg(file: &Original) -> bool {
+    const BEGINS_STREAM: u8 = 2;
+    let (mut header, mut offset, mut has_data) = ([0; 27], 0, false);
+    while file.read_exact_at(&mut header, offset).is_ok() && header.starts_with(b"OggS") {
+        let begins = header[5] & BEGINS_STREAM != 0;
+        if begins && has_data {
+            return true;
+        }
+        has_data = !begins;
+        offset += header.len() as u64;
+        let mut sizes = vec![0; usize::from(header[26])];
+        if file.read_exact_at(&mut sizes, offset).is_err() {
+            break;
+        }
+        offset += sizes.iter().map(|size| 1 + u64::from(*size)).sum::<u64>();
+    }
+    false
 }
 
 /// Calls [`ts_end::cut_off_frame`] for the transport stream whose start is described by `scan`.

@@ -73,14 +73,22 @@ fn amr_in_3gp_is_decoded() {
 #[test]
 fn a_chained_ogg_file_is_refused_with_the_reason() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let links = [1, 2].map(|serial| {
-        let options = format!("-c:a libvorbis -fflags +bitexact -serial_offset {serial}");
-        let arguments = format!("{} {options}", tone("0.5", "3"));
-        std::fs::read(made(folder.path(), "link.ogg", &arguments)).expect("generated")
-    });
-    let path = folder.path().join("a.ogg");
-    std::fs::write(&path, links.concat()).expect("writable");
-    let request = testkit_base::samples::request(&path, "a.ogg", folder.path(), Task::Probe);
-    let failure = worker::render(&request, &mut |_| ()).expect_err("refused");
-    assert!(failure.message.contains("chained Ogg"), "{failure:?}");
+    let audio = tone("0.5", "1");
+    for streams in [
+        format!("{audio} -c:a libvorbis"),
+        format!("{audio} -c:a libopus"),
+        format!("{VIDEO} {audio} -c:v libtheora -c:a libvorbis"),
+    ] {
+        let links = [0, 2].map(|serial| {
+            let arguments = format!("{streams} -fflags +bitexact -serial_offset {serial}");
+            std::fs::read(made(folder.path(), "link.ogg", &arguments)).expect("generated")
+        });
+        let path = folder.path().join("a.ogg");
+        let request = testkit_base::samples::request(&path, "a.ogg", folder.path(), Task::Probe);
+        std::fs::write(&path, &links[0]).expect("writable");
+        worker::render(&request, &mut |_| ()).expect("one link is accepted");
+        std::fs::write(&path, links.concat()).expect("writable");
+        let failure = worker::render(&request, &mut |_| ()).expect_err("refused");
+        assert!(failure.message.contains("chained Ogg"), "{failure:?}");
+    }
 }
