@@ -467,12 +467,9 @@ async fn another_address(cluster: &Cluster) {
         let began = Instant::now();
         while !is_reached() && began.elapsed() < Duration::from_secs(10) {
             sleep(Duration::from_secs(1)).await;
-            let known = leader.read(|catalog| catalog.node(node).map(|node| (**node).clone()));
-            drop(
-                leader
-                    .propose(Caller::Node, commands::announce(known.expect("a member")))
-                    .await,
-            );
+            let upload = UploadId::default();
+            let nothing = Command::AbortUpload { upload };
+            drop(leader.propose(Caller::Node, nothing).await);
         }
         if !is_reached() {
             let leader = leader.node();

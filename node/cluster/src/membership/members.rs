@@ -11,14 +11,14 @@ use catalog::cluster::node::Role;
 use catalog::{Catalog, Command};
 use coordinator::raft::leader_task::{self, LeaderTask, Next};
 use coordinator::raft::{Change, Error, Handle, Member, Refusal};
-use protocol::id::NodeId;
+use protocol::id::{NodeId, UploadId};
 use tokio_util::sync::CancellationToken;
 use tracing::{debug, info, warn};
 
 /// Interval between steps, and between checks.
 const PAUSE: Duration = Duration::from_millis(500);
 
-/// Maximum number of times that a node's record is rewritten after its address changed.
+/// Maximum number of log entries that are written for a node whose address changed.
 const WRITES_AFTER_MOVE: u32 = 5;
 
 pub async fn run(catalog: Handle, shutdown: CancellationToken) {
@@ -58,23 +58,24 @@ impl LeaderTask for Reconciler {
     }
 }
 
-/// Rewrites the catalogue record of a node whose address changed, until that node responds. This
-/// creates new Raft log entries: the node only receives the entries that it missed together with a
-/// new one, which could otherwise take a long time.
+/// Appends entries to the Raft log until a node whose address changed responds. It only receives
+/// the entries that it missed together with a new one, which could otherwise take a long time.
+///
+/// The entries change nothing. A value that was read and is written back could overwrite a newer
+/// one, such as the encoders that the node announces at about this time.
 async fn write_after_move(catalog: &Handle, node: NodeId) {
     for _ in 0..WRITES_AFTER_MOVE {
         tokio::time::sleep(2 * PAUSE).await;
-        let known = catalog.read(|catalog| catalog.node(node).cloned());
-        let Some(known) = known else { return };
-        let node = Box::new((*known).clone());
-        if let Err(error) = catalog
-            .propose(Caller::Node, Command::AnnounceNode { node })
-            .await
+        // No upload has this ID, and every format level has this command.
+        let upload = UploadId::default();
+        let written = catalog.propose(Caller::Node, Command::AbortUpload { upload });
+        if let Err(error) = written.await
+            && !matches!(error, Error::Rejected(_))
         {
             warn!(%error, "a node whose address changed might lag behind until the next change");
         }
         let members = catalog.members();
-        if (members.iter()).any(|member| member.node == known.id && member.answers == Some(true)) {
+        if (members.iter()).any(|member| member.node == node && member.answers == Some(true)) {
             return;
         }
     }
@@ -125,4 +126,30 @@ fn next_step(catalog: &Catalog, members: &[Member]) -> Option<Change> {
     } else {
         Change::Remove { node: gone.node }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicI64, Ordering};
+
+    use testkit::{cluster, commands, world};
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_entries_after_a_move_leave_the_nodes_record_alone() {
+        let (node, now) = (NodeId(1), AtomicI64::new(0));
+        let clock = move || world::at_ms(now.fetch_add(1, Ordering::Relaxed));
+        let catalog = Handle::in_memory_at(node, Arc::new(clock));
+        let announce = commands::announce(cluster::voter(node));
+        catalog.propose(Caller::Node, announce).await.unwrap();
+        let record = || catalog.read(|catalog| catalog.node(node).cloned());
+        let (before, index) = (record(), *catalog.changes().borrow());
+
+        write_after_move(&catalog, node).await;
+
+        assert!(*catalog.changes().borrow() > index);
+        assert_eq!(record(), before);
+    }
 }
