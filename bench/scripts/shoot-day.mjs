@@ -19,6 +19,7 @@ import { median, sum } from "../../tests/support/statistics.mjs";
 import { pause, until } from "../../tests/support/wait.mjs";
 import { watchMemory } from "../support/process-usage.mjs";
 import { renderSmallest } from "../support/tuned-ffmpeg.mjs";
+import { warm } from "../support/warm-memory.mjs";
 
 const CLIPS = 40;
 const SMALL_FILES = 2000;
@@ -26,6 +27,7 @@ const SMALL_FILES = 2000;
 const CARD_FILES_MAX = 8000;
 const SMALL_FILE_BYTES = 64 << 10;
 const FFMPEG_PROCESSES = 2;
+const WARM_BYTES = 4 * 2 ** 30;
 /** A new node measures its own speed after it has started. */
 const SETTLE_MS = 4000;
 const SETTINGS = `[render]
@@ -40,6 +42,8 @@ const scratch = temporaryFolder("shoot-day");
 const seconds = async (work) => {
   // Otherwise the first fsync would also write what the run before has left in the page cache.
   await run("sync", []);
+  // Otherwise only the peer would get the memory that the run before has just freed.
+  await warm(WARM_BYTES);
   const began = performance.now();
   await work();
   return (performance.now() - began) / 1000;
@@ -103,10 +107,10 @@ async function reelmesh(folder, flags) {
   await node.start();
   await node.encoders();
   await pause(SETTLE_MS);
-  const peakMemory = watchMemory(node.child.pid);
   const cards = readdirSync(folder).map((name) => join(folder, name));
   const time = await seconds(() => run(program, ["upload", ...flags, "--to", node.url, ...cards]));
-  const mebibytes = peakMemory().node;
+  // The kernel keeps the peak, so no sampling needs to compete with the node.
+  const mebibytes = watchMemory(node.child.pid)().node;
   const { items } = await fetchJson(`${node.url}/api/v1/cards`);
   const [stored, files] = [sum(items.map((card) => card.videos + card.other_files)), filesIn(folder).length];
   if (stored !== files) throw new Error(`the node has ${stored} of ${files} files`);

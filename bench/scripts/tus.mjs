@@ -20,9 +20,10 @@ import { fetchJson, uploadRequest } from "../../tests/support/api.mjs";
 import { readArguments } from "../../tests/support/arguments.mjs";
 import { TestNode } from "../../tests/support/node.mjs";
 import { installPackages } from "../../tests/support/packages.mjs";
-import { freePort, run, start, temporaryFolder } from "../../tests/support/process.mjs";
+import { freePort, start, temporaryFolder } from "../../tests/support/process.mjs";
 import { median } from "../../tests/support/statistics.mjs";
 import { pause, until } from "../../tests/support/wait.mjs";
+import { warm } from "../support/warm-memory.mjs";
 
 const [, program, mib = "512", runs = "5"] = readArguments("tus.mjs PROGRAM [MIB] [RUNS]");
 const root = path.resolve(path.dirname(fileURLToPath(import.meta.url)), "../..");
@@ -109,15 +110,6 @@ function renumber(file, number) {
   const out = openSync(file, "r+");
   writeSync(out, Buffer.from([number]), 0, 1, 0);
   closeSync(out);
-}
-
-/**
- * Makes sure that the machine has memory for the test file. The host of a virtual machine provides memory on
- * first use and reclaims it soon; on one host, filling memory for the first time was seven times slower.
- */
-async function warm(bytes) {
-  const touch = `for (let at = 0, all = []; at < ${bytes}; at += 2 ** 28) all.push(Buffer.alloc(2 ** 28, 1))`;
-  await run(process.execPath, ["-e", touch]);
 }
 
 /** Deletes all videos to free disk space. */
