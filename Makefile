@@ -25,7 +25,7 @@ cluster: ## Build and start three nodes in two sites on this machine
 	$(BUILD_QUICK)
 	@scripts/cluster.sh $(TARGET_DIR)/quick/reelmesh
 
-test: ## Run the Rust and web UI tests (ONLY=web, rust or a crate)
+test: ## Run the Rust and web UI tests (ONLY=web, rust, openapi, runner or a crate)
 	@scripts/test.sh $(ONLY)
 
 lint: ## Check formatting, lints, types and licences (ONLY=scripts, web, rust or advisories)
