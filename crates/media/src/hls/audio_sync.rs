@@ -211,9 +211,9 @@ impl Frames {
 }
 
 /// Returns the multivariant playlist of a video, with the recording's audio listed before the
-/// camera's. `master` is the video's own playlist, and `audio` holds the renditions of the
-/// recording.
-pub fn multivariant(master: &str, audio: &[Rendition<'_>], kbps: u32) -> String {
+/// camera's. `master` is the video's own playlist, `audio` holds the renditions of the recording,
+/// and `camera` those of the video, once it is finished.
+pub fn multivariant(master: &str, audio: &[Rendition<'_>], camera: &[Rendition<'_>]) -> String {
     const HEAD_ENDS: &str = "#EXT-X-INDEPENDENT-SEGMENTS";
     let mut text = String::with_capacity(master.len() * 2);
     for line in master.lines() {
@@ -221,7 +221,7 @@ pub fn multivariant(master: &str, audio: &[Rendition<'_>], kbps: u32) -> String 
         let line = if line.starts_with("#EXT-X-MEDIA:TYPE=AUDIO") {
             as_camera_audio(&line)
         } else if line.starts_with("#EXT-X-STREAM-INF:") {
-            with_audio(&line, kbps)
+            with_audio(&line, audio, camera)
         } else if line.starts_with('#') {
             line
         } else {
@@ -247,22 +247,39 @@ fn as_camera_audio(line: &str) -> String {
     line.replacen("NAME=\"", "NAME=\"Camera: ", 1)
 }
 
-/// Adds the audio group, codec and bit rate to a variant that has no audio.
-fn with_audio(line: &str, kbps: u32) -> String {
-    if line.contains(",AUDIO=\"") {
+/// Adds the recording to a variant. Only one audio track plays at a time, so the variant's bit rates
+/// grow by as much as the recording's exceed the camera's.
+fn with_audio(line: &str, audio: &[Rendition<'_>], camera: &[Rendition<'_>]) -> String {
+    let has_audio = line.contains(",AUDIO=\"");
+    // The variant has the planned bit rate of audio that isn't rendered yet.
+    if has_audio && camera.is_empty() {
         return line.to_owned();
     }
+    let (peak, average) = highest_bit_rates(audio);
+    let (own_peak, own_average) = highest_bit_rates(camera);
     let attributes = line.split(',').map(|attribute| {
         let (name, value) = attribute.split_once('=').unwrap_or((attribute, ""));
-        let is_rate = name.ends_with("BANDWIDTH");
-        match value.parse::<u64>() {
-            Ok(bits) if is_rate => format!("{name}={}", bits + u64::from(kbps) * 1000),
-            _ => attribute.to_owned(),
-        }
+        let more = match name.trim_start_matches("#EXT-X-STREAM-INF:") {
+            "BANDWIDTH" => peak.saturating_sub(own_peak),
+            "AVERAGE-BANDWIDTH" => average.saturating_sub(own_average),
+            _ => return attribute.to_owned(),
+        };
+        let raised = |bits: u64| format!("{name}={}", bits + more);
+        value.parse().map_or_else(|_| attribute.to_owned(), raised)
     });
     let line = attributes.collect::<Vec<_>>().join(",");
+    if has_audio {
+        return line;
+    }
     let line = line.replacen("CODECS=\"", "CODECS=\"mp4a.40.2,", 1);
     format!("{line},AUDIO=\"{}\"", playlist::AUDIO_GROUP)
+}
+
+/// The highest peak and average bit rates among `tracks`.
+fn highest_bit_rates(tracks: &[Rendition<'_>]) -> (u64, u64) {
+    let peaks = tracks.iter().map(|it| it.peak_bandwidth(it.longest_s()));
+    let averages = tracks.iter().map(Rendition::average_bandwidth);
+    (peaks.max().unwrap_or(0), averages.max().unwrap_or(0))
 }
 
 /// The media playlist for a rendition of the recording, with the same segment boundaries as the
@@ -484,7 +501,7 @@ mod tests {
         let master = "#EXTM3U\n#EXT-X-INDEPENDENT-SEGMENTS\n\
             #EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Sound\",DEFAULT=YES,AUTOSELECT=YES,CHANNELS=\"2\",URI=\"audio/media.m3u8\"\n\
             #EXT-X-STREAM-INF:BANDWIDTH=900,AVERAGE-BANDWIDTH=800,CODECS=\"avc1,mp4a.40.2\",AUDIO=\"audio\"\n720p/media.m3u8\n";
-        let text = multivariant(master, &audio, 128);
+        let text = multivariant(master, &audio, &audio);
         let lines: Vec<&str> = text.lines().skip(2).collect();
         assert_eq!(
             lines,
@@ -495,12 +512,24 @@ mod tests {
                 "../../720p/media.m3u8",
             ]
         );
+        // The recording has 5770 bit/s at its peak and 4892 on average, and this camera 2885 and 2446.
+        let mut quiet = track.clone();
+        for segment in &mut quiet.segments {
+            segment.object.size_bytes /= 2;
+        }
+        let text = multivariant(master, &audio, &[Rendition::join(vec![&quiet]).unwrap()]);
+        assert!(
+            text.contains(":BANDWIDTH=3785,AVERAGE-BANDWIDTH=3246,"),
+            "{text}"
+        );
+        let unrendered = multivariant(master, &audio, &[]);
+        assert!(unrendered.contains(":BANDWIDTH=900,AVERAGE-BANDWIDTH=800,"));
         let silent = "#EXT-X-STREAM-INF:BANDWIDTH=900,AVERAGE-BANDWIDTH=800,CODECS=\"avc1\",FRAME-RATE=25.000\n720p/media.m3u8\n";
-        let text = multivariant(silent, &audio, 1);
+        let text = multivariant(silent, &audio, &[]);
         assert_eq!(
             text.lines().next(),
             Some(
-                "#EXT-X-STREAM-INF:BANDWIDTH=1900,AVERAGE-BANDWIDTH=1800,CODECS=\"mp4a.40.2,avc1\",FRAME-RATE=25.000,AUDIO=\"audio\""
+                "#EXT-X-STREAM-INF:BANDWIDTH=6670,AVERAGE-BANDWIDTH=5692,CODECS=\"mp4a.40.2,avc1\",FRAME-RATE=25.000,AUDIO=\"audio\""
             )
         );
     }

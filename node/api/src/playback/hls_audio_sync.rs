@@ -89,13 +89,9 @@ pub(crate) async fn file(
         let hash = names::hash_in(name).ok_or_else(Error::object_not_found)?;
         return immutable(api, &key(name), &format!("\"{hash}\""), AUDIO, headers).await;
     }
-    let units = recording.units.keys().copied();
-    let units: Vec<Unit> = units
-        .filter(|unit| matches!(unit, Unit::Audio(_)))
-        .collect();
-    let manifests = manifests(api, &recording, &units).await?;
+    let manifests = audio_manifests(api, &recording).await?;
     match request.file {
-        File::Multivariant => multivariant(api, video, &recording, &manifests, headers).await,
+        File::Multivariant => multivariant(api, video, &manifests, headers).await,
         File::Media(name) | File::Full(name) => {
             let top = video.up_front().first();
             let top = &top.ok_or_else(Error::object_not_found)?.name;
@@ -176,18 +172,38 @@ fn recording(
         .then(|| Arc::clone(recording))
 }
 
+/// The manifests of the audio units of a finished `generation`.
+async fn audio_manifests(
+    api: &Api,
+    generation: &Generation,
+) -> Result<BTreeMap<Unit, Manifest>, Error> {
+    let units = generation.units.keys().copied();
+    let units: Vec<Unit> = units
+        .filter(|unit| matches!(unit, Unit::Audio(_)))
+        .collect();
+    manifests(api, generation, &units).await
+}
+
+fn renditions(manifests: &BTreeMap<Unit, Manifest>) -> Result<Vec<Rendition<'_>>, Error> {
+    let audio = playlists::audio(manifests).into_iter().map(Rendition::join);
+    audio
+        .collect::<Result<_, _>>()
+        .map_err(|error| inconsistent(&error))
+}
+
 async fn multivariant(
     api: &Api,
     video: &Generation,
-    recording: &Generation,
     manifests: &BTreeMap<Unit, Manifest>,
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
-    let audio = playlists::audio(manifests).into_iter().map(Rendition::join);
-    let audio: Vec<Rendition<'_>> = audio
-        .collect::<Result<_, _>>()
-        .map_err(|error| inconsistent(&error))?;
-    let add_audio = |master: &str| audio_sync::multivariant(master, &audio, recording.audio_kbps);
+    let own = if hls::is_finished(api, video) {
+        audio_manifests(api, video).await?
+    } else {
+        BTreeMap::new()
+    };
+    let (audio, camera) = (renditions(manifests)?, renditions(&own)?);
+    let add_audio = |master: &str| audio_sync::multivariant(master, &audio, &camera);
     let is_on_demand = api
         .catalog
         .read(|catalog| on_demand::is_active(catalog, video));

@@ -155,7 +155,7 @@ impl<'a> Rendition<'a> {
     }
 
     /// The average bit rate in bits per second, rounded up.
-    fn average_bandwidth(&self) -> u64 {
+    pub(super) fn average_bandwidth(&self) -> u64 {
         let bytes = self.segments().map(|s| s.object.size_bytes).sum();
         bit_rate(
             bytes,
@@ -164,7 +164,7 @@ impl<'a> Rendition<'a> {
         )
     }
 
-    fn peak_bandwidth(&self, target_s: u64) -> u64 {
+    pub(super) fn peak_bandwidth(&self, target_s: u64) -> u64 {
         let segments: Vec<(u64, u64)> = self
             .segments()
             .map(|segment| (segment.object.size_bytes, segment.duration))
