@@ -12,8 +12,6 @@ use media::hls::names;
 use node_storage::playlists;
 use node_storage::renditions::with_adopted_units;
 
-/// How long a request waits for the first segment of a rendition. Shorter than player timeouts.
-const TIMEOUT: Duration = Duration::from_secs(8);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The state of this node's partial output of the first piece.
@@ -34,15 +32,18 @@ pub(super) enum EarlyPlaylist {
     Published(Arc<Generation>),
     /// The playlist of this node's partial output.
     Preview(String),
+    /// The playlist is expected, but has no segment yet.
+    NotReady,
     Missing,
 }
 
 /// Polls the catalogue and `preview` until the playlist `name` has a segment, is not expected to
-/// get one, or [`TIMEOUT`] has passed.
+/// get one, or `hold` has passed.
 pub(super) async fn wait<E, F>(
     handle: &Handle,
     mut generation: Arc<Generation>,
     name: &str,
+    hold: Duration,
     preview: impl Fn(Arc<Generation>) -> F,
 ) -> Result<EarlyPlaylist, E>
 where
@@ -65,8 +66,11 @@ where
             Preview::Pending => true,
             Preview::Absent => false,
         };
-        if !is_expected || began.elapsed() > TIMEOUT {
+        if !is_expected {
             return Ok(EarlyPlaylist::Missing);
+        }
+        if began.elapsed() >= hold {
+            return Ok(EarlyPlaylist::NotReady);
         }
         tokio::time::sleep(POLL_INTERVAL).await;
         let current =

@@ -29,6 +29,7 @@ use super::grants;
 use super::hls_audio_sync;
 use super::hls_subtitles;
 use super::hls_waveform;
+use super::hold_time;
 use super::offline;
 use super::on_demand::{self, Client};
 use super::preview_rendering;
@@ -291,7 +292,12 @@ async fn growing(
     headers: &HeaderMap,
 ) -> Result<Response, Error> {
     let preview = |generation: Arc<Generation>| preview_rendering::state(api, generation);
-    match early_playback::wait(&api.catalog, generation, name, preview).await? {
+    let target_s = api.catalog.read(|catalog| {
+        let rate = catalog.probe_of(&generation)?.video.frame_rate;
+        Some(playlists::target_duration(&generation, rate))
+    });
+    let hold = hold_time::of(headers, target_s.unwrap_or(0));
+    match early_playback::wait(&api.catalog, generation, name, hold, preview).await? {
         EarlyPlaylist::Published(generation) => published(api, &generation, name, headers).await,
         EarlyPlaylist::Preview(text) => Ok(playlist(
             Bytes::from(text),
@@ -299,6 +305,7 @@ async fn growing(
             preview_uploading::GROWING_CACHE,
             headers,
         )),
+        EarlyPlaylist::NotReady => Err(hold_time::not_ready()),
         EarlyPlaylist::Missing => Err(Error::object_not_found()),
     }
 }

@@ -6,6 +6,7 @@ pub(crate) mod hls;
 pub(crate) mod hls_audio_sync;
 pub(crate) mod hls_subtitles;
 mod hls_waveform;
+mod hold_time;
 pub(crate) mod mp4;
 pub(crate) mod offline;
 pub(crate) mod on_demand;

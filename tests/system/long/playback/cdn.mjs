@@ -322,7 +322,7 @@ async function growingPlayback(reel) {
     assert.notEqual(growing.status, "ready", "it is still rendered");
     assert.equal(growing.seekable, false);
     const lists = [growing.hls_url, growing.hls_url.replace("master.m3u8", "720p/media.m3u8")];
-    const early = await Promise.all(lists.map((list) => fetchRaw(front.base + list)));
+    const early = await Promise.all(lists.map((list) => onceRendered(front.base + list)));
     for (const { status, bytes } of early) assert.equal(status, 200, bytes.toString());
     assert.ok(!early[1].bytes.includes("ENDLIST"), "it grows");
     const report = await lint(front.base + growing.hls_url, ranged, { growing: true });
@@ -345,9 +345,13 @@ async function growingPlayback(reel) {
   }
 }
 
+/** Repeats a request after a 503, as a player does. */
+const onceRendered = (url, headers) =>
+  until(`${url} is rendered`, () => fetchRaw(url, headers).then((answer) => answer.status !== 503 && answer), 120);
+
 async function ranged(url, range) {
   const headers = range ? { range: `bytes=${range.offset}-${range.offset + range.length - 1}` } : {};
-  const answer = await fetchRaw(url, headers);
+  const answer = await onceRendered(url, headers);
   assert.equal(answer.status, range ? 206 : 200, url);
   return answer;
 }

@@ -2,7 +2,6 @@
 
 mod client;
 mod history;
-mod hold_time;
 mod plan;
 mod playlists;
 mod request;

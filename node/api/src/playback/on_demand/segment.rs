@@ -28,9 +28,10 @@ use tokio::time::Instant;
 use tracing::{debug, warn};
 
 use super::history::{Hints, Hold};
-use super::{Client, hold_time, plan, request};
+use super::{Client, plan, request};
 use crate::error::Error;
 use crate::playback::hls;
+use crate::playback::hold_time::{self, not_ready};
 use crate::server::immutable::{self, Meta};
 use crate::state::Api;
 
@@ -371,11 +372,6 @@ impl<'a> Fetch<'a> {
 
 fn span(timeline: &Timeline, number: u32) -> Result<&Span, Error> {
     timeline.get(number).ok_or_else(Error::object_not_found)
-}
-
-fn not_ready() -> Error {
-    let detail = "The segment is still being rendered. Try again in a few seconds.";
-    Error::unavailable("segment_not_ready", detail)
 }
 
 fn failed(failure: &Failure) -> Error {

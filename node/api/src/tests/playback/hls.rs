@@ -128,6 +128,21 @@ async fn the_first_piece_plays_wherever_it_is_on_its_way_to_the_origin() {
 }
 
 #[tokio::test]
+async fn a_playlist_that_has_not_begun_gets_503_at_the_end_of_the_hold() {
+    let node = Node::at_second_level().await;
+    let probe = fixture::long_probe();
+    let (id, generation) = fixture::probed_as(&node.catalog, 1, "long.mov", ORIGINAL, probe).await;
+    let folders = rendering::Folders {
+        scratch: node.data.path().join("scratch"),
+        outbox: node.outbox(),
+    };
+    node.api.live.so_far.record(generation, folders);
+    let path = format!("/hls/{id}/{generation}/720p/media.m3u8");
+    let answer = node.get_with(&path, &[("accept", "*/*;wait=0")]).await;
+    answer.check_problem(503, "segment_not_ready");
+}
+
+#[tokio::test]
 async fn a_ready_video_has_urls_for_playback() {
     let node = Node::new().await;
     let (id, generation) = node.ready().await;

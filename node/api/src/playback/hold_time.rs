@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use axum::http::{HeaderMap, header};
 
+use crate::error::Error;
 use crate::server::extract::text;
 
 /// The longest hold. Shorter than the timeouts of common proxies.
@@ -32,6 +33,12 @@ const PLAYERS: [(&str, u64); 7] = [
 pub(super) fn of(headers: &HeaderMap, target_s: u64) -> Duration {
     let seconds = requested_s(headers).unwrap_or_else(|| player_s(headers, target_s));
     Duration::from_secs(seconds.min(LONGEST_S))
+}
+
+/// The response at the end of a hold. It is not a 404, after which players give up.
+pub(super) fn not_ready() -> Error {
+    let detail = "The segment is still being rendered. Try again in a few seconds.";
+    Error::unavailable("segment_not_ready", detail)
 }
 
 /// Parses `Accept: */*;wait=25`. `Prefer` would need a CORS preflight for each segment, and a query
