@@ -606,6 +606,13 @@ impl Handle {
                     {
                         sleep(CHANGE_RETRY).await;
                     }
+                    // A new leader has not heard from all voters yet, and demoting the leader
+                    // always makes one.
+                    Err(Error::Membership(Refusal::LosesQuorum { .. }))
+                        if start.elapsed() < consensus.pace.silent_after() =>
+                    {
+                        sleep(CHANGE_RETRY).await;
+                    }
                     done => return done,
                 }
             }

@@ -56,6 +56,7 @@ pub async fn run(cluster: &Cluster) {
     }
     raise_level(cluster).await;
     change_twice_at_once(cluster).await;
+    demote_leaders(cluster).await;
     let mut admin = Admin {
         machines: Machines {
             cluster: cluster.clone(),
@@ -104,6 +105,21 @@ async fn change_twice_at_once(cluster: &Cluster) {
         cluster.shared.violation(what);
     }
     cluster.change(Change::Promote { node }).await;
+}
+
+/// Regression: the successor of a demoted leader refused the change, because it hadn't heard from
+/// the third voter yet. That depends on the network's delays, so this tries several times.
+async fn demote_leaders(cluster: &Cluster) {
+    for _ in 0..10 {
+        sleep(POLL_EVERY).await;
+        let leader = leader_of(cluster).await.handle;
+        let node = leader.node();
+        if let Err(error) = leader.change(Change::Demote { node }).await {
+            let what = format!("the leader can't be demoted: {error}");
+            cluster.shared.violation(what);
+        }
+        cluster.change(Change::Promote { node }).await;
+    }
 }
 
 /// What a machine really has, whatever the catalogue says.
