@@ -256,6 +256,8 @@ fn with_audio(line: &str, audio: &[Rendition<'_>], camera: &[Rendition<'_>]) -> 
         return line.to_owned();
     }
     let (peak, average) = highest_bit_rates(audio);
+    // The recording is cut at the video's segment boundaries, where its peak can be a little higher.
+    let peak = peak + peak / 16;
     let (own_peak, own_average) = highest_bit_rates(camera);
     let attributes = line.split(',').map(|attribute| {
         let (name, value) = attribute.split_once('=').unwrap_or((attribute, ""));
@@ -508,7 +510,7 @@ mod tests {
             [
                 "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Boom\",DEFAULT=YES,AUTOSELECT=YES,CHANNELS=\"2\",URI=\"audio/media.m3u8\"",
                 "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Camera\",DEFAULT=NO,AUTOSELECT=NO,CHANNELS=\"2\",URI=\"../../audio/media.m3u8\"",
-                "#EXT-X-STREAM-INF:BANDWIDTH=900,AVERAGE-BANDWIDTH=800,CODECS=\"avc1,mp4a.40.2\",AUDIO=\"audio\"",
+                "#EXT-X-STREAM-INF:BANDWIDTH=1260,AVERAGE-BANDWIDTH=800,CODECS=\"avc1,mp4a.40.2\",AUDIO=\"audio\"",
                 "../../720p/media.m3u8",
             ]
         );
@@ -519,7 +521,7 @@ mod tests {
         }
         let text = multivariant(master, &audio, &[Rendition::join(vec![&quiet]).unwrap()]);
         assert!(
-            text.contains(":BANDWIDTH=3785,AVERAGE-BANDWIDTH=3246,"),
+            text.contains(":BANDWIDTH=4145,AVERAGE-BANDWIDTH=3246,"),
             "{text}"
         );
         let unrendered = multivariant(master, &audio, &[]);
@@ -529,7 +531,7 @@ mod tests {
         assert_eq!(
             text.lines().next(),
             Some(
-                "#EXT-X-STREAM-INF:BANDWIDTH=6670,AVERAGE-BANDWIDTH=5692,CODECS=\"mp4a.40.2,avc1\",FRAME-RATE=25.000,AUDIO=\"audio\""
+                "#EXT-X-STREAM-INF:BANDWIDTH=7030,AVERAGE-BANDWIDTH=5692,CODECS=\"mp4a.40.2,avc1\",FRAME-RATE=25.000,AUDIO=\"audio\""
             )
         );
     }
