@@ -102,7 +102,8 @@ async function multivariant(url, context) {
     const apart = context.growing ? 0 : Math.abs(us - reference.track.us);
     must(context, url, apart <= 300_000, `subtitles ${media.NAME} and pictures differ by ${apart} µs`);
   }
-  must(context, url, context.planned || list.iframeVariants.length > 0, "there is no I-frame playlist");
+  // The keyframes of a piece are indexed only when it is finished.
+  must(context, url, context.planned || context.growing || list.iframeVariants.length > 0, "there is no I-frame playlist");
   for (const variant of list.iframeVariants) await iframes(new URL(variant.URI, url).href, variant, reference.track, context);
   checkAlike(context, url);
 }
