@@ -256,8 +256,9 @@ fn with_audio(line: &str, audio: &[Rendition<'_>], camera: &[Rendition<'_>]) -> 
         return line.to_owned();
     }
     let (peak, average) = highest_bit_rates(audio);
-    // The recording is cut at the video's segment boundaries, where its peak can be a little higher.
-    let peak = peak + peak / 16;
+    // The recording is cut at the video's segment boundaries, where its peak can be higher. The
+    // manifests have no sizes of frames, so this margin is an estimate.
+    let peak = peak + peak / 8;
     let (own_peak, own_average) = highest_bit_rates(camera);
     let attributes = line.split(',').map(|attribute| {
         let (name, value) = attribute.split_once('=').unwrap_or((attribute, ""));
@@ -510,7 +511,7 @@ mod tests {
             [
                 "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Boom\",DEFAULT=YES,AUTOSELECT=YES,CHANNELS=\"2\",URI=\"audio/media.m3u8\"",
                 "#EXT-X-MEDIA:TYPE=AUDIO,GROUP-ID=\"audio\",NAME=\"Camera\",DEFAULT=NO,AUTOSELECT=NO,CHANNELS=\"2\",URI=\"../../audio/media.m3u8\"",
-                "#EXT-X-STREAM-INF:BANDWIDTH=1260,AVERAGE-BANDWIDTH=800,CODECS=\"avc1,mp4a.40.2\",AUDIO=\"audio\"",
+                "#EXT-X-STREAM-INF:BANDWIDTH=1621,AVERAGE-BANDWIDTH=800,CODECS=\"avc1,mp4a.40.2\",AUDIO=\"audio\"",
                 "../../720p/media.m3u8",
             ]
         );
@@ -521,7 +522,7 @@ mod tests {
         }
         let text = multivariant(master, &audio, &[Rendition::join(vec![&quiet]).unwrap()]);
         assert!(
-            text.contains(":BANDWIDTH=4145,AVERAGE-BANDWIDTH=3246,"),
+            text.contains(":BANDWIDTH=4506,AVERAGE-BANDWIDTH=3246,"),
             "{text}"
         );
         let unrendered = multivariant(master, &audio, &[]);
@@ -531,7 +532,7 @@ mod tests {
         assert_eq!(
             text.lines().next(),
             Some(
-                "#EXT-X-STREAM-INF:BANDWIDTH=7030,AVERAGE-BANDWIDTH=5692,CODECS=\"mp4a.40.2,avc1\",FRAME-RATE=25.000,AUDIO=\"audio\""
+                "#EXT-X-STREAM-INF:BANDWIDTH=7391,AVERAGE-BANDWIDTH=5692,CODECS=\"mp4a.40.2,avc1\",FRAME-RATE=25.000,AUDIO=\"audio\""
             )
         );
     }
