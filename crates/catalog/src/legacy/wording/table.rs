@@ -344,7 +344,7 @@ pub(super) const WRONG_STATE: &[(&str, &str, &str)] = &[
     (
         "the cluster",
         "without people; add an administrator first",
-        "the cluster has no users yet; create an administrator before you create a project",
+        "the cluster has no users yet; create an administrator first, with `reelmesh users create EMAIL --admin`",
     ),
     (
         "the project",
