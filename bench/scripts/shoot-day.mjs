@@ -28,7 +28,7 @@ const CARD_FILES_MAX = 8000;
 const SMALL_FILE_BYTES = 64 << 10;
 const FFMPEG_PROCESSES = 2;
 const WARM_BYTES = 4 * 2 ** 30;
-/** A new node measures its own speed after it has started. */
+/** A new node first tests its encoders and loads the plug-ins of its workers. */
 const SETTLE_MS = 4000;
 const SETTINGS = `[render]
 keep_top = "never"
@@ -155,18 +155,20 @@ for (const name of options.parts.split(",")) {
   if (!options["no-peer"]) programs.push(["theirs", () => peer(folder)]);
   const rounds = [];
   while (rounds.length < options.rounds) {
-    const round = { theirs: Number.NaN };
+    const round = {};
     // The order alternates, because the speed of a machine drifts.
     for (const [key, measure] of rounds.length % 2 ? programs.toReversed() : programs) round[key] = await measure();
     rounds.push(round);
-    const [ours, theirs] = [round.ours.time.toFixed(2), round.theirs.toFixed(2)];
-    console.log(`${name}, round ${rounds.length}: Reelmesh ${ours} s, ${peer.name} ${theirs} s`);
+    const theirs = options["no-peer"] ? "" : `, ${peer.name} ${round.theirs.toFixed(2)} s`;
+    console.log(`${name}, round ${rounds.length}: Reelmesh ${round.ours.time.toFixed(2)} s${theirs}`);
   }
   removeFolder(folder);
   const middle = (value) => median(rounds.map(value)).toFixed(2);
   const memory = Math.max(...rounds.map(({ ours }) => ours.mebibytes)).toFixed(0);
-  const times = [`${middle(({ ours }) => ours.time)} s`, `${peer.name}, ${middle(({ theirs }) => theirs)} s`];
-  rows.push([title, ...times, middle(({ ours, theirs }) => ours.time / theirs), `${memory} MiB`]);
+  const comparison = options["no-peer"]
+    ? ["", ""]
+    : [`${peer.name}, ${middle(({ theirs }) => theirs)} s`, middle(({ ours, theirs }) => ours.time / theirs)];
+  rows.push([title, `${middle(({ ours }) => ours.time)} s`, ...comparison, `${memory} MiB`]);
 }
 const head = ["Work", "Reelmesh", "Peer", "Ratio", "Node's peak memory"];
 console.log(`\n${[head, head.map(() => "---"), ...rows].map((cells) => `| ${cells.join(" | ")} |`).join("\n")}`);
