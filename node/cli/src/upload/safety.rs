@@ -45,7 +45,11 @@ impl Polled {
         };
         match original.state {
             SafetyState::Safe | SafetyState::External => Ok(None),
-            SafetyState::AtRisk | SafetyState::Unreachable => Ok(Some(original.detail)),
+            SafetyState::AtRisk => Ok(Some(original.detail)),
+            SafetyState::Unreachable => Ok(Some(format!(
+                "{} To send it to another node, run the command again.",
+                original.detail
+            ))),
             SafetyState::Lost => {
                 let message = format!("no node has a copy of {} any more", path.display());
                 Err(Error::new(Kind::Failed, message).hint("upload the file again to repair it"))
@@ -158,10 +162,9 @@ mod tests {
     #[test]
     fn only_a_safe_original_ends_the_wait() {
         assert_eq!(waiting_for(video("safe")).unwrap(), None);
-        for state in ["at_risk", "unreachable"] {
-            let reason = waiting_for(video(state)).unwrap();
-            assert_eq!(reason.as_deref(), Some("It has 1 of 2 copies."));
-        }
+        let reason = |state| waiting_for(video(state)).unwrap().unwrap();
+        assert_eq!(reason("at_risk"), "It has 1 of 2 copies.");
+        assert!(reason("unreachable").ends_with("run the command again."));
         let unfinished = json!({ "waiting_to_sync": false, "original": null });
         assert!(waiting_for(unfinished).unwrap().is_some());
         assert_eq!(waiting_for(video("lost")).unwrap_err().kind(), Kind::Failed);

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use catalog::access::caller::Caller;
 use catalog::upload::card::AddFile;
 use coordinator::raft;
+use node_base::card_manifest::is_recording;
 use node_base::runtime::blocking;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::upload::card::{self, CardLocation};
@@ -130,8 +131,11 @@ impl Handle {
         let project = catalogue.read(|all| Some(all.video(video?)?.project));
         let project = project.unwrap_or_else(|| caller.project());
         let card = catalogue.read(|all| stored_id(all, location.card, project));
-        // An empty file never replaces a stored one.
-        if video.is_none() && catalogue.read(|all| file_at(all, card, &location.path).is_some()) {
+        // An empty file replaces a sidecar file or a document, but never a recording.
+        if video.is_none()
+            && let Some(stored) = catalogue.read(|all| file_at(all, card, &location.path))
+            && (stored.is_media() || is_recording(&location.path))
+        {
             return Ok(());
         }
         let location = CardLocation {

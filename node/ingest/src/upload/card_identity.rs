@@ -190,9 +190,9 @@ impl Matcher<'_> {
                 is_lost || !video.damaged_copies.is_empty() || self.blobs.is_damaged(&blob);
             let is_archived = video.is_only_in_archives()
                 || (!is_protected && video.archive_copies().next().is_some());
-            let is_needed = if is_damaged || is_archived {
+            let is_needed = if is_damaged || is_archived || is_unreachable(&video, &offline) {
                 true
-            } else if is_unreachable(&video, &offline) || self.is_out_of_reach(&blob) {
+            } else if self.is_out_of_reach(&blob) {
                 is_protected
             } else if let Some(first) = file.first_chunk {
                 let is_same = self.starts_with(&video, first).await;

@@ -46,6 +46,7 @@ use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use super::upload::Error;
+use crate::upload::card_identity::{file_at, stored_id};
 use crate::upload::registry::Handle;
 
 /// Time per poll that can be spent on files that may be duplicates, so that they do not delay new
@@ -438,7 +439,14 @@ impl Service {
                 && stable_files::card(path).is_some_and(|card| cards.contains(card))
         });
         for location in empty.filter_map(|(path, _)| self.location(path)) {
-            if let Err(error) = self.handle.file(self.caller, None, &location).await {
+            // A stored file can be empty for a moment, while another program rewrites it.
+            let stored = self.handle.catalogue().read(|catalog| {
+                let card = stored_id(catalog, location.card, self.caller.project());
+                file_at(catalog, card, &location.path)
+            });
+            if stored.is_none()
+                && let Err(error) = self.handle.file(self.caller, None, &location).await
+            {
                 warn!(path = location.path, %error, "cannot register an empty file on its card");
             }
         }

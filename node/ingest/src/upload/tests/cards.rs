@@ -179,6 +179,58 @@ async fn damaged_files_are_repaired_on_their_card() {
 }
 
 #[tokio::test]
+async fn files_of_an_offline_node_get_a_copy_and_keep_their_ids() {
+    let (world, holder) = (World::new(), NodeId(2));
+    let node = world.start();
+    for id in [NodeId(1), holder] {
+        propose(&world.catalogue, announce(id, "")).await;
+    }
+    let (card, files) = (location("").card, [("C1.MP4", "one"), ("C1.XML", "two")]);
+    for (number, (path, content)) in (1..).zip(files) {
+        let blob = BlobHash::of(content.as_bytes());
+        let (video, [open, complete]) =
+            node_storage::blob::fixture::upload(number, blob, 3, holder);
+        propose(&world.catalogue, open).await;
+        let filed = node
+            .handle
+            .file(Caller::Node, Some(video), &location(path))
+            .await;
+        filed.unwrap();
+        propose(&world.catalogue, complete).await;
+    }
+    let before = files_of(&world, card);
+    world.catalogue.set_offline([holder].into());
+    upload_card(&node, &files, true).await;
+    assert_eq!(files_of(&world, card), before);
+    for (_, id) in before {
+        let copies = world
+            .catalogue
+            .read(|all| all.video(id).unwrap().copies.clone());
+        assert_eq!(copies, [NodeId(1), holder]);
+    }
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_sidecar_file_that_has_become_empty_is_replaced() {
+    let world = World::new();
+    let node = world.start();
+    let card = upload_card(&node, &[("C1.MP4", "one"), ("C1.XML", "a")], true).await;
+    let before = files_of(&world, card);
+    let connection = node.connect().await;
+    for path in ["C1.MP4", "C1.XML"] {
+        let empty = upload_client::file_empty(&connection, location(path), None, None).await;
+        empty.unwrap();
+    }
+    assert_eq!(files_of(&world, card), before[..1]);
+    let empty = world
+        .catalogue
+        .read(|all| all.card(card).unwrap().empty.clone());
+    assert_eq!(empty, ["C1.XML".to_owned()].into());
+    node.stop().await;
+}
+
+#[tokio::test]
 async fn a_released_client_cannot_displace_a_recording() {
     let world = World::new();
     let node = world.start();
