@@ -3,6 +3,7 @@
 //! It resumes interrupted uploads, and optionally waits until the videos are ready or safe.
 
 mod batch;
+mod card_download;
 pub(crate) mod cards;
 mod folder;
 mod grade;
