@@ -5,6 +5,7 @@
 mod batch;
 mod card_download;
 pub(crate) mod cards;
+mod failures;
 mod folder;
 mod grade;
 mod identify;
@@ -24,6 +25,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use failures::Failures;
 use folder::{Folder, Item};
 use futures::{FutureExt, StreamExt};
 use known_nodes::{ConnectedNode, KnownNodes};
@@ -154,7 +156,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
     if items.len() > 1 {
         bars.count(items.len());
     }
-    let mut ends = FailedKinds::default();
+    let mut failures = Failures::default();
     let secret = login::token(shared);
     let batched = batch::send(statuses, &bars, Sender { secret, project }, &items);
     let (mut stored, single) = partition(&items, Box::pin(batched).await?);
@@ -175,18 +177,13 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
             // The next file would fail for the same reason.
             Err(error) if error.kind() == Kind::Unreachable => return Err(error),
             Err(error) if error.has_hint(SIGN_IN_HINT) => return Err(error),
-            Err(error) => {
-                ends.failed.push(error.kind());
-                // Ignore this file's exit code, because the command returns one code for all files.
-                let _code_of_one = bars.suspend(|| error.report(shared));
-            }
+            Err(error) => failures.report(shared, &bars, &error, 1),
         }
     }
     drop(running);
     for folder in &folders {
         if let Err(error) = send::empty(statuses, &folder.empty, secret, project).await {
-            (ends.failed).extend(folder.empty.iter().map(|_| error.kind()));
-            let _code_of_one = bars.suspend(|| error.report(shared));
+            failures.report(shared, &bars, &error, folder.empty.len());
         }
     }
     bars.finish();
@@ -196,20 +193,17 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         match end {
             Ok(video) => shots.push((path, video)),
             Err(error) if is_one && !has_skipped => return Err(error),
-            Err(error) => {
-                ends.failed.push(error.kind());
-                let _code_of_one = bars.suspend(|| error.report(shared));
-            }
+            Err(error) => failures.report(shared, &bars, &error, 1),
         }
     }
     // Report skipped files last, so that the upload output doesn't scroll them out of view.
     for (path, reason) in folders.iter().flat_map(|folder| &folder.skipped) {
         report_skipped(&bars, path, *reason);
         if *reason == Reason::Unreadable {
-            ends.failed.push(Kind::Failed);
+            failures.add_reported(Kind::Failed, 1);
         }
     }
-    ends.result(count + folders.iter().map(files_without_item).sum::<usize>())?;
+    failures.result(count + folders.iter().map(files_without_item).sum::<usize>())?;
     let checked = reupload_damaged(shared, statuses, &bars, stored, project, args);
     let mut uploaded = Box::pin(checked).await?;
     uploaded.extend(shots.iter().map(|(path, video)| (path.as_path(), *video)));
@@ -409,24 +403,6 @@ fn report_card(bars: &Bars, folder: &Folder, card: Option<&Card>) {
 fn files_without_item(folder: &Folder) -> usize {
     let skipped = folder.skipped.iter();
     folder.empty.len() + skipped.filter(|(_, it)| **it == Reason::Unreadable).count()
-}
-
-/// The error kinds of the files that failed.
-#[derive(Debug, Default)]
-struct FailedKinds {
-    failed: Vec<Kind>,
-}
-
-impl FailedKinds {
-    fn result(self, all: usize) -> Result<(), Error> {
-        let Some(&kind) = self.failed.first() else {
-            return Ok(());
-        };
-        let failed = self.failed.len();
-        let message = format!("{failed} of {all} files failed");
-        Err(Error::new(kind, message)
-            .hint("run the command again to upload only the missing files"))
-    }
 }
 
 /// Limits how many files are sent at a time, and how many are polled.

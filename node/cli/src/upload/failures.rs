@@ -1,0 +1,75 @@
+//! Reports the files of an upload that failed, and gives the command one error for all of them.
+
+use std::collections::BTreeMap;
+
+use crate::progress::Bars;
+use crate::{Error, Kind, Shared};
+
+#[derive(Debug, Default)]
+pub(super) struct Failures {
+    /// The kind of the first failure, which decides the exit code.
+    kind: Option<Kind>,
+    count: usize,
+    /// The number of files for each error message.
+    messages: BTreeMap<String, usize>,
+}
+
+impl Failures {
+    /// Counts `files` that failed with `error`, and prints it. As text, each message is printed
+    /// once, because a node gives every file of a card the same refusal, without its name.
+    pub(super) fn report(&mut self, shared: &Shared, bars: &Bars, error: &Error, files: usize) {
+        if self.add(error, files) || shared.json {
+            let _code_of_one = bars.suspend(|| error.report(shared));
+        }
+    }
+
+    /// Returns whether the message is new.
+    fn add(&mut self, error: &Error, files: usize) -> bool {
+        self.add_reported(error.kind(), files);
+        let count = self.messages.entry(error.to_string()).or_default();
+        *count += files;
+        *count == files
+    }
+
+    /// Counts `files` whose failure the caller has reported.
+    pub(super) fn add_reported(&mut self, kind: Kind, files: usize) {
+        self.kind.get_or_insert(kind);
+        self.count += files;
+    }
+
+    pub(super) fn result(self, all: usize) -> Result<(), Error> {
+        let Some(kind) = self.kind else {
+            return Ok(());
+        };
+        let error = Error::new(kind, format!("{} of {all} files failed", self.count));
+        let repeated = self.messages.iter().filter(|(_, count)| **count > 1);
+        let hints: Vec<String> = repeated
+            .map(|(message, count)| format!("{count} files failed with: {message}"))
+            .collect();
+        let advice = if hints.is_empty() {
+            "run the command again to upload only the missing files"
+        } else {
+            "fix the cause, and run the command again to upload only the missing files"
+        };
+        Err(hints.into_iter().fold(error, Error::hint).hint(advice))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_repeated_error_is_printed_once_and_counted_at_the_end() {
+        let mut failures = Failures::default();
+        let refusal = Error::new(Kind::Refused, "No permission.");
+        assert!(failures.add(&refusal, 1));
+        assert!(failures.add(&Error::new(Kind::Failed, "cannot read a.mov"), 1));
+        assert!(!failures.add(&refusal, 2));
+        let error = failures.result(5).unwrap_err();
+        assert_eq!(error.kind(), Kind::Refused);
+        assert_eq!(error.to_string(), "4 of 5 files failed");
+        assert!(error.has_hint("3 files failed with: No permission."));
+        assert!(!error.has_hint("1 files failed with: cannot read a.mov"));
+    }
+}
