@@ -66,6 +66,30 @@ fn add_subtitles(root: &Path, url: &str) {
 }
 
 #[test]
+fn an_unavailable_file_does_not_stop_the_download_of_a_card() {
+    let cluster = single_node();
+    let url = cluster.machines[0].url.as_str();
+    let path = |name: &str| cluster.path(name).display().to_string();
+    for (name, content) in CARD {
+        write(&cluster.path("A001").join(name), content);
+    }
+    done(&["upload", "--to", url, &path("A001")]);
+    let (first, content) = CARD[0];
+    let hash = blake3::hash(content.as_bytes()).to_hex();
+    let blob = path(&format!("a/blobs/{}/{hash}", &hash[..2]));
+    fs::remove_file(blob).expect("removed");
+
+    let error = refused(&["cards", "download", "A001", "-o", &path("out"), "--to", url]);
+    let expected = format!("1 of 4 files could not be downloaded:\n  {first}: ");
+    assert!(error.contains(&expected), "{error}");
+    let out = cluster.path("out");
+    for (name, content) in &CARD[1..] {
+        assert_eq!(fs::read_to_string(out.join(name)).expect(name), *content);
+    }
+    assert!(!out.join(first).exists() && !out.join("ascmhl").exists());
+}
+
+#[test]
 fn every_file_can_be_downloaded_extracted_and_restored() {
     let mut cluster = single_node();
     let url = cluster.machines[0].url.clone();

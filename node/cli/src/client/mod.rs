@@ -398,7 +398,8 @@ impl Client {
                     "run `reelmesh originals verify {id}` to check and repair it; if it is archived, a manager must add --include-archives"
                 );
                 // Scripts rely on the exit code that earlier releases gave for this.
-                Err(Error::new(Kind::Unreachable, message).hint(hint))
+                let error = Error::new(Kind::Unreachable, message).hint(hint);
+                Err(error.coded("original_damaged".to_owned()))
             }
             (result, _) => result,
         }

@@ -23,7 +23,11 @@ const LISTS: &str = "ascmhl";
 /// The ASC MHL chain file, to which every download appends its checksum file.
 const CHAIN: &str = "ascmhl/ascmhl_chain.xml";
 
+/// An error names at most this many unavailable files.
+const NAMED_FILES: usize = 20;
+
 /// Downloads a card into `folder`. Verified files stay after a failure, so that the next run resumes.
+/// A file that the cluster can't provide doesn't stop the others, but no checksum file is written.
 pub(super) async fn fetch(
     shared: &Shared,
     client: &Client,
@@ -35,9 +39,15 @@ pub(super) async fn fetch(
     let lists = folder.join(LISTS);
     let earlier = ExistingChecksums::read(&lists)?;
     let mut target = Folder::new(folder, force);
-    let mut inspected = Vec::new();
+    let (mut inspected, mut unavailable) = (Vec::new(), Vec::new());
     for file in files(card) {
-        let blake3 = blake3_of(file)?;
+        let blake3 = match blake3_of(file) {
+            Ok(blake3) => blake3,
+            Err(error) => {
+                unavailable.push((file, error));
+                continue;
+            }
+        };
         if file.path == CHAIN && is_chain_continued(client, file, folder).await? {
             continue;
         }
@@ -69,9 +79,15 @@ pub(super) async fn fetch(
                     progress.advance(bytes.len() as u64);
                 };
                 let source = format!("/videos/{id}/original");
-                client
-                    .download_observed(&source, &mut part, &mut see)
-                    .await?;
+                match client.download_observed(&source, &mut part, &mut see).await {
+                    Ok(_) => {}
+                    Err(error) if error.code().starts_with("original_") => {
+                        progress.clear();
+                        unavailable.push((file, error));
+                        continue;
+                    }
+                    Err(error) => return Err(error),
+                }
             }
             progress.clear();
             part.verify(&blake3)?;
@@ -87,6 +103,7 @@ pub(super) async fn fetch(
             });
         }
     }
+    check_available(unavailable, files(card).count())?;
     listed.sort_by(|one, other| one.path.cmp(&other.path));
     let changed = earlier.changed(&listed);
     let list = earlier.write_next(&lists, &card.card.name, &listed)?;
@@ -110,12 +127,32 @@ pub(super) async fn fetch(
     Ok(())
 }
 
+/// Fails with a list of the `unavailable` files, and with the exit code and the hints of the first.
+fn check_available(unavailable: Vec<(&CardFile, Error)>, all: usize) -> Result<(), Error> {
+    let count = unavailable.len();
+    let named = unavailable.iter().take(NAMED_FILES);
+    let mut lines: Vec<String> = named
+        .map(|(file, error)| format!("{}: {error}", table::printable(&file.path)))
+        .collect();
+    if count > NAMED_FILES {
+        lines.push(format!("and {} more", count - NAMED_FILES));
+    }
+    let Some((_, first)) = unavailable.into_iter().next() else {
+        return Ok(());
+    };
+    let lines = lines.join("\n  ");
+    let message = format!("{count} of {all} files could not be downloaded:\n  {lines}");
+    Err(first
+        .reworded(message)
+        .hint("when they are available, run the command again to add them and the checksum file"))
+}
+
 fn blake3_of(file: &CardFile) -> Result<String, Error> {
     match (&file.id, &file.blake3) {
         (None, _) => Ok(blake3::hash(b"").to_hex().to_string()),
         (Some(_), Some(blake3)) => Ok(blake3.clone()),
         (Some(_), None) => {
-            let message = format!("{} has not been uploaded completely", file.path);
+            let message = "it has not been uploaded completely";
             Err(Error::new(Kind::Failed, message).hint("upload the card again to resume"))
         }
     }
