@@ -93,24 +93,25 @@ impl Error {
         ExitCode::from(self.kind as u8)
     }
 
-    /// Prints the error, with the `video` that it concerns if a command has several.
+    /// Prints the error, with the `subject` that it concerns if a command has several: its JSON
+    /// field and its name.
     #[expect(
         clippy::print_stderr,
         clippy::print_stdout,
         reason = "this is the command line"
     )]
-    pub(super) fn print(&self, video: Option<&str>, is_json: bool) {
+    pub(super) fn print(&self, subject: Option<(&str, &str)>, is_json: bool) {
         if is_json {
             let mut line = serde_json::json!({
                 "error": { "kind": self.kind.as_str(), "message": self.message, "hints": self.hints }
             });
-            if let Some(video) = video {
-                line["error"]["video"] = video.into();
+            if let Some((field, name)) = subject {
+                line["error"][field] = name.into();
             }
             println!("{line}");
         } else {
-            let video = video.map_or_else(String::new, |video| format!("{video:?}: "));
-            eprintln!("error: {video}{}", self.message);
+            let name = subject.map_or_else(String::new, |(_, name)| format!("{name:?}: "));
+            eprintln!("error: {name}{}", self.message);
             for hint in &self.hints {
                 eprintln!("hint: {hint}");
             }

@@ -129,6 +129,8 @@ rules! {
     /// `apply` refuses changes to a review link's content by callers who couldn't create the link.
     /// Videos and proxy rules record their caller for this.
     guards_review_links = 4,
+    /// A card loses an empty file when a client reports that the file now has content.
+    forgets_filled_files = 4,
     /// Subclips and replies go to the trash too, nothing leaves it early by itself, and a project
     /// with string-outs can't be removed.
     trashes_everything = 4,

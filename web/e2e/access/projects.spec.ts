@@ -1,3 +1,4 @@
+import { mkdirSync, writeFileSync } from "node:fs";
 import { expectAccessible } from "../support/accessibility.mjs";
 import { Client } from "../support/client.mjs";
 import { expect, poll, test } from "../support/fixtures.mjs";
@@ -141,7 +142,7 @@ test("changes and removes a member with the keyboard", { tag: "@long" }, async (
   await members.toMatchObject(manager);
 });
 
-test("uploads into the open project, or into the chosen one", async ({ page, api }) => {
+test("uploads into the open project, or into the chosen one", async ({ page, api, node, errors }) => {
   const upload = async (name) => {
     await page
       .getByTestId("file-picker")
@@ -156,6 +157,24 @@ test("uploads into the open project, or into the chosen one", async ({ page, api
   await page.getByRole("link", { name: "Upload", exact: true }).click();
   await expect(page.getByLabel("Upload to project")).toHaveValue(coast.id);
   expect(await upload("first.mp4")).toBe(coast.id);
+
+  await test.step("a card's empty files go to its project, and follow the folder", async () => {
+    // The upload first asks whether the card is already known.
+    errors.allow(/404.*\/api\/v1\/cards\//);
+    const card = `${node.folder}/A001`;
+    mkdirSync(card);
+    writeFileSync(`${card}/take.r3d`, "camera raw");
+    for (const content of ["", "<clip/>", ""]) {
+      writeFileSync(`${card}/index.xml`, content);
+      await page.reload();
+      await page.getByLabel("Upload to project").selectOption(coast.id);
+      await page.getByTestId("folder-picker").setInputFiles(card);
+      await poll(() => api.list("/cards")).toMatchObject([
+        { safe_to_erase: true, other_files: 2, size_bytes: 10 + content.length },
+      ]);
+    }
+  });
+
   await page.getByLabel("Upload to project").selectOption(library.id);
   expect(await upload("second.mp4")).toBe(library.id);
 });

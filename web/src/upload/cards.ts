@@ -10,8 +10,8 @@ import type { CardFile } from "../api/types";
 
 /** Bytes that are sampled at each end of a file, as the API prescribes. */
 const SAMPLE_BYTES = 32 * 1024;
-/** The BLAKE3 hash of no data. No stored file is empty, so it matches none. */
-const EMPTY_HASH = "af1349b9f5f9a1a6a0404dea36dcc9499bcb25c9adc112b7cc9a93cae41f3262";
+/** A BLAKE3 hash that matches no content. */
+const UNREADABLE_HASH = "0".repeat(64);
 
 /** The place of a file on a card. */
 export interface Place {
@@ -26,6 +26,8 @@ export interface Place {
   id?: string | undefined;
   /** Number of files that the card must have. If it is unknown, the card is never safe to erase. */
   files?: number | undefined;
+  /** The card's project. Without it, the node uses the user's default project. */
+  project?: string | undefined;
 }
 
 /**
@@ -33,11 +35,13 @@ export interface Place {
  * the file in the folder; if the video has another, the card is unsafe until the file is uploaded.
  */
 export function addToCard(
-  { key, name, path, files }: Place,
+  { key, name, path, files, project }: Place,
   video: string | null,
   blake3?: string,
 ): Promise<boolean> {
-  return request<unknown>("POST", "/cards", { body: { key, name, path, video, files, blake3 } }).then(
+  return request<unknown>("POST", "/cards", {
+    body: { key, name, path, video, files, blake3, project },
+  }).then(
     () => true,
     () => false,
   );
@@ -105,7 +109,8 @@ export async function rememberPlaces(
     const contents = match && (await filesOnCard(match.id));
     const earlier = contents && [...contents.parts, ...contents.sidecars];
     const paths = [...onCard.map(([{ path }]) => path), ...(earlier ?? []).map(({ path }) => path)];
-    const card = { id: match?.id, files: earlier ? fileCount(name, paths, skipped) : undefined };
+    const count = earlier ? fileCount(name, paths, skipped) : undefined;
+    const card = { id: match?.id, files: count, project: project ?? undefined };
     if (match && contents) {
       const local = new Map(onCard.map(([{ path }, file]) => [path, file]));
       // Stills and audio files are recordings too.
@@ -129,13 +134,14 @@ export function fileCount(name: string, paths: readonly string[], skipped: reado
 
 /** The stored files that the card wrongly takes for current or for outdated, with their hashes in the folder. */
 async function changedFiles(stored: readonly CardFile[], local: ReadonlyMap<string, File>) {
-  const changed: { path: string; id: string; hash: string }[] = [];
+  const changed: { path: string; id: string | null; hash: string }[] = [];
   for (const { path, id, blake3, is_outdated } of stored) {
     const file = local.get(path);
-    if (!file || !id || !blake3) continue;
+    // A file without an ID is empty on the card, and one without a hash is still uploading.
+    if (!file || (id ? !blake3 : file.size === 0)) continue;
     // An unreadable file may have changed.
-    const hash = (await hashOf(file).hash) ?? EMPTY_HASH;
-    if (is_outdated || hash !== blake3) changed.push({ path, id, hash });
+    const hash = (await hashOf(file).hash) ?? UNREADABLE_HASH;
+    if (is_outdated || hash !== blake3) changed.push({ path, id: id ?? null, hash });
   }
   return changed;
 }

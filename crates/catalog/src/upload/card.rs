@@ -209,6 +209,10 @@ impl Catalog {
             let has_changed = self.expect_content(&slot, expected);
             return Ok(if has_changed { Reply::Done } else { counted });
         }
+        // Without a video, a hash only reports a change.
+        if id.is_none() && expected.is_some() && self.level().forgets_filled_files() {
+            return Ok(Reply::Already);
+        }
         if let Some(video) = &video {
             limits::at_most(
                 "the file's number of places on cards",
@@ -315,6 +319,15 @@ impl Catalog {
     /// Records whether the client's folder has other content at `slot` than the stored file. Returns
     /// whether that changed the card.
     pub(super) fn expect_content(&mut self, slot: &Slot, expected: Option<BlobHash>) -> bool {
+        let is_filled = expected.is_some_and(|hash| hash != BlobHash::of(b""));
+        if is_filled
+            && self.level().forgets_filled_files()
+            && let Some(card) = self.cards.get_mut(&slot.card)
+            && card.empty.contains(&slot.path)
+        {
+            // The card is then incomplete until the path is added again.
+            return Arc::make_mut(card).empty.remove(&slot.path);
+        }
         let stored = self.file_at(slot).and_then(|id| self.video(id));
         let (Some(hash), Some(stored), Some(card)) = (expected, stored, self.card(slot.card))
         else {

@@ -48,6 +48,26 @@ async fn a_card_is_filled_read_and_deleted() {
 }
 
 #[tokio::test]
+async fn a_card_lacks_an_empty_file_that_has_got_content() {
+    let node = Node::new().await;
+    let add = async |content: Option<&[u8]>| {
+        let body = serde_json::json!({
+            "key": "A001/1", "name": "A001", "path": "A.XML", "video": null, "files": 1,
+            "blake3": content.map(protocol::id::BlobHash::of),
+        });
+        let body = body.to_string();
+        let card: Card = node.json(Method::POST, "/api/v1/cards", &body).await.json();
+        let shown: CardContents = node.get(&format!("/api/v1/cards/{}", card.id)).await.json();
+        (card.safe_to_erase, shown.others.len(), shown.missing_files)
+    };
+    assert_eq!(add(None).await, (true, 1, 0));
+    for _ in 0..2 {
+        assert_eq!(add(Some(b"new")).await, (false, 0, 1));
+    }
+    assert_eq!(add(Some(b"")).await, (true, 1, 0));
+}
+
+#[tokio::test]
 async fn the_folders_of_a_card_are_listed_in_natural_order() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;

@@ -139,7 +139,7 @@ pub(crate) async fn file(
                 .ok_or_else(|| Error::video_not_found(id))?;
             Ok::<_, Error>(video.project)
         })?,
-        None => access.project(&api.catalog, None)?,
+        None => access.project(&api.catalog, request.project)?,
     };
     let caller = caller.in_project(api.catalog.node(), project);
     let location = CardLocation {
@@ -147,7 +147,7 @@ pub(crate) async fn file(
         name: request.name.trim().to_owned(),
         path: request.path,
         files: request.files,
-        expected: expected.filter(|_| request.video.is_some()),
+        expected: expected.filter(|hash| request.video.is_some() || *hash != BlobHash::of(b"")),
     };
     let video = request.video;
     let (card, location) = card_match::destination(&api, project, video, location).await;

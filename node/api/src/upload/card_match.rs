@@ -2,7 +2,9 @@
 
 use axum::extract::State;
 use node_base::card_manifest::{CardManifest, CardMatch};
-use node_ingest::upload::card_identity::{CardHistory, Incoming, Matcher, file_at, stored_id};
+use node_ingest::upload::card_identity::{
+    CardHistory, Incoming, Matcher, accepts_empty_file, stored_id,
+};
 use protocol::http::problem::Problem;
 use protocol::id::{CardId, ProjectId, VideoId};
 use protocol::upload::card::{CardLocation, FILES_MAX};
@@ -57,10 +59,16 @@ pub(crate) async fn destination(
         };
         matcher(api, project).destination(location, file).await
     } else {
-        let occupant = api
-            .catalog
-            .read(|all| file_at(all, requested, &location.path));
-        occupant.is_none().then_some(location)
+        let applies = api.catalog.read(|all| {
+            if location.expected.is_none() {
+                return accepts_empty_file(all, requested, &location.path);
+            }
+            // The client reports that an empty file now has content.
+            let empty = all.card(requested).map(|card| &card.empty);
+            all.level().forgets_filled_files()
+                && empty.is_some_and(|empty| empty.contains(&location.path))
+        });
+        applies.then_some(location)
     };
     location.map_or((requested, None), |location| {
         let card = stored(location.card);

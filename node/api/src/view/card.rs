@@ -84,6 +84,7 @@ pub(crate) fn contents(
         });
         shown.collect()
     };
+    let all_files = (catalog.count_paths(card.id) as u64).max(card.files.unwrap_or(0).into());
     let sorted = protocol::upload::card::sort(&shapes);
     let recordings =
         super::span::regroup(sorted.recordings, |index| files[index].1.map(Arc::as_ref));
@@ -96,6 +97,7 @@ pub(crate) fn contents(
             })
             .collect(),
         others: shown(sorted.others),
+        missing_files: all_files.saturating_sub(files.len() as u64),
     }
 }
 

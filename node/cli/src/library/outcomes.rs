@@ -36,7 +36,7 @@ impl Outcomes {
                 Err(error.hint(hint))
             }
             Err(error) => {
-                error.print(Some(video), self.is_json);
+                error.print(Some(("video", video)), self.is_json);
                 self.failed.push(error.kind());
                 Ok(None)
             }

@@ -8,7 +8,9 @@ use std::path::{Path, PathBuf};
 use media::checksum::mhl::{self, MhlEntry, NewChecksumFile, NewMhlEntry};
 use media::checksum::{Algorithm, Hasher};
 use media::text::decode_xml;
+use protocol::http::library::original::{OriginalSafety, SafetyState};
 use protocol::http::upload::card::{CardContents, CardFile};
+use protocol::id::VideoId;
 use protocol::name::{composed, fitted};
 
 use super::cards::{files, say};
@@ -74,6 +76,14 @@ pub(super) async fn fetch(
             let mut hashes = Hashes::new(&earlier.kinds(&file.path));
             let mut part = target.stage(&file.path)?;
             if let Some(id) = file.id {
+                // A node takes a second to give up on each file of an offline node.
+                if !unavailable.is_empty()
+                    && let Some(error) = known_problem(client, id).await
+                {
+                    progress.clear();
+                    unavailable.push((file, error));
+                    continue;
+                }
                 let mut see = |bytes: &[u8]| {
                     hashes.update(bytes);
                     progress.advance(bytes.len() as u64);
@@ -116,7 +126,7 @@ pub(super) async fn fetch(
     }
     say(
         shared,
-        &serde_json::json!({ "card": card.card.id, "folder": folder, "files": listed.len(), "list": list, "changed": changed }),
+        &serde_json::json!({ "card": card.card.id, "folder": folder, "files": listed.len(), "list": list, "changed": changed, "missing_files": card.missing_files }),
         &format!(
             "Downloaded {} to {}. Their checksums are in {}.",
             table::count(listed.len() as u64, "file"),
@@ -125,6 +135,17 @@ pub(super) async fn fetch(
         ),
     );
     Ok(())
+}
+
+/// The error for a file that the cluster already knows to be unreachable or lost.
+async fn known_problem(client: &Client, id: VideoId) -> Option<Error> {
+    #[derive(serde::Deserialize)]
+    struct Stored {
+        original: OriginalSafety,
+    }
+    let Stored { original } = client.fetch(&format!("/videos/{id}"), &[]).await.ok()?;
+    let is_away = matches!(original.state, SafetyState::Unreachable | SafetyState::Lost);
+    is_away.then(|| Error::new(Kind::Failed, original.detail))
 }
 
 /// Fails with a list of the `unavailable` files, and with the exit code and the hints of the first.

@@ -152,6 +152,13 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if args.forget {
         return forget(shared, &client, &card).await;
     }
+    if args.output.is_some() && card.missing_files > 0 {
+        Bars::new(shared).say(&format!(
+            "Warning: {} lacks {} of the uploaded folder. Files are missing if they weren't uploaded, were deleted, or are in a project that you can't see.",
+            table::printable(&card.card.name),
+            table::count(card.missing_files, "file")
+        ));
+    }
     if let Some(file) = args.output.as_ref().filter(|path| is_archive(path)) {
         return archive(shared, &client, &card, within, file, args.force).await;
     }
@@ -394,7 +401,7 @@ async fn archive(
     crate::library::download::check_complete(&headers)?;
     say(
         shared,
-        &serde_json::json!({ "card": card.id, "file": file, "files": count }),
+        &serde_json::json!({ "card": card.id, "file": file, "files": count, "missing_files": contents.missing_files }),
         &format!(
             "Downloaded {} to {}.",
             table::count(count, "file"),

@@ -1,9 +1,10 @@
 //! Reports the files of an upload that failed, and gives the command one error for all of them.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use crate::progress::Bars;
-use crate::{Error, Kind, Shared};
+use crate::{Error, Kind};
 
 #[derive(Debug, Default)]
 pub(super) struct Failures {
@@ -15,11 +16,13 @@ pub(super) struct Failures {
 }
 
 impl Failures {
-    /// Counts `files` that failed with `error`, and prints it. As text, each message is printed
-    /// once, because a node gives every file of a card the same refusal, without its name.
-    pub(super) fn report(&mut self, shared: &Shared, bars: &Bars, error: &Error, files: usize) {
-        if self.add(error, files) || shared.json {
-            let _code_of_one = bars.suspend(|| error.report(shared));
+    /// Counts `files` that failed with `error`, and prints it with `path`. As text, each message is
+    /// printed once, because a node can give every file of a card the same refusal.
+    pub(super) fn report(&mut self, bars: &Bars, path: &Path, error: &Error, files: usize) {
+        let (path, is_json) = (path.to_string_lossy(), bars.is_json());
+        if self.add(error, files) || is_json {
+            let needs_path = is_json || !error.to_string().contains(&*path);
+            bars.suspend(|| error.print(needs_path.then_some(("path", &path)), is_json));
         }
     }
 

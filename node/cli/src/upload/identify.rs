@@ -64,14 +64,15 @@ pub(super) async fn identify(
         && reports.is_empty()
     {
         // Send the count now, because the upload may add no file that could carry it.
-        reports.push(((*path).to_owned(), *video, None));
+        reports.push(((*path).to_owned(), Some(*video), None));
     }
     for (path, video, hash) in reports {
         let filing = CardFiling {
             key: found.key.clone(),
             name: folder.name.clone(),
             path,
-            video: Some(video),
+            video,
+            project: project.filter(|_| video.is_none()),
             files: Some(files),
             blake3: hash.map(|hash| hash.to_string()),
         };
@@ -95,28 +96,41 @@ pub(super) async fn identify(
     Ok(())
 }
 
-/// Finds the stored files that the card wrongly takes for current or for outdated. Returns the path,
-/// the stored video and the folder's hash of each. Cameras don't rewrite recordings, so these are
-/// read only if they are marked as outdated.
-async fn compare(folder: &Folder, known: &[&CardFile]) -> Vec<(String, VideoId, Option<BlobHash>)> {
+/// A path, the video that is stored there, and the hash of the folder's file.
+type Report = (String, Option<VideoId>, Option<BlobHash>);
+
+/// Finds the files that the card wrongly takes for current or for outdated. Cameras don't rewrite
+/// recordings, so these are read only if they are marked as outdated.
+async fn compare(folder: &Folder, known: &[&CardFile]) -> Vec<Report> {
     let known: BTreeMap<&str, &CardFile> = known.iter().map(|file| (&*file.path, *file)).collect();
+    let items = folder.items.iter();
+    let items = items.filter_map(|item| Some((item.location.as_ref()?, Some(&item.path))));
+    let empty = folder.empty.iter().map(|location| (location, None));
     let mut reports = Vec::new();
-    for item in &folder.items {
-        let file = (item.location.as_ref()).and_then(|location| known.get(&*location.path));
-        let Some(file) = file.filter(|file| file.is_outdated || !is_recording(&file.path)) else {
+    for (location, path) in items.chain(empty) {
+        let Some(file) = known.get(&*location.path) else {
             continue;
         };
-        let (Some(video), Some(stored)) = (file.id, &file.blake3) else {
-            continue;
+        let is_compared = match file.id {
+            Some(_) => file.blake3.is_some() && (file.is_outdated || !is_recording(&file.path)),
+            None => path.is_some(),
         };
-        // An unreadable file may have changed. No stored file is empty, so this hash matches none.
-        let hash = hash_of(&item.path)
-            .await
-            .unwrap_or_else(|| BlobHash::of(b""));
-        if file.is_outdated || hash.to_string() != *stored {
-            reports.push((file.path.clone(), video, Some(hash)));
+        if !is_compared {
+            continue;
+        }
+        let hash = match path {
+            // An unreadable file may have changed, so it gets a hash that matches no content.
+            Some(path) => hash_of(path)
+                .await
+                .unwrap_or_else(|| blake3::Hash::from([0; 32]).into()),
+            None => BlobHash::of(b""),
+        };
+        if file.is_outdated || Some(hash.to_string()) != file.blake3 {
+            reports.push((file.path.clone(), file.id, Some(hash)));
         }
     }
+    // Older nodes may reject a report without a video, which must not prevent the others.
+    reports.sort_by_key(|(_, video, _)| video.is_none());
     reports
 }
 

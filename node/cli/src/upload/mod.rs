@@ -177,13 +177,13 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
             // The next file would fail for the same reason.
             Err(error) if error.kind() == Kind::Unreachable => return Err(error),
             Err(error) if error.has_hint(SIGN_IN_HINT) => return Err(error),
-            Err(error) => failures.report(shared, &bars, &error, 1),
+            Err(error) => failures.report(&bars, &item.path, &error, 1),
         }
     }
     drop(running);
     for folder in &folders {
         if let Err(error) = send::empty(statuses, &folder.empty, secret, project).await {
-            failures.report(shared, &bars, &error, folder.empty.len());
+            failures.report(&bars, Path::new(&folder.name), &error, folder.empty.len());
         }
     }
     bars.finish();
@@ -193,7 +193,7 @@ async fn all(shared: &Shared, statuses: &KnownNodes, args: &Args) -> Result<(), 
         match end {
             Ok(video) => shots.push((path, video)),
             Err(error) if is_one && !has_skipped => return Err(error),
-            Err(error) => failures.report(shared, &bars, &error, 1),
+            Err(error) => failures.report(&bars, &path, &error, 1),
         }
     }
     // Report skipped files last, so that the upload output doesn't scroll them out of view.

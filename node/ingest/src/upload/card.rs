@@ -5,7 +5,6 @@ use std::sync::Arc;
 use catalog::access::caller::Caller;
 use catalog::upload::card::AddFile;
 use coordinator::raft;
-use node_base::card_manifest::is_recording;
 use node_base::runtime::blocking;
 use protocol::id::{BlobHash, ProjectId, VideoId};
 use protocol::upload::card::{self, CardLocation};
@@ -14,7 +13,7 @@ use tracing::warn;
 
 use super::Error;
 use super::active_upload::ActiveUpload;
-use super::card_identity::{Incoming, Matcher, file_at, stored_id};
+use super::card_identity::{Incoming, Matcher, accepts_empty_file, stored_id};
 use super::offline::{add_to_card, uploader};
 use super::registry::Handle;
 
@@ -131,11 +130,7 @@ impl Handle {
         let project = catalogue.read(|all| Some(all.video(video?)?.project));
         let project = project.unwrap_or_else(|| caller.project());
         let card = catalogue.read(|all| stored_id(all, location.card, project));
-        // An empty file replaces a sidecar file or a document, but never a recording.
-        if video.is_none()
-            && let Some(stored) = catalogue.read(|all| file_at(all, card, &location.path))
-            && (stored.is_media() || is_recording(&location.path))
-        {
+        if video.is_none() && !catalogue.read(|all| accepts_empty_file(all, card, &location.path)) {
             return Ok(());
         }
         let location = CardLocation {

@@ -45,6 +45,12 @@ pub fn file_at(catalog: &Catalog, card: CardId, path: &str) -> Option<Arc<Video>
     catalog.video(id).cloned()
 }
 
+/// Whether an empty file can be added at `path`. It replaces a sidecar file or a document, but never
+/// a recording.
+pub fn accepts_empty_file(catalog: &Catalog, card: CardId, path: &str) -> bool {
+    file_at(catalog, card, path).is_none_or(|stored| !stored.is_media() && !is_recording(path))
+}
+
 /// The nodes that are offline. It is empty while this node is disconnected, because it can't add a
 /// copy to a video then.
 pub(super) fn offline_nodes(catalog: &raft::Handle) -> BTreeSet<NodeId> {

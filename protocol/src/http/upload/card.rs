@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::http::library::original::CopyShortfall;
 use crate::http::library::video::VideoStatus;
 use crate::http::storage::originals::ArchivalSummary;
-use crate::id::{CardId, VideoId};
+use crate::id::{CardId, ProjectId, VideoId};
 use crate::time::Timestamp;
 
 /// A camera card: a folder that was uploaded with all of its files.
@@ -47,6 +47,10 @@ pub struct CardContents {
     pub recordings: Vec<Recording>,
     /// Files that don't belong to a particular recording.
     pub others: Vec<CardFile>,
+    /// Number of files of the uploaded folder that aren't listed, because they weren't uploaded,
+    /// were deleted, or are in a project that the client can't see.
+    #[serde(default)]
+    pub missing_files: u64,
 }
 
 /// One camera recording with all of its files.
@@ -93,8 +97,12 @@ pub struct CardFiling {
     pub name: String,
     /// Relative to the card's folder, separated by `/`.
     pub path: String,
-    /// The uploaded file; `null` for an empty file.
+    /// The uploaded file; `null` for an empty file, which replaces a sidecar file but never a
+    /// recording.
     pub video: Option<VideoId>,
+    /// The card's project, if `video` is `null`. Defaults to the account's default project.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub project: Option<ProjectId>,
     /// Number of files that the card must have: all files in its folder, also empty and skipped
     /// ones, plus those that the card already has at other paths. Without it, the card is not
     /// reported as safe to erase.
@@ -102,7 +110,8 @@ pub struct CardFiling {
     pub files: Option<u32>,
     /// BLAKE3 hash of the file in the client's folder. Send it with the stored `video` before you
     /// upload a file that has changed, such as a camera's index. The card is then not reported as
-    /// safe to erase until that file is replaced, or its own hash is sent.
+    /// safe to erase until that file is replaced, or its own hash is sent. If the card has an empty
+    /// file at the path, send it without a `video`; from format level 4, that removes the empty file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blake3: Option<String>,
 }

@@ -48,6 +48,7 @@ pub async fn add_to_card(
     checked.map_err(raft::Error::Rejected)?;
     match file.video {
         Some(video) => file_video(catalog, blobs, caller, video, file.location).await,
+        None if file.location.expected.is_some() => report(catalog, file.location).await,
         None => file_empty(catalog, caller, file.location).await,
     }
 }
