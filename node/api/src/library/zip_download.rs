@@ -196,6 +196,7 @@ pub(crate) struct CardQuery {
 pub(crate) async fn of_card(
     State(api): State<Api>,
     caller: Caller,
+    access: Access,
     Id(id): Id<CardId>,
     Query(query): Query<CardQuery>,
 ) -> Result<Response, Error> {
@@ -210,6 +211,7 @@ pub(crate) async fn of_card(
         };
         let kept = catalog.files_of_card(id);
         let mut files: Vec<_> = kept
+            .filter(|(_, video)| access.0.sees(video.project))
             .map(|(path, video)| on_card(path, video.size_bytes, Content::Original(video.id)))
             .collect();
         files.extend((card.empty.iter()).map(|path| on_card(path, 0, Content::Text(Bytes::new()))));

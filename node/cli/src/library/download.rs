@@ -219,7 +219,7 @@ pub(crate) fn check_complete(headers: &HeaderMap) -> Result<(), Error> {
     let message = format!("the ZIP file is incomplete: {files} could not be read");
     Err(Error::new(Kind::Failed, message)
         .hint("see `MISSING FILES.txt` in it for the reasons")
-        .hint("a manager can restore files from a cold archive with `reelmesh originals restore`"))
+        .hint("if they are in a cold archive, a manager can restore them with `reelmesh originals restore`"))
 }
 
 /// Returns the project in `filter`, and refuses all other filters.

@@ -152,12 +152,8 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     if args.forget {
         return forget(shared, &client, &card).await;
     }
-    if args.output.is_some() && card.missing_files > 0 {
-        Bars::new(shared).say(&format!(
-            "Warning: {} lacks {} of the uploaded folder. Files are missing if they weren't uploaded, were deleted, or are in a project that you can't see.",
-            table::printable(&card.card.name),
-            table::count(card.missing_files, "file")
-        ));
+    if args.output.is_some() {
+        warn_if_incomplete(&Bars::new(shared), &card);
     }
     if let Some(file) = args.output.as_ref().filter(|path| is_archive(path)) {
         return archive(shared, &client, &card, within, file, args.force).await;
@@ -167,6 +163,22 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     }
     show(shared, &card);
     Ok(())
+}
+
+/// Says how a download will differ from the folder that was uploaded.
+fn warn_if_incomplete(bars: &Bars, card: &CardContents) {
+    if card.missing_files > 0 {
+        bars.say(&format!(
+            "Warning: the card lacks {} of the uploaded folder. Files are missing if they weren't uploaded, were deleted, or are in a project that you can't see.",
+            table::count(card.missing_files, "file")
+        ));
+    }
+    for file in files(card).filter(|file| file.is_outdated) {
+        bars.say(&format!(
+            "Warning: the latest version of {} hasn't been uploaded, so you get an earlier one.",
+            table::printable(&file.path)
+        ));
+    }
 }
 
 /// Removes the files outside `folder`. The totals and the safety still describe the whole card.

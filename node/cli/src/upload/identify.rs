@@ -59,6 +59,13 @@ pub(super) async fn identify(
         .filter(|file| !file.is_lost)
         .filter_map(|file| Some((&*file.path, (file.id?, file.blake3.as_ref()?.parse().ok()?))))
         .collect();
+    let is_emptied = |path: &str| is_recording(path) && stored.contains_key(path);
+    for location in folder.empty.iter().filter(|it| is_emptied(&it.path)) {
+        folder.warnings.push(format!(
+            "Warning: {} is now empty. The card keeps the recording that was uploaded earlier.",
+            location.path
+        ));
+    }
     let mut reports = compare(folder, &known).await;
     if let Some((path, (video, _))) = stored.first_key_value()
         && reports.is_empty()

@@ -84,6 +84,37 @@ async fn an_archive_without_files_is_refused() {
 }
 
 #[tokio::test]
+async fn a_card_is_downloaded_without_its_files_in_hidden_projects() {
+    use crate::tests::access::users::test_project;
+    use testkit::commands::{create_project, move_video};
+
+    let (node, video) = Node::studio().await;
+    let (moved, _) = fixture::probed(&node.catalog, 2, "Moved.mov", ORIGINAL).await;
+    node.users(move_video(moved, test_project())).await;
+    let mut path = String::new();
+    for (name, video) in [("A.MOV", video), ("B.MOV", moved)] {
+        let body = serde_json::json!({"key": "1", "name": "A001", "path": name, "video": video});
+        let body = body.to_string();
+        let card: Card = node
+            .by("admin", "POST", "/api/v1/cards", &body)
+            .await
+            .json();
+        path = format!("/api/v1/cards/{}", card.id);
+    }
+    let hidden = protocol::id::ProjectId::derived(protocol::time::Timestamp::from_millis(1), 7, 2);
+    node.users(create_project(hidden, "Hidden")).await;
+    node.users(move_video(moved, hidden)).await;
+
+    let contents: serde_json::Value = node.by("editor", "GET", &path, "").await.json();
+    assert_eq!(contents["missing_files"], 1);
+    let answer = node.by("editor", "GET", &(path + "/archive"), "").await;
+    assert_eq!(
+        files(&answer.body),
+        [("A001/A.MOV".to_owned(), ORIGINAL.to_vec())]
+    );
+}
+
+#[tokio::test]
 async fn a_card_is_downloaded_with_its_folders() {
     let node = Node::new().await;
     let (video, _) = node.ready().await;

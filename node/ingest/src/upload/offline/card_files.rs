@@ -58,11 +58,26 @@ async fn file_empty(
     caller: Caller,
     location: CardLocation,
 ) -> Result<(), Error> {
+    // Reports sync last, so one that says that the file has content would remove it again.
+    let (at, node) = (now(), catalog.node());
+    let mut current = CardReport {
+        location: location.clone(),
+        at,
+        node,
+    };
+    if (catalog
+        .pending()
+        .get(Item::CardReport(current.clone()).id()))
+    .is_some()
+    {
+        current.location.expected = Some(BlobHash::of(b""));
+        report(catalog, current.location).await?;
+    }
     let item = Item::EmptyFile(EmptyFile {
         location,
         by: caller.by(),
-        at: now(),
-        node: catalog.node(),
+        at,
+        node,
     });
     catalog.pending().update(item.id(), |_| Some(item)).await?;
     Ok(())

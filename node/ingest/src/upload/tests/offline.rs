@@ -216,8 +216,15 @@ async fn a_card_is_uploaded_offline_with_its_sidecars_and_empty_files() {
     let (sidecar, _) = world.file("C1.XML", 9);
     node.upload_to_card(&sidecar, "C1.XML").await;
     let connection = node.connect().await;
-    let empty = upload_client::file_empty(&connection, location("EMPTY.TXT"), None, None);
-    empty.await.unwrap();
+    // The file is empty, then has content that is never uploaded, and then is empty again.
+    for (content, count) in [(None, 1), (Some(BlobHash::of(b"text")), 0), (None, 1)] {
+        let mut location = location("EMPTY.TXT");
+        location.expected = content;
+        let empty = upload_client::file_empty(&connection, location, None, None);
+        empty.await.unwrap();
+        let empty = |all: &catalog::Catalog| all.cards().next().unwrap().empty.len();
+        assert_eq!(node.handle.catalogue().read(empty), count);
+    }
     let copy = Source::open_of_card(&sidecar, Some(location("BACKUP/C1.XML"))).unwrap();
     let known = upload_client::known(&connection, &Arc::new(copy.unwrap()), |_| ()).await;
     assert!(!known.unwrap().unwrap().was_sent);
