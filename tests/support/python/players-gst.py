@@ -152,7 +152,10 @@ class Player:
 def main():
     Gst.init(None)
     demuxer, what, url = sys.argv[1:4]
-    player = Player(demuxer, url, line=int(sys.argv[4]) if what == "switch" else None)
+    # Without a clock, the audio ends long before a video that is still rendering. The old demuxer
+    # hangs if it switches renditions after that, so it gets a fixed speed.
+    fixed = FAST if (demuxer, what) == ("hlsdemux", "play") else None
+    player = Player(demuxer, url, line=int(sys.argv[4]) if what == "switch" else fixed)
     if what == "play":
         player.bin.set_state(Gst.State.PLAYING)
         player.wait(Gst.MessageType.EOS)
