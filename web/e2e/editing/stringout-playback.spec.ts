@@ -77,13 +77,17 @@ function expectOnlyItemFrames(name: string, shown: Shown[]): void {
 
   // Only reported, because it depends on the machine's load.
   const heldMs = (index: number) => Math.round(shown[index + 1].atMs - shown[index].atMs);
-  const holds = cuts
-    .slice(1)
-    .map((cut) => Math.max(heldMs(cut - 1), heldMs(cut)))
-    .sort((a, b) => a - b);
+  const longerMs = (index: number) => Math.max(heldMs(index - 1), heldMs(index));
+  const summary = (indexes: number[]) => {
+    const holds = indexes.map(longerMs).sort((a, b) => a - b);
+    return `median ${holds[holds.length >> 1]} ms, longest ${holds.at(-1)} ms`;
+  };
+  // Frames change only at a display refresh, so the same measurement away from the cuts is the baseline.
+  const isAway = (index: number) => cuts.every((cut) => Math.abs(index - cut) > 1);
+  const others = [...shown.keys()].slice(0, -1).filter(isAway);
   const frames = ITEMS.reduce((sum, [from, to]) => sum + to - from, 0);
   console.log(
-    `${name}: ${shown.length} of ${frames} frames; hold at cuts: median ${holds[holds.length >> 1]} ms, longest ${holds.at(-1)} ms`,
+    `${name}: ${shown.length} of ${frames} frames; hold at cuts: ${summary(cuts.slice(1))}; elsewhere: ${summary(others)}`,
   );
 }
 
