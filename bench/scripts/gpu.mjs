@@ -59,6 +59,7 @@ for (const { name, goalPercent, primaries, transfer, matrix } of SOURCES) {
   const file = join(work, `${name}.mp4`);
   const input = ["-f", "lavfi", "-i", "testsrc2=s=3840x2160:r=25", "-frames:v", String(given.frames)];
   const codec = ["-c:v", "libx265", "-preset", "ultrafast", "-pix_fmt", "yuv420p10le", "-tag:v", "hvc1"];
+  codec.push("-x265-params", "frame-threads=1");
   const colour = ["-color_primaries", primaries, "-color_trc", transfer, "-colorspace", matrix];
   await run("ffmpeg", ["-v", "error", ...input, ...codec, ...colour, file]);
   const softwareMs = await measure(file, null);

@@ -16,7 +16,8 @@ const repeated = (name) => async (clip) => [
 ];
 
 const X264 = "-c:v libx264 -preset veryfast -b:v 14M -maxrate 20M -bufsize 28M -g 60 -bf 2";
-const X265 = "-c:v libx265 -preset ultrafast -b:v 50M -x265-params keyint=60:open-gop=0:log-level=error -tag:v hvc1";
+const X265 =
+  "-c:v libx265 -preset ultrafast -b:v 50M -x265-params frame-threads=1:keyint=60:open-gop=0:log-level=error -tag:v hvc1";
 
 /**
  * `target` is the highest acceptable ratio to ffmpeg's time, and `lazyTarget` the same with `render.lazy = "always"`.

@@ -9,6 +9,7 @@ mod layout;
 mod levels;
 mod output;
 mod tree;
+mod x265;
 
 use std::process::ExitCode;
 
@@ -31,6 +32,7 @@ fn check(tree: &Tree) -> Vec<Complaint> {
     complaints.extend(layout::check(tree));
     complaints.extend(levels::check(tree));
     complaints.extend(output::check(tree));
+    complaints.extend(x265::check(tree));
     complaints.sort();
     complaints
 }

@@ -19,7 +19,8 @@ use crate::verify::frame_check;
 
 const FRAMES: u32 = 50;
 const GOP_FRAMES: u32 = 25;
-const X265: &str = "x265enc speed-preset=ultrafast log-level=none ! h265parse";
+const X265: &str =
+    "x265enc speed-preset=ultrafast option-string=frame-threads=1 log-level=none ! h265parse";
 
 /// Name, pixel format, colorimetry and encoder of each 1080p sample source.
 const SOURCES: [(&str, &str, &str, &str); 4] = [

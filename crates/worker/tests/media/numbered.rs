@@ -509,7 +509,7 @@ fn codings() -> Vec<Numbered> {
     let ten = "videoconvert ! video/x-raw,format=I422_10LE ! avenc_prores_ks profile=standard";
     let hdr = |name, colour: &str, hdr| {
         let text = format!(
-            "{} ! capssetter caps=video/x-raw,colorimetry={colour} ! videoconvert ! video/x-raw,format=I420_10LE,colorimetry={colour} ! x265enc speed-preset=ultrafast ! h265parse ! queue ! mux. mp4mux name=mux",
+            "{} ! capssetter caps=video/x-raw,colorimetry={colour} ! videoconvert ! video/x-raw,format=I420_10LE,colorimetry={colour} ! x265enc speed-preset=ultrafast option-string=frame-threads=1 ! h265parse ! queue ! mux. mp4mux name=mux",
             numbered_frames(24, (24, 1), SMALL, "")
         );
         Numbered {

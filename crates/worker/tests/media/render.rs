@@ -610,7 +610,7 @@ fn hdr_is_tone_mapped_to_sdr_levels() {
                 caps,
                 frame: bars(colours),
                 count: 3,
-                muxer: "x265enc speed-preset=ultrafast option-string=crf=4 ! h265parse ! matroskamux",
+                muxer: "x265enc speed-preset=ultrafast option-string=frame-threads=1:crf=4 ! h265parse ! matroskamux",
             },
             expect: Expect::Refused("not looked at"),
         };

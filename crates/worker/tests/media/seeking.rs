@@ -19,7 +19,8 @@ const NUMBERED: &str = "geq=lum=40+160*mod(floor(N/pow(2\\,floor(X/16)))\\,2):cb
 /// Drops some frames and keeps the timestamps of the others.
 const UNEVEN: &str = ",select=not(between(n\\,20\\,40)*mod(n\\,3)+eq(n\\,59)) -fps_mode vfr";
 const X264: &str = "-c:v libx264 -preset veryfast -x264-params keyint=15:scenecut=0:b-adapt=0";
-const X265: &str = "-c:v libx265 -x265-params log-level=none:keyint=15:scenecut=0:b-adapt=0";
+const X265: &str =
+    "-c:v libx265 -x265-params frame-threads=1:log-level=none:keyint=15:scenecut=0:b-adapt=0";
 const MPEG2: &str = "-c:v mpeg2video -g 15 -bf 2 -q:v 2 -sc_threshold 1000000000";
 const INTERLACED: &str = "-flags +ildct+ilme -top 1";
 

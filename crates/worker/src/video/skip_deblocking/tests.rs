@@ -13,8 +13,8 @@ fn samples(options: &str, elements: &str) -> Vec<gst::Sample> {
     let text = format!(
         "videotestsrc num-buffers={FRAMES} pattern=zone-plate kx2=9 ky2=9 kt=3 kxt=9 ! \
          video/x-raw,format=I420,width=320,height=256 ! \
-         x265enc qp=36 log-level=none option-string=bframes=3:b-adapt=0:scenecut=0:{options} ! \
-         h265parse ! video/x-h265,stream-format=hvc1 ! {elements} ! \
+         x265enc option-string=frame-threads=1:bframes=3:b-adapt=0:scenecut=0:{options} \
+         qp=36 log-level=none ! h265parse ! video/x-h265,stream-format=hvc1 ! {elements} ! \
          appsink name=sink0 sync=false async=false wait-on-eos=false"
     );
     let running = Running::build(&Pipeline { text }).unwrap();

@@ -95,7 +95,7 @@ fn codings() -> Vec<Case> {
             "hevc10.mp4",
             muxed(
                 &raw_video(36, FILM, "format=I420_10LE"),
-                "x265enc speed-preset=ultrafast ! h265parse",
+                "x265enc speed-preset=ultrafast option-string=frame-threads=1 ! h265parse",
                 "mp4mux",
             ),
             Facts {
@@ -107,7 +107,7 @@ fn codings() -> Vec<Case> {
             "hevc-pq.mkv",
             muxed(
                 &raw_video(24, (24, 1), "format=I420_10LE,colorimetry=bt2100-pq"),
-                "x265enc speed-preset=ultrafast ! h265parse",
+                "x265enc speed-preset=ultrafast option-string=frame-threads=1 ! h265parse",
                 "matroskamux",
             ),
             Facts {

@@ -41,7 +41,7 @@ const AVC_10: VideoEncoder = (
     false,
 );
 const HEVC: VideoEncoder = (
-    "-c:v libx265 -preset ultrafast -pix_fmt yuv420p -x265-params log-level=none",
+    "-c:v libx265 -preset ultrafast -pix_fmt yuv420p -x265-params frame-threads=1:log-level=none",
     true,
 );
 const PRORES: VideoEncoder = ("-c:v prores_ks -profile:v 1", false);

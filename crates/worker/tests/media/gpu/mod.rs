@@ -20,7 +20,8 @@ use crate::named_or_all;
 use crate::render::{ladder, probe};
 
 const X264: &str = "x264enc speed-preset=superfast key-int-max=20 ! h264parse";
-const X265: &str = "x265enc speed-preset=ultrafast log-level=none ! h265parse";
+const X265: &str =
+    "x265enc speed-preset=ultrafast option-string=frame-threads=1 log-level=none ! h265parse";
 /// Writes no colour description, and keeps it from the muxer too.
 const UNTAGGED: &str = "openh264enc bitrate=4000000 ! capssetter replace=true caps=video/x-h264,stream-format=byte-stream,alignment=au,framerate=24/1 ! h264parse";
 const INTERLACED_CAPS: &str = "format=I420,interlace-mode=interleaved";

@@ -126,7 +126,7 @@ fn frames_input(recipe: &Recipe, frames: Range<usize>, folder: &Path) -> (String
             " -x264-params repeat-headers=1:scenecut=0:open-gop={is_open}:intra-refresh={refreshes}"
         );
     } else if recipe.is(&["x265"]) {
-        output += " -x265-params repeat-headers=1:scenecut=0:log-level=none";
+        output += " -x265-params frame-threads=1:repeat-headers=1:scenecut=0:log-level=none";
     } else if recipe.is(&["libvpx-vp9"]) && !recipe.has_alpha {
         output += " -pix_fmt yuv420p";
     } else if recipe.is(&["mpeg4"]) && recipe.extension == "avi" {

@@ -30,7 +30,7 @@ pub(super) const COLOURS: &[Row] = &[
     (
         false,
         "full-range.mkv",
-        "out $MOVING -vf scale=in_range=tv:out_range=pc,format=yuvj420p -c:v libx265 -x265-params log-level=none",
+        "out $MOVING -vf scale=in_range=tv:out_range=pc,format=yuvj420p -c:v libx265 -x265-params frame-threads=1:log-level=none",
         "full=true codec=hevc",
     ),
     (
