@@ -184,7 +184,8 @@ test("solos and mutes audio tracks", { tag: "@long" }, async ({ page, videos }) 
 
   await button(tracks, "Left only").click();
   await pollVideo(page, "muted").toBe(true);
-  await press(page, "Home", "p");
+  // The loop is still on, so P would only turn it off.
+  await press(page, "l");
   await isMixerAudible.toBe(true);
   await summary.click();
   await pollVideo(page, "muted").toBe(false);
