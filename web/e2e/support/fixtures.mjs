@@ -86,7 +86,7 @@ export const test = base.extend({
     await use({
       allow: (pattern) => allowed.push(pattern),
       watch(context) {
-        context.on("weberror", (error) => uncaught.push(error.error().stack));
+        context.on("weberror", (error) => uncaught.push(error.error().stack || error.error().message));
         context.on("console", (message) => {
           if (message.type() === "error") logged.push(`${message.text()} ${message.location().url}`);
         });

@@ -148,6 +148,8 @@ export class Mixer {
   private tracks = new Map<string, Track>();
   private anchor: Anchor | null = null;
   private readings: number[] = [];
+  /** Effects can still call a mixer that an earlier effect of the same render has closed. */
+  private isClosed = false;
   private readonly timer = setInterval(() => this.tick(), TICK_MS);
   private readonly onChange = () => {
     this.silence();
@@ -175,6 +177,7 @@ export class Mixer {
 
   /** `urls`: the playlists of the tracks that are heard. */
   setTracks(urls: readonly string[]) {
+    if (this.isClosed) return;
     const known = this.tracks;
     this.tracks = new Map(
       urls.map((url) => [url, known.get(url) ?? new Track(url, this.load, this.context, this.begin)]),
@@ -184,6 +187,7 @@ export class Mixer {
 
   /** Plays one channel on both speakers, or stereo again if `channel` is `undefined`. */
   setChannel(channel: number | undefined) {
+    if (this.isClosed) return;
     const { context, volume } = this;
     volume.disconnect();
     const source = channel === undefined ? volume : volume.connect(context.createChannelSplitter(CHANNELS));
@@ -196,6 +200,7 @@ export class Mixer {
   }
 
   close() {
+    this.isClosed = true;
     clearInterval(this.timer);
     for (const event of Mixer.EVENTS) this.video.removeEventListener(event, this.onChange);
     void this.context.close();
@@ -225,7 +230,8 @@ export class Mixer {
     const { video, context } = this;
     const isPlaying = !video.paused && !video.seeking && !video.ended;
     if (!isPlaying || video.readyState < HTMLMediaElement.HAVE_FUTURE_DATA) return;
-    if (context.state !== "running") return void context.resume();
+    // Closing the context rejects a pending `resume`.
+    if (context.state !== "running") return void context.resume().catch(() => undefined);
     const heard = this.heard();
     const time = video.currentTime;
     const rate = video.playbackRate;
