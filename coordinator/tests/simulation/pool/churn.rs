@@ -1,5 +1,6 @@
 //! Kills, stops and revokes pool workers, and kills leaders, while videos are rendered.
 
+use std::process::Command;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -17,6 +18,8 @@ const WORKERS: usize = 12;
 const STEPS: u64 = 30;
 /// Time limit from a kill, or from a later election, until the worker's jobs run elsewhere.
 const RESTART_WITHIN: Duration = Duration::from_secs(10);
+/// After that limit, how long those jobs can still wait once a slot is free.
+const ASSIGN_WITHIN: Duration = Duration::from_secs(1);
 
 struct Churn {
     farm: Arc<Farm>,
@@ -116,10 +119,21 @@ async fn check_restart(farm: Arc<Farm>, id: NodeId, elected_at: Arc<Mutex<Instan
                 })
             })
     };
+    let waits_for_slots = |catalog: &Catalog| {
+        let mut workers = (catalog.pool_workers()).filter_map(|it| catalog.node(it.node));
+        catalog.node(id).is_none()
+            && workers.all(|it| catalog.jobs_running_on(it.id).count() >= it.slots.into())
+    };
+    let mut full_at = killed_at;
     while !farm.read(has_recovered).await {
         sleep(Duration::from_millis(100)).await;
+        if farm.read(waits_for_slots).await {
+            full_at = Instant::now();
+        }
         let since = killed_at.max(*elected_at.lock().expect("no panic"));
-        let is_overdue = since.elapsed() > RESTART_WITHIN && farm.cluster.leader().is_some();
+        let is_overdue = since.elapsed() > RESTART_WITHIN
+            && full_at.elapsed() > ASSIGN_WITHIN
+            && farm.cluster.leader().is_some();
         if is_overdue && !farm.read(has_recovered).await {
             let shared = &farm.cluster.shared;
             shared.violation(format!("the jobs of worker {id} did not restart in time"));
@@ -178,6 +192,17 @@ async fn run(farm: Arc<Farm>) -> usize {
 
 #[test]
 fn whatever_happens_to_pool_workers_videos_complete_and_no_record_stays() {
-    let interrupted: usize = seeds(1).map(|seed| simulate(seed, run)).sum();
-    assert!(interrupted > 0, "no kill hit a running job");
+    let seeds = seeds(1);
+    if seeds.end == seeds.start + 1 {
+        assert!(simulate(seeds.start, run) > 0, "no kill hit a running job");
+        return;
+    }
+    // As in `crate::run`, a seed gives the same run only in a new process.
+    let test = std::thread::current();
+    for seed in seeds {
+        let mut child = Command::new(std::env::current_exe().expect("this program"));
+        child.args([test.name().expect("a test"), "--exact", "--nocapture"]);
+        child.env("SIMULATION_SEEDS", format!("{seed}..{}", seed + 1));
+        assert!(child.status().expect("it starts").success(), "seed {seed}");
+    }
 }
