@@ -21,6 +21,9 @@ use serde::{Deserialize, Serialize};
 /// Response header with the BLAKE3 hash of the body, in hexadecimal.
 pub const CHECKSUM_HEADER: &str = "reelmesh-blake3";
 
+/// Response header of a node that was removed from its cluster, and so has an outdated catalogue.
+pub const NODE_REMOVED_HEADER: &str = "reelmesh-node-removed";
+
 /// One page of a list.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]

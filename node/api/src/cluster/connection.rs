@@ -121,7 +121,10 @@ pub(crate) fn works_offline(api: &Api) -> bool {
         && !is_excluded(api)
 }
 
-fn is_excluded(api: &Api) -> bool {
+/// Starts the messages of a node that [`is_excluded`].
+pub(crate) const REMOVED: &str = "This node was removed from the cluster";
+
+pub(crate) fn is_excluded(api: &Api) -> bool {
     (api.catalog.exclusion()).is_some_and(Exclusion::refuses_uploads)
 }
 

@@ -189,7 +189,7 @@ pub(crate) struct CardQuery {
 ///
 /// The files are placed in a folder named after the card, under their original paths. Files that
 /// can't be read are listed in `MISSING FILES.txt`, and the header `Reelmesh-Missing-Files` has
-/// their number.
+/// their number. Files in projects that you can't see are left out.
 #[utoipa::path(get, path = "/api/v1/cards/{id}/archive", tag = "cards",
     params(("id" = CardId, Path), CardQuery),
     responses((status = 200, content_type = "application/zip"), (status = 404, body = Problem)))]

@@ -282,6 +282,7 @@ pub fn router(api: Api, uploads: Router, quic: Router, loopback: bool) -> Router
         .layer(from_fn_with_state(api.clone(), outage::explain))
         .layer(from_fn(error::extractor_errors::to_problem))
         .layer(from_fn_with_state(gate, authenticate::authenticate_request))
+        .layer(from_fn_with_state(api.clone(), outage::mark_removed))
         .layer(from_fn_with_state(api, wait::hold));
     let routes = base_path::link_pages(routes, &base)
         .layer(middleware::compression())

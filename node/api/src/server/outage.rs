@@ -2,10 +2,11 @@
 
 use axum::RequestExt as _;
 use axum::extract::{MatchedPath, RawPathParams, Request, State};
-use axum::http::header;
+use axum::http::{HeaderValue, header};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use catalog::access::users::{Permission, Permissions};
+use protocol::http::NODE_REMOVED_HEADER;
 use protocol::id::VideoId;
 
 use crate::access::permissions::{Access, Object, check_synced};
@@ -19,8 +20,24 @@ use crate::state::Api;
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct MissingVideo(pub(crate) VideoId);
 
+/// Middleware that marks the responses of a removed node. It runs before authentication, because
+/// such a node also refuses tokens that are newer than its removal.
+pub(crate) async fn mark_removed(State(api): State<Api>, request: Request, next: Next) -> Response {
+    let is_removed = request.uri().path().starts_with("/api/") && connection::is_excluded(&api);
+    let mut response = next.run(request).await;
+    if is_removed {
+        let value = HeaderValue::from_static("true");
+        response.headers_mut().insert(NODE_REMOVED_HEADER, value);
+    }
+    response
+}
+
 /// Middleware that runs after authentication.
 pub(crate) async fn explain(State(api): State<Api>, mut request: Request, next: Next) -> Response {
+    // Every CLI asks for this first, and then trusts this node to say which files are stored.
+    if request.uri().path() == "/api/v1/quic" && connection::is_excluded(&api) {
+        return removed("it accepts no uploads").into_response();
+    }
     if let Some(video) = edited_video(&mut request).await
         && let Err(error) = api.catalog.read(|catalog| check_synced(catalog, video))
     {
@@ -80,11 +97,9 @@ pub(crate) fn text_for_page(api: &Api, error: &Error) -> String {
     explained.as_ref().unwrap_or(error).detail().to_owned()
 }
 
-/// The error for a request that found no leader; `None` unless this node is disconnected.
+/// The error for a request that found no leader; `None` unless this node is disconnected or
+/// removed.
 fn refusal(api: &Api, blocked: Blocked, is_user: bool) -> Option<Error> {
-    if !api.catalog.is_disconnected() {
-        return None;
-    }
     let consequence = match blocked {
         Blocked::Change => "this change can't be saved",
         Blocked::Read => "this request can't be completed",
@@ -96,6 +111,12 @@ fn refusal(api: &Api, blocked: Blocked, is_user: bool) -> Option<Error> {
             "your session can't be revoked. It was removed from this device; revoke it in your account settings when the connection is back"
         }
     };
+    if connection::is_excluded(api) && !matches!(blocked, Blocked::SignOut) {
+        return Some(removed(consequence));
+    }
+    if !api.catalog.is_disconnected() {
+        return None;
+    }
     let advice = match blocked {
         Blocked::SignOut => "",
         Blocked::Change | Blocked::Download if is_user && connection::works_offline(api) => {
@@ -106,4 +127,12 @@ fn refusal(api: &Api, blocked: Blocked, is_user: bool) -> Option<Error> {
     let outage = connection::outage(api, is_user);
     let detail = format!("{outage}, so {consequence}.{advice}");
     Some(Error::unavailable("not_leader", detail))
+}
+
+fn removed(consequence: &str) -> Error {
+    let detail = format!(
+        "{}, so {consequence}. Use another node.",
+        connection::REMOVED
+    );
+    Error::unavailable("not_leader", detail)
 }

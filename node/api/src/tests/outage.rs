@@ -474,3 +474,40 @@ async fn sites_show_their_link_and_backlog() {
         (0, 50_000_000)
     );
 }
+
+#[tokio::test]
+async fn a_removed_node_marks_its_responses_even_if_it_refuses_the_token() {
+    let (node, _) = Node::studio().await;
+    let marks = async || {
+        let response = node.get("/api/v1/videos").await;
+        assert_eq!(response.status, StatusCode::UNAUTHORIZED);
+        response.headers.contains_key("reelmesh-node-removed")
+    };
+    assert!(!marks().await);
+    let removed = coordinator::raft::Exclusion::Removed;
+    node.catalog.set_exclusion(Some(removed));
+    assert!(marks().await);
+}
+
+#[tokio::test]
+async fn a_removed_node_starts_no_upload_and_calls_no_card_safe() {
+    let node = Node::new().await;
+    let card =
+        json!({ "key": "A001/1", "name": "A001", "path": "A.XML", "video": null, "files": 1 });
+    let card = card.to_string();
+    let card: Value = node.json(Method::POST, "/api/v1/cards", &card).await.json();
+    assert_eq!(card["safe_to_erase"], true);
+
+    let removed = coordinator::raft::Exclusion::Removed;
+    node.catalog.set_exclusion(Some(removed));
+    let path = format!("/api/v1/cards/{}", card["id"].as_str().unwrap());
+    let shown: Value = node.get(&path).await.json();
+    let listed: Value = node.get("/api/v1/cards").await.json();
+    assert_eq!(shown["safe_to_erase"], false);
+    assert_eq!(listed["items"][0]["safe_to_erase"], false);
+    let quic = node.get("/api/v1/quic").await;
+    quic.check_problem(503, "not_leader");
+    let detail =
+        "This node was removed from the cluster, so it accepts no uploads. Use another node.";
+    assert_eq!(quic.json::<Value>()["detail"], detail);
+}

@@ -20,6 +20,7 @@ use serde::Deserialize;
 
 use super::card_match;
 use crate::access::permissions::Access;
+use crate::cluster::connection;
 use crate::error::Error;
 use crate::library::video;
 use crate::server::extract::{Id, Json, Query};
@@ -53,7 +54,7 @@ pub(crate) async fn list(
         .transpose()?;
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
-    let live = api.live.snapshot();
+    let (live, is_removed) = (api.live.snapshot(), connection::is_excluded(&api));
     Ok(axum::Json(api.catalog.read(|catalog| {
         let mut cards = catalog.newest_cards(usize::MAX);
         if !access.0.sees_all() {
@@ -65,7 +66,7 @@ pub(crate) async fn list(
         Page {
             items: (shown.iter())
                 .map(|card| view::card(catalog, &access.0, card, &is_online))
-                .map(|card| explain_space(&live, catalog, card))
+                .map(|card| qualify(&live, is_removed, catalog, card))
                 .collect(),
             next_cursor: (shown.last().filter(|_| rest.len() > limit))
                 .map(|card| card.id.to_string()),
@@ -85,17 +86,29 @@ pub(crate) async fn one(
 ) -> Result<axum::Json<CardContents>, Error> {
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
-    let live = api.live.snapshot();
+    let (live, is_removed) = (api.live.snapshot(), connection::is_excluded(&api));
     api.catalog.read(|catalog| {
         let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
         let mut contents = view::contents(catalog, &access.0, card, &is_online);
-        contents.card = explain_space(&live, catalog, contents.card);
+        contents.card = qualify(&live, is_removed, catalog, contents.card);
         Ok(axum::Json(contents))
     })
 }
 
-/// Adds to a card's safety text that its copies are waiting for disk space, if they are.
-fn explain_space(live: &LiveStats, catalog: &Catalog, mut card: Card) -> Card {
+/// Adds what the catalogue doesn't know to a card's safety: that this node was removed, so that the
+/// card may have been deleted since, or that its copies are waiting for disk space.
+fn qualify(live: &LiveStats, is_removed: bool, catalog: &Catalog, mut card: Card) -> Card {
+    if is_removed {
+        return Card {
+            safe_to_erase: false,
+            shortfall: None,
+            safety_detail: format!(
+                "{}, so check the card on another node.",
+                connection::REMOVED
+            ),
+            ..card
+        };
+    }
     if card.safe_to_erase {
         return card;
     }
@@ -161,11 +174,13 @@ pub(crate) async fn file(
     }
     let reports = Table::clone(&api.live.vitals.borrow());
     let is_online = reachable(&api.catalog, &reports, now());
+    let (live, is_removed) = (api.live.snapshot(), connection::is_excluded(&api));
     api.catalog.read(|catalog| {
         let card = catalog
             .card(card)
             .ok_or_else(|| Error::card_not_found(card))?;
-        Ok(axum::Json(view::card(catalog, &access.0, card, &is_online)))
+        let card = view::card(catalog, &access.0, card, &is_online);
+        Ok(axum::Json(qualify(&live, is_removed, catalog, card)))
     })
 }
 

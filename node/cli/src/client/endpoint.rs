@@ -2,9 +2,11 @@
 
 use std::error::Error as StdError;
 use std::net::SocketAddr;
+use std::sync::Once;
 use std::time::Duration;
 
 use protocol::api_token::Secret;
+use protocol::http::NODE_REMOVED_HEADER;
 use protocol::http::problem::Problem;
 use reqwest::header::{self, HeaderValue};
 use reqwest::{Method, Response, StatusCode, Url, redirect};
@@ -12,6 +14,7 @@ use rustls::CertificateError;
 
 use super::super::{Error, Kind};
 use super::{SIGN_IN_HINT, UNREACHABLE_HINT};
+use crate::progress::print_notice;
 
 /// Largest response body to read, in bytes.
 const BODY_MAX: usize = 64 << 20;
@@ -19,6 +22,8 @@ const BODY_MAX: usize = 64 << 20;
 /// Hint for an untrusted certificate.
 const AUTHORITIES: &str =
     "add the CA certificate to this system's trust store, or set SSL_CERT_FILE to its path";
+
+const OTHER_NODE_HINT: &str = "choose another node with --server URL or REELMESH_URL";
 
 /// Hint for an original that is only in a cold archive.
 const RESTORE_HINT: &str = "a manager can run `reelmesh originals restore VIDEO --wait`, or use --card for a card's other files";
@@ -93,6 +98,16 @@ pub(super) struct Endpoint {
     base: String,
     pub(super) shown: String,
     http: reqwest::Client,
+    pub(super) if_removed: IfRemoved,
+}
+
+/// What happens to the outdated response of a node that was removed from its cluster.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum IfRemoved {
+    /// The request goes to the next node.
+    Skip,
+    Warn,
+    Use,
 }
 
 impl Endpoint {
@@ -136,7 +151,12 @@ impl Endpoint {
             let message = format!("cannot establish a TLS connection to {shown}: {cause}");
             Error::new(Kind::Failed, message).hint(AUTHORITIES)
         })?;
-        Ok(Self { base, shown, http })
+        Ok(Self {
+            base,
+            shown,
+            http,
+            if_removed: IfRemoved::Use,
+        })
     }
 
     /// Whether a node responds at this address.
@@ -212,6 +232,10 @@ impl Endpoint {
             .await
             .map_err(|error| self.unreachable(&error))?;
         let status = response.status();
+        let has_changed = status.is_success() && request.method != Method::GET;
+        if response.headers().contains_key(NODE_REMOVED_HEADER) && !has_changed {
+            self.on_removed(status)?;
+        }
         if status.is_success() {
             return Ok(response);
         }
@@ -219,6 +243,25 @@ impl Endpoint {
             return Err(Failure::Refused(self.moved(&response)));
         }
         Err(self.failure(status, response).await)
+    }
+
+    fn on_removed(&self, status: StatusCode) -> Result<(), Failure> {
+        static WARNING: Once = Once::new();
+        let message = format!("the node at {} was removed from its cluster", self.shown);
+        match self.if_removed {
+            IfRemoved::Skip => {
+                let error = Error::new(Kind::Unreachable, message).hint(OTHER_NODE_HINT);
+                return Err(Failure::Unserved(error));
+            }
+            // A response with 503 says itself that the node was removed.
+            IfRemoved::Warn if status != StatusCode::SERVICE_UNAVAILABLE => {
+                WARNING.call_once(|| {
+                    print_notice(&format!("Warning: {message}, so its data is outdated."));
+                });
+            }
+            IfRemoved::Warn | IfRemoved::Use => {}
+        }
+        Ok(())
     }
 
     /// Converts an error response into a [`Failure`].

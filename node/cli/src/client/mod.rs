@@ -23,7 +23,7 @@ use uuid::Uuid;
 use super::output::{Interrupt, Part};
 use super::{Error, Kind, Shared};
 use crate::access::login;
-use endpoint::{Endpoint, Failure, Request};
+use endpoint::{Endpoint, Failure, IfRemoved, Request};
 
 /// Download timeout. It is long because a file may be large and the link slow.
 const DOWNLOAD_MAX: Duration = Duration::from_hours(24);
@@ -106,16 +106,18 @@ impl Client {
     }
 
     fn of_all(bases: Vec<&str>, shared: &Shared) -> Result<Self, Error> {
-        let connect_max = if bases.len() > 1 {
-            CONNECT_MAX_OF_SEVERAL
-        } else {
-            CONNECT_MAX
+        let (connect_max, if_removed) = match (bases.len(), shared.json) {
+            (2.., _) => (CONNECT_MAX_OF_SEVERAL, IfRemoved::Skip),
+            (_, false) => (CONNECT_MAX, IfRemoved::Warn),
+            (_, true) => (CONNECT_MAX, IfRemoved::Use),
         };
-        let nodes = bases
-            .into_iter()
-            .map(|base| Endpoint::new(base, connect_max));
+        let nodes = bases.into_iter().map(|base| {
+            let mut node = Endpoint::new(base, connect_max)?;
+            node.if_removed = if_removed;
+            Ok(node)
+        });
         Ok(Self {
-            nodes: nodes.collect::<Result<_, _>>()?,
+            nodes: nodes.collect::<Result<_, Error>>()?,
             current: AtomicUsize::new(0),
             health_check_max: HEALTH_CHECK_MAX,
             token: login::token(shared),
@@ -723,6 +725,21 @@ mod tests {
         assert_eq!(client.shown(), fine.url);
         // The second request goes straight to the node that served the first.
         assert_eq!((busy.requests().len(), fine.requests().len()), (1, 2));
+    }
+
+    #[tokio::test]
+    async fn a_removed_node_is_read_only_if_it_is_the_only_one() {
+        const OUTDATED: &str =
+            "HTTP/1.1 200 OK\r\nreelmesh-node-removed: true\r\ncontent-length: 2\r\n\r\n[]";
+        const NOT_FOUND: &str =
+            "HTTP/1.1 404 Not Found\r\nreelmesh-node-removed: true\r\ncontent-length: 0\r\n\r\n";
+        let read = async |nodes: &[&Node]| client(nodes).bytes("/videos", &[]).await;
+        let (outdated, not_found) = (Node::new(OUTDATED).await, Node::new(NOT_FOUND).await);
+        let fine = Node::new(FINE).await;
+        assert_eq!(read(&[&outdated, &not_found, &fine]).await.unwrap(), b"{}");
+        assert_eq!(read(&[&outdated]).await.unwrap(), b"[]");
+        let error = read(&[&not_found, &outdated]).await.unwrap_err();
+        assert!(error.to_string().contains("was removed"), "{error}");
     }
 
     #[tokio::test]
