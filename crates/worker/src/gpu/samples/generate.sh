@@ -13,7 +13,7 @@ sample() {
             -colorspace bt709 -color_primaries bt709 -color_trc bt709 -bitexact "$name.mkv"
 }
 
-x265="-c:v libx265 -x265-params log-level=none:info=0"
+x265="-c:v libx265 -x265-params frame-threads=1:log-level=none:info=0"
 sample h264 yuv420p -c:v libx264 -bsf:v filter_units=remove_types=6
 sample hevc yuv420p $x265
 sample hevc-10 yuv420p10le $x265
