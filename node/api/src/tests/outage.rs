@@ -29,6 +29,7 @@ use crate::events;
 const BERLIN: NodeId = NodeId(2);
 const PASSWORD: &str = "correct-horse-battery";
 const FORM: (&str, &str) = ("content-type", "application/x-www-form-urlencoded");
+const AGENT: (&str, &str) = ("user-agent", "reelmesh/0.2.0");
 const WEEK: Duration = Duration::from_hours(7 * 24);
 
 /// The test studio with a second site, berlin. The manager has a password.
@@ -479,7 +480,7 @@ async fn sites_show_their_link_and_backlog() {
 async fn a_removed_node_marks_its_responses_even_if_it_refuses_the_token() {
     let (node, _) = Node::studio().await;
     let marks = async || {
-        let response = node.get("/api/v1/videos").await;
+        let response = node.get_with("/api/v1/videos", &[AGENT]).await;
         assert_eq!(response.status, StatusCode::UNAUTHORIZED);
         response.headers.contains_key("reelmesh-node-removed")
     };
@@ -487,6 +488,8 @@ async fn a_removed_node_marks_its_responses_even_if_it_refuses_the_token() {
     let removed = coordinator::raft::Exclusion::Removed;
     node.catalog.set_exclusion(Some(removed));
     assert!(marks().await);
+    let for_released_cli = node.get("/api/v1/videos").await;
+    for_released_cli.check_problem(503, "not_leader");
 }
 
 #[tokio::test]
@@ -501,11 +504,11 @@ async fn a_removed_node_starts_no_upload_and_calls_no_card_safe() {
     let removed = coordinator::raft::Exclusion::Removed;
     node.catalog.set_exclusion(Some(removed));
     let path = format!("/api/v1/cards/{}", card["id"].as_str().unwrap());
-    let shown: Value = node.get(&path).await.json();
-    let listed: Value = node.get("/api/v1/cards").await.json();
+    let shown: Value = node.get_with(&path, &[AGENT]).await.json();
+    let listed: Value = node.get_with("/api/v1/cards", &[AGENT]).await.json();
     assert_eq!(shown["safe_to_erase"], false);
     assert_eq!(listed["items"][0]["safe_to_erase"], false);
-    let quic = node.get("/api/v1/quic").await;
+    let quic = node.get_with("/api/v1/quic", &[AGENT]).await;
     quic.check_problem(503, "not_leader");
     let detail =
         "This node was removed from the cluster, so it accepts no uploads. Use another node.";

@@ -66,7 +66,7 @@ pub(crate) async fn list(
         Page {
             items: (shown.iter())
                 .map(|card| view::card(catalog, &access.0, card, &is_online))
-                .map(|card| qualify(&live, is_removed, catalog, card))
+                .map(|card| with_node_state(&live, is_removed, catalog, card))
                 .collect(),
             next_cursor: (shown.last().filter(|_| rest.len() > limit))
                 .map(|card| card.id.to_string()),
@@ -90,14 +90,14 @@ pub(crate) async fn one(
     api.catalog.read(|catalog| {
         let card = catalog.card(id).ok_or_else(|| Error::card_not_found(id))?;
         let mut contents = view::contents(catalog, &access.0, card, &is_online);
-        contents.card = qualify(&live, is_removed, catalog, contents.card);
+        contents.card = with_node_state(&live, is_removed, catalog, contents.card);
         Ok(axum::Json(contents))
     })
 }
 
-/// Adds what the catalogue doesn't know to a card's safety: that this node was removed, so that the
-/// card may have been deleted since, or that its copies are waiting for disk space.
-fn qualify(live: &LiveStats, is_removed: bool, catalog: &Catalog, mut card: Card) -> Card {
+/// Adjusts a card's safety to this node's state. A removed node reports no card as safe, because the
+/// cluster may have deleted it since. Other nodes add whether copies are waiting for disk space.
+fn with_node_state(live: &LiveStats, is_removed: bool, catalog: &Catalog, mut card: Card) -> Card {
     if is_removed {
         return Card {
             safe_to_erase: false,
@@ -180,7 +180,9 @@ pub(crate) async fn file(
             .card(card)
             .ok_or_else(|| Error::card_not_found(card))?;
         let card = view::card(catalog, &access.0, card, &is_online);
-        Ok(axum::Json(qualify(&live, is_removed, catalog, card)))
+        Ok(axum::Json(with_node_state(
+            &live, is_removed, catalog, card,
+        )))
     })
 }
 

@@ -253,7 +253,7 @@ impl Endpoint {
                 let error = Error::new(Kind::Unreachable, message).hint(OTHER_NODE_HINT);
                 return Err(Failure::Unserved(error));
             }
-            // A response with 503 says itself that the node was removed.
+            // The message of a 503 already says that the node was removed.
             IfRemoved::Warn if status != StatusCode::SERVICE_UNAVAILABLE => {
                 WARNING.call_once(|| {
                     print_notice(&format!("Warning: {message}, so its data is outdated."));

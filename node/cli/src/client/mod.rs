@@ -728,7 +728,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_removed_node_is_read_only_if_it_is_the_only_one() {
+    async fn a_removed_node_is_skipped_unless_it_is_the_only_one() {
         const OUTDATED: &str =
             "HTTP/1.1 200 OK\r\nreelmesh-node-removed: true\r\ncontent-length: 2\r\n\r\n[]";
         const NOT_FOUND: &str =
