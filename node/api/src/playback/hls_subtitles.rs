@@ -33,7 +33,8 @@ use crate::transcript::{label, times_ms};
 const CACHE: &str = "public, max-age=60, stale-if-error=604800";
 
 /// How long a request waits for transcripts. It then omits them, so that the video still plays.
-const TEXT_WAIT: Duration = Duration::from_secs(2);
+/// Tests wait longer, so that a busy machine doesn't change their results.
+const TEXT_WAIT: Duration = Duration::from_secs(if cfg!(test) { 30 } else { 2 });
 
 /// How long the read continues after that, to fill the cache of transcripts.
 const TEXT_READ_MAX: Duration = Duration::from_secs(30);

@@ -161,7 +161,7 @@ impl Node {
         self.data.path().join("outbox")
     }
 
-    /// Publishes the files in the outbox until `done`.
+    /// Publishes all units in the outbox, which finish in any order, and continues until `done`.
     async fn publish_until(&self, done: impl Fn(&Catalog) -> bool) {
         self.publish_with(Duration::ZERO, done).await;
     }
@@ -171,7 +171,8 @@ impl Node {
         let options = node_publish::Options {
             outbox: self.outbox(),
             retired_grace,
-            growing: true,
+            // A write that outlasts this service could replace the final playlist of the next one.
+            growing: false,
             keep: node_publish::OnWritten::default(),
             statuses: self.api.live.vitals.clone(),
         };
@@ -183,7 +184,9 @@ impl Node {
         let shutdown = CancellationToken::new();
         let running = tokio::spawn(service.run(shutdown.clone()));
         let mut changes = self.catalog.changes();
-        while !self.catalog.read(&done) {
+        let is_drained =
+            |all: &Catalog| all.rendered_units_on(self.catalog.node()).next().is_none();
+        while !self.catalog.read(|all| is_drained(all) && done(all)) {
             changes.changed().await.unwrap();
         }
         shutdown.cancel();
