@@ -54,6 +54,8 @@ pub struct Journals {
     ignored: BTreeSet<String>,
     read: BTreeMap<String, Position>,
     delivered: Delivered,
+    /// Whether [`Self::catch_up`] has read entries that [`Self::refresh`] hasn't reported yet.
+    has_unreported: bool,
 }
 
 /// The read position in one node's journal.
@@ -125,7 +127,16 @@ impl Journals {
         for journal in journals {
             is_changed |= self.read_on(journal)?;
         }
-        Ok(is_changed)
+        Ok(std::mem::take(&mut self.has_unreported) || is_changed)
+    }
+
+    /// Reads new entries like [`Self::refresh`], whose next call still reports them.
+    ///
+    /// # Errors
+    /// The folder cannot be read.
+    pub fn catch_up(&mut self, folder: &Dir) -> io::Result<()> {
+        self.has_unreported = self.refresh(folder)?;
+        Ok(())
     }
 
     fn read_on(&mut self, journal: Journal) -> io::Result<bool> {

@@ -22,6 +22,7 @@ use tokio::sync::watch;
 
 use super::fixture::Cluster;
 use super::folder::Location;
+use super::write::PartialFile;
 use super::{Options, Service};
 
 const CARD: Option<(u128, &str)> = Some((1, "A001"));
@@ -432,6 +433,30 @@ async fn nodes_that_write_the_same_file_at_once_do_no_harm() {
     world.cluster.propose(Command::DeleteVideo { video }).await;
     tokio::join!(a.run(120), b.run(120));
     assert!(!world.path("A001").exists(), "{:?}", world.tree());
+}
+
+#[tokio::test]
+async fn a_file_delivered_since_the_journals_were_read_is_not_taken_for_a_users_file() {
+    let world = World::new().await;
+    let video = world.cluster.video(CARD, "a.mov").await;
+    world.cluster.proxy(video, "prores-proxy", "proxy").await;
+    world.start(|_| {}).run(0).await;
+    let location = Location {
+        path: world.path(""),
+        node: "b".to_owned(),
+        cluster: ClusterId::LEAST,
+        seen: world.dir.path().join("seen-by-b"),
+    };
+    let (own, path) = (location.open().unwrap().own, "A001/Proxy/a.mov");
+    let recorded = || {
+        let mut journals = Journals::default();
+        journals.refresh(&own).unwrap();
+        journals.delivered().file(path).unwrap().clone()
+    };
+    let mut outdated = Journals::default();
+    let begun = PartialFile::begin(location.open().unwrap(), &mut outdated, path, recorded());
+    assert!(begun.unwrap().is_none() && !recorded().was_there);
+    assert!(outdated.refresh(&own).unwrap(), "the next plan must see it");
 }
 
 #[tokio::test]

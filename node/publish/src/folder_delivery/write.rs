@@ -260,7 +260,7 @@ fn abandon(folder: &Folder, journals: &mut Journals, claim: &Claim) -> io::Resul
 fn standing(
     folder: &Folder,
     parent: &Dir,
-    journals: &Journals,
+    journals: &mut Journals,
     path: &str,
     expected: &File,
 ) -> io::Result<TargetState> {
@@ -270,6 +270,8 @@ fn standing(
     };
     // Another node may have finished the file without having recorded it in its journal yet.
     let claims = delivery_journal::claims(&folder.own)?;
+    // A node records its file before it removes its claim, so read the journals after the claims.
+    journals.catch_up(&folder.own)?;
     let claims = claims.iter().filter(|(node, _)| **node != folder.node);
     let claimed = claims.filter(|(_, claim)| claim.path == path);
     let known = journals.delivered().file(path).into_iter();
