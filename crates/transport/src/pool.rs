@@ -21,6 +21,8 @@ const DIAL_WITHIN: Duration = Duration::from_secs(3);
 /// Idle timeout and keep-alive interval: QUIC does not detect a dead process by itself.
 const IDLE_MAX: Duration = Duration::from_secs(1);
 const KEEP_ALIVE: Duration = Duration::from_millis(200);
+/// Idle timeout of [`Pool::patient`].
+const PATIENT_IDLE_MAX: Duration = Duration::from_secs(30);
 /// Initial round-trip estimate, which determines when a handshake is repeated.
 const FIRST_RTT: Duration = Duration::from_millis(50);
 
@@ -85,16 +87,33 @@ impl Pool {
         Self::closing_on(None, endpoint, tls)
     }
 
+    /// Like [`Self::new`], for callers that must not mistake a stalled peer for a dead one.
+    ///
+    /// # Errors
+    /// The TLS configuration does not allow QUIC.
+    pub fn patient(endpoint: Endpoint, tls: rustls::ClientConfig) -> Result<Self, Error> {
+        Self::open(None, endpoint, tls, PATIENT_IDLE_MAX)
+    }
+
     /// Like [`Self::new`], but closes its connections whenever `distrusted` changes.
     pub fn closing_on(
         distrusted: Option<Distrusted>,
         endpoint: Endpoint,
         tls: rustls::ClientConfig,
     ) -> Result<Self, Error> {
+        Self::open(distrusted, endpoint, tls, IDLE_MAX)
+    }
+
+    fn open(
+        distrusted: Option<Distrusted>,
+        endpoint: Endpoint,
+        tls: rustls::ClientConfig,
+        idle_max: Duration,
+    ) -> Result<Self, Error> {
         let mut config = ClientConfig::new(Arc::new(QuicClientConfig::try_from(tls)?));
-        let mut transport = endpoint::transport(IDLE_MAX, KEEP_ALIVE);
+        let mut transport = endpoint::transport(idle_max, KEEP_ALIVE);
         transport
-            .max_idle_timeout(Some(IdleTimeout::try_from(IDLE_MAX).expect("a short time")))
+            .max_idle_timeout(Some(IdleTimeout::try_from(idle_max).expect("a short time")))
             .initial_rtt(FIRST_RTT);
         config.transport_config(Arc::new(transport));
         Ok(Self {

@@ -165,7 +165,7 @@ async fn answers(
     };
     let tls = identity.peer_config(RAFT.names())?;
     let endpoint = bind_client(target, tls.clone())?;
-    let pool = Pool::new(endpoint.clone(), tls)?;
+    let pool = Pool::patient(endpoint.clone(), tls)?;
     let name = peer_name(node, identity.cluster());
     let answers = match pool.connection(address, &name).await {
         Ok(connection) => {

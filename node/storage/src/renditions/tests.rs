@@ -116,7 +116,7 @@ async fn another_node_reads_whole_files_and_ranges() {
     let client = rpc::Client {
         catalog,
         cluster: identity.cluster(),
-        pool: Pool::new(endpoint, tls).unwrap(),
+        pool: Pool::patient(endpoint, tls).unwrap(),
     };
     let peers = Peers::new(client, Link::unlimited());
     let read = async |nodes: &[NodeId], key: &str, offset, length| {
