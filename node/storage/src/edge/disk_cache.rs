@@ -237,7 +237,11 @@ impl Inner {
         for entry in fs::read_dir(&self.folder)? {
             let entry = entry?;
             let name = entry.file_name();
-            let metadata = entry.metadata()?;
+            let metadata = match entry.metadata() {
+                // This process has renamed or evicted the file since the listing.
+                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+                metadata => metadata?,
+            };
             match name.to_str().and_then(parse) {
                 Some(name) if metadata.len() >= HEAD as u64 => {
                     found.push((metadata.modified().ok(), name, metadata.len() - HEAD as u64));
