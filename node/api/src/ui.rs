@@ -177,7 +177,7 @@ fn target<'a>(path: &'a str, accept: Option<&str>) -> Target<'a> {
     }
 }
 
-/// The page with its initial data; `None` if the page has none or the client can't read the data.
+/// The page with its initial data; `None` if the client can't read the data.
 fn with_initial_data(api: &Api, request: &Request) -> Option<Response> {
     let extensions = request.extensions();
     if api.require_token && extensions.get::<Owner>().is_none() {
@@ -190,13 +190,15 @@ fn with_initial_data(api: &Api, request: &Request) -> Option<Response> {
     // Read before the data, so that the page's event stream reports every change after this point.
     let at = api.catalog.view_version();
     let connection = connection::Snapshot::of(api).shown(&access.0);
-    // Other pages have initial data only if they must show a notice about the connection.
-    let only_notice = || (String::new(), serde_json::json!({}));
-    let (head, mut data) = contents(api, &access, request.uri())
-        .or_else(|| (!connection::is_normal(&connection)).then(only_notice))?;
+    let contents = contents(api, &access, request.uri());
+    // Other pages need only the position, unless they must show a notice about the connection.
+    let needs_account = contents.is_some() || !connection::is_normal(&connection);
+    let (head, mut data) = contents.unwrap_or_default();
     data["at"] = at.into();
-    data["me"] = serde_json::json!(session::describe(api, &access));
-    data["connection"] = serde_json::json!(connection);
+    if needs_account {
+        data["me"] = serde_json::json!(session::describe(api, &access));
+        data["connection"] = serde_json::json!(connection);
+    }
     let page = with(&api.web_ui, PAGE, &head, &data)?;
     Some(generated_response(page, request.headers()))
 }

@@ -1,9 +1,9 @@
 import { expect, it } from "vitest";
 import { QueryClient } from "@tanstack/react-query";
 import { NO_FILTER } from "../library/search/filter";
-import { removed, replaced, withPosted, withVideo } from "./events";
+import { cacheClip, removed, replaced, withPosted, withVideo } from "./events";
 import { applyEvents } from "./stream";
-import type { Marker, Node, Pool, Video } from "./types";
+import type { Clip, Marker, Node, Pool, Video } from "./types";
 
 const item = (id: string, status = "ready") => ({ id, status }) as Video;
 const pages = (...lists: Video[][]) => ({
@@ -107,4 +107,17 @@ it("keeps a reply that arrived before the response to its comment", () => {
   expect(withPosted([thread("a")], thread())).toEqual([thread("a")]);
   expect(withPosted([thread("a", "b")], thread("a"))).toEqual([thread("a", "b")]);
   expect(withPosted([thread("a")], thread("a", "b"))).toEqual([thread("a", "b")]);
+});
+
+it("drops the response to a subclip's change if an event has overtaken it", async () => {
+  const client = new QueryClient();
+  const clip = (status: string) => ({ id: "c", video_id: "a", status }) as Clip;
+  const cached = () => client.getQueryData<Video>(["video", "a"])?.clips;
+  client.setQueryData(["video", "a"], item("a"));
+  await cacheClip(client, "a", Promise.resolve(clip("virtual")));
+  expect(cached()).toEqual([clip("virtual")]);
+  const response = cacheClip(client, "a", Promise.resolve(clip("queued")));
+  applyEvents(client).clip(clip("ready"));
+  await response;
+  expect(cached()).toEqual([clip("ready")]);
 });

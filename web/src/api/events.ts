@@ -78,6 +78,33 @@ export function withClip(video: Video, clip: Clip): Video {
   return { ...video, clips: at < 0 ? [...clips, clip] : clips.with(at, clip) };
 }
 
+/**
+ * Whether an event has changed an item between two reads of a cached list. The response to a request that was sent in
+ * between must then be dropped: it can be older than the event, and its own event follows if it isn't.
+ */
+export function hasChanged<T extends { id: string }>(
+  id: string,
+  before: readonly T[] = [],
+  now: readonly T[] = [],
+) {
+  const isItem = (item: T) => item.id === id;
+  return before.find(isItem) !== now.find(isItem);
+}
+
+/** Caches the response to a request that has just been sent to create or change a subclip. */
+export async function cacheClip<T extends Clip | undefined>(
+  client: QueryClient,
+  video: string,
+  response: Promise<T>,
+): Promise<T> {
+  const cached = () => client.getQueryData<Video>(["video", video])?.clips;
+  const before = cached();
+  const clip = await response;
+  if (clip && !hasChanged(clip.id, before, cached()))
+    changeVideo(client, video, (old) => withClip(old, clip));
+  return clip;
+}
+
 export function withoutClip(video: Video, id: string): Video {
   return { ...video, clips: (video.clips ?? []).filter((clip) => clip.id !== id) };
 }

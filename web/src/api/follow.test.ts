@@ -1,6 +1,6 @@
 // Interrupted and buffered event streams, in virtual time.
 
-import { QueryClient } from "@tanstack/react-query";
+import { QueryClient, QueryObserver } from "@tanstack/react-query";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
 import { isLive, topics } from "./connection";
 import { followEvents } from "./stream";
@@ -18,9 +18,12 @@ class Stream extends EventTarget {
   close() {
     this.readyState = Stream.CLOSED;
   }
+  send(name: string, data: unknown) {
+    this.dispatchEvent(Object.assign(new Event(name), { data: JSON.stringify(data) }));
+  }
   /** Sends the regular report of a node. */
   report() {
-    this.dispatchEvent(Object.assign(new Event("node"), { data: '{"id":1}' }));
+    this.send("node", { id: 1 });
   }
 }
 
@@ -79,5 +82,39 @@ it("asks for the events of jobs once a page needs them, and refetches what it ha
   topics.onAdd();
   expect([Stream.last, refetch.mock.calls.length]).toEqual([second, 1]);
   topics.wanted.clear();
+  stop();
+});
+
+/** Observes a query whose requests the test answers. */
+function observe(client: QueryClient, queryKey: unknown[]) {
+  const requests: ((data: unknown) => void)[] = [];
+  const queryFn = () => new Promise((resolve) => requests.push(resolve));
+  new QueryObserver(client, { queryKey, queryFn }).subscribe(() => undefined);
+  return async (data: unknown) => {
+    requests.shift()?.(data);
+    await vi.advanceTimersByTimeAsync(0);
+    return client.getQueryData(queryKey);
+  };
+}
+
+it.each([false, true])("keeps the events that overtake a response (cached: %s)", async (isCached) => {
+  const client = new QueryClient();
+  const stop = followEvents(client);
+  const page = (status: string) => ({ items: [{ id: "p", video_id: "v", status }], total: 1 });
+  if (isCached) client.setQueryData(["proxies", "v"], page("queued"));
+  const respond = observe(client, ["proxies", "v"]);
+  for (const status of ["rendering", "ready"]) Stream.last.send("proxy", page(status).items[0]);
+  expect(await respond(page("queued"))).toEqual(page("ready"));
+  stop();
+});
+
+it("repeats a first request that a reset has overtaken", async () => {
+  const client = new QueryClient();
+  const stop = followEvents(client);
+  const respond = observe(client, ["facets"]);
+  Stream.last.send("reset", {});
+  expect(await respond("old")).toBe("old");
+  expect(await respond("new")).toBe("new");
+  expect(client.isFetching()).toBe(0);
   stop();
 });

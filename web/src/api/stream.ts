@@ -40,6 +40,7 @@ import type {
 } from "./types";
 import { reachability } from "../cluster/sites/outage";
 import { followNearest } from "./nearest";
+import { runAndReplay } from "./replay";
 import { parseResponse } from "../lib/basePath";
 
 /** Throttles refetching to once a second for each kind of query. */
@@ -235,7 +236,7 @@ export function followEvents(client: QueryClient, since: number | null = null): 
     watchForSilence();
     setConnection("live");
     // Delayed events may have overwritten newer data that was fetched in the meantime.
-    if (hasGap) void client.invalidateQueries();
+    if (hasGap) runAndReplay(client, apply.reset);
     hasGap = false;
   };
   const open = () => {
@@ -266,9 +267,13 @@ export function followEvents(client: QueryClient, since: number | null = null): 
     for (const name of Object.keys(apply) as (keyof EventData)[]) {
       source.addEventListener(name, (event) => {
         try {
-          (apply[name] as (data: unknown) => void)(parseResponse((event as MessageEvent<string>).data));
+          const data = parseResponse((event as MessageEvent<string>).data);
+          const handle = () => (apply[name] as (data: unknown) => void)(data);
+          // A notification must appear only once.
+          if (name === "told") handle();
+          else runAndReplay(client, handle);
         } catch {
-          void client.invalidateQueries();
+          runAndReplay(client, apply.reset);
         }
         onActivity();
       });

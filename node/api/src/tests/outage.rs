@@ -172,7 +172,7 @@ async fn the_connection_is_reported_even_after_access_has_ended() {
     let connection = async |role: &str| get(role, "/api/v1/connection").await.json::<Connection>();
     let before = connection("viewer").await;
     assert!(before.connected && before.accepts_uploads && before.unreachable_sites.is_empty());
-    assert!(!text(&get("viewer", "/jobs").await).contains("id=\"first\""));
+    assert!(!text(&get("viewer", "/jobs").await).contains("\"connected\""));
 
     studio.disconnect(Duration::from_mins(1));
     studio.upload().await;

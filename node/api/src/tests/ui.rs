@@ -73,7 +73,11 @@ async fn the_page_includes_its_initial_data() {
         let response: serde_json::Value = node.get(&path).await.json();
         assert_eq!(data[name], response, "{name}");
     }
-    // A filtered view has no initial data.
-    let filtered = node.get("/?q=a").await;
-    assert!(!String::from_utf8_lossy(&filtered.body).contains("id=\"first\""));
+    // Other pages have only the position from which their event stream reports changes.
+    let position = format!("id=\"first\">{{\"at\":{}}}<", node.catalog.view_version());
+    for path in ["/?q=a", "/jobs"] {
+        let page = node.get(path).await;
+        let text = String::from_utf8_lossy(&page.body);
+        assert!(text.contains(&position), "{path}: {text}");
+    }
 }

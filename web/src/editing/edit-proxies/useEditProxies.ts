@@ -2,7 +2,7 @@
 
 import { useState } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { changeProxies, withProxy } from "../../api/events";
+import { changeProxies, hasChanged, withProxy } from "../../api/events";
 import { createProxy, useProxies } from "./api";
 import type { EditProxy, Preset, Video } from "../../api/types";
 import { useDeletedIds } from "../../lib/undoableDelete";
@@ -35,9 +35,12 @@ export function useEditProxies({ id: video, project }: Video, enabled: boolean):
   const create = async (preset: string): Promise<boolean> => {
     setCreating(true);
     try {
-      const known = new Set(query.data?.items.map(({ id }) => id));
+      const before = query.data?.items;
+      const known = new Set(before?.map(({ id }) => id));
       const proxy = await createProxy(video, preset);
-      changeProxies(client, video, (all) => withProxy(all, proxy));
+      changeProxies(client, video, (all) =>
+        hasChanged(proxy.id, before, all) ? all : withProxy(all, proxy),
+      );
       notify((known.has(proxy.id) ? PROXIES.exists : PROXIES.creating)(presetName(preset)));
       return true;
     } catch (error) {

@@ -3,7 +3,7 @@
 import "./subclips.css";
 import { useState, type DragEvent, type KeyboardEvent, type RefObject } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { changeVideo, withClip } from "../../api/events";
+import { cacheClip, changeVideo, withClip } from "../../api/events";
 import { orderClips, clipUrl, deleteClip, renameClip, renderClip } from "./api";
 import type { Clip, ClipStatus, Video } from "../../api/types";
 import { Chip, type Tone } from "../../ui/StateChip";
@@ -55,7 +55,11 @@ export default function Subclips({ video, editor, player, label }: SubclipsProps
     changeVideo(client, video.id, (cached) => ({ ...cached, clips: [...order] }));
     try {
       const { items } = await orderClips(video.id, ids);
-      changeVideo(client, video.id, (cached) => ({ ...cached, clips: items }));
+      // Only the order is taken from the response, because an event may have brought a later status.
+      changeVideo(client, video.id, (cached) => ({
+        ...cached,
+        clips: items.map((item) => cached.clips?.find(({ id }) => id === item.id) ?? item),
+      }));
     } catch (error) {
       changeVideo(client, video.id, (cached) => ({ ...cached, clips: [...old] }));
       notify(`${SUBCLIPS.orderFailed} ${error instanceof Error ? error.message : ""}`, { tone: "bad" });
@@ -173,7 +177,7 @@ function ClipRow({ clip, can, label, chosen, drag, onPlay, onAdd }: ClipRowProps
     if (name === clip.name) return;
     set({ ...clip, name });
     try {
-      set(await renameClip(clip.id, name));
+      await cacheClip(client, clip.video_id, renameClip(clip.id, name));
     } catch (error) {
       set(clip);
       showError(error);
@@ -182,8 +186,7 @@ function ClipRow({ clip, can, label, chosen, drag, onPlay, onAdd }: ClipRowProps
   const render = async () => {
     setBusy(true);
     try {
-      const updated = await renderClip(clip.id);
-      if (updated) set(updated);
+      await cacheClip(client, clip.video_id, renderClip(clip.id));
     } catch (error) {
       showError(error);
     }

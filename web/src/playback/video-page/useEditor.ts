@@ -2,7 +2,7 @@
 
 import { useRef, useState, type RefObject } from "react";
 import { useQueryClient } from "@tanstack/react-query";
-import { changeVideo, withClip } from "../../api/events";
+import { cacheClip, changeVideo, withClip } from "../../api/events";
 import { submit } from "../../review/outbox/sender";
 import { useOutbox, type Queued } from "../../review/outbox/store";
 import { OUTBOX } from "../../review/outbox/strings";
@@ -133,7 +133,7 @@ export function useEditor(video: Video): Editor {
     put({ ...clip, in_frame: range.in, out_frame: range.out, duration_frames: range.out - range.in });
     setMarks(range);
     try {
-      put(await trimClip(clip.id, range, expected));
+      await cacheClip(client, video.id, trimClip(clip.id, range, expected));
       return true;
     } catch (error) {
       put(clip);
@@ -206,14 +206,14 @@ export function useEditor(video: Video): Editor {
     },
     saveClip: async (range, { name, mode, render }) => {
       try {
-        const clip = await createClip(video.id, {
+        const response = createClip(video.id, {
           name,
           mode,
           in_frame: range.in,
           out_frame: range.out,
           ...(render ? { render } : {}),
         });
-        changeVideo(client, video.id, (old) => withClip(old, clip));
+        const clip = await cacheClip(client, video.id, response);
         setChosen(clip.id);
         setMarks(UNMARKED);
         setSavedId(clip.id);
