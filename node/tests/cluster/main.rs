@@ -328,7 +328,9 @@ fn a_video_uploaded_to_a_follower_becomes_ready_though_the_leader_is_killed() {
         assert_eq!(BlobHash::of(&original), source);
         check_playlists(&cluster, at, &video.hls_url.expect("it plays"));
     }
-    assert_ne!(cluster.leader(followers[0]), leader);
+    eventually("another node is the leader", || {
+        (cluster.leader(followers[0]) != leader).then_some(())
+    });
     recovery::goes_on_alone(&mut cluster, followers[0], followers[1], id);
 }
 

@@ -12,6 +12,9 @@ use super::{Cluster, check_playlists, done, eventually, refused};
 pub(super) fn goes_on_alone(cluster: &mut Cluster, left: usize, other: usize, video: VideoId) {
     let (file, name) = (cluster.file(), cluster.machines[left].name);
     let recover = ["cluster", "recover", "--config", &file, "--node", name];
+    // Without a majority, a restarted node applies only the entries that it knows to be committed.
+    // It stores that position with the next entry.
+    cluster.token(left);
     cluster.machines[left].kill();
     let needless = refused(&recover);
     assert!(needless.contains("is still running"), "{needless}");

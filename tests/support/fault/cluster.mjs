@@ -5,7 +5,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { TestCluster } from "../node.mjs";
-import { atExit, freePort, isRunning, run } from "../process.mjs";
+import { atExit, freePort, isRunning, run, stop } from "../process.mjs";
 import { until } from "../wait.mjs";
 import { Relay } from "./relay.mjs";
 
@@ -97,10 +97,13 @@ export class FaultCluster extends TestCluster {
 
   /** Kills the node and discards everything that its disk had not synced. */
   async losePower(node) {
+    if (!isRunning(node.child)) throw new Error(`${node.name} ended by itself`);
     const code = 'open(F, "<", $ARGV[0]) or die; my $f = pack("L", 2); ioctl(F, 0x8004587d, $f) or die $!';
     await run("perl", ["-e", code, node.disk]);
-    await node.kill();
-    await run("umount", [node.disk]);
+    // The node exits at its first disk error, so it may have stopped already.
+    await stop(node.child, "SIGKILL");
+    // A worker can keep files open for a moment after its node has exited.
+    await until(`the disk of ${node.name} is unmounted`, () => spawnSync("umount", [node.disk]).status === 0);
     await this.mountDisk(node);
   }
 }

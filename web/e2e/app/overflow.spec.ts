@@ -195,7 +195,9 @@ for (const locale of ["en", "de", "fr"])
         await dialog("ExportDialog", T.SUBCLIPS.export);
         await dialog("AddDialog", key("Shift+R"));
         await open("ProxyDialog", T.VIDEO.more, T.VIDEO.proxies);
-        await dialog("RelinkReport", RegExp(T.PROXIES.reportLabel(".+")));
+        await dialog("RelinkReport", RegExp(T.PROXIES.reportLabel(".+")), () =>
+          page.locator("dialog .report").waitFor(),
+        );
         await press(page, "Escape");
         await open("ShareDialog", T.LINKS.share, T.LINKS.guests);
         await dialog("CreatedLink", submit, () =>

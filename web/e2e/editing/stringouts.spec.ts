@@ -312,7 +312,11 @@ test("undo returns to the earlier version, and waits for a deleted source", asyn
   await sources.toEqual([second]);
   await press(page, "Control+z");
   await sources.toEqual([first]);
+  const redone = page.waitForResponse((response) =>
+    /"follow_newest":true/.test(response.request().postData()),
+  );
   await press(page, "Control+Shift+Z");
+  await redone;
   await sources.toEqual([second]);
   await expectReady(page);
 

@@ -15,13 +15,19 @@ import {
   tabTo,
 } from "../support/ui.mjs";
 
+/** A new subclip's row can appear before the response, which clears the marks. */
+async function expectSaved(page, count) {
+  await expect(page.locator(".clip")).toHaveCount(count);
+  await expect(page.getByRole("textbox", { name: "Name" })).toBeDisabled();
+}
+
 /** Creates a subclip of one second at a tenth of the video, with the suggested name. */
 async function addSubclip(page, tenth) {
   const count = await page.locator(".clip").count();
   await press(page, `Shift+Digit${tenth}`, "i", "Shift+ArrowRight", "o", "Enter");
   await expect(page.getByRole("textbox", { name: "Name" })).toBeFocused();
   await press(page, "Enter");
-  await expect(page.locator(".clip")).toHaveCount(count + 1);
+  await expectSaved(page, count + 1);
 }
 
 test("creates, renames, renders, deletes and exports subclips with the keyboard", async ({
@@ -44,7 +50,7 @@ test("creates, renames, renders, deletes and exports subclips with the keyboard"
   await press(page, "Enter");
   await enter(page, "Harbour, wide");
   await poll(clips).toMatchObject([{ name: "Harbour, wide", in_frame: 10, out_frame: 60, mode: "smart" }]);
-  await expect(page.locator(".clip")).toHaveCount(1);
+  await expectSaved(page, 1);
 
   for (const tenth of [0, 4, 8]) await addSubclip(page, tenth);
   await poll(async () => new Set((await clips()).map(({ name }) => name)).size, "distinct names").toBe(4);

@@ -52,6 +52,7 @@ test("adds tags and bins to several videos and filters by them", async ({ page, 
     await openDialog();
     await button(page.getByRole("dialog"), /^Selects/).click();
     await press(page, "Escape");
+    await expectText(page, "1 item removed from Selects.");
     await expectVideoCount(page, 1);
     await press(page, "Control+z");
     await expectVideoCount(page, 2);

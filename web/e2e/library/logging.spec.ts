@@ -27,6 +27,7 @@ test("rates and describes videos, and opens a search result at its comment", asy
   await press(page, "t");
   await enter(page, "x1");
   await poll(() => api.countVideos("tags=x1"), "T applies to the focused video").toBe(1);
+  await expect(page.getByText("Tag x1 added to 1 item.")).toBeVisible();
   await press(page, "Escape");
   await expect(card).toBeFocused();
   await press(page, "x", "Shift+ArrowRight", "2");
@@ -92,6 +93,7 @@ test("collects subclips and search results in a string-out, and empties the tras
   await api.delete(`/videos/${videos.log.id}`);
   for (const { id } of (await api.get(`/videos/${videos.main.id}`)).clips) await api.delete(`/clips/${id}`);
   await navigate(page, "/trash");
+  await expect(page.locator(".trash-row")).toHaveCount(4);
   await button(page.getByRole("region", { name: "Subclips" }), "Restore: Gulls").click();
   await expect(page.locator(".trash-row")).toHaveCount(3);
   await poll(() => page.$eval(".trash-row img[src*=trash]", (image) => image.naturalWidth)).toBeGreaterThan(

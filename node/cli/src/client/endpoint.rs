@@ -159,10 +159,10 @@ impl Endpoint {
         })
     }
 
-    /// Whether a node responds at this address.
-    pub(super) async fn answers(&self) -> bool {
+    /// Whether a node responds at this address within `timeout`.
+    pub(super) async fn answers(&self, timeout: Duration) -> bool {
         let request = self.http.get(format!("{}/healthz", self.base));
-        let response = request.timeout(Duration::from_secs(2)).send().await;
+        let response = request.timeout(timeout).send().await;
         response.is_ok_and(|response| response.status().is_success())
     }
 

@@ -150,7 +150,7 @@ impl Client {
 
     /// Whether a node responds at this address.
     pub(crate) async fn answers(&self) -> bool {
-        self.node().answers().await
+        self.node().answers(self.health_check_max).await
     }
 
     /// Resolves the host of the node's address, with `port`.
