@@ -27,6 +27,10 @@ pub(super) async fn identify(
     let found: CardMatch = match client.post_json("/cards/match", &folder.manifest).await {
         Ok(found) => found,
         Err(error) if error.kind() == Kind::Unreachable => return Err(error),
+        // The upload itself reports that it can't use the project.
+        Err(error) if error.kind() == Kind::Refused || error.code() == "project_not_found" => {
+            return Ok(());
+        }
         // Older nodes lack this route. Any other error will occur again in the upload itself.
         Err(error) => {
             folder.warnings.push(format!(
