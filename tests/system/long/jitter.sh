@@ -11,16 +11,8 @@ suite=${1:-rust} rounds=${2:-3}
 shift $(($# < 2 ? $# : 2))
 export REELMESH_TEST_SHARED_MACHINE=1
 
-folder=$PWD/target/jitter
-mkdir -p "$folder"
-"${CC:-cc}" -O2 -Wall -Wextra -Werror -D_GNU_SOURCE -shared -fPIC -o "$folder/jitter.so" tests/support/jitter.c
-
-# Delays only the binary, not the browser or the test script.
-wrap_binary() {
-  printf '#!/bin/sh\nLD_PRELOAD="%s" exec "%s" "$@"\n' "$folder/jitter.so" "$(scripts/build.sh debug)" >"$folder/reelmesh"
-  chmod +x "$folder/reelmesh"
-  export REELMESH=$folder/reelmesh
-}
+library=$PWD/target/jitter.so
+"${CC:-cc}" -O2 -Wall -Wextra -Werror -D_GNU_SOURCE -shared -fPIC -o "$library" tests/support/jitter.c
 
 case $suite in
   rust)
@@ -28,15 +20,18 @@ case $suite in
     [ $# -gt 0 ] || set -- --filterset 'package(/^node-/) | package(transport) | package(durable)'
     # The tests mostly sleep, so many can run at once.
     command=(cargo nextest run --locked --tests --workspace "${server[@]}" --test-threads 16
-      --config "target.'cfg(unix)'.runner = ['env', 'LD_PRELOAD=$folder/jitter.so']")
+      --config "target.'cfg(unix)'.runner = ['env', 'LD_PRELOAD=$library']")
     ;;
-  browser) wrap_binary && command=(scripts/browser-test.sh) ;;
-  system) wrap_binary && command=(node tests/run.mjs tests/system --jobs 2) ;;
+  browser) command=(env "LD_PRELOAD=$library" scripts/browser-test.sh) ;;
+  system) command=(env "LD_PRELOAD=$library" node tests/run.mjs tests/system --jobs 2) ;;
   *)
     echo "There is no suite \"$suite\". Valid names: rust browser system" >&2
     exit 2
     ;;
 esac
+# Build first, so that the compiler isn't delayed.
+[ "$suite" = rust ] || REELMESH=$(scripts/build.sh debug)
+export REELMESH
 
 failed=0
 for _ in $(seq "$rounds"); do

@@ -52,7 +52,8 @@ test("the inbox opens new comments at their frame, and mentions notify users", a
     await ben.post(`/videos/${videos.second.id}/markers`, { text: "@Ana Sá: too bright", in_frame: 3 });
     const notifications = page.getByRole("region", { name: "Notifications" });
     await expectText(notifications, `Ben Ito mentioned you on ${videos.second.filename}.`);
-    await notifications.getByRole("link", { name: "Show" }).click();
+    // The notification of the earlier mention may still be there.
+    await notifications.locator(`a[href*="${videos.second.id}"]`, { hasText: "Show" }).click();
     await expect(page).toHaveURL(new RegExp(`/videos/${videos.second.id}`));
     await expectText(page.locator(".thread[aria-current=true]"), "too bright");
   });
