@@ -145,7 +145,7 @@ export class TestNode {
     throw new Error(`${this.name} is not ready after a minute`);
   }
 
-  /** Waits until a new cluster has the newest format level. An earlier upload would keep it at the first one. */
+  /** Waits until a new cluster has the newest format level. Released binaries are ready before that. */
   async formatLevel() {
     const finalise = () => run(this.program, ["cluster", "raise", "--json", "--to", this.url]);
     await until("the format level is raised", async () => {

@@ -102,6 +102,14 @@ impl Handle {
         self.propose(Caller::Node, raise).await.map(drop)
     }
 
+    /// Waits until a cluster that this node has just created has the newest format level. A request
+    /// before that could be refused, or keep the cluster at the first one as if it had been upgraded.
+    pub async fn wait_until_created(&self) {
+        if matches!(&self.members()[..], [only] if only.node == self.node()) {
+            self.wait_for_level(FormatLevel::NEWEST).await;
+        }
+    }
+
     /// Waits for a new cluster to reach format level `needed`, so that its first commands are not
     /// rejected. Returns `false` if the cluster isn't new or doesn't reach it in time.
     pub(super) async fn wait_for_level(&self, needed: FormatLevel) -> bool {

@@ -8,7 +8,6 @@ use node_base::authority::{Identity, MemoryKey};
 use protocol::cluster::alpn::{RAFT, SERVER_NAME};
 use protocol::cluster::join::Admission;
 use protocol::format_level::FormatLevel;
-use protocol::http::cluster::ClusterLevel;
 use protocol::http::cluster::ca::CaStatus;
 use protocol::id::NodeId;
 
@@ -45,10 +44,6 @@ fn replace_first_node(cluster: &mut Cluster) -> Identity {
     let [first, second] = [0, 1].map(|at| cluster.machines[at].url.clone());
     done(&["cluster", "init", "--config", &file, "--node", "a"]);
     cluster.start(0, None);
-    eventually("the newest format level", || {
-        let level: ClusterLevel = cluster.json(0, "/api/v1/cluster/level")?;
-        level.next.is_none().then_some(())
-    });
     for at in [1, 2] {
         let token = done(&["tokens", "create", "--role", "learner", "--to", &first]);
         cluster.start(at, Some(token.trim()));

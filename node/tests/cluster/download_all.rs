@@ -27,6 +27,8 @@ pub(super) fn single_node() -> Cluster {
     );
     fs::write(cluster.file(), text).expect("written");
     cluster.start(0, None);
+    let level: Value = cluster.json(0, "/api/v1/cluster/level").expect("answered");
+    assert!(level["next"].is_null(), "answered too early: {level}");
     eventually("the node is ready", || cluster.fetch(0, "/readyz"));
     cluster
 }

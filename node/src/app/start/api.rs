@@ -127,7 +127,12 @@ pub(crate) fn start(
         routes,
         tls: core.net.http_tls()?,
     };
-    services.add("http", |stop| server.run(stop));
+    let catalog = core.catalog.clone();
+    services.add("http", |stop| async move {
+        // Meanwhile, connections are queued and `/readyz` reports that the node is starting.
+        stop.run_until_cancelled(catalog.wait_until_created()).await;
+        server.run(stop).await
+    });
     Ok(())
 }
 
