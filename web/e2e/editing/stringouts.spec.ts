@@ -165,7 +165,7 @@ for (const device of ["mouse", "keyboard @long"])
     });
   });
 
-test("trims, undoes, comments, downloads and restores", async ({ page, api, videos }) => {
+test("trims, undoes, comments, downloads and restores", async ({ page, api, videos, errors }) => {
   const ranges = pollRanges(api);
   await openLibrary(page);
   await selectVideos(page, 0, 1, 6);
@@ -235,6 +235,8 @@ test("trims, undoes, comments, downloads and restores", async ({ page, api, vide
   });
 
   await test.step("trash", async () => {
+    // The deletion's event can make the page refetch the string-out before the response closes it.
+    errors.allow(/status of 404.*\/stringouts\//);
     await chooseFromMenu(page, "More actions", "Delete");
     await expectText(page, "No string-outs yet");
     await navigate(page, "/trash");

@@ -45,6 +45,23 @@ function checkDialogFocus() {
   }).observe(document, { subtree: true, childList: true, attributeFilter: ["open"] });
 }
 
+/** Holds back the response to each change, so that its event always comes first. Runs in the page. */
+function delayResponses() {
+  const { fetch } = window;
+  window.fetch = async (url, options) => {
+    const response = await fetch(url, options);
+    if ((options?.method ?? "GET") !== "GET") await new Promise((resolve) => setTimeout(resolve, 1500));
+    return response;
+  };
+}
+
+async function prepare(context, errors) {
+  errors.watch(context);
+  await context.addInitScript(disableBlur);
+  await context.addInitScript(checkDialogFocus);
+  if (process.env.LATE_RESPONSES === "1") await context.addInitScript(delayResponses);
+}
+
 async function attachLogs(nodes, testInfo) {
   if (testInfo.status === testInfo.expectedStatus) return;
   for (const node of nodes) {
@@ -101,9 +118,7 @@ export const test = base.extend({
   },
 
   context: async ({ context, node, errors }, use) => {
-    errors.watch(context);
-    await context.addInitScript(disableBlur);
-    await context.addInitScript(checkDialogFocus);
+    await prepare(context, errors);
     if (node.seed?.sessions) await context.addCookies([sessionCookie(node, node.seed.sessions.ana)]);
     await use(context);
   },
@@ -114,9 +129,7 @@ export const test = base.extend({
     await use(async ({ session, ...options } = {}) => {
       const context = await browser.newContext({ baseURL: node.url, reducedMotion: "reduce", ...options });
       contexts.push(context);
-      errors.watch(context);
-      await context.addInitScript(disableBlur);
-      await context.addInitScript(checkDialogFocus);
+      await prepare(context, errors);
       if (session) await context.addCookies([sessionCookie(node, session)]);
       return context.newPage();
     });

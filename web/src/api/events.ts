@@ -71,8 +71,12 @@ export function withVideo(
   };
 }
 
+/** The items that events have reported as deleted, and not as restored. A late response must not add them again. */
+export const reportedDeleted = new Set<string>();
+
 /** Replaces or appends a subclip. The order comes with the video's own event. */
 export function withClip(video: Video, clip: Clip): Video {
+  if (reportedDeleted.has(clip.id)) return video;
   const clips = video.clips ?? [];
   const at = clips.findIndex(({ id }) => id === clip.id);
   return { ...video, clips: at < 0 ? [...clips, clip] : clips.with(at, clip) };
@@ -143,6 +147,7 @@ export function changeProxies(
 
 /** Replaces or appends an edit proxy: the API lists the oldest first. */
 export function withProxy(proxies: readonly EditProxy[], proxy: EditProxy): EditProxy[] {
+  if (reportedDeleted.has(proxy.id)) return [...proxies];
   const at = proxies.findIndex(({ id }) => id === proxy.id);
   return at < 0 ? [...proxies, proxy] : proxies.with(at, proxy);
 }
@@ -150,7 +155,7 @@ export function withProxy(proxies: readonly EditProxy[], proxy: EditProxy): Edit
 /** Inserts or replaces a marker. Markers are sorted as in the API. */
 export function withMarker(markers: readonly Marker[], marker: Marker): Marker[] {
   const others = markers.filter(({ id }) => id !== marker.id);
-  return inOrder([...others, marker]);
+  return reportedDeleted.has(marker.id) ? others : inOrder([...others, marker]);
 }
 
 /** Adds the response to a new comment or reply, unless its event came first: a later one may have followed. */

@@ -18,6 +18,7 @@ import {
   patch,
   removed,
   replaced,
+  reportedDeleted,
   withClip,
   withMarker,
   withoutClip,
@@ -42,6 +43,7 @@ import { reachability } from "../cluster/sites/outage";
 import { followNearest } from "./nearest";
 import { runAndReplay } from "./replay";
 import { parseResponse } from "../lib/basePath";
+import { confirmedDeletions, unhide } from "../lib/undoableDelete";
 
 /** Throttles refetching to once a second for each kind of query. */
 function createRefresher(client: QueryClient) {
@@ -57,6 +59,11 @@ function createRefresher(client: QueryClient) {
       pending.clear();
     }, 1000);
   };
+}
+
+/** An event about a deleted item means that it has been restored, perhaps by another user. */
+function markPresent(id: string) {
+  if (reportedDeleted.delete(id)) unhide([id]);
 }
 
 /** The handler of each event, by its name. */
@@ -79,6 +86,7 @@ export function applyEvents(client: QueryClient) {
   };
   return {
     video(video: Video) {
+      markPresent(video.id);
       refreshJobs(video.id);
       refreshStringouts(video.id);
       if (video.verdicts?.length) refresh("inbox");
@@ -99,6 +107,7 @@ export function applyEvents(client: QueryClient) {
       }
     },
     video_deleted({ id }: EventData["video_deleted"]) {
+      reportedDeleted.add(id);
       refresh("inbox");
       refreshStringouts(id);
       refresh("subclips");
@@ -109,33 +118,38 @@ export function applyEvents(client: QueryClient) {
       void client.invalidateQueries({ queryKey: ["video", id] });
     },
     clip(clip: Clip) {
+      markPresent(clip.id);
       refresh("subclips");
       refreshJobs(clip.video_id);
       if (!clip.video_id) return refresh("video");
       changeVideo(client, clip.video_id, (video) => withClip(video, clip));
     },
     clip_deleted({ id, video_id }: EventData["clip_deleted"]) {
+      reportedDeleted.add(id);
       refresh("subclips");
       if (video_id) return changeVideo(client, video_id, (video) => withoutClip(video, id));
       refresh("video");
       refresh("videos");
     },
     marker(marker: Marker) {
+      markPresent(marker.id);
       refreshStringouts(marker.video_id);
       refresh("inbox");
       changeMarkers(client, marker.video_id, (markers) => withMarker(markers, marker));
     },
     marker_deleted({ id, video_id }: EventData["marker_deleted"]) {
+      reportedDeleted.add(id);
       refresh("inbox");
       refreshStringouts(video_id);
-      refresh("inbox");
       changeMarkers(client, video_id, (markers) => markers.filter((marker) => marker.id !== id));
     },
     proxy(proxy: EditProxy) {
+      markPresent(proxy.id);
       refreshJobs(proxy.video_id);
       changeProxies(client, proxy.video_id, (all) => withProxy(all, proxy));
     },
     proxy_deleted({ id, video_id }: EventData["proxy_deleted"]) {
+      reportedDeleted.add(id);
       changeProxies(client, video_id, (all) => all.filter((proxy) => proxy.id !== id));
     },
     bins() {
@@ -193,7 +207,10 @@ export function applyEvents(client: QueryClient) {
       if (!old || reachability(old) !== reachability(connection)) refreshSafety();
     },
     reset() {
-      void client.invalidateQueries();
+      // Deleted items may have been restored during the gap. The refetched lists have only those that exist.
+      const deleted = confirmedDeletions();
+      reportedDeleted.clear();
+      void client.invalidateQueries().then(() => deleted.length > 0 && unhide(deleted));
     },
   } satisfies { [Name in keyof EventData]: (data: EventData[Name]) => void };
 }

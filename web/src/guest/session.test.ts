@@ -126,3 +126,20 @@ test("a change between the page and its event stream is not missed", async () =>
   await vi.advanceTimersByTimeAsync(100);
   expect(session.state.review?.title).toBe("Cut 4");
 });
+
+test("a comment appears once if a refresh overtakes its response", async () => {
+  const session = new Session("/r/overtaken", { review: REVIEW, passphrase: false });
+  const note = { ...NOTE, id: "1", comments: [] };
+  vi.stubGlobal("EventSource", class extends EventTarget {});
+  vi.stubGlobal("fetch", async (_url: string, { method }: RequestInit) => {
+    if (method === "GET") return Response.json({ ...REVIEW, videos: [{ id: "video", notes: [note] }] });
+    await new Promise((resolve) => setTimeout(resolve, 2000));
+    return Response.json(note);
+  });
+  session.change({ kind: "note", video: "video", note: NOTE });
+  void session.refresh();
+  for (const ms of [1000, 2000]) {
+    await vi.advanceTimersByTimeAsync(ms);
+    expect(texts(session)).toEqual(["Too dark"]);
+  }
+});

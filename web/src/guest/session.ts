@@ -42,6 +42,8 @@ const RETRY_MAX_MS = 30_000;
 const RENEW_EARLY_MS = 15_000;
 /** Shortest time between two questions, in case the clock of this device is fast. */
 const RENEW_MIN_MS = 10_000;
+/** How long a refresh waits for the response to a change. */
+const SENDING_WAIT_MS = 5000;
 /** Larger requests do not outlive the page. */
 const KEEPALIVE_MAX = 30_000;
 
@@ -57,7 +59,8 @@ export class Session {
   private readonly known: Set<string>;
   private readonly listeners = new Set<() => void>();
   private events: EventSource | null = null;
-  private isSending = false;
+  /** Resolves when the change that is being sent has its response. */
+  private sending: Promise<void> | null = null;
   private failures = 0;
   /** Counts what the node confirmed: an answer from before is out of date. */
   private confirmations = 0;
@@ -109,6 +112,9 @@ export class Session {
       do {
         before = this.confirmations;
         review = await this.request<Review>("GET", "review");
+        // The review may already have the comment that is being sent, which would then appear twice.
+        if (this.sending)
+          await Promise.race([this.sending, new Promise((done) => setTimeout(done, SENDING_WAIT_MS))]);
       } while (before !== this.confirmations);
     } catch (error) {
       if (!this.close(error)) this.renewAfter(RENEW_MIN_MS);
@@ -200,7 +206,7 @@ export class Session {
   /** Sends what waits, one after the other. */
   private send = () => {
     clearTimeout(this.sendTimer);
-    if (this.isSending || this.state.gate !== "open") return;
+    if (this.sending || this.state.gate !== "open") return;
     const now = Date.now();
     const due = this.state.pending.find(({ notBeforeMs }) => notBeforeMs <= now);
     if (!due) {
@@ -208,9 +214,8 @@ export class Session {
       if (Number.isFinite(next)) this.sendTimer = setTimeout(this.send, next - now);
       return;
     }
-    this.isSending = true;
-    void this.sendOne(due).then((waitMs) => {
-      this.isSending = false;
+    this.sending = this.sendOne(due).then((waitMs) => {
+      this.sending = null;
       if (waitMs > 0) this.sendTimer = setTimeout(this.send, waitMs);
       else this.send();
     });

@@ -1,6 +1,6 @@
 // What was typed or marked on a video and not saved yet. The browser keeps it for each video, over navigation and reloads.
 
-import { useCallback, useState } from "react";
+import { useCallback, useRef, useState } from "react";
 
 export interface Draft {
   /** By what the text is for, such as `comment` or `reply:ID`. */
@@ -80,17 +80,31 @@ export function saveDraftText(video: string, key: string, text: string) {
   change(video, { texts: text.trim() === "" ? others : { ...others, [key]: text } });
 }
 
-/** The state of a text field that survives until it is saved: set it to an empty text then. */
-export function useDraftText(video: string, key: string, initial = ""): [string, (text: string) => void] {
+/** Pure: the part of a field's text that was typed while `sent` was being saved. */
+export function typedSince(sent: string, text: string): string {
+  return text.startsWith(sent) ? text.slice(sent.length).trimStart() : text;
+}
+
+/**
+ * The state of a text field that survives until it is saved. The third element returns what has been typed since this
+ * render, which is what the field should hold once this render's text is saved.
+ */
+export function useDraftText(
+  video: string,
+  key: string,
+  initial = "",
+): [string, (text: string) => void, () => string] {
   const [text, setText] = useState(() => readDraft(video).texts[key] ?? initial);
+  const latest = useRef(text);
   const set = useCallback(
     (next: string) => {
+      latest.current = next;
       setText(next);
       saveDraftText(video, key, next === initial ? "" : next);
     },
     [video, key, initial],
   );
-  return [text, set];
+  return [text, set, () => typedSince(text, latest.current)];
 }
 
 /** Removes old drafts. Called once for each visit. */

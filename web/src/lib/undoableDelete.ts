@@ -14,6 +14,7 @@ const PARALLEL_REQUESTS = 4;
 
 let hidden: ReadonlySet<string> = new Set();
 const pending = new Set<Deletion>();
+const confirmed = new Set<string>();
 /** Functions that complete a pending or running move to the trash. */
 const trashing = new Set<() => Promise<void>>();
 const listeners = new Set<() => void>();
@@ -34,10 +35,18 @@ export function useDeletedIds(): ReadonlySet<string> {
   );
 }
 
+/** Ids of the hidden items that the node has deleted. */
+export function confirmedDeletions(): string[] {
+  return [...confirmed];
+}
+
 /** Shows items again that still exist after their deletion, or that were restored from the trash. */
 export function unhide(ids: readonly string[]) {
   const next = new Set(hidden);
-  for (const id of ids) next.delete(id);
+  for (const id of ids) {
+    next.delete(id);
+    confirmed.delete(id);
+  }
   setHidden(next);
 }
 
@@ -99,6 +108,7 @@ async function sendAll({ ids, send }: Deletion, failed: string) {
     for (let id = queue.shift(); id !== undefined; id = queue.shift()) {
       try {
         await send(id, false);
+        if (hidden.has(id)) confirmed.add(id);
       } catch (error) {
         refused.push(id);
         problem = error instanceof Error ? error.message : String(error);

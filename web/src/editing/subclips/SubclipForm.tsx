@@ -44,7 +44,7 @@ export function SubclipForm({ filename, frames, editor, player, label }: Subclip
     const error = await editor.saveClip(range, { name: name.trim(), mode: render ? mode : "smart", render });
     setBusy(false);
     setProblem(error);
-    if (error === null) setTyped(null);
+    if (error === null) setTyped((now) => (now === typed ? null : now));
     else field.current?.focus();
   };
   return (

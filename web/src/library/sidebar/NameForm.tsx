@@ -23,7 +23,7 @@ export function NameForm({ label, action, name = "", maxLength = 100, onSave, on
     event.preventDefault();
     if (busy || !text.trim()) return;
     setBusy(true);
-    if (await onSave(text.trim())) setText("");
+    if (await onSave(text.trim())) setText((now) => (now === text ? "" : now));
     setBusy(false);
   };
   return (

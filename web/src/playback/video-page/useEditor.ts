@@ -110,7 +110,9 @@ export function useEditor(video: Video): Editor {
   // The marked frames of a sequence may no longer exist.
   const marks = (numbers.in ?? numbers.out ?? first) < first ? UNMARKED : shifted(numbers, -first);
   const [savedId, setSavedId] = useState<string | null>(null);
+  const markChanges = useRef(0);
   const setMarks = (next: Marks) => {
+    markChanges.current += 1;
     setSavedId(null);
     setNumbers(shifted(next, first));
     saveDraftMarks(video.id, shifted(next, first));
@@ -205,6 +207,7 @@ export function useEditor(video: Video): Editor {
       }
     },
     saveClip: async (range, { name, mode, render }) => {
+      const changesBefore = markChanges.current;
       try {
         const response = createClip(video.id, {
           name,
@@ -214,9 +217,12 @@ export function useEditor(video: Video): Editor {
           ...(render ? { render } : {}),
         });
         const clip = await cacheClip(client, video.id, response);
-        setChosen(clip.id);
-        setMarks(UNMARKED);
-        setSavedId(clip.id);
+        // The user may already be marking the next range.
+        if (markChanges.current === changesBefore) {
+          setChosen(clip.id);
+          setMarks(UNMARKED);
+          setSavedId(clip.id);
+        }
         notify(MARKS.saved(clip.name));
         return null;
       } catch (error) {

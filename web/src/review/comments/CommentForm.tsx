@@ -25,7 +25,7 @@ interface CommentFormProps {
 
 export function CommentForm({ video, editor, player, label }: CommentFormProps) {
   const frame = useRestingFrame(editor.playhead);
-  const [text, setText] = useDraftText(video, "comment");
+  const [text, setText, unsent] = useDraftText(video, "comment");
   /** Where the text was begun: it stays there while the video is moved on. */
   const [begun, setBegun] = useDraftText(video, "comment-at");
   const [colour, setColour] = useState<Colour>("red");
@@ -77,7 +77,7 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
     if (error !== null) return field.current?.focus();
     setAnnouncement(M.added);
     setActive(false);
-    setText("");
+    setText(unsent());
     setBegun("");
     drawing.clear();
     setNaming(name.trim() === "");

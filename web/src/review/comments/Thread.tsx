@@ -122,7 +122,6 @@ export function Thread(props: ThreadProps) {
       notify(error instanceof Error ? error.message : String(error), { tone: "bad" });
       return false;
     }
-    setReplying(false);
     return true;
   };
   /** What somebody else has made of the text that is being edited. */
@@ -262,7 +261,7 @@ export function Thread(props: ThreadProps) {
             label={M.replyTo(name)}
             mayShare={marker.shared}
             sharedByDefault={sharesReplyByDefault(marker)}
-            onCancel={() => setReplying(false)}
+            onClose={() => setReplying(false)}
             onSend={sendReply}
           />
         )}

@@ -85,13 +85,13 @@ interface ReplyFormProps {
   /** Whether guests see what is replied to, and so may see the reply. */
   mayShare: boolean;
   sharedByDefault: boolean;
-  onCancel: () => void;
+  onClose: () => void;
   /** Resolves to whether it was saved. */
   onSend: (text: string, by: string, shared: boolean) => Promise<boolean>;
 }
 
-export function ReplyForm({ video, id, label, mayShare, sharedByDefault, onCancel, onSend }: ReplyFormProps) {
-  const [text, setText] = useDraftText(video, `reply:${id}`);
+export function ReplyForm({ video, id, label, mayShare, sharedByDefault, onClose, onSend }: ReplyFormProps) {
+  const [text, setText, unsent] = useDraftText(video, `reply:${id}`);
   const [name, setName] = useState(author);
   // A draft keeps its visibility, so that a reload never turns an internal reply into one for guests.
   const [draftShared, setDraftShared] = useDraftText(video, `reply-shared:${id}`);
@@ -109,7 +109,11 @@ export function ReplyForm({ video, id, label, mayShare, sharedByDefault, onCance
     if (busy || !text.trim()) return;
     setBusy(true);
     setAuthor(name);
-    if (await onSend(text.trim(), name.trim(), mayShare && shared)) change("", shared);
+    if (await onSend(text.trim(), name.trim(), mayShare && shared)) {
+      const rest = unsent();
+      change(rest, shared);
+      if (rest === "") onClose();
+    }
     setBusy(false);
   };
   return (
@@ -119,7 +123,7 @@ export function ReplyForm({ video, id, label, mayShare, sharedByDefault, onCance
       onKeyDown={(event) => {
         if (event.key !== "Escape") return;
         event.stopPropagation();
-        onCancel();
+        onClose();
       }}
     >
       <MentionField

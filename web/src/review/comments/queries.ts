@@ -1,8 +1,8 @@
 // The query for the comments on a video, and changes to them.
 
 import { useQuery, useQueryClient } from "@tanstack/react-query";
-import { changeMarkers, withMarker } from "../../api/events";
-import type { Marker } from "../../api/types";
+import { changeMarkers, hasChanged, withMarker } from "../../api/events";
+import type { Marker, Page } from "../../api/types";
 import { notify } from "../../ui/notify";
 import { listMarkers } from "./api";
 import { usePolling } from "../../api/queries";
@@ -21,8 +21,11 @@ export function useMarkerUpdate() {
   const put = (marker: Marker) => changeMarkers(client, marker.video_id, (all) => withMarker(all, marker));
   return async (old: Marker, next: Marker, send: () => Promise<Marker>): Promise<boolean> => {
     put(next);
+    const cached = () => client.getQueryData<Page<Marker>>(["markers", old.video_id])?.items;
+    const before = cached();
     try {
-      put(await send());
+      const saved = await send();
+      if (!hasChanged(saved.id, before, cached())) put(saved);
       return true;
     } catch (error) {
       put(old);
