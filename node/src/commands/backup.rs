@@ -132,7 +132,7 @@ pub(crate) fn print_restored(shared: &Shared, node: &config::Node, restored: &Re
         in_words(restored.holds)
     );
     println!(
-        "API tokens that were revoked after the backup work again, so revoke them again. Pool tokens no longer work; create new ones with `reelmesh tokens create --pool NAME`."
+        "API tokens that were revoked after this copy of the catalogue was made work again, so revoke them again. Pool tokens no longer work; create new ones with `reelmesh tokens create --pool NAME`."
     );
     if restored.missing > 0 {
         println!(
