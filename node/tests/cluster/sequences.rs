@@ -240,13 +240,15 @@ fn a_safe_shot_can_be_extracted_from_the_data_folder() {
         assert_eq!(video["original"]["state"], "safe");
         assert_eq!(video["sequence"]["files"], 2);
     }
-    eventually("the newest pack has its label", || {
+    eventually("both packs have their labels", || {
         let folders = fs::read_dir(data.join("blobs")).ok()?.flatten();
         let files = folders.filter_map(|it| fs::read_dir(it.path()).ok());
-        let files = files.flatten().flatten();
-        let texts = files.filter_map(|it| fs::read_to_string(it.path()).ok());
-        let mut labels = texts.filter_map(|text| serde_json::from_str::<Value>(&text).ok());
-        labels.find(|label| label["files"][0]["sequence"]["pack"] == 2)
+        let paths = files.flatten().flatten().map(|it| it.path());
+        // A label's temporary file has the same content, but `extract` ignores it.
+        let paths = paths.filter(|path| path.extension().is_some_and(|it| it == "json"));
+        let labels = paths.filter_map(|it| serde_json::from_slice(&fs::read(it).ok()?).ok());
+        let pack = |label: Value| label["files"][0]["sequence"]["pack"].as_u64();
+        (labels.filter_map(pack).count() == 2).then_some(())
     });
     cluster.machines[0].kill();
     done(&[

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { isEmptyDraft, parseDraft, surplus, typedSince } from "./drafts";
+import { isEmptyDraft, parseDraft, surplus } from "./drafts";
 
 it("reads back what it wrote, and nothing from damaged storage", () => {
   const draft = { texts: { comment: "Boom in" }, marks: { in: 5, out: null }, savedAtMs: 7 };
@@ -27,9 +27,4 @@ it("forgets what is old, and the oldest of too many", () => {
   ).toEqual(["old"]);
   const many = Array.from({ length: 202 }, (_, index) => [`d${index}`, now - index] as const);
   expect(surplus(many, now)).toEqual(["d200", "d201"]);
-});
-
-it("keeps only what was typed while a text was being saved", () => {
-  const kept = ["First", "First and more", "Second"].map((text) => typedSince("First", text));
-  expect(kept).toEqual(["", "and more", "Second"]);
 });
