@@ -118,3 +118,19 @@ it("repeats a first request that a reset has overtaken", async () => {
   expect(client.isFetching()).toBe(0);
   stop();
 });
+
+it.each([
+  [1, false],
+  [2, true],
+])("refetches a list after a deletion only if it has a stack (versions: %d)", (versions, isRefetched) => {
+  const client = new QueryClient();
+  const stop = followEvents(client);
+  client.setQueryData(["videos", {}], {
+    pages: [{ items: [{ id: "newest", versions }], total: 1 }],
+    pageParams: [null],
+  });
+  Stream.last.send("video_deleted", { id: "newest" });
+  vi.advanceTimersByTime(1000);
+  expect(client.getQueryState(["videos", {}])?.isInvalidated).toBe(isRefetched);
+  stop();
+});

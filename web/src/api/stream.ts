@@ -61,6 +61,8 @@ function createRefresher(client: QueryClient) {
   };
 }
 
+const isStacked = (video?: Video): boolean => (video?.versions ?? 0) > 1;
+
 /** An event about a deleted item means that it has been restored, perhaps by another user. */
 function markPresent(id: string) {
   if (reportedDeleted.delete(id)) unhide([id]);
@@ -113,8 +115,12 @@ export function applyEvents(client: QueryClient) {
       refresh("subclips");
       client.removeQueries({ queryKey: ["jobs", { video: id }] });
       for (const [key, data] of client.getQueriesData<Infinite<Video>>({ queryKey: ["videos"] })) {
+        // The other versions of a stack get no event, although one of them may take this video's place.
+        if (data?.pages.some(({ items }) => items.some(isStacked))) refresh("videos");
         if (data) patch(client, key, removed(data, id));
       }
+      if (client.getQueriesData<Video>({ queryKey: ["video"] }).some(([, video]) => isStacked(video)))
+        refresh("video");
       void client.invalidateQueries({ queryKey: ["video", id] });
     },
     clip(clip: Clip) {
