@@ -33,12 +33,13 @@ test("a late response keeps new input, and deletions and restores by others", as
     await field.focus();
     await enter(page, "First");
     await expect(page.locator(".thread")).toHaveCount(1);
-    await field.fill("Second");
+    await field.selectText();
+    await field.pressSequentially("Firstly");
     await api.delete(`/markers/${(await api.list(`${path}/markers`))[0].id}`);
     await expect(page.locator(".thread")).toHaveCount(0);
     release();
     await expect(button(page, "Add comment")).toBeEnabled();
-    await expect(field).toHaveValue("Second");
+    await expect(field).toHaveValue("Firstly");
     await expect(page.locator(".thread")).toHaveCount(0);
     await press(page, "Escape");
   });

@@ -80,31 +80,32 @@ export function saveDraftText(video: string, key: string, text: string) {
   change(video, { texts: text.trim() === "" ? others : { ...others, [key]: text } });
 }
 
-/** Pure: the part of a field's text that was typed while `sent` was being saved. */
-export function typedSince(sent: string, text: string): string {
-  return text.startsWith(sent) ? text.slice(sent.length).trimStart() : text;
-}
-
 /**
- * The state of a text field that survives until it is saved. The third element returns what has been typed since this
- * render, which is what the field should hold once this render's text is saved.
+ * The state of a text field that survives until it is saved. Call `beginSave` when the text is sent. Its result returns
+ * what has been typed since, which the field should hold once the text is saved.
  */
 export function useDraftText(
   video: string,
   key: string,
   initial = "",
-): [string, (text: string) => void, () => string] {
+): [text: string, setText: (text: string) => void, beginSave: () => () => string] {
   const [text, setText] = useState(() => readDraft(video).texts[key] ?? initial);
-  const latest = useRef(text);
+  /** `sent` is empty once the user has changed that part of the text. */
+  const field = useRef({ text, sent: "" });
   const set = useCallback(
     (next: string) => {
-      latest.current = next;
+      const { sent } = field.current;
+      field.current = { text: next, sent: next.startsWith(sent) ? sent : "" };
       setText(next);
       saveDraftText(video, key, next === initial ? "" : next);
     },
     [video, key, initial],
   );
-  return [text, set, () => typedSince(text, latest.current)];
+  const beginSave = () => {
+    field.current.sent = text;
+    return () => field.current.text.slice(field.current.sent.length).trimStart();
+  };
+  return [text, set, beginSave];
 }
 
 /** Removes old drafts. Called once for each visit. */

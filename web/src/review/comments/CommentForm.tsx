@@ -25,7 +25,7 @@ interface CommentFormProps {
 
 export function CommentForm({ video, editor, player, label }: CommentFormProps) {
   const frame = useRestingFrame(editor.playhead);
-  const [text, setText, unsent] = useDraftText(video, "comment");
+  const [text, setText, beginSave] = useDraftText(video, "comment");
   /** Where the text was begun: it stays there while the video is moved on. */
   const [begun, setBegun] = useDraftText(video, "comment-at");
   const [colour, setColour] = useState<Colour>("red");
@@ -62,6 +62,7 @@ export function CommentForm({ video, editor, player, label }: CommentFormProps) 
     event?.preventDefault();
     if (busy) return;
     setBusy(true);
+    const unsent = beginSave();
     setAuthor(name);
     // At once, so that no key is lost while the node answers.
     player.current?.focus();

@@ -91,7 +91,7 @@ interface ReplyFormProps {
 }
 
 export function ReplyForm({ video, id, label, mayShare, sharedByDefault, onClose, onSend }: ReplyFormProps) {
-  const [text, setText, unsent] = useDraftText(video, `reply:${id}`);
+  const [text, setText, beginSave] = useDraftText(video, `reply:${id}`);
   const [name, setName] = useState(author);
   // A draft keeps its visibility, so that a reload never turns an internal reply into one for guests.
   const [draftShared, setDraftShared] = useDraftText(video, `reply-shared:${id}`);
@@ -108,6 +108,7 @@ export function ReplyForm({ video, id, label, mayShare, sharedByDefault, onClose
     event?.preventDefault();
     if (busy || !text.trim()) return;
     setBusy(true);
+    const unsent = beginSave();
     setAuthor(name);
     if (await onSend(text.trim(), name.trim(), mayShare && shared)) {
       const rest = unsent();
