@@ -11,6 +11,15 @@ const scrollToShare = (page, share) =>
 /** Makes the library list `total` copies of a real video. */
 async function fakeLibrary(page, video, total) {
   const copy = (index) => ({ ...video, id: idAt(index), filename: `Reel ${index + 1}.mov` });
+  // The tests count requests, so a change since the page was served must not cause a refetch.
+  await page.route("**/api/v1/events?*", (route) =>
+    route.continue({
+      url: route
+        .request()
+        .url()
+        .replace(/&since=\d+/, ""),
+    }),
+  );
   await page.route("**/api/v1/videos?*", (route) => {
     const query = new URL(route.request().url()).searchParams;
     if (query.has("q")) return route.fallback();
