@@ -20,10 +20,11 @@ use testkit_base::golden::Golden;
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/messages/golden");
 
 /// Hashes of the golden files of released format levels, starting with level 1.
-const RELEASED: [&str; 3] = [
+const RELEASED: [&str; 4] = [
     "a97d13f527530d5cd16aba7fe86a6d01c85c2526048dac059653b4acce04ceb4",
     "3b25bfbe345d9655253959ef787d4e3c2275a6a64a0e7e9ee0974b82127ef2e9",
     "68f9b75fa55ed199575a15e6d80af5c22afc4a8feddb704cb079023eebd8c155",
+    "8e089b2edbb11938665018291d5f3ab0c57c3519391b4018571ac3eded70dbd8",
 ];
 
 fn at(millis: i64) -> Timestamp {
