@@ -127,7 +127,9 @@ impl Cluster {
         let mut curl = inside(self.members[node].location().1, Path::new("curl"));
         let output = curl.args(["-fsS", "--noproxy", "*", &url]).output()?;
         let metrics = String::from_utf8(output.stdout)?;
-        let term = (metrics.lines()).find_map(|line| line.strip_prefix("reelmesh_raft_term "));
+        let term = metrics
+            .lines()
+            .find_map(|line| line.strip_prefix("reelmesh_raft_term "));
         Ok(term
             .context("cannot read the Raft term with curl")?
             .parse()?)

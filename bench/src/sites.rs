@@ -135,14 +135,26 @@ pub(crate) fn limit(program: &Path, site: &str) -> anyhow::Result<()> {
     std::thread::sleep(Duration::from_secs(2));
     let term_before = cluster.term(0)?;
     cluster.apply(2, &section)?;
-    let sent = || (link.forth.bytes_by_node.each_ref()).map(|bytes| bytes.load(Ordering::Relaxed));
+    let sent = || {
+        link.forth
+            .bytes_by_node
+            .each_ref()
+            .map(|bytes| bytes.load(Ordering::Relaxed))
+    };
     let idle = sent();
-    let both_send =
-        || Ok((sent().iter().zip(idle).take(2)).all(|(now, idle)| now - idle > 1 << 20));
+    let both_send = || {
+        Ok(sent()
+            .iter()
+            .zip(idle)
+            .take(2)
+            .all(|(now, idle)| now - idle > 1 << 20))
+    };
     wait_until("both nodes to send", Duration::from_mins(1), both_send)?;
     let before = sent();
     std::thread::sleep(Duration::from_secs(LIMIT_SECONDS));
-    let bytes: Vec<u64> = (sent().iter().zip(before))
+    let bytes: Vec<u64> = sent()
+        .iter()
+        .zip(before)
         .map(|(now, before)| now - before)
         .collect();
     let (total, term_after) = (bytes.iter().sum(), cluster.term(0)?);

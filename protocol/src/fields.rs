@@ -96,7 +96,9 @@ pub fn changed(fields: &Fields, changes: &Changes) -> Result<Fields, Error> {
 pub fn merged(one: &Fields, other: &Fields) -> Option<Fields> {
     let mut all = other.clone();
     all.extend(one.clone());
-    let is_complete = (other.iter()).all(|(name, value)| all.get(name) == Some(value));
+    let is_complete = other
+        .iter()
+        .all(|(name, value)| all.get(name) == Some(value));
     (is_complete && all.len() <= FIELDS_PER_VIDEO_MAX).then_some(all)
 }
 

@@ -166,7 +166,9 @@ fn report(catalog: &Catalog, order: VideoOrder, query: &VideoQuery, filter: &str
                 VideoOrder::Size | VideoOrder::SizeDescending => from.media_bytes().to_string(),
                 VideoOrder::Length | VideoOrder::LengthDescending => {
                     let probe = from.probe.as_deref();
-                    (probe.map_or(0, |probe| probe.video.duration_ns / 1_000_000)).to_string()
+                    probe
+                        .map_or(0, |probe| probe.video.duration_ns / 1_000_000)
+                        .to_string()
                 }
             };
             let query = VideoQuery {

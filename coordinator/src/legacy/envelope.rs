@@ -37,7 +37,10 @@ pub(crate) fn write(file: &File, catalog: &Catalog, mut backup: impl Read) -> io
         at: catalog.at(),
     };
     writer.frame(FormatLevel::FIRST, &head)?;
-    for video in (catalog.videos_after(None)).filter(|video| video.pack().is_none()) {
+    for video in catalog
+        .videos_after(None)
+        .filter(|video| video.pack().is_none())
+    {
         let empty = (VIDEO, video.id, [0_u8; 14], !video.is_media());
         writer.frame(FormatLevel::FIRST, &empty)?;
     }

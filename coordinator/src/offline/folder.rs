@@ -83,7 +83,9 @@ fn read_all(folder: &Path) -> io::Result<Loaded> {
     let mut loaded = Loaded::default();
     let paths: Vec<PathBuf> = match fs::read_dir(folder) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(loaded),
-        entries => (entries?.map(|entry| Ok(entry?.path()))).collect::<io::Result<_>>()?,
+        entries => entries?
+            .map(|entry| Ok(entry?.path()))
+            .collect::<io::Result<_>>()?,
     };
     for path in paths {
         match path.extension().and_then(|it| it.to_str()) {

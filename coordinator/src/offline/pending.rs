@@ -87,9 +87,15 @@ impl State {
     /// Prefers the version of the node that accepted the item, because only that node changes it.
     fn merge(&mut self, id: ItemId) -> Option<Change> {
         let stored = self.stored.get(&id);
-        let remote = || (self.remote.iter()).filter_map(|(node, all)| Some((*node, all.get(&id)?)));
+        let remote = || {
+            self.remote
+                .iter()
+                .filter_map(|(node, all)| Some((*node, all.get(&id)?)))
+        };
         let from_owner = remote().find(|(node, item)| *node == item.node());
-        let newest = (stored.filter(|it| it.is_own).map(|it| &it.item))
+        let newest = stored
+            .filter(|it| it.is_own)
+            .map(|it| &it.item)
             .or_else(|| from_owner.map(|(_, item)| item))
             .or_else(|| stored.map(|it| &it.item))
             .or_else(|| remote().next().map(|(_, item)| item))
@@ -149,7 +155,10 @@ impl Pending {
 
     /// Whether this node has accepted the item. This stays true if the node's id changes.
     pub fn is_own(&self, id: ItemId) -> bool {
-        (self.state().stored.get(&id)).is_some_and(|record| record.is_own)
+        self.state()
+            .stored
+            .get(&id)
+            .is_some_and(|record| record.is_own)
     }
 
     /// Whether the item is on this node's disk, as its own or as a copy.
@@ -265,7 +274,9 @@ impl Pending {
     pub(super) fn take_changed(&self) -> Vec<(ItemId, Option<Arc<Item>>)> {
         let mut state = self.state();
         let changed = std::mem::take(&mut state.changed).into_iter();
-        (changed.map(|id| (id, state.merged.get(&id).cloned()))).collect()
+        changed
+            .map(|id| (id, state.merged.get(&id).cloned()))
+            .collect()
     }
 
     pub(crate) fn disconnected_since(&self) -> Option<Timestamp> {

@@ -169,7 +169,9 @@ async fn a_connected_view_leaves_out_what_cannot_sync() {
     unfinished.blob = None;
     remote.node = NodeId(2);
     put(handle.pending(), Item::File(unfinished)).await;
-    (handle.pending()).set_remote(NodeId(2), vec![Item::File(remote)]);
+    handle
+        .pending()
+        .set_remote(NodeId(2), vec![Item::File(remote)]);
     let shown = || [1, 2].map(|number| status(&view, number).is_some());
     assert_eq!(shown(), [true, true]);
     handle.simulate_outage(false);

@@ -99,7 +99,10 @@ impl Base {
 impl Cache {
     fn is_current(&self, handle: &Handle) -> bool {
         self.revision == handle.pending().revision()
-            && (self.base.as_ref()).is_none_or(|base| *base == Base::of(handle))
+            && self
+                .base
+                .as_ref()
+                .is_none_or(|base| *base == Base::of(handle))
     }
 
     fn update(&mut self, handle: &Handle) {

@@ -76,7 +76,8 @@ impl Stopped {
                 catalog: machine.replica().read(Catalog::clone),
                 index,
             },
-            members: (membership.nodes())
+            members: membership
+                .nodes()
                 .map(|(&id, node)| (NodeId(id), node.addr.clone()))
                 .collect(),
             voters: membership.voter_ids().map(NodeId).collect(),

@@ -195,8 +195,9 @@ impl Handle {
     /// Whether the replica may lack changes from before this node started, and can be expected to
     /// get them soon. An outage can last for days, so a disconnected node serves what it has.
     pub fn is_catching_up(&self) -> bool {
-        let began_in_outage =
-            (self.consensus()).is_some_and(|it| it.contact.state().began_in_outage);
+        let began_in_outage = self
+            .consensus()
+            .is_some_and(|it| it.contact.state().began_in_outage);
         let is_outage = self.is_disconnected() && (began_in_outage || !self.has_just_started());
         !self.has_caught_up() && !is_outage
     }

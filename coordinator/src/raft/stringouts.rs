@@ -74,7 +74,9 @@ impl Renderer {
     fn due(&mut self, catalog: &Handle) -> Vec<StringoutCommand> {
         let (began, now) = (Instant::now(), catalog.now());
         let mut timelines = catalog.read(|all| all.needed_timelines(now));
-        let mut due: Vec<_> = (timelines.iter().copied())
+        let mut due: Vec<_> = timelines
+            .iter()
+            .copied()
             .filter(|id| catalog.read(|all| all.can_advance(*id)))
             .map(StringoutCommand::Advance)
             .collect();
@@ -95,7 +97,11 @@ impl Renderer {
             }
         }
         let stale: Vec<_> = unused.intersection(&self.unused).copied().collect();
-        due.extend((stale.chunks(BATCH)).map(|ids| StringoutCommand::Prune(ids.to_vec())));
+        due.extend(
+            stale
+                .chunks(BATCH)
+                .map(|ids| StringoutCommand::Prune(ids.to_vec())),
+        );
         self.unused = unused;
         due
     }

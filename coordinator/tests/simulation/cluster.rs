@@ -377,7 +377,9 @@ impl Cluster {
             node: id,
             cluster: None,
             clock: self.clock(&Arc::default()),
-            contacts: (self.ids().into_iter())
+            contacts: self
+                .ids()
+                .into_iter()
                 .map(|node| Peer {
                     node,
                     address: format!("node-{node}"),

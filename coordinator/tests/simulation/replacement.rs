@@ -337,7 +337,8 @@ impl Admin {
     async fn upload_to(&mut self, node: NodeId) {
         let number = 100 + node.0;
         let (upload, blob) = (world::upload_id(number), world::blob(number));
-        (self.machines).with_folder(node, |folder| folder.originals.insert(blob));
+        self.machines
+            .with_folder(node, |folder| folder.originals.insert(blob));
         self.uploaded.push(blob);
         let open = commands::open_upload(
             upload,

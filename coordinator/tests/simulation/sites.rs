@@ -406,13 +406,17 @@ impl Sites {
             };
             self.require(is_correct, || format!("upload {id} became {found:?}"));
             let mut holders = file.copies.iter().filter(|it| Some(**it) != facts.lost);
-            let has_copies = (catalog.original(*id))
+            let has_copies = catalog
+                .original(*id)
                 .is_none_or(|video| holders.all(|node| video.copies.contains(node)));
             self.require(has_copies, || format!("a copy of {id} isn't recorded"));
         }
         for job in catalog.jobs() {
             if let Kind::Unit { generation, unit } = job.kind
-                && (facts.offered.get(&generation)).is_some_and(|units| units.contains(&unit))
+                && facts
+                    .offered
+                    .get(&generation)
+                    .is_some_and(|units| units.contains(&unit))
             {
                 // The scheduler gives up the units of a node that stays silent.
                 let is_unassigned = job.epoch == 0 || job.lost_attempts > 0;
@@ -445,7 +449,11 @@ impl Hooks for Files {
                 let outbox = sites.cluster.outbox(*node);
                 outbox.insert((render.generation, *unit, 0));
             }
-            (sites.facts().offered.entry(render.generation)).or_insert(units);
+            sites
+                .facts()
+                .offered
+                .entry(render.generation)
+                .or_insert(units);
             sites.pause(300).await;
             Ok(())
         })

@@ -218,7 +218,10 @@ fn sequences_are_consistent(catalog: &Catalog, found: &mut Violations) {
             "a sequence has a summary if and only if it has a frame list",
             video.id,
         );
-        let shown = (video.published.or(video.building)).and_then(|id| catalog.generation(id));
+        let shown = video
+            .published
+            .or(video.building)
+            .and_then(|id| catalog.generation(id));
         found.require(
             shown.is_none_or(|it| catalog.probe_of(it) == video.probe.as_deref()),
             "a sequence has the probe of the generation that plays",
@@ -479,9 +482,14 @@ fn clips_are_consistent(catalog: &Catalog, found: &mut Violations) {
         }
         let pending = clip.rendering.and_then(|id| catalog.generation(id));
         let pending = pending.is_some_and(|generation| {
-            (generation.units.values()).any(|state| *state == UnitState::Pending)
+            generation
+                .units
+                .values()
+                .any(|state| *state == UnitState::Pending)
         });
-        let job = (clip.rendering).and_then(|id| catalog.job_of_clip(clip.video, id));
+        let job = clip
+            .rendering
+            .and_then(|id| catalog.job_of_clip(clip.video, id));
         let busy =
             job.is_some_and(|job| matches!(job.state, State::Waiting | State::Running { .. }));
         found.require(
@@ -532,9 +540,14 @@ fn proxies_are_consistent(catalog: &Catalog, found: &mut Violations) {
         );
         let pending = proxy.rendering.and_then(|id| catalog.generation(id));
         let pending = pending.is_some_and(|generation| {
-            (generation.units.values()).any(|state| *state == UnitState::Pending)
+            generation
+                .units
+                .values()
+                .any(|state| *state == UnitState::Pending)
         });
-        let job = (proxy.rendering).and_then(|id| catalog.job_of_proxy(proxy.video, id));
+        let job = proxy
+            .rendering
+            .and_then(|id| catalog.job_of_proxy(proxy.video, id));
         let busy =
             job.is_some_and(|job| matches!(job.state, State::Waiting | State::Running { .. }));
         found.require(
@@ -550,7 +563,11 @@ fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Violations) 
     let mut spellings: BTreeMap<(ProjectId, String), &str> = BTreeMap::new();
     for video in catalog.videos() {
         found.require(
-            (video.labels.bins.iter()).all(|bin| catalog.bin(*bin).is_some()),
+            video
+                .labels
+                .bins
+                .iter()
+                .all(|bin| catalog.bin(*bin).is_some()),
             "a video's bins exist",
             video.id,
         );
@@ -571,7 +588,9 @@ fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Violations) 
     }
     for comment in catalog.comments() {
         found.require(
-            (catalog.marker(comment.marker)).is_some_and(|marker| marker.video == comment.video),
+            catalog
+                .marker(comment.marker)
+                .is_some_and(|marker| marker.video == comment.video),
             "a reply belongs to a comment on the same video",
             comment.id,
         );
@@ -581,7 +600,10 @@ fn labels_and_markers_are_consistent(catalog: &Catalog, found: &mut Violations) 
 fn cards_are_consistent(catalog: &Catalog, found: &mut Violations) {
     for video in catalog.videos() {
         found.require(
-            (video.slots.iter()).all(|slot| catalog.card(slot.card).is_some()),
+            video
+                .slots
+                .iter()
+                .all(|slot| catalog.card(slot.card).is_some()),
             "a file's cards exist",
             video.id,
         );
@@ -594,11 +616,14 @@ fn cards_are_consistent(catalog: &Catalog, found: &mut Violations) {
             video.id,
         );
         let has_part = |id: &protocol::id::VideoId| {
-            (catalog.video(*id))
+            catalog
+                .video(*id)
                 .is_some_and(|part| !part.is_media() && part.span().owners.contains(&video.id))
         };
         let has_owner = |id: &protocol::id::VideoId| {
-            (catalog.original(*id)).is_some_and(|owner| owner.span().parts.contains(&video.id))
+            catalog
+                .original(*id)
+                .is_some_and(|owner| owner.span().parts.contains(&video.id))
         };
         found.require(
             video.span().parts.iter().all(has_part) && video.span().owners.iter().all(has_owner),
@@ -637,14 +662,23 @@ fn has_valid_layout(generation: &Generation) -> bool {
             segment > 0 && (frame.is_multiple_of(segment) || opening)
         }
     };
-    let on_segments = (generation.pieces.iter().chain(&generation.audio))
+    let on_segments = generation
+        .pieces
+        .iter()
+        .chain(&generation.audio)
         .all(|piece| begins(piece.start) && !piece.is_empty());
-    let even = (generation.renditions.iter()).all(|rendition| {
+    let even = generation.renditions.iter().all(|rendition| {
         let size = rendition.resolution;
         size.width >= 2 && size.height >= 2 && size == size.even()
     });
-    let pieces = (generation.units.keys()).filter(|unit| matches!(unit, Unit::Piece(_)));
-    let audio = (generation.units.keys()).filter(|unit| matches!(unit, Unit::Audio(_)));
+    let pieces = generation
+        .units
+        .keys()
+        .filter(|unit| matches!(unit, Unit::Piece(_)));
+    let audio = generation
+        .units
+        .keys()
+        .filter(|unit| matches!(unit, Unit::Audio(_)));
     whole_gops
         && starts_at_zero
         && gap_free(&generation.pieces)
@@ -718,7 +752,9 @@ fn jobs_are_consistent(catalog: &Catalog, found: &mut Violations) {
         );
         if let Kind::Unit { generation, .. } = job.kind {
             found.require(
-                (catalog.generation(generation)).is_some_and(|g| g.stage != Stage::Retired),
+                catalog
+                    .generation(generation)
+                    .is_some_and(|g| g.stage != Stage::Retired),
                 "a job's generation is not retired",
                 job.id,
             );
@@ -762,8 +798,9 @@ fn unfinished_videos_have_work(catalog: &Catalog, found: &mut Violations) {
                 }
             )
         };
-        let mut jobs =
-            (catalog.jobs_of_video(video.id)).filter(|job| !alone(job.kind) && !job.is_on_demand());
+        let mut jobs = catalog
+            .jobs_of_video(video.id)
+            .filter(|job| !alone(job.kind) && !job.is_on_demand());
         let busy = jobs.any(|job| matches!(job.state, State::Waiting | State::Running { .. }));
         let holds = match video.status {
             Status::Uploading | Status::Failed | Status::Kept => !busy,
@@ -772,7 +809,10 @@ fn unfinished_videos_have_work(catalog: &Catalog, found: &mut Violations) {
             Status::Rendering => {
                 let pending = video.building.and_then(|id| catalog.generation(id));
                 let pending = pending.is_some_and(|generation| {
-                    (generation.units.values()).any(|state| *state == UnitState::Pending)
+                    generation
+                        .units
+                        .values()
+                        .any(|state| *state == UnitState::Pending)
                 });
                 busy == pending
             }

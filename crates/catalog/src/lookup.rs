@@ -15,7 +15,9 @@ impl Catalog {
     /// Generations in one stage, for example those to publish or to sweep.
     pub fn generations_in(&self, stage: Stage) -> impl Iterator<Item = &Arc<Generation>> {
         let set = self.index.generations.by_stage.get(&stage);
-        (set.into_iter().flatten()).filter_map(|id| self.generations.get(id))
+        set.into_iter()
+            .flatten()
+            .filter_map(|id| self.generations.get(id))
     }
 
     /// An evenly spaced sample of at most `most` generations in one stage. It leaves out on-demand

@@ -140,7 +140,11 @@ impl Catalog {
             settings: self.settings.clone(),
             at: self.at,
         })
-        .chain((self.level.stores_own_level()).then_some(Record::FormatLevel(self.level)))
+        .chain(
+            self.level
+                .stores_own_level()
+                .then_some(Record::FormatLevel(self.level)),
+        )
         .chain(self.videos.values().map(|v| Record::Video((**v).clone())))
         .chain(self.uploads.values().map(|u| Record::Upload((**u).clone())))
         .chain(
@@ -155,7 +159,11 @@ impl Catalog {
         .chain(self.proxy_tables.records(self.level).map(Record::Proxy))
         .chain(self.bins.values().map(|b| Record::Bin(b.clone())))
         .chain(self.markers.values().map(|m| Record::Marker((**m).clone())))
-        .chain((self.comments.values()).map(|c| Record::Comment((**c).clone())))
+        .chain(
+            self.comments
+                .values()
+                .map(|c| Record::Comment((**c).clone())),
+        )
         .chain(self.signing_keys.iter().map(|k| Record::SigningKey(*k)))
         .chain(self.piece_requests.iter().map(|w| Record::PieceRequest(*w)))
         .chain(self.sessions.values().map(|s| Record::Session(s.clone())))
@@ -170,24 +178,31 @@ impl Catalog {
         .chain(self.cards.values().map(|c| Record::Card((**c).clone())))
         .chain(self.user_records().map(Record::Users))
         .chain(self.trash_records().map(Record::Trash))
-        .chain((self.audit_log.values()).map(|e| Record::AuditEntry((**e).clone())))
-        .chain((self.searches.values()).map(|s| Record::Search(s.clone())))
+        .chain(
+            self.audit_log
+                .values()
+                .map(|e| Record::AuditEntry((**e).clone())),
+        )
+        .chain(self.searches.values().map(|s| Record::Search(s.clone())))
         .chain(self.reviews.records().map(Record::Review))
         .chain(self.notify.records().map(Record::Notify))
         .chain(self.rules.values().map(|r| Record::Rule(r.clone())))
         .chain(self.in_place.records().map(Record::InPlace))
-        .chain((self.synced_audio.records()).map(Record::SyncedAudio))
+        .chain(self.synced_audio.records().map(Record::SyncedAudio))
         .chain(
-            (self.colour_transforms.iter())
+            self.colour_transforms
+                .iter()
                 .map(|(of, transform)| Record::ColourTransform(of.clone(), transform.clone())),
         )
         .chain(self.moved.values().map(|m| Record::Moved(m.clone())))
         .chain(self.item_records().map(Record::TrashedItem))
         .chain(self.pools.records().map(Record::Pool))
         .chain(self.offline.records().map(Record::Receipt))
-        .chain((self.stringouts()).map(|s| Record::Stringout(s.clone())))
+        .chain(self.stringouts().map(|s| Record::Stringout(s.clone())))
         .chain(
-            (self.sequence_defaults.clone().into_iter())
+            self.sequence_defaults
+                .clone()
+                .into_iter()
                 .map(|(project, defaults)| Record::SequenceDefaults(project, defaults)),
         )
         .chain(self.ca.record())

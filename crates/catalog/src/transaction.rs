@@ -151,7 +151,9 @@ impl Catalog {
     }
 
     pub(crate) fn staged_chunks(&self) -> impl Iterator<Item = (Timestamp, Chunk)> {
-        (self.staged.values()).map(|(at, chunk)| (*at, (**chunk).clone()))
+        self.staged
+            .values()
+            .map(|(at, chunk)| (*at, (**chunk).clone()))
     }
 
     /// Drops the chunks of transactions whose proposer has gone.

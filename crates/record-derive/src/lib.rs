@@ -120,8 +120,10 @@ fn enum_bodies(name: &Ident, data: &DataEnum) -> Result<Bodies> {
             .map(|at| format_ident!("field{at}"))
             .collect();
         let members = fields.iter().map(|field| &field.member);
-        let writes =
-            (fields.iter().zip(&bindings)).map(|(field, name)| field.write(&quote!(#name)));
+        let writes = fields
+            .iter()
+            .zip(&bindings)
+            .map(|(field, name)| field.write(&quote!(#name)));
         let reads = fields.iter().map(Field::read);
         let can_write = level.map(|level| quote!(record::require_level(#level)?;));
         let can_read = level.map(|level| quote!(if record::has_level(#level)));
@@ -194,7 +196,9 @@ impl Field {
 }
 
 fn parse_fields(fields: &Fields) -> Result<Vec<Field>> {
-    (fields.iter().zip(fields.members()))
+    fields
+        .iter()
+        .zip(fields.members())
         .map(|(field, member)| since(&field.attrs).map(|since| Field { member, since }))
         .collect()
 }
@@ -202,7 +206,9 @@ fn parse_fields(fields: &Fields) -> Result<Vec<Field>> {
 /// The format level in `#[since(N)]`.
 fn since(attributes: &[Attribute]) -> Result<Option<u8>> {
     let found = attributes.iter().find(|it| it.path().is_ident("since"));
-    (found.map(|it| it.parse_args::<LitInt>()?.base10_parse())).transpose()
+    found
+        .map(|it| it.parse_args::<LitInt>()?.base10_parse())
+        .transpose()
 }
 
 /// The type in `#[record(as = Type)]`.

@@ -30,7 +30,9 @@ pub(crate) fn place(mut words: Vec<Word>, runs: &[Run]) -> Vec<Word> {
     }
     let mut rest = &mut words[..];
     for (index, run) in runs.iter().enumerate() {
-        let pause = (runs.get(index + 1)).map(|next| run.wav_ms.end..next.wav_ms.start);
+        let pause = runs
+            .get(index + 1)
+            .map(|next| run.wav_ms.end..next.wav_ms.start);
         let count = pause.map_or(rest.len(), |pause| words_before(rest, &pause));
         let inside;
         (inside, rest) = rest.split_at_mut(count);

@@ -1,10 +1,6 @@
 //! A test catalogue that records its command log, with helpers for short ids and random commands.
 
-#![allow(
-    clippy::cast_possible_truncation,
-    clippy::too_many_lines,
-    reason = "test numbers are small, and each generator is one table of commands"
-)]
+#![allow(clippy::cast_possible_truncation, reason = "test numbers are small")]
 
 use catalog::command::{
     AssignJob, ChangeClip, CreateClip, FinishJob, LoseUnit, ReleaseJob, RenewLease,
@@ -169,7 +165,8 @@ pub fn node(id: u64) -> Node {
 
 /// A current status report for every node of `catalog`.
 pub fn fresh_reports(catalog: &Catalog, at: Timestamp) -> BTreeMap<NodeId, StatusReport> {
-    (catalog.nodes())
+    catalog
+        .nodes()
         .map(|node| (node.id, status_report(node.id, at)))
         .collect()
 }

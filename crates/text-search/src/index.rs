@@ -85,7 +85,8 @@ impl<K: Key> Index<K> {
 
     fn of(inner: tantivy::Index) -> Result<Self, Error> {
         inner.tokenizers().register(TOKENIZER, Words);
-        let reader = (inner.reader_builder())
+        let reader = inner
+            .reader_builder()
             .reload_policy(ReloadPolicy::Manual)
             .doc_store_cache_num_blocks(0)
             .try_into()?;

@@ -109,7 +109,10 @@ impl<K: Key> Snapshot<K> {
             }
             masks.push(found);
         }
-        let blank = (query.phrases.iter().enumerate())
+        let blank = query
+            .phrases
+            .iter()
+            .enumerate()
             .filter(|(_, words)| words.is_empty())
             .fold(0_u128, |mask, (term, _)| mask | (1 << term));
         let found = self

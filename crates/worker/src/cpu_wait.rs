@@ -60,7 +60,10 @@ impl Meter {
         let elapsed = std::mem::replace(&mut self.sampled_at, Instant::now()).elapsed();
         let used = self.take_used();
         let threads = fs::read_dir(format!("/proc/{}/task", self.process));
-        let runnable = (threads.into_iter().flatten().flatten())
+        let runnable = threads
+            .into_iter()
+            .flatten()
+            .flatten()
             .filter(|thread| stat_fields(&thread.path()).starts_with('R'))
             // A process that samples itself doesn't count the sampling thread.
             .skip(usize::from(self.process == std::process::id()));

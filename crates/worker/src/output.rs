@@ -265,7 +265,7 @@ impl TrackWriter {
 
     /// Lists the finished segments, so that they can be played before the track is done.
     pub(super) fn list(&mut self, kind: &TrackKind, codec: &str) -> Result<(), Failure> {
-        let is_due = (self.listed_at).is_none_or(|at| at.elapsed() >= LIST_EVERY);
+        let is_due = self.listed_at.is_none_or(|at| at.elapsed() >= LIST_EVERY);
         let Some(init) = self.init.as_ref().filter(|_| is_due) else {
             return Ok(());
         };

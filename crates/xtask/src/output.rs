@@ -58,10 +58,13 @@ pub(crate) fn check(tree: &Tree) -> Vec<Complaint> {
 fn writes(line: &str) -> bool {
     let code = line.split("//").next().unwrap_or_default();
     // Also finds the names in `use std::fs::{self, write}`.
-    let mut names = (code.split("fs::").skip(1)).flat_map(|rest| match rest.strip_prefix('{') {
-        Some(list) => list.split(',').map(str::trim).collect(),
-        None => vec![rest],
-    });
+    let mut names = code
+        .split("fs::")
+        .skip(1)
+        .flat_map(|rest| match rest.strip_prefix('{') {
+            Some(list) => list.split(',').map(str::trim).collect(),
+            None => vec![rest],
+        });
     names.any(|name| FUNCTIONS.iter().any(|function| name.starts_with(function)))
         || OTHERS.iter().any(|other| code.contains(other))
 }

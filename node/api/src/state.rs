@@ -133,7 +133,9 @@ impl LiveStats {
     /// A node's free disk space above its reserve; `None` if it is offline.
     pub(super) fn room_bytes(&self, node: NodeId) -> Option<u64> {
         let room_bytes = self.vitals.get(&node).and_then(StatusReport::room_bytes);
-        (self.reachable.contains(&node)).then(|| room_bytes.unwrap_or(u64::MAX))
+        self.reachable
+            .contains(&node)
+            .then(|| room_bytes.unwrap_or(u64::MAX))
     }
 }
 

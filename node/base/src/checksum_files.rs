@@ -156,7 +156,11 @@ impl ChecksumFiles {
             let relative = slash_path(path.strip_prefix(folder).ok()?)?;
             Some(newest.ignores(&composed(&relative)))
         };
-        is_asc && (path.ancestors().skip(1)).any(|folder| ignores(folder) == Some(true))
+        is_asc
+            && path
+                .ancestors()
+                .skip(1)
+                .any(|folder| ignores(folder) == Some(true))
     }
 }
 
@@ -225,7 +229,10 @@ fn read(path: &Path) -> Result<(Files, IgnorePatterns), String> {
         .and_then(|file| file.take(limit).read_to_end(&mut list))
         .map_err(|error| error.to_string())?;
     let list = mhl::parse_list(&list).map_err(|error| error.to_string())?;
-    let named = (list.files.into_iter()).map(|file| (composed(&file.path).into_owned(), file));
+    let named = list
+        .files
+        .into_iter()
+        .map(|file| (composed(&file.path).into_owned(), file));
     Ok((named.collect(), IgnorePatterns::new(&list.ignore)))
 }
 

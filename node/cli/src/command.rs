@@ -309,7 +309,8 @@ impl ReplacedCommand {
 
 /// Adds the [`SYNONYMS`] as hidden aliases at every level, except where the word is already taken.
 pub(crate) fn with_synonyms(parent: clap::Command) -> clap::Command {
-    let free: Vec<_> = (SYNONYMS.into_iter())
+    let free: Vec<_> = SYNONYMS
+        .into_iter()
         .filter(|(_, synonym)| parent.find_subcommand(synonym).is_none())
         .collect();
     parent.mut_subcommands(|mut command| {

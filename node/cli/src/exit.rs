@@ -134,7 +134,8 @@ impl From<clap::Error> for Error {
             // Clap answers a missing subcommand with the whole help text.
             return Self::new(Kind::Usage, "a command or argument is missing").hint(text);
         };
-        let mut paragraphs = (text.split("\n\n"))
+        let mut paragraphs = text
+            .split("\n\n")
             .map(|paragraph| paragraph.split_whitespace().collect::<Vec<_>>().join(" "));
         let error = Self::new(Kind::Usage, paragraphs.next().unwrap_or_default());
         paragraphs.fold(error, Self::hint)

@@ -60,7 +60,10 @@ pub(crate) fn with_groups(program: Command) -> Command {
     let mut text = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
     for (title, names) in GROUPS {
         _ = writeln!(text, "\n{header}{title}:{header:#}");
-        for command in (names.split(' ')).filter_map(|name| program.find_subcommand(name)) {
+        for command in names
+            .split(' ')
+            .filter_map(|name| program.find_subcommand(name))
+        {
             let name = command.get_name();
             let about = command.get_about().map(ToString::to_string);
             let about = about.unwrap_or_default();
@@ -103,9 +106,12 @@ pub(crate) fn report(
         error.exit();
     }
     program.build();
-    let command = (arguments.iter().skip(1)).fold(&program, |command, argument| {
-        command.find_subcommand(argument).unwrap_or(command)
-    });
+    let command = arguments
+        .iter()
+        .skip(1)
+        .fold(&program, |command, argument| {
+            command.find_subcommand(argument).unwrap_or(command)
+        });
     // Clap prints the help by itself only if no option is set, not even through the environment.
     if error.kind() == ErrorKind::MissingSubcommand && !is_json {
         let help = command.clone().render_help().to_string();
@@ -129,7 +135,10 @@ fn suggest_only_visible(error: &mut clap::Error, command: &Command) {
             continue;
         };
         let mut visible = Vec::new();
-        for found in (names.iter()).filter_map(|name| command.find_subcommand(name)) {
+        for found in names
+            .iter()
+            .filter_map(|name| command.find_subcommand(name))
+        {
             let name = found.get_name().to_owned();
             if !found.is_hide_set() && !visible.contains(&name) {
                 visible.push(name);

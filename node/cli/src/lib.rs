@@ -194,7 +194,8 @@ fn has_json_flag() -> bool {
 /// Builds the CLI definition. Commands that only work locally hide the connection options.
 pub fn definition<N: NodeCommands>() -> clap::Command {
     let all = Cli::<N>::command();
-    let connection: Vec<clap::Arg> = (all.get_arguments())
+    let connection: Vec<clap::Arg> = all
+        .get_arguments()
         .filter(|argument| ["to", "api_token"].contains(&argument.get_id().as_str()))
         .map(|argument| argument.clone().hide(true))
         .collect();

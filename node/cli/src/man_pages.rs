@@ -52,10 +52,12 @@ fn for_completion(mut program: Command) -> Command {
 }
 
 fn without_hidden(command: &Command) -> Command {
-    let options = (command.get_arguments())
+    let options = command
+        .get_arguments()
         .filter(|option| !option.is_hide_set())
         .map(|option| option.clone().global(false));
-    let commands = (command.get_subcommands())
+    let commands = command
+        .get_subcommands()
         .filter(|command| !command.is_hide_set())
         .map(without_hidden);
     // Clap needs static names. The process exits soon afterwards.

@@ -87,7 +87,9 @@ impl Service {
 
     fn next_step(&self) -> Option<Step> {
         let (node, has_key) = (self.identity.node(), self.identity.has_authority_key());
-        (self.client.catalog).read(|catalog| catalog.next_ca_step(node, has_key))
+        self.client
+            .catalog
+            .read(|catalog| catalog.next_ca_step(node, has_key))
     }
 
     async fn take(&self, step: Step) -> anyhow::Result<()> {
@@ -143,14 +145,19 @@ impl Service {
         let new = ca.clone();
         self.store(move |identity| identity.trust(&new)).await?;
         if stage == Stage::Trust {
-            let role = (self.client.catalog).read(|it| it.node(node).map(|node| node.role));
+            let role = self
+                .client
+                .catalog
+                .read(|it| it.node(node).map(|node| node.role));
             if role == Some(Role::Voter) && self.identity.key_pem_of(ca_pem).is_err() {
                 self.fetch_key(ca_pem.clone()).await?;
             }
             return Ok(());
         }
         if !self.identity.is_issued_by(ca) {
-            let own = (self.identity).certify_by(ca_pem, node, self.identity.public_key());
+            let own = self
+                .identity
+                .certify_by(ca_pem, node, self.identity.public_key());
             let certificate = match own {
                 Ok(certificate) => certificate,
                 Err(_) => self.request(ca_pem.clone(), false).await?,

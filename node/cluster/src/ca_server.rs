@@ -47,7 +47,10 @@ impl Server {
         };
         let (catalog, hash) = (&self.peers.catalog, BlobHash::of(key));
         // This replica may not know yet that the peer was demoted or removed.
-        (catalog.linearize().await).map_err(|error| error.to_string())?;
+        catalog
+            .linearize()
+            .await
+            .map_err(|error| error.to_string())?;
         if !catalog.read(|catalog| catalog.can_request_from_ca(node, &hash, needs_key)) {
             warn!(%node, wants_key = needs_key, "refused a request for the CA key or a certificate");
             return Err("it refuses, because this node is not a voter, or its key in tls/node.key is not the one that the cluster recorded".to_owned());
@@ -56,7 +59,9 @@ impl Server {
             info!(%node, "sent the cluster's CA key to a voter");
             return Ok(ca_key);
         }
-        (self.identity.certify_by(&ca_pem, node, key)).map_err(|error| error.to_string())
+        self.identity
+            .certify_by(&ca_pem, node, key)
+            .map_err(|error| error.to_string())
     }
 }
 

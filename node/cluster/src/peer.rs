@@ -75,7 +75,7 @@ impl Peers {
     fn check_membership(&self, node: NodeId) -> Result<NodeId, Refusal> {
         // A new replica of the catalogue is still empty, so an unknown node is admitted; only one
         // that is listed as removed is refused.
-        if node.is_pool_worker() && (self.catalog).read(|it| it.was_removed_from_pool(node)) {
+        if node.is_pool_worker() && self.catalog.read(|it| it.was_removed_from_pool(node)) {
             return Err(Refusal::RemovedFromPool);
         }
         let removed = self.catalog.read(|catalog| {

@@ -46,7 +46,9 @@ impl Client {
     /// # Errors
     /// The node can't be reached.
     pub async fn connect(&self, node: NodeId) -> Result<Connection, Error> {
-        let address = (self.catalog).read(|catalog| Some(catalog.node(node)?.address.clone()));
+        let address = self
+            .catalog
+            .read(|catalog| Some(catalog.node(node)?.address.clone()));
         let address = address.filter(|address| !address.is_empty());
         let address = address.ok_or(Error::NoAddress(node))?;
         let name = peer_name(node, self.cluster);

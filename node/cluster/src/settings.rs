@@ -278,7 +278,9 @@ mod tests {
         assert_eq!(apply(&catalog, Caller::Node, &file).await.unwrap(), [""; 0]);
         catalog.read(|catalog| {
             let rule = catalog.rule_called("dailies").unwrap();
-            let filter: Vec<String> = (rule.filter.iter())
+            let filter: Vec<String> = rule
+                .filter
+                .iter()
                 .map(|(name, value)| format!("{name}={value}"))
                 .collect();
             let expected = "bits=10 camera=ARRI* hdr=false rate=29.97 tags=Take 1,good";

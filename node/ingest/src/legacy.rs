@@ -42,7 +42,8 @@ pub(crate) fn encode_list(known: &ImportedFiles) -> io::Result<Vec<u8>> {
     let mut files: Vec<_> = present.collect();
     files.sort_by_key(|(_, file)| std::cmp::Reverse(file.stamp.modified_ns));
     let mut size_bytes = 0;
-    let entries: Vec<Entry> = (files.into_iter())
+    let entries: Vec<Entry> = files
+        .into_iter()
         .map(|(path, file)| Entry {
             path: path.to_string_lossy().into_owned(),
             size_bytes: file.stamp.size_bytes,

@@ -146,7 +146,9 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
             name: project.map_or("Library", |project| project.name.as_str()),
         }),
         bins: bins.map(|bin| bin.name.as_str()).collect(),
-        fields: (video.map(|video| &video.fields)).filter(|fields| !fields.is_empty()),
+        fields: video
+            .map(|video| &video.fields)
+            .filter(|fields| !fields.is_empty()),
         version,
         url: page.map(|page| match event.video {
             Some(video) => format!("{page}/videos/{video}"),
@@ -163,8 +165,9 @@ fn data<'a>(catalog: &'a Catalog, event: &'a Event, page: Option<&str>) -> Data<
             data.marker = Some(*marker);
             data.frame = catalog.marker(*marker).map(|marker| marker.frames.start);
             let first = video.and_then(|video| video.first_frame_number());
-            data.frame_number =
-                (first.zip(data.frame)).map(|(first, frame)| first.saturating_add_unsigned(frame));
+            data.frame_number = first
+                .zip(data.frame)
+                .map(|(first, frame)| first.saturating_add_unsigned(frame));
             data.text = Some(text.into());
             if let Some(stringout) = commented_stringout(catalog, event.project, *marker) {
                 data.set_stringout(stringout.id, &stringout.name, page);

@@ -106,7 +106,9 @@ impl LeaderTask for Purger {
         let (mut retired, mut replaced) = (BTreeSet::new(), BTreeSet::new());
         catalog.read(|state| {
             // The files of an on-demand render are served under the URLs of its parent.
-            for generation in (state.generations_in(Stage::Retired)).filter(|it| !it.is_on_demand())
+            for generation in state
+                .generations_in(Stage::Retired)
+                .filter(|it| !it.is_on_demand())
             {
                 let list = if is_replaced(state, generation) {
                     &mut replaced

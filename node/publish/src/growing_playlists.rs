@@ -170,7 +170,8 @@ pub(super) async fn read_missing(
     origin: &Origin,
 ) -> Result<(), Error> {
     units.retain(|unit| !manifests.contains_key(unit));
-    let reads: Vec<_> = (units.iter())
+    let reads: Vec<_> = units
+        .iter()
         .map(|&unit| read(generation, unit, origin))
         .collect();
     let found: Vec<Manifest> = stream::iter(reads)

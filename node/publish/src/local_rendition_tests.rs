@@ -124,14 +124,19 @@ impl Site {
     }
 
     fn has_files(&self, video: VideoId) -> bool {
-        (self.data.path().join(format!("renditions/hls/{video}"))).exists()
+        self.data
+            .path()
+            .join(format!("renditions/hls/{video}"))
+            .exists()
     }
 
     /// Adds a pending upload whose render has begun.
     async fn upload_offline(&self) -> (Item, GenerationId) {
         let (video, generation) = (video_id(9), GenerationId::derived(at_ms(0), 9, 0));
         let probe = fixture::probe();
-        let render = (self.catalog).read(|it| it.plan_offline(video, generation, &probe));
+        let render = self
+            .catalog
+            .read(|it| it.plan_offline(video, generation, &probe));
         let item = Item::File(File {
             upload: upload_id(9),
             video,
@@ -148,7 +153,10 @@ impl Site {
             render: Some(render.unwrap()),
             failure: None,
         });
-        let stored = (self.catalog.pending()).update(item.id(), |_| Some(item.clone()));
+        let stored = self
+            .catalog
+            .pending()
+            .update(item.id(), |_| Some(item.clone()));
         stored.await.unwrap();
         (item, generation)
     }

@@ -37,7 +37,8 @@ pub(super) async fn render_missing(catalog: &Handle, origin: &Origin) -> Result<
         let published = catalog.generations_in(Stage::Published);
         published.map(Arc::clone).collect()
     });
-    let checks: Vec<_> = (published.iter())
+    let checks: Vec<_> = published
+        .iter()
         .map(|generation| check_complete(origin, generation))
         .collect();
     let mut checks = stream::iter(checks).buffer_unordered(CHECKS_AT_ONCE);

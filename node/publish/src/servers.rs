@@ -302,7 +302,9 @@ async fn passes_the_check(kind: ServerKind, expect: &[(&str, Outcome)]) {
     let server = Server::start(kind).await;
     let page = "https://page.example";
     let report = check::run(&server.section(), Path::new("/"), &environment, page).await;
-    let odd: Vec<_> = (report.steps.iter())
+    let odd: Vec<_> = report
+        .steps
+        .iter()
         .filter(|step| step.outcome != Outcome::Ok)
         .map(|step| (step.name, step.outcome))
         .collect();

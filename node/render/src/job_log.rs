@@ -130,7 +130,10 @@ impl Logs {
             return self.lines(query.job);
         };
         let kept = self.kept.lock().expect("no holder panics");
-        let found = (kept.received.iter()).find(|(key, _)| *key == (query.job, worker));
+        let found = kept
+            .received
+            .iter()
+            .find(|(key, _)| *key == (query.job, worker));
         found.map_or_else(Vec::new, |(_, lines)| lines.clone())
     }
 }
@@ -187,7 +190,8 @@ impl Reader {
             let receivers = catalog.result_receivers(node);
             receivers.iter().map(|receiver| receiver.id).collect()
         });
-        let fetches: Vec<_> = (receivers.into_iter())
+        let fetches: Vec<_> = receivers
+            .into_iter()
             .map(|receiver| self.fetch(receiver, query))
             .collect();
         let (mut latest, mut failure) = (Vec::new(), None);

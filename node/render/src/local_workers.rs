@@ -147,7 +147,7 @@ impl LocalWorkers {
             gpu: None,
         };
         let stop = CancellationToken::new();
-        let run = (self.launcher).run_with(
+        let run = self.launcher.run_with(
             &request,
             input.parts.map(process::Supplier::Parts),
             clocks,

@@ -50,7 +50,9 @@ impl Engine {
         let has_backend = |name: &str| {
             let file = format!("libggml-{name}.so");
             let in_build = Path::new(&format!("src/ggml-{name}")).join(&file);
-            (folders.iter()).any(|it| it.join(&file).exists() || it.join(&in_build).exists())
+            folders
+                .iter()
+                .any(|it| it.join(&file).exists() || it.join(&in_build).exists())
         };
         let has_device = |prefix: &str| devices.iter().any(|name| name.starts_with(prefix));
         let mut gpus = Vec::new();

@@ -269,7 +269,9 @@ async fn parts_are_brought() {
     ] {
         let request = request(fixture.dir.path(), what);
         let parts = Some(Supplier::Parts(&FakeParts));
-        let run = (fixture.launcher).run_with(&request, parts, LONG, |_| {}, |_| {}, &stop);
+        let run = fixture
+            .launcher
+            .run_with(&request, parts, LONG, |_| {}, |_| {}, &stop);
         assert_eq!(run.await, end, "{what}");
     }
 }
@@ -313,7 +315,9 @@ async fn frames_are_supplied() {
     ] {
         let request = request(fixture.dir.path(), what);
         let frames = Some(Supplier::Frames(&FakeFrames));
-        let run = (fixture.launcher).run_with(&request, frames, LONG, |_| {}, |_| {}, &stop);
+        let run = fixture
+            .launcher
+            .run_with(&request, frames, LONG, |_| {}, |_| {}, &stop);
         assert_eq!(run.await, end, "{what}");
     }
 }
@@ -909,7 +913,12 @@ async fn renders_make_way() {
     let piece = site.assign(|kind| is_unit(kind, Unit::Piece(0))).await;
     let moves_beyond = |done: u64| {
         let running = site.media.progress();
-        move || (running.borrow().get(&piece)).is_some_and(|progress| progress.done > done)
+        move || {
+            running
+                .borrow()
+                .get(&piece)
+                .is_some_and(|progress| progress.done > done)
+        }
     };
     until("it moves", moves_beyond(0)).await;
     let pid = site.dir.path().join(format!("data/scratch/{piece}-1/pid"));
@@ -1048,7 +1057,6 @@ fn engine(dir: &Path, what: &str) -> ExitCode {
     ExitCode::from(u8::from(what == "fails"))
 }
 
-#[expect(clippy::too_many_lines, reason = "one list of plays")]
 fn worker(flag: Option<&str>) -> ExitCode {
     if flag == Some(PREPARE_FLAG) {
         // Write the plug-in registry; no sandbox is needed, because no media is read.
@@ -1382,7 +1390,6 @@ fn access(request: &Request) -> Vec<&'static str> {
 }
 
 /// Tries the operations that the sandbox must allow and those it must deny. Returns all violations.
-#[expect(clippy::too_many_lines, reason = "one list of attempts")]
 fn violations(request: &Request) -> Vec<String> {
     let input = Path::new(&request.input);
     let output = Path::new(&request.output);

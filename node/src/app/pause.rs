@@ -95,7 +95,9 @@ impl Folders {
         } else {
             self.own()
         };
-        let mut locks = (folders.iter()).filter_map(|it| open_lock(it, OFlags::empty()).ok());
+        let mut locks = folders
+            .iter()
+            .filter_map(|it| open_lock(it, OFlags::empty()).ok());
         locks.any(|lock| matches!(lock.try_lock(), Err(TryLockError::WouldBlock)))
     }
 
@@ -103,7 +105,8 @@ impl Folders {
     fn own(&self) -> Vec<PathBuf> {
         match self {
             Self::Chosen(folder) => vec![folder.clone()],
-            Self::OfUser(user) => (local_socket::folders(*user).into_iter())
+            Self::OfUser(user) => local_socket::folders(*user)
+                .into_iter()
                 .filter(|folder| is_controlled_by(folder, *user))
                 .collect(),
         }
@@ -156,7 +159,7 @@ pub(super) struct Switch {
 impl Switch {
     /// Sets `hold` at once if the machine is already paused.
     pub(super) fn new(folders: Folders, hold: watch::Sender<Option<Hold>>) -> Self {
-        let lock = (folders.create_own())
+        let lock = folders.create_own()
             .and_then(|folder| open_lock(&folder, OFlags::CREATE))
             .inspect_err(|error| {
                 warn!(%error, "cannot create a lock file; `reelmesh pause` will not wait for this process");

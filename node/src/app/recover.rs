@@ -116,7 +116,8 @@ impl Remaining {
         let uploads = uploads.filter_map(|upload| catalog.video(upload.video));
         let waiting = coordinator::offline::stored_filenames(&data_dir);
         let waiting = waiting.context("cannot read the uploads that are waiting to sync")?;
-        let elsewhere = (catalog.permanent_members())
+        let elsewhere = catalog
+            .permanent_members()
             .filter(|other| other.role != Role::Worker && other.site != node.site);
         Ok(Self {
             waiting_to_sync: Named::of(waiting.into_iter()),
@@ -147,8 +148,9 @@ async fn answering(
     members: &BTreeSet<(&NodeId, &String)>,
     identity: &Identity,
 ) -> anyhow::Result<Option<String>> {
-    let others =
-        (members.iter()).filter(|(id, address)| **id != identity.node() && !address.is_empty());
+    let others = members
+        .iter()
+        .filter(|(id, address)| **id != identity.node() && !address.is_empty());
     let requests = others.map(|(id, address)| answers(**id, address, identity));
     let answers = join_all(requests).await;
     let answers: Vec<Option<String>> = answers.into_iter().collect::<anyhow::Result<_>>()?;

@@ -176,7 +176,8 @@ impl Options {
         let mut builder = DirBuilder::new();
         match builder.mode(0o700).recursive(is_local).create(&folder) {
             Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
-            created => (created.and_then(|()| durable::sync(&folder.join(".."))))
+            created => created
+                .and_then(|()| durable::sync(&folder.join("..")))
                 .map_err(Error::io("cannot create", &folder))?,
         }
         check_outside_origin(&folder)?;
@@ -189,8 +190,9 @@ impl Options {
             at: (self.clock)(),
             files: backup.catalog.videos_after(None).count() as u64,
         };
-        let previous =
-            (all.last()).and_then(|last| fs::metadata(folder.join(last.name(name))).ok());
+        let previous = all
+            .last()
+            .and_then(|last| fs::metadata(folder.join(last.name(name))).ok());
         let estimate_bytes = previous.map_or(stored.files * BYTES_PER_FILE, |found| found.len());
 
         let temporary = folder.join(format!(".catalogue_{}_{name}.part", self.cluster));

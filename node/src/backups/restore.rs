@@ -67,7 +67,9 @@ pub(crate) struct ItemCounts {
 
 impl ItemCounts {
     pub(crate) fn of(catalog: &Catalog) -> Self {
-        let all = (catalog.videos_after(None)).filter(|video| video.pack().is_none());
+        let all = catalog
+            .videos_after(None)
+            .filter(|video| video.pack().is_none());
         let (videos, kept): (Vec<_>, Vec<_>) = all.partition(|video| video.is_media());
         Self {
             videos: videos.len(),
@@ -253,7 +255,8 @@ async fn requeue_missing_renders(
         let published = catalog.generations_in(Stage::Published);
         published.map(Arc::clone).collect()
     });
-    let requests: Vec<_> = (published.iter())
+    let requests: Vec<_> = published
+        .iter()
         .map(|generation| is_gone(&origin, generation))
         .collect();
     let requests = stream::iter(requests).buffer_unordered(CONCURRENT_REQUESTS);
@@ -276,7 +279,7 @@ async fn is_gone(
     generation: &Generation,
 ) -> Result<Option<GenerationId>, origin::Error> {
     let key = last_written(generation);
-    Ok((origin.size(&key).await?.is_none()).then_some(generation.id))
+    Ok(origin.size(&key).await?.is_none().then_some(generation.id))
 }
 
 fn count(catalog: &raft::Handle, data_dir: &Path, cluster: ClusterId) -> anyhow::Result<Restored> {

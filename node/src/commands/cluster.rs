@@ -220,7 +220,8 @@ pub(crate) async fn apply(shared: &Shared, args: ApplyArgs) -> Result<(), Error>
         }
         tokio::time::sleep(POLL_EVERY).await;
     };
-    let (workers, missing): (Vec<&Machine>, Vec<&Machine>) = (desired.iter())
+    let (workers, missing): (Vec<&Machine>, Vec<&Machine>) = desired
+        .iter()
         .filter(|machine| !seen.contains_key(&machine.name))
         .partition(|machine| machine.role == "worker");
     for Machine { name, .. } in workers {

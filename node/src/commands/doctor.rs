@@ -190,7 +190,10 @@ async fn cluster(client: &Client, running: Option<Readiness>) -> Vec<Step> {
         return vec![step("node", Outcome::Skipped, seen, None)];
     };
     let mut steps: Vec<Step> = Vec::new();
-    let is_rejected = (readiness.reasons.iter()).any(|reason| findings::is_rejection(reason));
+    let is_rejected = readiness
+        .reasons
+        .iter()
+        .any(|reason| findings::is_rejection(reason));
     for reason in readiness.reasons {
         steps.push(step("node", Outcome::Failed, reason, None));
     }

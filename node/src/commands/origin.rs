@@ -74,7 +74,10 @@ async fn check(shared: &Shared, args: &CheckArgs) -> Result<(), Error> {
         app::check_origin(&config, &node.data_dir, &node_cli::environment, &args.page).await;
     // The default data folder depends on the current folder, so it may not be the node's.
     if node.data_dir == node_base::config::Node::default().data_dir
-        && let Some(step) = (report.steps.iter_mut()).find(|step| step.name == "data_folder")
+        && let Some(step) = report
+            .steps
+            .iter_mut()
+            .find(|step| step.name == "data_folder")
     {
         step.outcome = Outcome::Warning;
         step.remedy =

@@ -40,7 +40,8 @@ fn id(text: &str) -> Result<String, &'static str> {
 
 pub(crate) fn pause(shared: &Shared, args: &PauseArgs) -> Result<ExitCode, Error> {
     let folders = Folders::of_this_user();
-    (folders.pause(&args.id))
+    folders
+        .pause(&args.id)
         .map_err(|error| Error::new(Kind::Failed, format!("cannot pause rendering: {error}")))?;
     let began = Instant::now();
     while folders.is_rendering() {
@@ -57,7 +58,8 @@ pub(crate) fn pause(shared: &Shared, args: &PauseArgs) -> Result<ExitCode, Error
 
 pub(crate) fn resume(shared: &Shared, args: &ResumeArgs) -> Result<ExitCode, Error> {
     let folders = Folders::of_this_user();
-    (folders.resume((!args.all).then_some(args.id.as_str())))
+    folders
+        .resume((!args.all).then_some(args.id.as_str()))
         .map_err(|error| Error::new(Kind::Failed, format!("cannot resume rendering: {error}")))?;
     print_state(shared, &folders);
     Ok(ExitCode::SUCCESS)

@@ -64,7 +64,10 @@ pub(super) fn page(program: &Command) -> String {
     blocks.push(ENVIRONMENT_AND_EXIT_CODES.to_owned());
     for (title, names) in GROUPS {
         blocks.push(format!("## {title}"));
-        for command in (names.split(' ')).filter_map(|name| program.find_subcommand(name)) {
+        for command in names
+            .split(' ')
+            .filter_map(|name| program.find_subcommand(name))
+        {
             describe(command, "###", &mut blocks);
         }
     }
@@ -94,7 +97,8 @@ fn describe(command: &Command, heading: &str, blocks: &mut Vec<String>) {
     let forms: Vec<&str> = forms.map(str::trim).collect();
     blocks.push(format!("```text\n{}\n```", forms.join("\n")));
     blocks.extend(table("Argument", command.get_positionals()));
-    let options = (command.get_arguments())
+    let options = command
+        .get_arguments()
         .filter(|arg| !arg.is_positional() && !arg.is_global_set() && arg.get_id() != "help");
     blocks.extend(table("Option", options));
     blocks.push(format!("```sh\n{}\n```", examples(command).join("\n")));
@@ -116,7 +120,9 @@ fn row(arg: &Arg) -> String {
     let mut parts: Vec<String> = Vec::new();
     parts.extend(help.map(|help| sentence(&help.to_string())));
     if arg.get_action().takes_values() {
-        let values: Vec<String> = (arg.get_possible_values().iter())
+        let values: Vec<String> = arg
+            .get_possible_values()
+            .iter()
             .filter(|value| !value.is_hide_set())
             .map(|value| match value.get_help() {
                 Some(help) => format!("`{}` ({help})", value.get_name()),

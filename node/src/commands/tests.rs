@@ -57,7 +57,8 @@ fn every_visible_command_has_examples_that_parse() {
 #[test]
 fn every_visible_command_is_in_exactly_one_group() {
     let program = program();
-    let mut grouped: Vec<&str> = (GROUPS.iter())
+    let mut grouped: Vec<&str> = GROUPS
+        .iter()
         .flat_map(|(_, names)| names.split(' '))
         .collect();
     let mut visible: Vec<&str> = reference::visible(&program)

@@ -131,7 +131,9 @@ pub(crate) fn run(args: Args) -> Result<ExitCode, Error> {
     if args.no_gpu || !pool_worker::allows_gpus() {
         config.render.hardware = config::Hardware::Never;
     }
-    (config.check()).map_err(|error| Error::new(Kind::Usage, error.to_string()))?;
+    config
+        .check()
+        .map_err(|error| Error::new(Kind::Usage, error.to_string()))?;
     let mut token = token(&args)?.0;
     let given = args.address.into_iter();
     token.addresses.extend(given.filter(|it| !it.is_empty()));

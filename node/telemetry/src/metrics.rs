@@ -190,7 +190,6 @@ pub fn install() -> Result<PrometheusHandle, BuildError> {
     Ok(handle)
 }
 
-#[expect(clippy::too_many_lines, reason = "a single list of all metrics")]
 fn describe() {
     describe_gauge!(
         ALERT,
@@ -564,7 +563,10 @@ pub fn alerts(before: &[Condition], now: &[Condition]) {
         gauge!(ALERT, "name" => it.name.clone(), "subject" => it.subject.clone()).set(float(value));
     };
     for old in before {
-        if !(now.iter()).any(|it| it.name == old.name && it.subject == old.subject) {
+        if !now
+            .iter()
+            .any(|it| it.name == old.name && it.subject == old.subject)
+        {
             set(old, 0);
         }
     }

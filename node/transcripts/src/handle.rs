@@ -98,7 +98,8 @@ impl Handle {
     ) -> BoxFuture<'_, Result<Arc<Text>, Error>> {
         Box::pin(async move {
             // Most requests are for HLS segments, and shouldn't copy the corrections.
-            let current = (self.catalog())
+            let current = self
+                .catalog()
                 .read(|catalog| Some(fingerprint(catalog, &catalog.transcript(video, id)?)));
             if let Some(text) = current.and_then(|it| self.texts.get(&(video, id, it))) {
                 return Ok(text);

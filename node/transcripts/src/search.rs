@@ -61,7 +61,10 @@ pub(crate) struct Published {
 
 impl Published {
     pub(crate) fn snapshot(&self) -> Option<Arc<Snapshot<Key>>> {
-        (self.snapshot.lock().unwrap_or_else(PoisonError::into_inner)).clone()
+        self.snapshot
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .clone()
     }
 
     pub(crate) fn set(&self, snapshot: Option<Arc<Snapshot<Key>>>) {

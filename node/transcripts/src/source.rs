@@ -66,7 +66,9 @@ impl Sources {
         size_bytes: u64,
         language: Option<String>,
     ) -> Result<Vec<Cue>, Error> {
-        let filename = (self.catalog).read(|it| Some(it.video(file)?.filename.clone()));
+        let filename = self
+            .catalog
+            .read(|it| Some(it.video(file)?.filename.clone()));
         let filename = filename.ok_or(Error::NotFound)?;
         if size_bytes > SUBTITLE_FILE_MAX_BYTES {
             return Err(Error::TooLarge { filename });

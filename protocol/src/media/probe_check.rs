@@ -77,8 +77,16 @@ pub fn check(probe: &Probe) -> Result<(), String> {
         (
             probe.web.entries.len() <= ENTRIES_MAX
                 && probe.web.entries.is_sorted_by(|a, b| a < b)
-                && (probe.web.entries.last()).is_none_or(|last| u64::from(*last) < video.frames)
-                && (probe.web.refused.as_ref()).is_none_or(|text| text.len() <= 200),
+                && probe
+                    .web
+                    .entries
+                    .last()
+                    .is_none_or(|last| u64::from(*last) < video.frames)
+                && probe
+                    .web
+                    .refused
+                    .as_ref()
+                    .is_none_or(|text| text.len() <= 200),
             "keyframe index",
         ),
         (has_small_index, "seek index"),
@@ -86,7 +94,11 @@ pub fn check(probe: &Probe) -> Result<(), String> {
         (probe.audio.len() <= TRACKS_MAX, "number of audio tracks"),
         (probe.audio.iter().all(is_audio_track), "audio track"),
         (
-            (probe.found.audio_choice.as_ref()).is_none_or(|it| it.check(probe).is_ok()),
+            probe
+                .found
+                .audio_choice
+                .as_ref()
+                .is_none_or(|it| it.check(probe).is_ok()),
             "audio choice",
         ),
         (

@@ -54,7 +54,8 @@ pub fn folded(name: &str) -> String {
     if name.is_ascii() {
         return name.to_ascii_lowercase();
     }
-    (name.to_lowercase().chars())
+    name.to_lowercase()
+        .chars()
         // Drop the variation selectors that choose between a character's text and emoji forms.
         .filter(|c| !matches!(c, '\u{fe0e}' | '\u{fe0f}'))
         // The lower case of Σ depends on whether it ends a word, which can differ between a name

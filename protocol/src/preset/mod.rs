@@ -124,7 +124,10 @@ impl Preset {
     /// each stored one.
     pub fn encodes_repeats(&self, video: &VideoTrack) -> bool {
         let has_held_frames = video.held_frames > 0;
-        let counts_frames = (self.overlays.as_ref()).is_some_and(|it| it.text.counts_frames());
+        let counts_frames = self
+            .overlays
+            .as_ref()
+            .is_some_and(|it| it.text.counts_frames());
         if self.codec.is_review() || counts_frames || self.subtitles().is_some() {
             has_held_frames || video.variable_frame_rate
         } else {
@@ -139,7 +142,7 @@ impl Preset {
 
     /// The number of frames before the first frame of the video: 1 with a slate, otherwise 0.
     pub fn slate_frames(&self) -> u64 {
-        u64::from((self.overlays.as_ref()).is_some_and(|it| it.slate.is_some()))
+        u64::from(self.overlays.as_ref().is_some_and(|it| it.slate.is_some()))
     }
 
     /// The timecode of a proxy's first frame. With a slate it is one frame before the original's, so

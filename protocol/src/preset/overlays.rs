@@ -297,10 +297,17 @@ impl Overlays {
             self.mask.map(|mask| mask.opacity_percent),
             self.logo.map(|logo| logo.opacity_percent),
         ];
-        if (opacities.iter().flatten()).any(|percent| !(1..=100).contains(percent)) {
+        if opacities
+            .iter()
+            .flatten()
+            .any(|percent| !(1..=100).contains(percent))
+        {
             return Err(Error::Opacity);
         }
-        let language = (self.subtitles.as_ref()).and_then(|it| it.language.as_deref());
+        let language = self
+            .subtitles
+            .as_ref()
+            .and_then(|it| it.language.as_deref());
         if language.is_some_and(|tag| !is_language_tag(tag)) {
             return Err(Error::Language);
         }

@@ -44,13 +44,17 @@ impl Lut {
     /// Joins all parts of a LUT; `None` if some are missing, or do not belong together.
     pub fn joined(parts: &BTreeMap<u16, LutPart>) -> Option<Self> {
         let first = parts.get(&0)?;
-        let bytes: Vec<u8> = (parts.values())
+        let bytes: Vec<u8> = parts
+            .values()
             .flat_map(|part| part.table.iter().copied())
             .collect();
         let lut = Self {
             name: first.name.clone(),
             size: first.size,
-            table: (bytes.as_chunks().0.iter())
+            table: bytes
+                .as_chunks()
+                .0
+                .iter()
                 .map(|pair| u16::from_be_bytes(*pair))
                 .collect(),
         };
@@ -116,9 +120,8 @@ mod tests {
                 let bytes = crate::codec::encode(part).expect("small");
                 assert!(bytes.len() < 60 << 10, "it fits into a command");
             }
-            let mut parts: BTreeMap<_, _> = (parts.into_iter())
-                .map(|part| (part.number, part))
-                .collect();
+            let mut parts: BTreeMap<_, _> =
+                parts.into_iter().map(|part| (part.number, part)).collect();
             assert_eq!(Lut::joined(&parts).as_ref(), Some(&lut));
             parts.pop_last();
             assert_eq!(Lut::joined(&parts), None);

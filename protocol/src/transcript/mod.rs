@@ -53,7 +53,9 @@ impl FromStr for TranscriptId {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let id = match text.strip_prefix("track-") {
-            Some(number) => (number.parse::<u16>().ok())
+            Some(number) => number
+                .parse::<u16>()
+                .ok()
                 .and_then(|number| number.checked_sub(1))
                 .map(Self::Track),
             None if text == "speech" => Some(Self::Speech),

@@ -25,7 +25,8 @@ pub fn is_stored_only(name: &str) -> bool {
 }
 
 fn has_extension(name: &str, extension: &str) -> bool {
-    (name.rsplit_once('.')).is_some_and(|(_, own)| own.eq_ignore_ascii_case(extension))
+    name.rsplit_once('.')
+        .is_some_and(|(_, own)| own.eq_ignore_ascii_case(extension))
 }
 
 /// Whether `text` has the form of a BCP 47 tag, such as `en` or `pt-BR`.

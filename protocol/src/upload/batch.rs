@@ -69,7 +69,9 @@ pub fn is_valid(files: &[File]) -> bool {
     (1..=FILES_MAX).contains(&files.len())
         && sizes().all(|size| (1..=FILE_BYTES_MAX).contains(&size))
         && sizes().map(u64::from).sum::<u64>() <= BYTES_MAX
-        && (files.iter()).all(|file| file.location.card == files[0].location.card)
+        && files
+            .iter()
+            .all(|file| file.location.card == files[0].location.card)
 }
 
 #[cfg(test)]

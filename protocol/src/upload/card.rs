@@ -337,8 +337,10 @@ pub fn sort(files: &[File<'_>]) -> GroupedFiles {
         before = Some((index, of));
     }
     // A sidecar can be named after the recording without the part number.
-    let mut by_stem: BTreeMap<String, Vec<usize>> =
-        (by_key.into_iter().map(|((_, name), of)| (name, vec![of]))).collect();
+    let mut by_stem: BTreeMap<String, Vec<usize>> = by_key
+        .into_iter()
+        .map(|((_, name), of)| (name, vec![of]))
+        .collect();
     for (of, recording) in sorted.recordings.iter().enumerate() {
         for &part in &recording.parts {
             let all = by_stem.entry(stem(files[part].path)).or_default();
@@ -496,7 +498,9 @@ mod tests {
             let names = all.iter().map(|&index| split(files[index].path).1);
             names.collect::<Vec<_>>().join(",")
         };
-        let found: Vec<String> = (sorted.recordings.iter())
+        let found: Vec<String> = sorted
+            .recordings
+            .iter()
             .map(|recording| {
                 let (parts, sidecars) = (names(&recording.parts), names(&recording.sidecars));
                 if sidecars.is_empty() {

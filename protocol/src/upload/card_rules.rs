@@ -176,9 +176,12 @@ fn is_named_like_photo(name: &str) -> bool {
     // DCF, as in IMG_0001 and DSC00001.
     let is_dcf = stem.len() == 8
         && !stem.starts_with(|c: char| c.is_ascii_digit())
-        && (stem.bytes()).all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_'));
+        && stem
+            .bytes()
+            .all(|byte| matches!(byte, b'A'..=b'Z' | b'0'..=b'9' | b'_'));
     let has_date_and_time = split_number(stem).1.len() == 6
-        && (stem.split(|c: char| !c.is_ascii_digit()))
+        && stem
+            .split(|c: char| !c.is_ascii_digit())
             .any(|digits| digits.len() == 8 && digits.starts_with("20"));
     is_dcf || has_date_and_time || stem.to_ascii_lowercase().starts_with("screenshot")
 }

@@ -195,7 +195,9 @@ impl TryFrom<Append> for AppendEntriesRequest<TypeConfig> {
         Ok(Self {
             vote: append.vote.into(),
             prev_log_id: append.prev.map(Into::into),
-            entries: (append.entries.into_iter())
+            entries: append
+                .entries
+                .into_iter()
                 .map(Entry::into_raft)
                 .collect::<Result<_, _>>()?,
             leader_commit: append.commit.map(Into::into),

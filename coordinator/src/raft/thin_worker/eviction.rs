@@ -115,7 +115,9 @@ impl Handle {
     /// each process has its own keys.
     fn instance(&self) -> Option<Instance> {
         let remote = self.remote().filter(|_| !self.node().is_pool_worker())?;
-        (self.level().identifies_worker_processes()).then_some(remote.instance)
+        self.level()
+            .identifies_worker_processes()
+            .then_some(remote.instance)
     }
 
     async fn propose_node(&self, mut node: Node) -> Result<(), Error> {

@@ -206,7 +206,9 @@ impl Remote {
         }
         let needed: BTreeSet<BlobHash> = news.records.iter().copied().collect();
         records.retain(|hash, _| needed.contains(hash));
-        let all: Option<Vec<Record>> = (news.records.iter())
+        let all: Option<Vec<Record>> = news
+            .records
+            .iter()
             .map(|hash| records.get(hash).cloned())
             .collect();
         let Some(all) = all else {

@@ -44,8 +44,14 @@ impl Churn {
     /// Stops a worker without telling the cluster. A busy one is preferred.
     async fn stop_worker(&mut self) -> Option<NodeId> {
         let leader = leader_of(&self.farm.cluster).await.handle;
-        let all: Vec<NodeId> =
-            (self.farm.workers.lock().expect("no panic").keys().copied()).collect();
+        let all: Vec<NodeId> = self
+            .farm
+            .workers
+            .lock()
+            .expect("no panic")
+            .keys()
+            .copied()
+            .collect();
         let mut busy = all.clone();
         busy.retain(|id| leader.read(|catalog| catalog.jobs_running_on(*id).next().is_some()));
         let among = [busy, all].into_iter().find(|ids| !ids.is_empty())?;
@@ -107,8 +113,9 @@ async fn check_restart(farm: Arc<Farm>, id: NodeId, elected_at: Arc<Mutex<Instan
     let killed_at = Instant::now();
     // A job backs off from its third loss on.
     let restarts_at_once = |job: &Arc<Job>| job.kind.work() == Work::Piece && job.lost_attempts < 2;
-    let mut jobs: Vec<Arc<Job>> =
-        (farm.read(|catalog| catalog.jobs_running_on(id).cloned().collect())).await;
+    let mut jobs: Vec<Arc<Job>> = farm
+        .read(|catalog| catalog.jobs_running_on(id).cloned().collect())
+        .await;
     jobs.retain(restarts_at_once);
     let has_recovered = |catalog: &Catalog| {
         catalog.node(id).is_none()
@@ -120,7 +127,9 @@ async fn check_restart(farm: Arc<Farm>, id: NodeId, elected_at: Arc<Mutex<Instan
             })
     };
     let waits_for_slots = |catalog: &Catalog| {
-        let mut workers = (catalog.pool_workers()).filter_map(|it| catalog.node(it.node));
+        let mut workers = catalog
+            .pool_workers()
+            .filter_map(|it| catalog.node(it.node));
         catalog.node(id).is_none()
             && workers.all(|it| catalog.jobs_running_on(it.id).count() >= it.slots.into())
     };

@@ -117,7 +117,8 @@ impl Timeline {
     /// A table with one row per stage, in milliseconds since `start`.
     pub fn table(&self, start: Instant) -> String {
         let stages = self.0.lock().expect("no panic");
-        let mut rows: Vec<_> = (stages.iter())
+        let mut rows: Vec<_> = stages
+            .iter()
             .filter_map(|(stage, steps)| {
                 let first = steps.iter().map(|step| step.0).min()?;
                 let last = steps.iter().map(|step| step.1).max()?;

@@ -168,7 +168,10 @@ impl Farm {
         self.workers.lock().expect("no panic").insert(id, token);
         let machine = Arc::new(Machine::new(costs::WORKER_BYTES_PER_S));
         let report = async {
-            while !(contact.handle).read(|catalog| catalog.was_removed_from_pool(id)) {
+            while !contact
+                .handle
+                .read(|catalog| catalog.was_removed_from_pool(id))
+            {
                 self.cluster
                     .send_report(&machine.report(id, self.cluster.now()));
                 sleep(REPORT_EVERY).await;

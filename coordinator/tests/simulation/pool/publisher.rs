@@ -29,7 +29,9 @@ pub async fn run(farm: Arc<Farm>, Contact { handle, stop }: Contact) {
             }
         }
         let whole: Vec<(GenerationId, usize)> = handle.read(|catalog| {
-            let whole = (catalog.generations_in(Stage::Building)).filter(|it| it.is_whole());
+            let whole = catalog
+                .generations_in(Stage::Building)
+                .filter(|it| it.is_whole());
             whole.map(|it| (it.id, it.units.len())).collect()
         });
         for (generation, units) in whole {

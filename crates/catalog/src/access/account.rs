@@ -141,7 +141,7 @@ impl Catalog {
         // token's name can be reused.
         let id = format!("{} {}", token.created_at.as_millis(), token.name);
         let author = AuthorId::Token(BlobHash::of(id.as_bytes()));
-        (self.level.has_token_authors()).then_some(author)
+        self.level.has_token_authors().then_some(author)
     }
 
     /// The unfinished uploads that are charged to an account.

@@ -241,6 +241,7 @@ impl Catalog {
     }
 
     pub fn api_tokens(&self) -> impl Iterator<Item = &Account> {
-        (self.accounts()).filter(|account| matches!(account.kind, AccountKind::ApiToken { .. }))
+        self.accounts()
+            .filter(|account| matches!(account.kind, AccountKind::ApiToken { .. }))
     }
 }

@@ -192,7 +192,7 @@ impl Catalog {
                     .map_or(0, |(newest, _)| *newest);
                 let kept = self
                     .audit_log
-                    .split_off(&(last.saturating_add(1)).min(newest));
+                    .split_off(&last.saturating_add(1).min(newest));
                 if std::mem::replace(&mut *self.audit_log, kept).is_empty() {
                     return Ok(Reply::Already);
                 }

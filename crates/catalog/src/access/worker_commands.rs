@@ -58,7 +58,8 @@ impl Catalog {
                 Some(node) => node == worker,
                 // Refuse only if the job is running on another node. If it isn't running at all,
                 // this replica may not have applied the assignment yet.
-                None => (self.job(release.job))
+                None => self
+                    .job(release.job)
                     .is_none_or(|job| job.attempt_nodes().all(|node| node == worker)),
             },
             Command::PublishUnit(publish) => {
@@ -69,9 +70,9 @@ impl Catalog {
                 DeliveryCommand::RequestUnit(_) | DeliveryCommand::RequestSegment(_),
             ) => true,
             // A worker with a replica serves viewers, and can find a cached segment missing.
-            Command::Delivery(DeliveryCommand::LoseGeneration { generation }) => {
-                (self.generation(*generation)).is_some_and(|found| found.is_on_demand())
-            }
+            Command::Delivery(DeliveryCommand::LoseGeneration { generation }) => self
+                .generation(*generation)
+                .is_some_and(|found| found.is_on_demand()),
             Command::Cluster(ClusterCommand::AddCopy(copy)) => copy.node == worker,
             Command::Cluster(ClusterCommand::DropCopy(copy)) => copy.node == worker,
             Command::Cluster(ClusterCommand::MarkDamaged(copy)) => copy.node == worker,

@@ -151,12 +151,17 @@ impl Catalog {
             .archive_copies()
             .filter(|it| it.archive == archive.name);
         let places = self.places(file, card);
-        let lacks_copy = (places.iter()).any(|at| !copies.clone().any(|it| self.is_at(it, at)));
+        let lacks_copy = places
+            .iter()
+            .any(|at| !copies.clone().any(|it| self.is_at(it, at)));
         if lacks_copy && file.is_cold() {
             return Err(Refusal::Cold);
         }
         let frees = frees && !file.stays_on_nodes();
-        let is_freed = (file.archival.as_deref()).is_some_and(|it| it.local == Local::Free);
+        let is_freed = file
+            .archival
+            .as_deref()
+            .is_some_and(|it| it.local == Local::Free);
         Ok(lacks_copy || (frees && !is_freed && !places.is_empty()))
     }
 

@@ -165,7 +165,10 @@ impl Catalog {
             let date = file.created_at.to_string().chars().take(10).collect();
             return vec![(Owner::Day(date), storable(portable_name(&file.filename)))];
         }
-        let slots = (file.slots.iter()).filter(|slot| card.is_none_or(|card| card == slot.card));
+        let slots = file
+            .slots
+            .iter()
+            .filter(|slot| card.is_none_or(|card| card == slot.card));
         let places = slots.map(|slot| (Owner::Card(slot.card), storable(portable(&slot.path))));
         places.collect()
     }
@@ -225,7 +228,10 @@ impl Catalog {
             let hash = name_hash(&name);
             let is_taken = others.contains(&hash)
                 || names.is_some_and(|names| names.contains(&hash))
-                || (self.archive.deletions).contains_key(&(copy.folder, folded(&name)));
+                || self
+                    .archive
+                    .deletions
+                    .contains_key(&(copy.folder, folded(&name)));
             if !is_taken {
                 return;
             }
@@ -271,8 +277,9 @@ impl Catalog {
             return;
         };
         for copy in &archival.copies {
-            let is_retained =
-                (self.archive(&copy.archive)).is_some_and(|it| it.details.is_retained);
+            let is_retained = self
+                .archive(&copy.archive)
+                .is_some_and(|it| it.details.is_retained);
             self.archive.put_deletion(Deletion {
                 folder: copy.folder,
                 name: copy.name(),

@@ -65,7 +65,9 @@ impl Catalog {
         if file.archive_copies().any(|copy| copy.is_due) {
             return Some(Wait::Copying);
         }
-        let (excluded, archives): (Vec<&str>, Vec<&str>) = (file.intact_archives().into_iter())
+        let (excluded, archives): (Vec<&str>, Vec<&str>) = file
+            .intact_archives()
+            .into_iter()
             .partition(|name| self.excludes_archive(file.project, name));
         let (found, required) = (archives.len(), self.archives_required());
         if found < required {
@@ -79,7 +81,7 @@ impl Catalog {
         {
             return Some(Wait::Site(site.clone()));
         }
-        let has_copy = |place| (file.archive_copies()).any(|copy| self.is_at(copy, place));
+        let has_copy = |place| file.archive_copies().any(|copy| self.is_at(copy, place));
         if file.is_sidecar() && !self.places(file, None).iter().all(has_copy) {
             return Some(Wait::OtherCard);
         }
@@ -126,7 +128,8 @@ impl Catalog {
     }
 
     pub fn is_at_site(&self, archive: &str, site: &str) -> bool {
-        (self.archive(archive)).is_some_and(|it| it.details.site.as_deref() == Some(site))
+        self.archive(archive)
+            .is_some_and(|it| it.details.site.as_deref() == Some(site))
     }
 
     /// Marks an original for freeing. Its copies may have been lost since they were verified, so
@@ -150,7 +153,11 @@ impl Catalog {
         else {
             return false;
         };
-        if (file.archival.as_deref()).is_some_and(|it| it.local != Local::Free) {
+        if file
+            .archival
+            .as_deref()
+            .is_some_and(|it| it.local != Local::Free)
+        {
             return self.change_archival(context, id, Self::begin_freeing);
         }
         let now = context.at;

@@ -165,7 +165,10 @@ impl Catalog {
             let verified_at = Some(request.recorded_at.min(context.at));
             for file in &request.files {
                 // An earlier file of this command may have taken its name.
-                if (self.check_file_to_import(context.by, request, Some(folder), file)).is_err() {
+                if self
+                    .check_file_to_import(context.by, request, Some(folder), file)
+                    .is_err()
+                {
                     continue;
                 }
                 let copy = ArchiveCopy {
@@ -206,7 +209,9 @@ impl Catalog {
     fn can_import_into(&self, by: Option<Actor>, id: ProjectId) -> bool {
         let permissions = self.permissions_of(by);
         // An API token can't be a member of the sealed project that its import has created.
-        let is_new = (self.project(id)).is_some_and(|it| it.is_sealed && it.members.is_empty());
+        let is_new = self
+            .project(id)
+            .is_some_and(|it| it.is_sealed && it.members.is_empty());
         let is_forgotten = self.project(id).is_none() && self.was_sealed(id);
         (permissions.sees(id) || (is_new && permissions.user.is_none()))
             && !(is_forgotten && permissions.account.is_some())

@@ -51,5 +51,7 @@ impl ArchiveIndex {
 /// Ignores case, like many file systems.
 pub(super) fn name_hash(name: &str) -> u128 {
     let hash = BlobHash::of(folded(name).as_bytes());
-    (hash.as_bytes().first_chunk()).map_or(0, |bytes| u128::from_be_bytes(*bytes))
+    hash.as_bytes()
+        .first_chunk()
+        .map_or(0, |bytes| u128::from_be_bytes(*bytes))
 }

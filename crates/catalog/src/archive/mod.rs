@@ -165,7 +165,8 @@ impl ArchiveTables {
     pub(crate) fn records(&self) -> impl Iterator<Item = ArchiveRecord> {
         let counter = (self.counter > 0).then_some(ArchiveRecord::Counter(self.counter));
         let folders = self.folders.values().map(|it| Folder::clone(it));
-        (counter.into_iter())
+        counter
+            .into_iter()
             .chain(self.archives.values().cloned().map(ArchiveRecord::Archive))
             .chain(folders.map(ArchiveRecord::Folder))
             .chain(self.policies.values().cloned().map(ArchiveRecord::Policy))
@@ -240,7 +241,9 @@ impl Video {
 
     /// Whether the nodes' copies are removed, or will be.
     pub fn leaves_nodes(&self) -> bool {
-        (self.archival.as_deref()).is_some_and(|it| it.local != Local::Keep)
+        self.archival
+            .as_deref()
+            .is_some_and(|it| it.local != Local::Keep)
     }
 
     /// Whether an archive has it intact, and no node does.
@@ -332,7 +335,10 @@ impl Catalog {
         video: &Video,
         state: CopyState,
     ) {
-        for copy in (video.readable_archive_copies()).filter(|copy| copy.state == state) {
+        for copy in video
+            .readable_archive_copies()
+            .filter(|copy| copy.state == state)
+        {
             for node in self.archive_nodes(&copy.archive, video.project) {
                 if !nodes.contains(&node) {
                     nodes.push(node);

@@ -38,13 +38,18 @@ impl Catalog {
         let Some(mut file) = self.original(report.video).cloned() else {
             return false;
         };
-        let mut copies = (file.archival.as_deref()).map_or_else(Vec::new, |it| it.copies.clone());
+        let mut copies = file
+            .archival
+            .as_deref()
+            .map_or_else(Vec::new, |it| it.copies.clone());
         let is_current = |copy: &ArchiveCopy| copy.is_due && copy.epoch == report.epoch;
         let Some(position) = copies.iter().position(is_current) else {
             return false;
         };
         let mut copy = copies.remove(position);
-        let is_cold = (self.archive(&copy.archive)).is_some_and(|it| it.details.is_cold);
+        let is_cold = self
+            .archive(&copy.archive)
+            .is_some_and(|it| it.details.is_cold);
         match (report.finding, copy.state) {
             (Finding::Intact | Finding::ReadyToFreeze, _) => {
                 copy.state = if is_cold {
@@ -108,7 +113,9 @@ impl Video {
     /// Whether a node or an online archive has an intact copy to repair a damaged one from.
     pub fn can_repair_archives(&self) -> bool {
         self.intact_copies().next().is_some()
-            || (self.archive_copies()).any(|copy| copy.state == CopyState::Online)
+            || self
+                .archive_copies()
+                .any(|copy| copy.state == CopyState::Online)
     }
 
     /// Ends a restore, and has the damaged copies in archives written again.

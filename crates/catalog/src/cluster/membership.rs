@@ -67,7 +67,7 @@ impl ClusterCommand {
         if !catalog.level().describes_cluster_changes() {
             return String::new();
         }
-        let name = |id: NodeId| (catalog.node(id)).map_or("", |node| node.name.as_str());
+        let name = |id: NodeId| catalog.node(id).map_or("", |node| node.name.as_str());
         match self {
             Self::CreateToken(token) => {
                 format!("created a join token for a {}", token.role.as_str())

@@ -47,7 +47,12 @@ impl Catalog {
     /// Commands that abort all work that the old nodes had in progress. They also retire the
     /// on-demand renders and string-out pieces, whose files may have been evicted since the backup.
     fn abort_commands(&self) -> Vec<Command> {
-        let renders = (self.index.generations.on_demand.values().copied())
+        let renders = self
+            .index
+            .generations
+            .on_demand
+            .values()
+            .copied()
             .chain(self.recipe_generations())
             .map(|generation| Command::Delivery(DeliveryCommand::LoseGeneration { generation }));
         let uploads = self

@@ -92,7 +92,10 @@ impl OwnWork {
             settings: self.settings.clone(),
             at: Timestamp::default(),
         };
-        let level = (self.level.stores_own_level()).then_some(Record::FormatLevel(self.level));
+        let level = self
+            .level
+            .stores_own_level()
+            .then_some(Record::FormatLevel(self.level));
         // Videos come first, because the other records are indexed by video.
         let videos = self.videos.values().map(|v| Record::Video((**v).clone()));
         let generations = self.generations.values();
@@ -106,19 +109,27 @@ impl OwnWork {
         let archives = self.archives.values().cloned().map(ArchiveRecord::Archive);
         let model = self.speech_model.map(RecognitionRecord::Model);
         let transforms = self.colour_transforms.clone().into_iter();
-        (std::iter::once(head).chain(level).chain(videos))
+        std::iter::once(head)
+            .chain(level)
+            .chain(videos)
             .chain(generations.map(OwnPart::record))
             .chain(self.jobs.values().map(|j| Record::Job((**j).clone())))
             .chain(self.nodes.values().map(|n| Record::Node((**n).clone())))
             .chain(self.clips.values().map(|c| Record::Clip((**c).clone())))
             .chain(
-                (self.proxies.values()).map(|p| Record::Proxy(ProxyRecord::Proxy((**p).clone()))),
+                self.proxies
+                    .values()
+                    .map(|p| Record::Proxy(ProxyRecord::Proxy((**p).clone()))),
             )
             .chain(
                 luts.flat_map(|lut| lut::records_of(lut, self.level))
                     .map(Record::Proxy),
             )
-            .chain((self.logos.values()).map(|png| Record::Proxy(ProxyRecord::Logo(png.to_vec()))))
+            .chain(
+                self.logos
+                    .values()
+                    .map(|png| Record::Proxy(ProxyRecord::Logo(png.to_vec()))),
+            )
             .chain(folders.map(Record::InPlace))
             .chain(archives.map(Record::Archive))
             .chain(audio_tracks.map(Record::SyncedAudio))
@@ -147,7 +158,10 @@ impl OwnWork {
         if let Some(folder) = folder.and_then(|name| catalog.folder(name)) {
             self.folders.insert(folder.name.clone(), folder.clone());
         }
-        for archive in (video.archive_copies()).filter_map(|copy| catalog.archive(&copy.archive)) {
+        for archive in video
+            .archive_copies()
+            .filter_map(|copy| catalog.archive(&copy.archive))
+        {
             self.archives.insert(archive.name.clone(), archive.clone());
         }
         // Also add the video's camera proxy, because camera raw may be rendered from it.
@@ -203,7 +217,9 @@ impl OwnWork {
         let Kind::Unit { generation, unit } = job.kind else {
             return;
         };
-        let probe = (catalog.generation(generation)).and_then(|it| catalog.probe_of(it));
+        let probe = catalog
+            .generation(generation)
+            .and_then(|it| catalog.probe_of(it));
         if let Some(lut) = probe.and_then(|it| lut_of(it.sequence()?.transform.view)) {
             self.take_lut(catalog, lut);
         }

@@ -203,7 +203,10 @@ impl Catalog {
         let luts = &self.proxy_tables.luts;
         let others = luts.unfinished.iter().filter(|(hash, _)| **hash != new);
         let unfinished = others.filter_map(|(_, lut)| lut.parts.values().next());
-        let sizes: Vec<u8> = (luts.whole.values().map(|lut| lut.size))
+        let sizes: Vec<u8> = luts
+            .whole
+            .values()
+            .map(|lut| lut.size)
             .chain(unfinished.map(|part| part.size))
             .chain([size])
             .collect();

@@ -56,7 +56,9 @@ impl Catalog {
     /// point.
     pub fn clips_of_video(&self, video: VideoId) -> impl Iterator<Item = &std::sync::Arc<Clip>> {
         let set = self.index.clips.by_video.get(&video);
-        (set.into_iter().flatten()).filter_map(|(.., id)| self.clips.get(id))
+        set.into_iter()
+            .flatten()
+            .filter_map(|(.., id)| self.clips.get(id))
     }
 
     /// The subclip whose file is, or will be, in `generation`.

@@ -100,8 +100,13 @@ fn folders(video: &Video) -> BTreeSet<Facet> {
     let folder_of = |card: Option<CardId>, path: &str| {
         Facet::folder(card, path.rsplit_once('/').map_or("", |(folder, _)| folder))
     };
-    let on_cards = (video.slots.iter()).map(|slot| folder_of(Some(slot.card), &slot.path));
-    let in_place = (video.in_place.as_deref())
+    let on_cards = video
+        .slots
+        .iter()
+        .map(|slot| folder_of(Some(slot.card), &slot.path));
+    let in_place = video
+        .in_place
+        .as_deref()
         .map(|location| folder_of(None, &format!("{}/{}", location.folder, location.path)));
     on_cards.chain(in_place).collect()
 }

@@ -39,7 +39,11 @@ impl SubtitleIndex {
             }
         }
         let Some(new) = new else { return };
-        if (new.probe.as_ref()).is_some_and(|probe| !probe.subtitles.is_empty()) {
+        if new
+            .probe
+            .as_ref()
+            .is_some_and(|probe| !probe.subtitles.is_empty())
+        {
             self.with_tracks.insert(new.id);
         }
         if new.has_subtitle_text() {

@@ -42,7 +42,8 @@ impl TextIndex {
     }
 
     pub(crate) fn of_video(&self, video: VideoId) -> impl Iterator<Item = (TextSource, &str)> {
-        (self.0.range((video, TextSource::Clip(ClipId::LEAST))..))
+        self.0
+            .range((video, TextSource::Clip(ClipId::LEAST))..)
             .take_while(move |((other, _), _)| *other == video)
             .map(|((_, source), text)| (*source, &**text))
     }

@@ -163,7 +163,10 @@ impl VideoIndex {
                 self.files_on_card.insert(slot.card, files - 1);
             }
         }
-        for (slot, id) in (new.iter()).flat_map(|new| new.slots.iter().map(|slot| (slot, new.id))) {
+        for (slot, id) in new
+            .iter()
+            .flat_map(|new| new.slots.iter().map(|slot| (slot, new.id)))
+        {
             if self.by_slot.insert(slot.clone(), id).is_none() {
                 *self.files_on_card.entry(slot.card).or_default() += 1;
             }

@@ -29,7 +29,9 @@ impl Catalog {
     fn newest_audio(&self, shot: VideoId) -> Option<VideoId> {
         let video = self.video(shot).filter(|it| it.published.is_some())?;
         let names = video.sequence().map(Sequence::audio_names)?;
-        (names.iter()).find_map(|name| self.audio_named(video.project, name).pop())
+        names
+            .iter()
+            .find_map(|name| self.audio_named(video.project, name).pop())
     }
 
     pub(crate) fn put_unranked_audio_match(

@@ -117,7 +117,9 @@ impl Catalog {
                 continue;
             };
             let old = &video.annotation;
-            let number = (command.first_frame_number).filter(|_| video.sequence.is_none());
+            let number = command
+                .first_frame_number
+                .filter(|_| video.sequence.is_none());
             let new = Annotation {
                 rating: command.rating.unwrap_or(old.rating),
                 description: description.unwrap_or(&old.description).to_owned(),

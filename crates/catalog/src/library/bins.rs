@@ -142,7 +142,11 @@ impl Catalog {
     /// Number of videos directly in a bin, excluding its descendants.
     pub fn count_in_bin(&self, bin: BinId) -> u64 {
         let facet = Facet::Bin(bin);
-        (self.index.videos.by_text.with(&facet)).map_or(0, RoaringBitmap::len)
+        self.index
+            .videos
+            .by_text
+            .with(&facet)
+            .map_or(0, RoaringBitmap::len)
     }
 
     pub(crate) fn create_bin(

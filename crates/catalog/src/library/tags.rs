@@ -53,7 +53,9 @@ impl Catalog {
     /// Tags in use and the number of videos with each, in alphabetical order.
     pub fn tags(&self, scope: &Scope) -> Vec<(&str, u64)> {
         let index = &self.index.videos;
-        (index.tags.folded())
+        index
+            .tags
+            .folded()
             .filter_map(|tag| {
                 let videos = index.by_text.with(&Facet::Tag(Arc::clone(tag)))?;
                 let count = scope.count(videos);
@@ -91,7 +93,11 @@ impl Catalog {
         let (_, spellings) = projects.find(|(of, _)| *of == project)?;
         let name = tag.to_lowercase();
         let same = spellings.keys().find(|known| known.to_lowercase() == name);
-        let composed = || (self.level().normalises_tags()).then(|| spellings.keys().next());
+        let composed = || {
+            self.level()
+                .normalises_tags()
+                .then(|| spellings.keys().next())
+        };
         same.or_else(|| composed().flatten()).map(String::as_str)
     }
 
@@ -221,7 +227,8 @@ impl Catalog {
             }
         }
         let is_new = |project: &ProjectId, tag: &String| self.spelling(*project, tag).is_none();
-        let new = (projects.iter())
+        let new = projects
+            .iter()
             .map(|project| checked.iter().filter(|tag| is_new(project, tag)).count())
             .sum::<usize>();
         if new > 0 {

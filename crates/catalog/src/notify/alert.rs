@@ -51,7 +51,9 @@ impl AlertTables {
     pub(super) fn records(&self) -> impl Iterator<Item = NotifyRecord> {
         let firing = self.firing.values().cloned().map(Box::new);
         let unmailed = self.unmailed.iter().cloned().map(Box::new);
-        (firing.map(NotifyRecord::Alert)).chain(unmailed.map(NotifyRecord::AlertChange))
+        firing
+            .map(NotifyRecord::Alert)
+            .chain(unmailed.map(NotifyRecord::AlertChange))
     }
 
     pub(super) fn insert(&mut self, alert: Alert) {

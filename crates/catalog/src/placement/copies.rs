@@ -130,7 +130,8 @@ impl Catalog {
         limits::at_most("the number of files", given, limit)?;
         let mut reply = Reply::Already;
         for blob in &command.blobs {
-            let affected: Vec<Video> = (self.originals_of_blob(blob))
+            let affected: Vec<Video> = self
+                .originals_of_blob(blob)
                 .filter(|video| video.intact_copies().any(|node| node == command.node))
                 .cloned()
                 .collect();

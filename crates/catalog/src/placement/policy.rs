@@ -62,7 +62,9 @@ impl Policy {
 
     /// The number of copies that are missing, wherever they belong.
     pub fn missing(&self, holders: &[NodeId], presence: &impl Fn(NodeId) -> Presence) -> usize {
-        let counted = (holders.iter().copied())
+        let counted = holders
+            .iter()
+            .copied()
             .filter(|node| self.nodes.contains_key(node) && presence(*node) != Presence::Gone);
         self.required().saturating_sub(counted.count())
     }
@@ -96,7 +98,9 @@ impl Policy {
         let destinations = self.sites_of(awaited.copied());
         let sources = holders.iter().filter(|node| presence(**node).responds());
         let sources = self.sites_of(sources.copied());
-        let mut nodes: Vec<_> = (self.nodes.iter())
+        let mut nodes: Vec<_> = self
+            .nodes
+            .iter()
             .filter(|(node, _)| !holders.contains(node) && !target.contains(*node))
             .filter(|(node, _)| presence(**node) == Presence::Ready)
             .filter(|(_, site)| is_short || destinations.contains(site.as_str()))
@@ -187,7 +191,9 @@ impl Policy {
         holders: &[NodeId],
         is_candidate: impl Fn(NodeId) -> bool,
     ) -> BTreeSet<NodeId> {
-        let mut candidates: Vec<_> = (self.nodes.iter())
+        let mut candidates: Vec<_> = self
+            .nodes
+            .iter()
             .filter(|(node, _)| is_candidate(**node))
             .collect();
         candidates.sort_by_cached_key(|(node, _)| {

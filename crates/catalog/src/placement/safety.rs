@@ -76,7 +76,9 @@ impl Holding {
             damaged: video.damaged_copies.clone(),
             is_listed: video.is_listed(),
             is_in_trash: false,
-            archives: (video.intact_archives().into_iter())
+            archives: video
+                .intact_archives()
+                .into_iter()
                 .map(str::to_owned)
                 .collect(),
             tier: video.tier(),
@@ -108,7 +110,8 @@ impl Video {
 impl Catalog {
     /// All holdings, each with its videos, sidecar files and videos in the trash.
     pub fn holdings(&self) -> impl Iterator<Item = (&Holding, &BTreeSet<VideoId>)> {
-        (self.holdings_with_sizes()).map(|(holding, videos, _)| (holding, videos))
+        self.holdings_with_sizes()
+            .map(|(holding, videos, _)| (holding, videos))
     }
 
     /// Like [`Self::holdings`], with the size of one copy of each of the files, in bytes.
@@ -136,7 +139,9 @@ impl Catalog {
             state: found.state,
             required_copies: to_u32(found.required),
             available_copies: to_u32(found.available),
-            missing_sites: (found.missing_sites.iter())
+            missing_sites: found
+                .missing_sites
+                .iter()
                 .map(|site| (*site).to_owned())
                 .collect(),
             shortfall: found.shortfall.filter(|_| found.state == SafetyState::Safe),
@@ -223,7 +228,9 @@ impl Catalog {
             shortfall = CopyShortfall::worst(shortfall, found.shortfall);
         }
         let trashed = self.trash().map(|it| &it.video);
-        let sequences = (self.sequences()).chain(trashed.filter(|it| it.sequence.is_some()));
+        let sequences = self
+            .sequences()
+            .chain(trashed.filter(|it| it.sequence.is_some()));
         for video in sequences.filter(|it| is_visible(it.project)) {
             let Some(weakest) = self.weakest_holding(video, &mut state_of) else {
                 continue;
@@ -298,7 +305,9 @@ impl Catalog {
             archive.is_some_and(|it| it.details.is_cold || it.nodes.iter().any(|it| is_online(*it)))
         };
         let archives: Vec<&String> = holding.archives.iter().filter(is_available).collect();
-        let allowed = (archives.iter()).filter(|it| !self.excludes_archive(holding.project, it));
+        let allowed = archives
+            .iter()
+            .filter(|it| !self.excludes_archive(holding.project, it));
         let lasting = available.iter().filter(will_keep).count() + allowed.count();
         let has_copy = |site: &str| {
             let mut nodes = available.iter().filter_map(|node| self.node(*node));

@@ -62,8 +62,10 @@ impl Catalog {
         if is_lost || policy.copies == 0 {
             return Vec::new();
         }
-        let (holders, others): (Vec<_>, Vec<_>) =
-            (policy.nodes.iter()).partition(|(id, _)| holding.intact.contains(*id));
+        let (holders, others): (Vec<_>, Vec<_>) = policy
+            .nodes
+            .iter()
+            .partition(|(id, _)| holding.intact.contains(*id));
         let is_short =
             holders.iter().filter(|it| room(*it.0).is_some()).count() < policy.required();
         let mut full = Vec::new();

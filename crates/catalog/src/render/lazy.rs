@@ -35,7 +35,9 @@ impl Catalog {
     pub(crate) fn is_planned_lazily(&self, video: VideoId, probe: &Probe) -> bool {
         let is_selected = match self.settings.ladder.lazy {
             Lazy::Never => false,
-            Lazy::InPlace => (self.video(video)).is_some_and(|video| video.in_place.is_some()),
+            Lazy::InPlace => self
+                .video(video)
+                .is_some_and(|video| video.in_place.is_some()),
             Lazy::Always => true,
         };
         // Playback must not depend on an archive.

@@ -81,7 +81,8 @@ impl Catalog {
         let mut found = vec![comment];
         for version in self.versions(comment.video) {
             let copy = self.markers_of_video(version).find(|it| {
-                (it.carried).is_some_and(|copy| found.iter().any(|known| known.id == copy.from))
+                it.carried
+                    .is_some_and(|copy| found.iter().any(|known| known.id == copy.from))
             });
             found.extend(copy);
         }
@@ -241,7 +242,8 @@ impl Catalog {
         together: &[VideoId],
     ) {
         let next = self.reviews.carries.values();
-        let next: Vec<VideoId> = (next.filter(|carry| carry.from == video))
+        let next: Vec<VideoId> = next
+            .filter(|carry| carry.from == video)
             .map(|carry| carry.to)
             .collect();
         // Undo the carry-overs to later versions first, because their comments may be copies of
@@ -289,9 +291,12 @@ impl Catalog {
         let origin = comment.carried.map_or(comment.id, |carried| carried.from);
         comment.resolved.is_some()
             || comment.edited_at.is_some_and(is_new)
-            || (self.comments_of_marker(comment.id))
+            || self
+                .comments_of_marker(comment.id)
                 .any(|reply| is_new(reply.created_at) || reply.edited_at.is_some_and(is_new))
-            || (self.strokes(comment.id)).any(|stroke| self.stroke(origin, stroke.id).is_none())
+            || self
+                .strokes(comment.id)
+                .any(|stroke| self.stroke(origin, stroke.id).is_none())
     }
 
     /// Removes the carry-overs of a permanently deleted video.

@@ -170,7 +170,9 @@ impl Catalog {
     /// The top-level comments of one video in frame order.
     pub fn markers_of_video(&self, video: VideoId) -> impl Iterator<Item = &Marker> {
         let set = self.index.markers.by_video.get(&video);
-        (set.into_iter().flatten()).filter_map(|(_, id)| self.marker(*id))
+        set.into_iter()
+            .flatten()
+            .filter_map(|(_, id)| self.marker(*id))
     }
 
     /// The top-level comments of one video as users see them: by first frame, then by creation time.
@@ -183,13 +185,19 @@ impl Catalog {
 
     /// Number of unresolved comments on a video.
     pub fn count_of_open_markers(&self, video: VideoId) -> u64 {
-        (self.index.markers.open.get(&video)).map_or(0, |set| count(set.len()))
+        self.index
+            .markers
+            .open
+            .get(&video)
+            .map_or(0, |set| count(set.len()))
     }
 
     /// The replies to one comment, oldest first.
     pub fn comments_of_marker(&self, marker: MarkerId) -> impl Iterator<Item = &Comment> {
         let set = self.index.markers.by_marker.get(&marker);
-        (set.into_iter().flatten()).filter_map(|(_, id)| self.comment(*id))
+        set.into_iter()
+            .flatten()
+            .filter_map(|(_, id)| self.comment(*id))
     }
 
     pub(crate) fn create_marker(

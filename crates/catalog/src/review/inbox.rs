@@ -182,7 +182,9 @@ impl Catalog {
     /// The approvals that inboxes list, each with the ID of its item.
     pub fn recent_approvals(&self) -> impl Iterator<Item = (CommentId, &Approval)> {
         let (start, are_listed) = (self.inbox_start(), self.level.has_approvals_in_inbox());
-        (self.reviews.approvals.values())
+        self.reviews
+            .approvals
+            .values()
             .filter(move |it| are_listed && it.at >= start)
             .map(|it| (it.post_id(), it))
     }
@@ -235,7 +237,10 @@ impl Catalog {
             Reader::User(_) => {}
             Reader::Named(name) => {
                 limits::check_text("the author's name", name, AUTHOR_MAX_CHARS)?;
-                let others = (self.reviews.inboxes.iter())
+                let others = self
+                    .reviews
+                    .inboxes
+                    .iter()
                     .filter(|(other, state)| **other != reader && is_current(state));
                 let names = count(others.count() + 1);
                 limits::at_most("the number of inboxes", names, count(INBOX_NAMES_MAX))?;
@@ -247,8 +252,10 @@ impl Catalog {
             state.until = state.until.max(until);
             state.exceptions.retain(|(at, _)| *at > until);
         }
-        let approvals: BTreeMap<_, _> =
-            (self.recent_approvals().map(|(id, it)| (id, it.at))).collect();
+        let approvals: BTreeMap<_, _> = self
+            .recent_approvals()
+            .map(|(id, it)| (id, it.at))
+            .collect();
         for (post, is_read) in posts {
             let at = match post {
                 Post::Comment(id) => self.marker(id).map(|marker| marker.created_at),

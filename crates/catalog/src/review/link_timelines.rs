@@ -25,7 +25,8 @@ impl Catalog {
             _ => None,
         });
         let mut seen = BTreeSet::new();
-        (stringouts.chain(subclips))
+        stringouts
+            .chain(subclips)
             .filter(|(id, project)| *project == share.project && seen.insert(*id))
             .map(|(id, _)| id)
             .collect()

@@ -199,7 +199,10 @@ impl Catalog {
         waits_for: Option<&ReviewerFilter>,
     ) -> BTreeSet<VideoId> {
         let reviews = &self.reviews;
-        let judged = (reviews.approvals.iter()).filter(|(_, it)| it.stringout().is_none());
+        let judged = reviews
+            .approvals
+            .iter()
+            .filter(|(_, it)| it.stringout().is_none());
         let judged = judged.map(|(key, _)| key).chain(reviews.requests.keys());
         let linked = reviews.shares.by_video.keys();
         let named = judged.map(|(video, _)| video).chain(linked);

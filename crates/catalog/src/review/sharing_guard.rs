@@ -96,7 +96,8 @@ impl Catalog {
     /// Refuses if a guarded link is still active, and has other contents than before.
     pub(crate) fn check_links(&self, before: &Guarded) -> Result<(), Rejection> {
         let changed = before.0.iter().find_map(|(id, contents)| {
-            (self.open_share(*id, self.at)).filter(|link| self.contents(link) != *contents)
+            self.open_share(*id, self.at)
+                .filter(|link| self.contents(link) != *contents)
         });
         changed.map_or(Ok(()), |link| {
             let title = link.title.clone();
@@ -113,7 +114,8 @@ impl Catalog {
             return true;
         }
         let permissions = self.permissions(&account);
-        (self.links_beyond(&permissions)).any(|link| self.shows_frames_of(link, video))
+        self.links_beyond(&permissions)
+            .any(|link| self.shows_frames_of(link, video))
     }
 
     /// Whether `file` came through an upload link through which `video` didn't come.
@@ -206,11 +208,13 @@ impl Catalog {
 
     /// The active links that an account with these `permissions` couldn't create.
     fn links_beyond(&self, permissions: &Permissions) -> impl Iterator<Item = &Share> {
-        (self.active_links()).filter(move |link| !self.can_create(permissions, link))
+        self.active_links()
+            .filter(move |link| !self.can_create(permissions, link))
     }
 
     fn active_links(&self) -> impl Iterator<Item = &Share> {
-        (self.shares()).filter_map(|link| self.open_share(link.id, self.at))
+        self.shares()
+            .filter_map(|link| self.open_share(link.id, self.at))
     }
 
     fn can_create(&self, permissions: &Permissions, link: &Share) -> bool {
@@ -243,7 +247,8 @@ impl Catalog {
         let items = stringouts.flat_map(|it| &it.items);
         let probe = |id: VideoId, kind: ItemKind| footage_probe(self.video(id)?, kind);
         let newest_first = |id| self.versions(id).into_iter().rev();
-        (items.filter(|item| item.follows_newest))
+        items
+            .filter(|item| item.follows_newest)
             .flat_map(|item| {
                 newest_first(item.video).take_while(move |id| probe(*id, item.kind).is_none())
             })
@@ -286,7 +291,9 @@ impl Catalog {
         let subtitle_files = self.shown_files(video.id).into_iter();
         Media {
             files: files.chain(parts).chain(packs).collect(),
-            sequence: (video.sequence()).map(|it| (it.settings.clone(), it.applied(), it.expected)),
+            sequence: video
+                .sequence()
+                .map(|it| (it.settings.clone(), it.applied(), it.expected)),
             colour_transform: self.colour_transform(video).map(|(transform, _)| transform),
             grade: video.grade(),
             audio_choice: video.audio_choice(),

@@ -105,7 +105,9 @@ impl Catalog {
 
     /// Updates the index of superseded versions for a video's stack.
     pub(crate) fn index_versions(&mut self, of: VideoId) {
-        let versions: Vec<_> = (self.versions(of).into_iter())
+        let versions: Vec<_> = self
+            .versions(of)
+            .into_iter()
             .filter_map(|id| Some((self.video(id)?.created_at, id)))
             .collect();
         self.index.videos.by_text.set_versions(&versions);

@@ -63,7 +63,10 @@ impl Sequence {
     fn choose_colour_space(&self, matches_defaults: bool) -> Option<(ColourSpace, Source)> {
         let header = self.header()?;
         let kind = FileKind::of(header, self.probed.as_deref()?.video.bit_depth);
-        let own = (self.settings.colour_space).or_else(|| kind.log_setting(&self.settings));
+        let own = self
+            .settings
+            .colour_space
+            .or_else(|| kind.log_setting(&self.settings));
         let (mut stated, mut assumed) = (header.colour_space, header.assumed_colour_space);
         let mut default = self.defaults.colour_space;
         if matches_defaults {

@@ -32,7 +32,10 @@ impl Catalog {
     ) -> Result<Reply, Rejection> {
         let (mut video, mut sequence) = self.sequence_or_refuse(set.video)?;
         self.permanent_member_or_refuse(set.node)?;
-        let is_listed = |id| (self.video(id)).is_some_and(|it| it.is_pack_in(&PackState::Listed));
+        let is_listed = |id| {
+            self.video(id)
+                .is_some_and(|it| it.is_pack_in(&PackState::Listed))
+        };
         if video.blob == Some(set.list)
             && video.intact_copies().any(|node| node == set.node)
             && set.packs.iter().copied().all(is_listed)

@@ -47,7 +47,9 @@ impl Generation {
     }
 
     pub(crate) fn inherits(&self, unit: Unit) -> bool {
-        (self.update.as_deref()).is_some_and(|update| update.inherited.contains(&unit))
+        self.update
+            .as_deref()
+            .is_some_and(|update| update.inherited.contains(&unit))
     }
 
     pub(super) fn bad_frames_in(&self, unit: Unit) -> u64 {

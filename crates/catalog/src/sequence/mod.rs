@@ -239,7 +239,10 @@ impl Catalog {
         &'a self,
         storage: &str,
     ) -> impl Iterator<Item = &'a Video> + use<'a> {
-        let ids = (self.index.sequences).in_scope(&Scope::Storage(storage.to_owned()));
+        let ids = self
+            .index
+            .sequences
+            .in_scope(&Scope::Storage(storage.to_owned()));
         ids.filter_map(|id| self.video(id).map(AsRef::as_ref))
     }
 

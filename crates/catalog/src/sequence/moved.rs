@@ -66,7 +66,11 @@ impl Catalog {
         };
         let trashed_versions = || {
             let key = pattern.version(folder)?.key;
-            trashed(&|it| (it.pattern.version(&it.folder)).is_some_and(|other| other.key == key))
+            trashed(&|it| {
+                it.pattern
+                    .version(&it.folder)
+                    .is_some_and(|other| other.key == key)
+            })
         };
         choose(same.collect())
             .or_else(|| trashed(&|it| it.folder == folder && it.pattern == *pattern))

@@ -21,7 +21,9 @@ const FOLDER_CHARS: usize = 1024;
 impl Sequence {
     /// The frames that will have a file once the shot is finished, if a user has named them.
     pub fn expected_set(&self) -> Option<FrameSet> {
-        (self.expected_frames.clone()).or_else(|| self.expected.map(FrameSet::from))
+        self.expected_frames
+            .clone()
+            .or_else(|| self.expected.map(FrameSet::from))
     }
 }
 

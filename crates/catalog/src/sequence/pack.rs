@@ -88,7 +88,11 @@ impl Catalog {
 
     /// The packs of one sequence that have to be indexed, oldest first.
     pub fn pending_packs_of(&self, sequence: VideoId) -> impl Iterator<Item = &Video> {
-        let keys = (self.index.sequences.pending).range((sequence, 0, VideoId::LEAST)..);
+        let keys = self
+            .index
+            .sequences
+            .pending
+            .range((sequence, 0, VideoId::LEAST)..);
         let keys = keys.take_while(move |(of, ..)| *of == sequence);
         keys.filter_map(|(.., id)| self.video(*id).map(AsRef::as_ref))
     }
@@ -181,7 +185,9 @@ impl Catalog {
     pub(crate) fn index_pack_again(&self, file: &mut Video) {
         if let Some(pack) = file.pack.as_deref_mut()
             && pack.state == PackState::Listed
-            && (self.original(pack.sequence)).is_some_and(|it| !self.lacks_original(it))
+            && self
+                .original(pack.sequence)
+                .is_some_and(|it| !self.lacks_original(it))
         {
             pack.state = PackState::Pending;
         }
@@ -222,13 +228,16 @@ impl Catalog {
         self.permanent_member_or_refuse(merge.node)?;
         let (given, limit) = (count(merge.sources.len()), count(PACKS_AT_ONCE));
         limits::at_most("the number of files", given, limit)?;
-        let run: Vec<&Video> = (self.packs_of(video.id))
+        let run: Vec<&Video> = self
+            .packs_of(video.id)
             .skip_while(|pack| Some(&pack.id) != merge.sources.first())
             .take(merge.sources.len())
             .filter(|pack| pack.is_pack_in(&PackState::Listed))
             .collect();
         let is_valid = run.iter().map(|pack| &pack.id).eq(&merge.sources)
-            && (self.packs_of(video.id)).all(|pack| pack.merge_sources().is_empty());
+            && self
+                .packs_of(video.id)
+                .all(|pack| pack.merge_sources().is_empty());
         let Some(last) = run.last().and_then(|it| it.pack()).filter(|_| is_valid) else {
             return Err(refusal(&video.filename, "stored in other packs by now"));
         };

@@ -157,7 +157,10 @@ pub fn nearest<T: Copy + Ord>(files: &[(T, Claim)]) -> Nearest<T> {
     };
     if best.is_sure {
         sorted.retain(|(_, it)| it.is_sure && it.rank == best.rank);
-        if (sorted.iter()).all(|(file, it)| file == first || it.folders == best.folders) {
+        if sorted
+            .iter()
+            .all(|(file, it)| file == first || it.folders == best.folders)
+        {
             return Nearest::One(*first);
         }
     }

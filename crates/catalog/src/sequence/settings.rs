@@ -155,7 +155,8 @@ impl Catalog {
         let shows = |probe: &Probe| is_lut(probe.sequence().map(|it| it.transform.view));
         let uses = |video: &Video| {
             let building = video.building.and_then(|id| self.generation(id));
-            (video.sequence())
+            video
+                .sequence()
                 .is_some_and(|it| is_lut(it.settings.view) || is_lut(it.defaults.view))
                 || video.probe.as_deref().is_some_and(shows)
                 || building.and_then(|it| self.probe_of(it)).is_some_and(shows)

@@ -37,7 +37,10 @@ impl SourceFolder {
     fn accepts(&self, new: &Self) -> bool {
         let (known, other) = (Place::new(&self.folder), Place::new(&new.folder));
         let only_adds = !new.frames.is_empty()
-            && !(new.frames.iter()).any(|range| ranges::touches(&self.frames, *range));
+            && !new
+                .frames
+                .iter()
+                .any(|range| ranges::touches(&self.frames, *range));
         !known.is_other_version(&other) && (only_adds || known.is_same_folder(&other))
     }
 }

@@ -37,7 +37,9 @@ pub fn failure(reason: &str) -> Failure {
 }
 
 fn lacked_frames(job: &Job) -> bool {
-    (job.failure.as_ref()).is_some_and(|it| it.code == FRAMES_UNAVAILABLE)
+    job.failure
+        .as_ref()
+        .is_some_and(|it| it.code == FRAMES_UNAVAILABLE)
 }
 
 impl Catalog {
@@ -96,7 +98,8 @@ impl Catalog {
             return;
         };
         let gone = sequence.gone().to_vec();
-        let jobs = (self.jobs_of_video(video))
+        let jobs = self
+            .jobs_of_video(video)
             .filter(|job| matches!(job.state, State::Waiting | State::Running { .. }))
             .filter(|job| lacked_frames(job) || !gone.is_empty());
         for mut job in jobs.map(|job| (**job).clone()).collect::<Vec<_>>() {
@@ -129,7 +132,9 @@ impl Catalog {
     }
 
     fn holds_unavailable_frames(&self, job: &Job) -> bool {
-        let is_uploaded = (self.sequence_of(job)).is_some_and(|it| it.storage().is_none());
+        let is_uploaded = self
+            .sequence_of(job)
+            .is_some_and(|it| it.storage().is_none());
         is_uploaded && lacked_frames(job) && self.delays_changes(job)
     }
 
@@ -142,8 +147,10 @@ impl Catalog {
         let Some(update) = self.building_of(job).and_then(|it| it.update.as_deref()) else {
             return job.kind == Kind::Probe;
         };
-        let is_older =
-            |id| (self.generation(id)).is_some_and(|it| it.created_at < sequence.changed_at);
+        let is_older = |id| {
+            self.generation(id)
+                .is_some_and(|it| it.created_at < sequence.changed_at)
+        };
         sequence.is_outdated || update.is_forced || video.published.is_none_or(is_older)
     }
 

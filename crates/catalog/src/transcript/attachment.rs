@@ -107,7 +107,9 @@ impl Catalog {
         let mut newest: BTreeMap<VideoId, (&Attachment, &Video)> = BTreeMap::new();
         for it in self.attachments(video).filter(|it| !it.is_removed) {
             if let Some(file) = self.video(it.file).filter(|file| file.has_subtitle_text())
-                && (newest.get(&it.series)).is_none_or(|(other, _)| other.number < it.number)
+                && newest
+                    .get(&it.series)
+                    .is_none_or(|(other, _)| other.number < it.number)
             {
                 newest.insert(it.series, (it, &**file));
             }
@@ -219,7 +221,8 @@ impl Catalog {
     fn holds_corrections(&self, attachment: &Attachment) -> bool {
         let key = (attachment.video, TranscriptId::File(attachment.series));
         self.transcripts.corrections.contains_key(&key)
-            && !(self.attachments(attachment.video))
+            && !self
+                .attachments(attachment.video)
                 .any(|it| it.series == attachment.series && it.file != attachment.file)
     }
 
@@ -279,7 +282,8 @@ impl Catalog {
 
     /// Whether `file` is a standalone file in the project of `video`, and not in the trash.
     pub(super) fn is_stored_for(&self, file: VideoId, video: VideoId) -> bool {
-        (self.video(file).zip(self.original(video)))
+        self.video(file)
+            .zip(self.original(video))
             .is_some_and(|(file, video)| file.is_standalone() && file.project == video.project)
     }
 }

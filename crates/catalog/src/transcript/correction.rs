@@ -144,5 +144,7 @@ const fn is_revert(correction: &Correction) -> bool {
 
 fn hash(correction: &Correction) -> u128 {
     let hash = BlobHash::of(&codec::encode(correction).unwrap_or_default());
-    (hash.as_bytes().first_chunk()).map_or(0, |bytes| u128::from_le_bytes(*bytes))
+    hash.as_bytes()
+        .first_chunk()
+        .map_or(0, |bytes| u128::from_le_bytes(*bytes))
 }

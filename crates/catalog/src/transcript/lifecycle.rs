@@ -35,11 +35,17 @@ impl Catalog {
     /// Whether an upload with the name and content of `file` must become a new file, because `file`
     /// wouldn't become a transcript again. It was replaced or removed, or a release tried to probe it.
     pub(crate) fn is_unfit_for_reuse(&self, file: &Video) -> bool {
-        let is_shown = |video| (self.shown_files(video).iter()).any(|(it, _)| it.file == file.id);
+        let is_shown = |video| {
+            self.shown_files(video)
+                .iter()
+                .any(|(it, _)| it.file == file.id)
+        };
         let is_dormant = || {
             file.is_standalone()
                 && self.attachments_of_file(file.id).next().is_some()
-                && !(self.attachments_in_library(file.id)).any(|it| is_shown(it.video))
+                && !self
+                    .attachments_in_library(file.id)
+                    .any(|it| is_shown(it.video))
         };
         self.stores_only(&file.filename) && (file.is_media() || is_dormant())
     }
@@ -75,7 +81,9 @@ impl Catalog {
         let all = videos.iter().flat_map(|video| self.attachments(*video));
         let own = all.filter(|own| {
             project(own.file) == project(own.video)
-                && (self.attachments_of_file(own.file)).all(|it| videos.contains(&it.video))
+                && self
+                    .attachments_of_file(own.file)
+                    .all(|it| videos.contains(&it.video))
         });
         own.map(|it| it.file).collect()
     }

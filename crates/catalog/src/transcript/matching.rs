@@ -308,7 +308,8 @@ impl Catalog {
             // A file whose video is in the trash is free for a later upload, such as a new export.
             let created_at = self.video(it.video).map(|video| video.created_at);
             let is_free = self.attachments_of_file(file).all(|old| {
-                (self.trashed(old.video)).is_some_and(|old| Some(old.deleted_at) <= created_at)
+                self.trashed(old.video)
+                    .is_some_and(|old| Some(old.deleted_at) <= created_at)
             });
             if (is_free || it.basis > Basis::Project) && !self.needs_approval(file, it.video) {
                 // If the video has too many files, this one stays unattached.
@@ -322,6 +323,7 @@ impl Catalog {
         &self,
         file: VideoId,
     ) -> impl Iterator<Item = &Attachment> {
-        (self.attachments_of_file(file)).filter(move |it| self.video(it.video).is_some())
+        self.attachments_of_file(file)
+            .filter(move |it| self.video(it.video).is_some())
     }
 }

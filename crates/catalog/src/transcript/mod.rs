@@ -106,9 +106,12 @@ impl TranscriptTables {
     pub(crate) fn records(&self) -> impl Iterator<Item = TranscriptRecord> {
         let attachments = self.attachments.values().cloned();
         let corrections = self.corrections.iter().flat_map(|(&(video, id), all)| {
-            (all.values()).map(move |it| TranscriptRecord::Correction(video, id, it.clone()))
+            all.values()
+                .map(move |it| TranscriptRecord::Correction(video, id, it.clone()))
         });
-        (attachments.map(TranscriptRecord::Attachment)).chain(corrections)
+        attachments
+            .map(TranscriptRecord::Attachment)
+            .chain(corrections)
     }
 
     pub(crate) fn load(&mut self, record: TranscriptRecord) {
@@ -135,11 +138,14 @@ impl Catalog {
         };
         let mut all = Vec::new();
         for (attachment, file) in self.shown_files(video.id) {
-            let source = (file.blob.filter(|_| !file.is_unread())).map(|blob| Source::File {
-                file: file.id,
-                blob,
-                size_bytes: file.size_bytes,
-            });
+            let source = file
+                .blob
+                .filter(|_| !file.is_unread())
+                .map(|blob| Source::File {
+                    file: file.id,
+                    blob,
+                    size_bytes: file.size_bytes,
+                });
             let reading = name::readings(file.subtitle_name()).pop();
             all.push(TranscriptInfo {
                 id: TranscriptId::File(file.id),
@@ -150,7 +156,8 @@ impl Catalog {
             });
         }
         let published = video.published.filter(|id| {
-            (self.generation(*id)).is_some_and(|it| it.units.contains_key(&Unit::Subtitles))
+            self.generation(*id)
+                .is_some_and(|it| it.units.contains_key(&Unit::Subtitles))
         });
         let tracks = video.probe.iter().flat_map(|probe| &probe.subtitles);
         for (index, track) in (0..=u16::MAX).zip(tracks) {
@@ -163,7 +170,9 @@ impl Catalog {
             });
         }
         if let Some(recognition) = self.recognition(video.id) {
-            let source = (recognition.published).map(|generation| Source::Speech { generation });
+            let source = recognition
+                .published
+                .map(|generation| Source::Speech { generation });
             all.push(TranscriptInfo {
                 language: recognition.language.clone(),
                 ..self.transcript_info(video, TranscriptId::Speech, source)
@@ -191,7 +200,9 @@ impl Catalog {
         let mut videos: BTreeSet<VideoId> = with_tracks.chain(self.recognised_videos()).collect();
         let attached = self.transcripts.attachments.keys().map(|(video, _)| *video);
         videos.extend(attached.filter(|video| !self.shown_files(*video).is_empty()));
-        (videos.into_iter()).filter(move |video| self.media_file(*video).is_some())
+        videos
+            .into_iter()
+            .filter(move |video| self.media_file(*video).is_some())
     }
 
     /// A transcript without a language or a label. Its corrections are stored under `id`.
@@ -269,7 +280,8 @@ pub fn default_among(
     }
     // `pt-BR` is a better match for `pt-BR` than `pt-PT` is.
     let is_exact = |it: &TranscriptInfo| {
-        (language.zip(it.language.as_deref()))
+        language
+            .zip(it.language.as_deref())
             .is_some_and(|(one, other)| one.contains('-') && one.eq_ignore_ascii_case(other))
     };
     all.into_iter().min_by_key(|it| {
@@ -290,7 +302,9 @@ pub fn is_same_language(one: &str, other: &str) -> bool {
 
 /// Project rules use this in `apply`, so a change needs a new format level.
 fn is_from_dji(filename: &str) -> bool {
-    (filename.get(..4)).is_some_and(|prefix| prefix.eq_ignore_ascii_case("DJI_"))
+    filename
+        .get(..4)
+        .is_some_and(|prefix| prefix.eq_ignore_ascii_case("DJI_"))
 }
 
 /// The same code for `de`, `de-AT` and `ger`.

@@ -122,7 +122,8 @@ impl RecognitionTables {
     pub(crate) fn records(&self) -> impl Iterator<Item = RecognitionRecord> {
         let videos = self.videos.iter();
         let rules = self.rules.iter();
-        (videos.map(|(video, it)| RecognitionRecord::Video(*video, it.clone())))
+        videos
+            .map(|(video, it)| RecognitionRecord::Video(*video, it.clone()))
             .chain(self.removed.iter().copied().map(RecognitionRecord::Removed))
             .chain(self.model.map(RecognitionRecord::Model))
             .chain(rules.map(|(project, rule)| RecognitionRecord::Rule(*project, rule.clone())))
@@ -147,7 +148,10 @@ impl Catalog {
     }
 
     pub fn speech_rules(&self) -> impl Iterator<Item = (ProjectId, &Rule)> {
-        (self.recognition.rules.iter()).map(|(project, rule)| (*project, rule))
+        self.recognition
+            .rules
+            .iter()
+            .map(|(project, rule)| (*project, rule))
     }
 
     /// The model that `job` reads.

@@ -51,7 +51,9 @@ pub struct Card {
 impl Card {
     /// Whether a client has reported other content for `path` than that of `file`.
     pub fn is_outdated(&self, path: &str, file: &Video) -> bool {
-        (self.expected.get(path)).is_some_and(|hash| file.blob != Some(*hash))
+        self.expected
+            .get(path)
+            .is_some_and(|hash| file.blob != Some(*hash))
     }
 
     /// Takes a client's file count into account, now that the card has `stored` files. The count
@@ -115,7 +117,11 @@ impl Catalog {
     /// Number of files on a card, excluding empty files.
     pub fn count_on_card(&self, card: CardId, scope: &Scope) -> u64 {
         let facet = Facet::Card(card);
-        (self.index.videos.by_text.with(&facet)).map_or(0, |videos| scope.count(videos))
+        self.index
+            .videos
+            .by_text
+            .with(&facet)
+            .map_or(0, |videos| scope.count(videos))
     }
 
     /// The newest `limit` cards, newest first.
@@ -202,7 +208,9 @@ impl Catalog {
         let before = self.file_at(&slot);
         let is_there = match id {
             Some(_) => before == id,
-            None => (self.card(card)).is_some_and(|card| card.empty.contains(&slot.path)),
+            None => self
+                .card(card)
+                .is_some_and(|card| card.empty.contains(&slot.path)),
         };
         if is_there {
             let counted = self.raise_file_count(card, declared);

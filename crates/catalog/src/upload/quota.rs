@@ -81,7 +81,7 @@ impl Catalog {
 
     /// Total size of the originals in a project, excluding those in the trash.
     pub fn bytes_in_project(&self, id: ProjectId) -> u64 {
-        (self.index.videos.bytes.get(&id)).copied().unwrap_or(0)
+        self.index.videos.bytes.get(&id).copied().unwrap_or(0)
     }
 
     /// Refuses if adding `more_bytes` would exceed the project's quota.

@@ -52,7 +52,9 @@ impl Catalog {
         reports: &BTreeMap<NodeId, StatusReport>,
         at: Timestamp,
     ) -> Sample {
-        let reports = (self.voters_and_learners()).filter_map(|node| reports.get(&node.id));
+        let reports = self
+            .voters_and_learners()
+            .filter_map(|node| reports.get(&node.id));
         let measured = reports.filter(|it| it.disk_total_bytes > 0);
         let used = |it: &StatusReport| it.disk_total_bytes.saturating_sub(it.disk_free_bytes);
         Sample {

@@ -33,7 +33,10 @@ impl Catalog {
     /// The used space. `reports` supplies the sizes of the nodes' caches.
     pub fn usage(&self, reports: &BTreeMap<NodeId, StatusReport>) -> Usage {
         let mut usage = Usage {
-            archives: (self.archives().map(|it| (it.name.clone(), (0, 0)))).collect(),
+            archives: self
+                .archives()
+                .map(|it| (it.name.clone(), (0, 0)))
+                .collect(),
             ..Default::default()
         };
         let trashed_parts = self.trashed_parts();
@@ -83,7 +86,12 @@ impl Catalog {
     /// in the trash. Their own records stay in the library.
     fn trashed_parts(&self) -> BTreeMap<Holding, u64> {
         let mut ids = BTreeSet::<VideoId>::new();
-        for video in (self.index.trash_with_parts.iter()).filter_map(|id| self.original(*id)) {
+        for video in self
+            .index
+            .trash_with_parts
+            .iter()
+            .filter_map(|id| self.original(*id))
+        {
             ids.extend(self.packs_of(video.id).map(|pack| pack.id));
             ids.extend(video.span().parts.iter().copied());
         }

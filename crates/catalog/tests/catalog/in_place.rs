@@ -235,7 +235,8 @@ fn a_hash_belongs_to_the_state_that_was_read() {
     assert_eq!(studio.change(hashed(8)), Ok(Reply::Already));
     assert_eq!(studio.change(hashed(7)), Ok(Reply::Done));
     let catalog = &studio.world.catalog;
-    let found: Vec<VideoId> = (catalog.videos_of_blob(&blob(1)))
+    let found: Vec<VideoId> = catalog
+        .videos_of_blob(&blob(1))
         .map(|video| video.id)
         .collect();
     assert_eq!(found, [video_id(1)]);

@@ -114,7 +114,7 @@ fn open(world: &mut World) {
 fn complete_elsewhere(world: &mut World, content: u64) {
     open(world);
     let complete = commands::complete_upload(upload_id(1), blob(content), NodeId(2));
-    (world.apply(None, complete)).expect("the upload is open");
+    world.apply(None, complete).expect("the upload is open");
 }
 
 /// The editor's charged bytes, and the number of uploads in the audit log.
@@ -162,7 +162,9 @@ fn an_expired_upload_and_lower_limits_lose_nothing() {
     world.apply(None, Command::AbortUpload { upload }).unwrap();
     let mut settings = world.catalog.settings().clone();
     (settings.upload_max_bytes, settings.filename_max_chars) = (1, 1);
-    (world.apply(None, Command::SetSettings { settings })).unwrap();
+    world
+        .apply(None, Command::SetSettings { settings })
+        .unwrap();
     sync(&mut world, file(1));
     let video = world.catalog.video(video_id(1)).unwrap();
     assert_eq!((video.blob, video.created_at), (Some(blob(1)), file(1).at));
@@ -183,11 +185,15 @@ fn a_late_import_does_not_bring_back_a_deleted_video() {
     let mut world = studio();
     let (video, item) = (video_id(1), Item::File(rendered(&world.catalog, 301, 0)));
     sync_item(&mut world, 1, &item);
-    (world.apply(None, trash(TrashCommand::Put { video }))).unwrap();
+    world
+        .apply(None, trash(TrashCommand::Put { video }))
+        .unwrap();
     sync_item(&mut world, 2, &item);
     let copies = &world.catalog.trashed(video).unwrap().video.copies;
     assert_eq!(*copies, [NodeId(1), NodeId(2)]);
-    (world.apply(None, trash(TrashCommand::Delete { video }))).unwrap();
+    world
+        .apply(None, trash(TrashCommand::Delete { video }))
+        .unwrap();
     assert_eq!(sync_item(&mut world, 1, &item), Reply::Already);
     world.catalog.show(&item);
     assert!(world.catalog.original(video).is_none());
@@ -287,7 +293,9 @@ fn an_upload_to_a_removed_project_is_restored_to_the_default_project() {
     let (project, video) = (project(1), video_id(1));
     world.users(UserCommand::RemoveProject { project });
     sync(&mut world, file(1));
-    (world.by(ADMIN, trash(TrashCommand::Restore { video }))).unwrap();
+    world
+        .by(ADMIN, trash(TrashCommand::Restore { video }))
+        .unwrap();
     let video = world.catalog.video(video).unwrap();
     assert_eq!(video.project, ProjectId::LIBRARY);
 }
@@ -399,7 +407,9 @@ fn a_file_is_outdated_until_its_newest_held_version_is_restored() {
         }
         for video in [2, 3].map(video_id) {
             assert!(is_outdated(&world), "{path}");
-            (world.by(MANAGER, trash(TrashCommand::Restore { video }))).unwrap();
+            world
+                .by(MANAGER, trash(TrashCommand::Restore { video }))
+                .unwrap();
         }
         assert!(!is_outdated(&world), "{path}");
         assert_eq!(world.catalog.cards().count(), cards);
@@ -430,7 +440,9 @@ fn only_the_missing_units_are_queued() {
     let planned = file.render.as_ref().unwrap().generation();
     let mut settings = world.catalog.settings().clone();
     settings.ladder.audio_kbps += 32;
-    (world.apply(None, Command::SetSettings { settings })).unwrap();
+    world
+        .apply(None, Command::SetSettings { settings })
+        .unwrap();
     let item = Item::File(file);
     assert_eq!(item.commands(NodeId(1), true, true).len(), 1);
     sync_item(&mut world, 1, &item);
@@ -458,7 +470,7 @@ fn an_adoption_in_several_steps_delays_the_jobs_and_keeps_the_video_playable() {
     };
     assert_eq!(steps.len(), 3);
     for step in steps.into_iter().take(2) {
-        (world.apply(None, Command::Offline(vec![step]))).unwrap();
+        world.apply(None, Command::Offline(vec![step])).unwrap();
         let mut view = world.catalog.clone();
         let until = view.at() + ADOPT_WITHIN;
         assert!(view.jobs().count() > 0 && view.jobs().all(|job| job.not_before == until));

@@ -169,8 +169,11 @@ fn copies_converge_and_no_removal_leaves_too_few() {
         let count = model.sites.len();
         model.views = vec![vec![Presence::Ready; count]; count];
         model.settle(true);
-        let (kept, others): (Vec<NodeId>, Vec<NodeId>) =
-            (model.holders.iter().copied()).partition(|node| model.policy.nodes.contains_key(node));
+        let (kept, others): (Vec<NodeId>, Vec<NodeId>) = model
+            .holders
+            .iter()
+            .copied()
+            .partition(|node| model.policy.nodes.contains_key(node));
         assert!(model.policy.is_settled(&kept), "seed {seed}");
         // A draining or excluded node keeps its copy only if the others can't replace it.
         let policy = &model.policy;

@@ -103,7 +103,7 @@ proptest! {
         after in steps(),
     ) {
         let mut world = play(&steps, |_| ());
-        let before: Vec<_> = (world.catalog.videos_after(None))
+        let before: Vec<_> = world.catalog.videos_after(None)
             .filter(|video| video.blob.is_some())
             .map(|video| (video.id, video.published, video.labels.clone()))
             .collect();
@@ -111,7 +111,7 @@ proptest! {
         world.assert_invariants();
         prop_assert_eq!(world.catalog.members().count(), 0);
         prop_assert_eq!(world.catalog.running_jobs().count(), 0);
-        let kept: Vec<_> = (world.catalog.videos_after(None))
+        let kept: Vec<_> = world.catalog.videos_after(None)
             .map(|video| (video.id, video.published, video.labels.clone()))
             .collect();
         prop_assert_eq!(before, kept);
@@ -159,7 +159,10 @@ fn a_broken_catalogue_is_noticed() {
     let open = commands::open(1, "a.mp4", 1, protocol::id::NodeId(1));
     world.apply(at_ms(0), open);
     world.assert_invariants();
-    let without_upload = (world.catalog.records()).filter(|r| !matches!(r, Record::Upload(_)));
+    let without_upload = world
+        .catalog
+        .records()
+        .filter(|r| !matches!(r, Record::Upload(_)));
     let broken = Catalog::from_records(without_upload);
     assert!(!invariant::check(&broken).is_empty());
 }

@@ -118,7 +118,8 @@ pub(crate) fn assigned(view: &View, now: Timestamp) -> Vec<(u64, u64)> {
     let numbers: BTreeMap<JobId, u64> = (0..100)
         .map(|number| (JobId::derived(at_ms(0), number, 0), number))
         .collect();
-    (plan(view, now).into_iter())
+    plan(view, now)
+        .into_iter()
         .filter_map(|decision| match decision {
             Decision::Assign { job, node, .. } => Some((numbers[&job], node.0)),
             _ => None,
@@ -298,7 +299,7 @@ proptest! {
         let view = carried_out(view, &first, now);
         let second = plan(&view, now);
         // Jobs released in the first round are assigned in the second.
-        let released = (first.iter()).filter(|d| matches!(d, Decision::Release { .. })).count();
+        let released = first.iter().filter(|d| matches!(d, Decision::Release { .. })).count();
         prop_assert!(second.len() <= released);
         let view = carried_out(view, &second, now);
         prop_assert_eq!(plan(&view, now), []);

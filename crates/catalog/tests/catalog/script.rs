@@ -254,7 +254,6 @@ fn access_of(words: &[&str]) -> AccessCommand {
     }
 }
 
-#[allow(clippy::too_many_lines, reason = "one short arm a verb")]
 fn command_of(world: &World, at: Timestamp, words: &[&str]) -> Command {
     let epoch = |position: usize| words[position].parse().expect("an epoch");
     match words[0] {
@@ -559,7 +558,9 @@ fn markers_have_threads_and_go_with_their_video() {
     let marker = world.catalog.marker(marker_id(1)).expect("it is there");
     assert_eq!(marker.edited_at, None, "the same text is no edit");
     assert_eq!(marker.resolved.as_ref().map(|r| r.at), Some(at_ms(7000)));
-    let texts: Vec<_> = (world.catalog.comments_of_marker(marker_id(1)))
+    let texts: Vec<_> = world
+        .catalog
+        .comments_of_marker(marker_id(1))
         .map(|comment| comment.text.as_str())
         .collect();
     assert_eq!(texts, ["brighter then", "all done"]);

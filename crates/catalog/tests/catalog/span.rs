@@ -151,7 +151,7 @@ impl Card {
 
     fn assign(&mut self, job: &Job) {
         let assign = AssignJob::new(job.id, NodeId(1), at_ms(3_600_000));
-        let outcome = (self.world).apply(job.not_before, Command::AssignJob(assign));
+        let outcome = self.world.apply(job.not_before, Command::AssignJob(assign));
         outcome.reply.expect("queued");
     }
 
@@ -315,7 +315,11 @@ fn a_part_starts_after_the_frames_of_the_earlier_files() {
     let mut card = Card::joined();
     card.upload(3, CHAPTERS[2]);
     card.probe_all();
-    let start = |number| (card.world.catalog).start_of_part(card.video(1), video_id(number));
+    let start = |number| {
+        card.world
+            .catalog
+            .start_of_part(card.video(1), video_id(number))
+    };
     assert_eq!(start(2), Some((FRAMES, true)));
     assert_eq!(start(3), Some((2 * FRAMES, true)));
     assert_eq!(start(4), None);
@@ -425,7 +429,7 @@ fn the_files_of_a_take_become_the_tracks_of_one_recording() {
     card.probe_tracks(48_000);
     assert_eq!(card.labels(2), ["1", "2", "3", "10"]);
     assert_eq!(card.video(2).own_audio().len(), 1);
-    let start = (card.world.catalog).start_of_part(card.video(2), video_id(1));
+    let start = card.world.catalog.start_of_part(card.video(2), video_id(1));
     assert_eq!(start, Some((0, true)));
 }
 

@@ -84,7 +84,8 @@ fn farm(nodes: Vec<NodeView>, pieces: u64) -> View {
 }
 
 fn placements(view: &View, now: Timestamp) -> Vec<(u64, Placement)> {
-    (plan(view, now).into_iter())
+    plan(view, now)
+        .into_iter()
         .filter_map(|decision| match decision {
             Decision::Assign {
                 node, placement, ..
@@ -114,7 +115,9 @@ pub(crate) fn report_at(view: &mut View, now: Timestamp) {
 
 /// Runs all jobs at the speeds that the nodes report, and returns the time at which the last ends.
 fn makespan_ms(mut view: View) -> u64 {
-    let sizes: BTreeMap<JobId, u64> = (view.waiting.values())
+    let sizes: BTreeMap<JobId, u64> = view
+        .waiting
+        .values()
         .map(|job| (job.id, job.megapixels))
         .collect();
     let mut now = at_ms(0);
@@ -126,7 +129,9 @@ fn makespan_ms(mut view: View) -> u64 {
         for node in view.nodes.values() {
             assert!(node.load.bulk <= node.slots.into() && node.load.gpu <= node.gpus.slots);
         }
-        let ends: Vec<(Timestamp, JobId)> = (view.running.values())
+        let ends: Vec<(Timestamp, JobId)> = view
+            .running
+            .values()
             .map(|job| {
                 let mut speeds = view.nodes[&job.node].throughputs.iter();
                 let speed = speeds
@@ -284,7 +289,8 @@ fn the_makespan_is_optimal_for_equal_pieces_and_clearly_different_speeds() {
             .map(|one| 1_000_000 / u64::from(one.megapixels_per_s))
             .collect();
         // Each slot could run pieces back to back; these are their start and end times.
-        let mut runs: Vec<(u64, u64)> = (times.iter())
+        let mut runs: Vec<(u64, u64)> = times
+            .iter()
             .flat_map(|ms| (0..pieces).map(move |n| (n * ms, (n + 1) * ms)))
             .collect();
         let count = usize::try_from(pieces).unwrap();

@@ -75,7 +75,9 @@ impl<'a> Reader<'a> {
             }
             (_, None) => return Err(Error::damaged("it has no channels")),
             (None, Some(_)) => 0,
-            (Some(name), _) => (layers.iter().position(|layer| layer.name == name))
+            (Some(name), _) => layers
+                .iter()
+                .position(|layer| layer.name == name)
                 .ok_or_else(|| Error::NoLayer(name.to_owned()))?,
         };
         check_supported(&meta.headers[layers[chosen].part])?;

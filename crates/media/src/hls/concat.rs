@@ -177,8 +177,9 @@ pub fn files(tracks: &[Concat], version: &str) -> Result<BTreeMap<String, File>,
         target_s: longest_s.ok_or(Error::Empty)?,
         ending: Ending::Whole,
     };
-    let (videos, audio): (Vec<_>, Vec<_>) =
-        (renditions.into_iter()).partition(|it| it.frame_rate().is_some());
+    let (videos, audio): (Vec<_>, Vec<_>) = renditions
+        .into_iter()
+        .partition(|it| it.frame_rate().is_some());
     let mut multivariant = playlist::multivariant(&Variants {
         videos: &videos,
         audio: &audio,

@@ -111,7 +111,9 @@ fn outlines(manifests: &BTreeMap<Unit, Manifest>) -> Outlines {
         url: peaks.name.clone(),
         sample_rate: peaks.sample_rate,
         channels: peaks.channels,
-        levels: (peaks.levels.iter())
+        levels: peaks
+            .levels
+            .iter()
             .map(|level| OutlineLevel {
                 samples_per_bucket: level.samples_per_bucket,
                 buckets: level.buckets,

@@ -342,7 +342,9 @@ mod tests {
             codec: "avc1.64001f".to_owned(),
             timescale: 30000,
             init: object(format!("{name}/{init}.mp4")),
-            segments: (frames.iter().zip(first..))
+            segments: frames
+                .iter()
+                .zip(first..)
                 .map(|(&frames, number)| Segment {
                     object: object(format!("{name}/{number:06}-x.m4s")),
                     duration: u64::from(frames) * 1001,
@@ -366,7 +368,8 @@ mod tests {
         let ends = [0_u32, 282, 563, 845, 907];
         let audio = samples::aac_track(
             object("audio/init-x.mp4".to_owned()),
-            (ends.windows(2).zip(0..))
+            ends.windows(2)
+                .zip(0..)
                 .map(|(pair, number)| Segment {
                     object: object(format!("audio/{number:06}-x.m4s")),
                     duration: u64::from(pair[1] - pair[0]) * 1024,

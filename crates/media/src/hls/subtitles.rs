@@ -99,7 +99,9 @@ impl Entries {
         }
         // Mark only the first track of each language as `AUTOSELECT`, so that selecting by language
         // is unambiguous.
-        let auto = (tag.as_ref()).is_some_and(|tag| !self.languages.contains(tag));
+        let auto = tag
+            .as_ref()
+            .is_some_and(|tag| !self.languages.contains(tag));
         let _ = writeln!(
             text,
             ",DEFAULT=NO,AUTOSELECT={},FORCED=NO,URI=\"{uri}\"",

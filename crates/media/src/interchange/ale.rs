@@ -109,7 +109,11 @@ pub(super) fn write(track: &Track<'_>, format: VideoFormat, warnings: &mut Vec<S
     warn_loose_markers(track.sources, "with the video's last subclip", warnings);
     let why = "An ALE cannot include separately recorded audio";
     warn_left_out(track.sources, why, warnings);
-    if (track.events.iter()).any(|event| comments(event).chars().count() > CELL_CHARS) {
+    if track
+        .events
+        .iter()
+        .any(|event| comments(event).chars().count() > CELL_CHARS)
+    {
         warnings.push(format!(
             "Comments were shortened to {CELL_CHARS} characters per clip. Export markers to get their full text."
         ));
@@ -175,7 +179,9 @@ fn row(track: &Track<'_>, event: &Event<'_>) -> Vec<(&'static str, String)> {
 
 fn comments(event: &Event<'_>) -> String {
     let loose = event.named.loose_markers();
-    let markers = (event.markers()).chain(loose.filter(|_| event.is_last_of_source()));
+    let markers = event
+        .markers()
+        .chain(loose.filter(|_| event.is_last_of_source()));
     let texts = markers.map(|marker| {
         let at = event.named.clock().at(marker.frames.start);
         format!("{at} {}", text_with_author(marker))

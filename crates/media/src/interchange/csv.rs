@@ -12,7 +12,9 @@ const HEAD: &str = "video,reel,subclip,in,out,in_frame,out_frame,duration_frames
 pub(super) fn write(track: &Track<'_>) -> String {
     let sources = track.sources;
     // The ID tells apart videos that have the same name and no reel.
-    let has_ids = (sources.iter()).any(|named| named.source.reel.video_id().is_some());
+    let has_ids = sources
+        .iter()
+        .any(|named| named.source.reel.video_id().is_some());
     let has_numbers = sources.iter().any(|named| named.source.sequence.is_some());
     let mut text = HEAD.to_owned();
     if has_numbers {
@@ -100,7 +102,10 @@ impl<'a> LoggingColumns<'a> {
 
     fn head(&self) -> String {
         let own = ["description", "tags", "rating"].map(str::to_owned);
-        let fields = (self.fields.iter()).map(|name| format!("{FIELD_PREFIX}{name}"));
+        let fields = self
+            .fields
+            .iter()
+            .map(|name| format!("{FIELD_PREFIX}{name}"));
         self.appended(own.into_iter().chain(fields))
     }
 

@@ -96,7 +96,7 @@ pub(super) fn write(
         "An EDL cannot include separately recorded audio",
         warnings,
     );
-    if let Some(named) = (sources.iter()).find(|named| named.channels() > CHANNELS_MAX) {
+    if let Some(named) = sources.iter().find(|named| named.channels() > CHANNELS_MAX) {
         warnings.push(format!(
             "An EDL supports at most {CHANNELS_MAX} audio channels per clip, but {:?} has {}.",
             named.filename,

@@ -393,7 +393,9 @@ fn write_logging(xml: &mut Xml, logging: &Logging) {
 /// Keeps the clip's speed. By default, Final Cut plays similar rates such as 24 and 25 fps frame
 /// for frame.
 fn conform_rate(xml: &mut Xml, rate: FrameRate) {
-    let name = (SOURCE_RATES.into_iter()).find(|name| FrameRate::parse(name) == Some(rate));
+    let name = SOURCE_RATES
+        .into_iter()
+        .find(|name| FrameRate::parse(name) == Some(rate));
     let mut attributes = vec![("scaleEnabled", "0")];
     attributes.extend(name.map(|name| ("srcFrameRate", name)));
     xml.empty("conform-rate", &attributes);

@@ -360,7 +360,9 @@ fn named(sources: &[Source], format: Format) -> Vec<Named<'_>> {
         .filter(|source| is_marked(source) || (includes_logged && !source.logging.is_empty()))
         .map(|source| {
             let filename = one_line(&source.filename);
-            let mut clips: Vec<Subclip> = (source.clips.iter())
+            let mut clips: Vec<Subclip> = source
+                .clips
+                .iter()
                 .map(|clip| Subclip {
                     name: one_line(&clip.name),
                     ..*clip

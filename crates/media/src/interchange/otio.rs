@@ -49,7 +49,8 @@ pub(super) fn write(title: &str, layout: &Track<'_>, warnings: &mut Vec<String>)
         }));
     }
     let loose = sources.iter().flat_map(|named| {
-        (named.loose_markers())
+        named
+            .loose_markers()
             .map(|marker| json!({ "media": named.filename, "marker": self::marker(marker, named) }))
     });
     let loose: Vec<Value> = loose.collect();

@@ -108,7 +108,9 @@ impl Event<'_> {
             let end = start + overlap.frames;
             let offsets = self.offsets(FrameRange { start, end });
             // Skip the audio up to the track's next frame, so that it stays in sync.
-            let late_ns = (self.rate.frame_to_ns(offsets.start))
+            let late_ns = self
+                .rate
+                .frame_to_ns(offsets.start)
                 .checked_sub(own_rate.frame_to_ns(overlap.delay))?;
             overlap = Overlap {
                 delay: offsets.start,

@@ -388,13 +388,17 @@ mod tests {
             proxy: &made,
             proxy_name: "A001_C002 ü.mov",
         });
-        let broken: Vec<&str> = (rules.iter().filter(|rule| !rule.holds))
+        let broken: Vec<&str> = rules
+            .iter()
+            .filter(|rule| !rule.holds)
             .map(|rule| rule.rule.as_str())
             .collect();
         assert_eq!(broken, rules_broken);
         assert!(rules.iter().all(|rule| rule.holds == rule.note.is_empty()));
         let editors = editors(&rules);
-        let refused: Vec<&str> = (editors.iter().filter(|editor| !editor.relinks))
+        let refused: Vec<&str> = editors
+            .iter()
+            .filter(|editor| !editor.relinks)
             .map(|editor| editor.editor.as_str())
             .collect();
         assert_eq!(refused, refusing);

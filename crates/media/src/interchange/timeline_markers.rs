@@ -29,7 +29,9 @@ pub(super) fn start(named: &Named<'_>) -> Timecode {
 /// Groups the markers by frame, because NLEs keep only one marker per frame.
 pub(super) fn by_frame<'a>(named: &'a Named<'_>) -> impl Iterator<Item = &'a [Placed]> {
     let start = |placed: &Placed| placed.marker.frames.start;
-    (named.markers).chunk_by(move |one, next| start(one) == start(next))
+    named
+        .markers
+        .chunk_by(move |one, next| start(one) == start(next))
 }
 
 /// Formats a marker's text together with its author.

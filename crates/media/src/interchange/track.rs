@@ -94,7 +94,8 @@ impl<'a> Track<'a> {
 
     /// The first video whose frame rate differs from the track's. Audio files and stills have none.
     pub(super) fn at_other_rate(&self) -> Option<&Named<'a>> {
-        (self.sources.iter())
+        self.sources
+            .iter()
             .filter(|named| named.has_video() && !named.is_still())
             .find(|named| named.clock().rate() != self.clock.rate())
     }

@@ -18,7 +18,8 @@ type Times = (u64, u64);
 
 /// Returns the corrected cues. A deleted cue stays, with an empty text.
 pub fn correct(cues: &[Cue], corrections: &[Correction]) -> Vec<Cue> {
-    let corrections: BTreeMap<Times, &Correction> = (corrections.iter())
+    let corrections: BTreeMap<Times, &Correction> = corrections
+        .iter()
         .map(|it| ((it.start_ms, it.end_ms), it))
         .collect();
     let mut cues = regroup(cues, &corrections);

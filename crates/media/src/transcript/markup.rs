@@ -117,7 +117,8 @@ pub(super) fn plain(text: &str) -> String {
 
 /// Whether [`read`] would take a part of `text` for markup.
 pub(super) fn has_markup(text: &str) -> bool {
-    (text.char_indices()).any(|(at, _)| markup(&text[at..]).is_some())
+    text.char_indices()
+        .any(|(at, _)| markup(&text[at..]).is_some())
 }
 
 fn tokens(mut text: &str) -> impl Iterator<Item = Token<'_>> {

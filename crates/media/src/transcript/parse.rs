@@ -235,7 +235,8 @@ fn merge(mut cues: Vec<Cue>) -> Vec<Cue> {
     let merged = groups.map(|group| {
         let (first, mut seen) = (&group[0], BTreeSet::new());
         let has_one_speaker = group.iter().all(|cue| cue.speaker == first.speaker);
-        let lines: Vec<String> = (group.iter())
+        let lines: Vec<String> = group
+            .iter()
             .filter(|&cue| seen.insert((&cue.speaker, &cue.text)))
             .map(|cue| match &cue.speaker {
                 Some(name) if !has_one_speaker => format!("{name}: {}", cue.text),

@@ -18,7 +18,9 @@ const fn is_unspaced(letter: char) -> bool {
 
 /// The width of `text` in Latin characters.
 pub(super) fn width(text: &str) -> u64 {
-    (text.chars().map(|it| 1 + u64::from(is_ideographic(it)))).sum()
+    text.chars()
+        .map(|it| 1 + u64::from(is_ideographic(it)))
+        .sum()
 }
 
 /// The time that decides whether a word belongs to a range.

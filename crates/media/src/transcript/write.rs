@@ -49,7 +49,9 @@ impl FromStr for Format {
     type Err = ParseFormatError;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let found = (Self::ALL.into_iter()).find(|it| it.extension().eq_ignore_ascii_case(text));
+        let found = Self::ALL
+            .into_iter()
+            .find(|it| it.extension().eq_ignore_ascii_case(text));
         found.ok_or_else(|| ParseFormatError(text.to_owned()))
     }
 }
@@ -121,7 +123,7 @@ fn subtitle(cue: &Cue, escape_line: fn(&str) -> String) -> String {
             text.insert(middle, '\n');
         }
     }
-    let escaped: Vec<String> = (lines(&text).iter().map(|line| escape_line(line))).collect();
+    let escaped: Vec<String> = lines(&text).iter().map(|line| escape_line(line)).collect();
     escaped.join("\n")
 }
 

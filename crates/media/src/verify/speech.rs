@@ -20,7 +20,10 @@ pub(super) fn check(folder: &Path, manifest: &Manifest, task: &SpeechTask) -> Re
         return Err(Error::mismatch("the language", "an ISO 639 code", "not"));
     }
     let decoded = task.decoded_ms();
-    let times = (piece.words.iter()).flat_map(|word| [word.start_ms, word.end_ms]);
+    let times = piece
+        .words
+        .iter()
+        .flat_map(|word| [word.start_ms, word.end_ms]);
     let mut times = times.chain([piece.start_ms]);
     match times.find(|ms| !(decoded.start..=decoded.end).contains(ms)) {
         Some(ms) => {

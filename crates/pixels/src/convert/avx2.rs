@@ -197,7 +197,11 @@ fn halve(from: &[i16], weights: &[[i16; 2]], to: &mut [[i16; BLOCK]]) {
 #[target_feature(enable = "avx2")]
 fn resample(from: &[i16], starts: &[usize], weights: &[[i16; 8]], to: &mut [[i16; BLOCK]]) {
     let groups = weights.len() / starts.len();
-    let blocks = (starts.as_chunks::<BLOCK>().0.iter()).zip(weights.chunks_exact(groups * BLOCK));
+    let blocks = starts
+        .as_chunks::<BLOCK>()
+        .0
+        .iter()
+        .zip(weights.chunks_exact(groups * BLOCK));
     for (to, (starts, weights)) in to.iter_mut().zip(blocks) {
         // Vector `n` has the partial sums of output sample `n`, and then those of sample `n + 4`.
         let mut sums = [_mm256_setzero_si256(); 4];

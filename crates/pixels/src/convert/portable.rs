@@ -43,7 +43,11 @@ impl Kernels for Portable {
         let shift = LINE_BITS - depth;
         sums.fill(0);
         for (tap, weight) in weights.into_iter().enumerate() {
-            let pairs = (rows[tap].as_chunks().0.iter()).zip(rows[7 - tap].as_chunks().0);
+            let pairs = rows[tap]
+                .as_chunks()
+                .0
+                .iter()
+                .zip(rows[7 - tap].as_chunks().0);
             for (sum, (upper, lower)) in sums.iter_mut().zip(pairs) {
                 let pair = i16::from_le_bytes(*upper).wrapping_add(i16::from_le_bytes(*lower));
                 let product = i32::from(pair << shift) * i32::from(2 * weight);

@@ -27,7 +27,12 @@ fn converted(from: Format, to: Format, value: impl Fn(usize, usize) -> usize) ->
     let mut converter = Converter::new(from, to).unwrap();
     let done = converter.convert((&input, from.line_bytes()), (&mut output, to.line_bytes()));
     assert_eq!(done, Some(()));
-    let sample = |bytes: &[u8]| (bytes.iter().rev()).fold(0, |sum, at| sum << 8 | usize::from(*at));
+    let sample = |bytes: &[u8]| {
+        bytes
+            .iter()
+            .rev()
+            .fold(0, |sum, at| sum << 8 | usize::from(*at))
+    };
     let line = |line: &[u8]| line.chunks(size(to)).map(sample).collect();
     output.chunks(to.line_bytes()).map(line).collect()
 }

@@ -206,7 +206,9 @@ impl Comparison {
     fn find(&self, target: usize) -> Option<MatchedFrame> {
         let matches = self.matches(target);
         let best = matches.first().filter(|best| best.cost <= COST_MAX)?;
-        let is_alone = (matches.get(1)).is_none_or(|rival| rival.cost > best.cost + RIVAL_MIN);
+        let is_alone = matches
+            .get(1)
+            .is_none_or(|rival| rival.cost > best.cost + RIVAL_MIN);
         let position = target as isize + best.offset;
         let (start, end) = (best.shot.start as isize, best.shot.end as isize);
         let frame = position.clamp(start, end - 1);
@@ -228,7 +230,9 @@ impl Comparison {
         let Some(old) = self.old_shots.iter().find(is_around) else {
             return Vec::new();
         };
-        let mut matches: Vec<Match> = (self.new_shots.iter())
+        let mut matches: Vec<Match> = self
+            .new_shots
+            .iter()
             .filter_map(|new| self.best_in(target, old, new))
             .collect();
         matches.sort_by(|a, b| a.cost.total_cmp(&b.cost));

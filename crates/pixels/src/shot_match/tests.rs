@@ -110,7 +110,9 @@ fn a_range_stays_a_range() {
 fn frames_are_found_at_another_rate() {
     let [a, b] = [1, 2].map(|seed| shot(seed, 2, 100));
     let old = video(&[&a, &b]);
-    let doubled: Vec<Signature> = (b.iter().chain(&a))
+    let doubled: Vec<Signature> = b
+        .iter()
+        .chain(&a)
         .flat_map(|frame| [*frame, *frame])
         .collect();
     let at = |new: &Signatures, rate| {

@@ -114,9 +114,12 @@ pub fn convert(
     let mut position = 0;
     for (name, tensor) in tensors {
         let (first, end) = tensor.data_offsets;
-        let size_bytes = (tensor.shape.iter()).try_fold(tensor.dtype.size_bytes(), |size, side| {
-            size.checked_mul(u64::from(*side))
-        });
+        let size_bytes = tensor
+            .shape
+            .iter()
+            .try_fold(tensor.dtype.size_bytes(), |size, side| {
+                size.checked_mul(u64::from(*side))
+            });
         if first < position || end < first || Some(end - first) != size_bytes {
             return Err(invalid(WEIGHTS, &format!("{name} has wrong offsets")));
         }
@@ -233,9 +236,13 @@ fn write_tensor(
         let (words, pairs) = (chunk.as_chunks::<4>().0, chunk.as_chunks::<2>().0);
         match tensor.dtype {
             Float::F16 if is_half => converted.extend_from_slice(&chunk),
-            Float::F16 => (pairs.iter()).for_each(|it| push(f16::from_le_bytes(*it).to_f32())),
-            Float::Bf16 => (pairs.iter()).for_each(|it| push(bf16::from_le_bytes(*it).to_f32())),
-            Float::F32 => (words.iter()).for_each(|it| push(f32::from_le_bytes(*it))),
+            Float::F16 => pairs
+                .iter()
+                .for_each(|it| push(f16::from_le_bytes(*it).to_f32())),
+            Float::Bf16 => pairs
+                .iter()
+                .for_each(|it| push(bf16::from_le_bytes(*it).to_f32())),
+            Float::F32 => words.iter().for_each(|it| push(f32::from_le_bytes(*it))),
         }
         output.write_all(&converted).map_err(Error::Write)?;
     }

@@ -91,7 +91,10 @@ impl Downmix {
 
 /// Whether the mix of `output` can exceed full scale.
 pub(super) fn can_clip(tracks: &[AudioTrack], output: &AudioOutput) -> bool {
-    let mut mixed = (output.tracks.iter()).filter_map(|it| tracks.get(usize::from(*it)));
+    let mut mixed = output
+        .tracks
+        .iter()
+        .filter_map(|it| tracks.get(usize::from(*it)));
     output.tracks.len() > 1 || mixed.any(|track| track.channels > CHANNELS || can_be_float(track))
 }
 

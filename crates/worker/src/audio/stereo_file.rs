@@ -179,7 +179,9 @@ fn mix(
     for ((plan, track), pcm) in tracks.iter().zip(audio.samples()) {
         let channels = usize::from(track.channels);
         let mut bytes = vec![0; 4 * channels * count];
-        let read = (pcm.file).read_exact_at(&mut bytes, start * 4 * channels as u64);
+        let read = pcm
+            .file
+            .read_exact_at(&mut bytes, start * 4 * channels as u64);
         read.map_err(|error| internal(&error.to_string()))?;
         let samples = bytes.as_chunks().0.iter().copied().map(f32::from_be_bytes);
         let samples = samples.map(|sample| if sample.is_finite() { sample } else { 0.0 });

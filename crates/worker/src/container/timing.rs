@@ -97,7 +97,8 @@ impl Timing {
         }
         let usual = grid.usual().or(mean).or(declared);
         let usual = usual.or_else(|| FrameRate::new(25, 1))?;
-        let frame_rate = (grid.film_rate())
+        let frame_rate = grid
+            .film_rate()
             .or_else(|| declared.filter(|rate| grid.confirms(*rate, usual)))
             .or_else(|| grid.rate_with_gaps(usual, declared))
             .unwrap_or_else(|| conformed(usual));

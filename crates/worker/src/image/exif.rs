@@ -104,7 +104,9 @@ impl<'a> Ifd<'a> {
     /// The values of an integer tag; none if it is missing.
     pub(super) fn numbers(self, tag: u16) -> impl Iterator<Item = usize> {
         let (range, size) = self.locate(tag).unwrap_or((0..0, 1));
-        (range.step_by(size)).filter_map(move |offset| self.unsigned(offset, size))
+        range
+            .step_by(size)
+            .filter_map(move |offset| self.unsigned(offset, size))
     }
 
     pub(super) fn number(self, tag: u16) -> Option<usize> {
@@ -140,7 +142,9 @@ impl<'a> Ifd<'a> {
     fn taken_at(self) -> Option<String> {
         let text = self.text(DATE_TIME_ORIGINAL)?;
         let local = jiff::civil::DateTime::strptime("%Y:%m:%d %H:%M:%S", text).ok()?;
-        let zoned = (self.text(OFFSET_TIME_ORIGINAL)).map(|offset| format!("{local}{offset}"));
+        let zoned = self
+            .text(OFFSET_TIME_ORIGINAL)
+            .map(|offset| format!("{local}{offset}"));
         let zoned = zoned.filter(|text| text.parse::<jiff::Timestamp>().is_ok());
         Some(zoned.unwrap_or_else(|| local.to_string()))
     }

@@ -61,7 +61,9 @@ pub(crate) fn open(
         }
     };
     let thread = std::thread::Builder::new().name("images".to_owned());
-    (thread.spawn(run)).map_err(|error| internal(&error.to_string()))?;
+    thread
+        .spawn(run)
+        .map_err(|error| internal(&error.to_string()))?;
     let first = receiver.recv().ok().transpose()?;
     let mut frames = first.map(Ok).into_iter().chain(receiver);
 

@@ -86,7 +86,10 @@ impl ImageFile {
     pub(crate) fn warnings(&self) -> impl Iterator<Item = &'static str> {
         let structure = &self.structure;
         let truncated = "The end of the file is missing. Only the readable part is shown.";
-        (structure.warnings.iter().copied())
+        structure
+            .warnings
+            .iter()
+            .copied()
             .chain(structure.is_truncated.then_some(truncated))
             .chain(structure.is_cmyk.then_some(CMYK_WARNING))
     }
@@ -216,7 +219,11 @@ fn still<'a>(decoder: impl ImageDecoder + 'a) -> Images<'a> {
 }
 
 fn animation<'a>(decoder: impl AnimationDecoder<'a>) -> Images<'a> {
-    Box::new((decoder.into_frames()).map(|frame| Ok(frame?.into_buffer().into())))
+    Box::new(
+        decoder
+            .into_frames()
+            .map(|frame| Ok(frame?.into_buffer().into())),
+    )
 }
 
 /// The size of the frames of an image. It is divided by a whole number if it exceeds the limits for

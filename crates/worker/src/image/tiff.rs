@@ -80,7 +80,8 @@ pub(super) fn prepare(bytes: &mut [u8]) -> Result<(Structure, Samples), Refusal>
 
 /// Whether a directory holds a reduced copy or a mask of another image.
 fn is_thumbnail(ifd: Ifd<'_>) -> bool {
-    (ifd.number(NEW_SUBFILE_TYPE)).is_some_and(|flags| flags & 0b101 != 0)
+    ifd.number(NEW_SUBFILE_TYPE)
+        .is_some_and(|flags| flags & 0b101 != 0)
 }
 
 /// The colour of each decoded grey level. The decoder turns 1-bit samples into 0 and 255.

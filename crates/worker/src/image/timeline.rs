@@ -30,7 +30,8 @@ pub(crate) fn rate(delays_ns: &[u64]) -> FrameRate {
     let fps = ((delays.len() as u64 * SECOND + total / 2) / total).max(1);
     let mut rounded = [fraction(fps, 1), fraction(fps * 1000, 1001)].into_iter();
     let has_short_frames = delays.iter().any(|delay| *delay < 2 * TICK_NS);
-    (exact.filter(|_| is_even))
+    exact
+        .filter(|_| is_even)
         .or_else(|| rounded.find(|rate| matches_rate(delays_ns, *rate)))
         .or(exact)
         .unwrap_or_else(|| fraction(if has_short_frames { 100 } else { 50 }, 1))
@@ -65,7 +66,9 @@ fn displayed(delays_ns: &[u64]) -> impl Iterator<Item = u64> {
     } else {
         &[SECOND]
     };
-    (delays.iter()).map(|&delay| if delay > TICK_NS { delay } else { DEFAULT_NS })
+    delays
+        .iter()
+        .map(|&delay| if delay > TICK_NS { delay } else { DEFAULT_NS })
 }
 
 fn fraction(num: u64, den: u64) -> FrameRate {

@@ -72,6 +72,9 @@ fn repack(packet: &[u8], rest: &mut Vec<u8>) -> Option<Vec<u8>> {
         }
     }
     let before = if before < samples.len() { before } else { 0 };
-    let [high, low] = (u16::try_from(before).ok()?.checked_add(FIRST_OFFSET)?).to_be_bytes();
+    let [high, low] = u16::try_from(before)
+        .ok()?
+        .checked_add(FIRST_OFFSET)?
+        .to_be_bytes();
     Some([&[high, low, number, format, range], samples.as_slice()].concat())
 }

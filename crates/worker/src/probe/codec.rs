@@ -66,7 +66,8 @@ pub(super) fn codec_id(caps: &gst::StructureRef) -> String {
     // can contain either, or has an identifier of its own.
     let fourcc = number("fourcc").map(|code| code.to_le_bytes().map(char::from));
     let tag = number("codec_id").or_else(|| number("format"));
-    let id = (fourcc.map(String::from_iter))
+    let id = fourcc
+        .map(String::from_iter)
         .or_else(|| text("fourcc"))
         .or_else(|| tag.map(|tag| format!("wave_format_{tag:#06x}")))
         .or_else(|| text("codec-id"))

@@ -162,12 +162,16 @@ impl Index {
             codec: fourcc(video),
             image: ImageMetadata::of_mp4(video),
             web: (!is_fragmented).then(|| web::inspect(video, access.as_ref(), file)),
-            keys: (access.as_ref().zip(timing.as_ref()))
+            keys: access
+                .as_ref()
+                .zip(timing.as_ref())
                 .map(|(access, (starts, timing))| keys(access, starts, timing, video.timescale))
                 .unwrap_or_default(),
             timing: timing.map(|(starts, timing)| (starts.len() as u64, timing)),
             // A track with several sample entries is read by the demuxer, from its start.
-            longest_gop: (access.as_ref().filter(|_| video.entries() == 1))
+            longest_gop: access
+                .as_ref()
+                .filter(|_| video.entries() == 1)
                 .map(|access| access.longest_gop() as u64),
             access: access.filter(|_| video.entries() == 1),
             audio: movie
@@ -191,7 +195,7 @@ impl Index {
             recording: {
                 let recording = recording::of(&movie);
                 Recording {
-                    place: (recording.place).or_else(|| telemetry_location(&movie, file)),
+                    place: recording.place.or_else(|| telemetry_location(&movie, file)),
                     ..recording
                 }
             },

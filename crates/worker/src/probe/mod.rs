@@ -129,7 +129,10 @@ fn probe_video(
     let has_lost_frames = |it: &Located| it.frames.frames().any(|(_, frame)| frame.size == 0);
     let fallback = fallback.or_else(|| {
         let (path, code) = (RenderPath::Pieces, FRAMES_LOST.to_owned());
-        (located.as_ref().is_some_and(has_lost_frames)).then_some(Fallback { path, code })
+        located
+            .as_ref()
+            .is_some_and(has_lost_frames)
+            .then_some(Fallback { path, code })
     });
     let timecode = index.as_ref().and_then(|index| index.timecode.clone());
     let timecode = timecode
@@ -374,7 +377,9 @@ fn add_notices(
     if scan.error.is_some() {
         notices.warn("The file is damaged. Only the readable part will play.");
     }
-    let split = (scan.frames_before_damage).and_then(|it| stream.starts.split_at_checked(it));
+    let split = scan
+        .frames_before_damage
+        .and_then(|it| stream.starts.split_at_checked(it));
     if let Some(([first, .., last], [_, ..])) = split {
         let time = protocol::time::clock(last.abs_diff(*first) / 1_000_000);
         notices.warn(format!(

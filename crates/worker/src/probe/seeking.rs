@@ -224,7 +224,10 @@ fn is_audio_regular(window: &Window) -> bool {
     let is_damaged = window.samples.iter().any(|sample| sample.size == 0);
     let is_regular =
         |audio: &AudioPackets| is_damaged || audio.packets.iter().all(|it| !it.follows_gap);
-    (window.audio.iter()).all(|it| it.as_ref().is_some_and(is_regular))
+    window
+        .audio
+        .iter()
+        .all(|it| it.as_ref().is_some_and(is_regular))
 }
 
 /// The seek points and frames of an MXF file, and whether its audio is regular.

@@ -58,12 +58,18 @@ fn compare(
         "mxfdemux" if scan.of_kind(Kind::Video).all(|it| it.codec.is_none()) => {
             return Ok(track_list::mxf_unsupported(&head(mxf::HEAD_BYTES)?));
         }
-        "mxfdemux" => (headers.mxf.essence.as_ref()).map_or(0, track_list::mxf_audio),
+        "mxfdemux" => headers
+            .mxf
+            .essence
+            .as_ref()
+            .map_or(0, track_list::mxf_audio),
         "matroskademux" => track_list::matroska_audio(&head(MATROSKA_BYTES)?).unwrap_or(0),
         "mpegpsdemux" => FirstPackets::of_program_stream(packets(path, scan)?)?.audio_tracks,
         "flvdemux" => FirstPackets::of_flv(packets(path, scan)?)?.audio_tracks,
         // With patches, the probe lists every track of the index, and warns about each by number.
-        _ => (headers.index.as_ref())
+        _ => headers
+            .index
+            .as_ref()
             .filter(|index| index.patches.is_empty())
             .map_or(0, |index| index.audio.len()),
     };

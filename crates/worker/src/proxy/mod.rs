@@ -67,7 +67,9 @@ fn render(
     let after_slate = &encoded.frames[usize::from(slate > 0)..];
     let map = repeats_frames(source).then(|| {
         let delay_ns = source.frame_rate.frame_to_ns(slate);
-        let starts = (after_slate.iter()).map(|frame| frame.at_ns.saturating_sub(delay_ns));
+        let starts = after_slate
+            .iter()
+            .map(|frame| frame.at_ns.saturating_sub(delay_ns));
         frame_map::map(starts, source.frame_rate, source.frames)
     });
     let shown = map.as_ref().map_or(after_slate.len(), Vec::len) as u64;

@@ -99,7 +99,9 @@ pub(super) fn run(
         start: 0,
         end: video.frames,
     };
-    let schedule = (task.preset.encodes_repeats(video))
+    let schedule = task
+        .preset
+        .encodes_repeats(video)
         .then(|| constant_rate::install(&gate, video.frame_rate, all));
     // Fingerprints of the decoded frames, before anything changes them.
     let after_gate = gate.peer();
@@ -163,7 +165,11 @@ pub(super) fn run(
     let fingerprints = std::mem::take(&mut *lock(&fingerprints));
     // Skip the check for black frames if there is a LUT or a mask, which can legitimately turn
     // frames black.
-    let has_mask = (task.preset.overlays.as_ref()).is_some_and(|it| it.mask.is_some());
+    let has_mask = task
+        .preset
+        .overlays
+        .as_ref()
+        .is_some_and(|it| it.mask.is_some());
     if task.preset.lut.is_none() && !has_mask {
         let after_slate = fingerprints.get(usize::from(task.preset.slate_frames() > 0)..);
         check_not_black(&frame_check.fingerprints(), after_slate.unwrap_or_default())?;

@@ -53,6 +53,8 @@ pub(crate) fn run(task: &InspectTask, path: &str, output: &Output) -> Result<(),
     })?;
     let mut png = Vec::new();
     let encoder = PngEncoder::new_with_quality(&mut png, CompressionType::Fast, FilterType::Sub);
-    (pixels.write_with_encoder(encoder)).map_err(|error| internal(&error.to_string()))?;
+    pixels
+        .write_with_encoder(encoder)
+        .map_err(|error| internal(&error.to_string()))?;
     output.write_unlisted(InspectTask::FILE, &png)
 }

@@ -148,7 +148,9 @@ fn settings(
     let is_plain =
         |name: &String| name.len() <= LAYER_MAX_BYTES && !name.contains(char::is_control);
     let layers = metadata.layers.into_iter().filter(is_plain);
-    let space = (metadata.colour_space).unwrap_or(metadata.assumed_colour_space);
+    let space = metadata
+        .colour_space
+        .unwrap_or(metadata.assumed_colour_space);
     SequenceProbe {
         header: Header {
             format: metadata.format,

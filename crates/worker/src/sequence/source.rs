@@ -85,7 +85,9 @@ impl<W: Write, R: Read> Pipe<W, R> {
             *next += 1;
             *next - 1
         };
-        let waited = (self.turn).wait_while(lock(&self.replies), |(_, next)| *next != ticket);
+        let waited = self
+            .turn
+            .wait_while(lock(&self.replies), |(_, next)| *next != ticket);
         let (replies, next) = &mut *waited.unwrap_or_else(PoisonError::into_inner);
         *next += 1;
         self.turn.notify_all();

@@ -74,7 +74,9 @@ impl SeamCheck {
         let coded = coded.collect::<Result<Vec<_>, Failure>>()?;
         let shown = frame_check::decode(&avcc(video)?, coded)?;
         // All encoded frames are displayed before the copied ones.
-        let mut presentation_order: Vec<(i64, usize)> = (head.iter().enumerate())
+        let mut presentation_order: Vec<(i64, usize)> = head
+            .iter()
+            .enumerate()
             .map(|(number, sample)| (sample.time, number))
             .collect();
         presentation_order.sort_unstable();
@@ -88,7 +90,8 @@ impl SeamCheck {
             .filter_map(rank)
             .collect();
         expected.sort_unstable();
-        let expected: Vec<&Fingerprint> = (expected.iter())
+        let expected: Vec<&Fingerprint> = expected
+            .iter()
             .filter_map(|position| self.head.get(*position))
             .chain(&self.body)
             .collect();

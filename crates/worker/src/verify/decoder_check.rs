@@ -118,7 +118,10 @@ impl DecoderCheck {
     /// Checks that no frame was lost before the gate ended the stream.
     pub(crate) fn finish(&self) -> Result<(), Failure> {
         let state = lock(&self.0);
-        (state.order.check_losses()).map_err(|mismatch| state.failure(mismatch))
+        state
+            .order
+            .check_losses()
+            .map_err(|mismatch| state.failure(mismatch))
     }
 
     pub(crate) fn findings(&self) -> Findings {
@@ -231,7 +234,11 @@ impl State {
     fn record_seam(&mut self, pad: &gst::Pad, buffer: &gst::BufferRef, frame: u64) {
         let Range { start, end } = self.order.expected.frames;
         let is_near = frame < start + OVERLAP || frame + SHARED >= end;
-        let is_new = (self.findings.seams.last()).is_none_or(|last| last.frame < frame);
+        let is_new = self
+            .findings
+            .seams
+            .last()
+            .is_none_or(|last| last.frame < frame);
         if self.has_seams && is_near && is_new && (start..end + OVERLAP).contains(&frame) {
             let cells = Fingerprint::at_pad(pad, buffer).map(Fingerprint::cells);
             let seam = cells.map(|cells| SeamFrame { frame, cells });

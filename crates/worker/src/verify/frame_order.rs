@@ -100,7 +100,9 @@ impl FrameOrder {
         }
         // GStreamer gives a frame that is late the timestamp of the one before it.
         let latest = self.latest.unwrap_or(frame);
-        let is_near_gap = (self.after_gap).is_some_and(|it| latest <= it + REORDERED_MAX);
+        let is_near_gap = self
+            .after_gap
+            .is_some_and(|it| latest <= it + REORDERED_MAX);
         let is_late = self.latest >= Some(frame) && is_near_gap;
         if frame > latest + 1 || self.latest.is_none() && frame > frames.start {
             self.after_gap = Some(frame);
@@ -135,7 +137,8 @@ impl FrameOrder {
 
     /// Checks that no frame was lost so far, unless another can replace it.
     pub(crate) fn check_losses(&self) -> Result<(), Mismatch> {
-        (self.intolerable_loss()).map_or(Ok(()), |first| Err(Mismatch::Lost(first)))
+        self.intolerable_loss()
+            .map_or(Ok(()), |first| Err(Mismatch::Lost(first)))
     }
 
     /// Gives up the frames before `frame`.

@@ -24,7 +24,11 @@ pub(crate) fn install(pipeline: &gst::Pipeline) {
     };
     let answered = gst::PadProbeType::QUERY_DOWNSTREAM | gst::PadProbeType::PULL;
     let elements = pipeline.children();
-    for pad in (elements.iter().filter(is_listed)).flat_map(ElementExtManual::src_pads) {
+    for pad in elements
+        .iter()
+        .filter(is_listed)
+        .flat_map(ElementExtManual::src_pads)
+    {
         pad.add_probe(answered, |_, info| {
             if let Some(query) = info.query_mut()
                 && let gst::QueryViewMut::Allocation(query) = query.view_mut()
@@ -44,7 +48,9 @@ fn offer_pool(query: &mut gst::query::Allocation) {
     };
     let is_plain = pool
         .is_none_or(|pool| pool.type_() == gst_video::VideoBufferPool::static_type())
-        && (query.allocation_params()).all(|(allocator, _)| allocator.is_none());
+        && query
+            .allocation_params()
+            .all(|(allocator, _)| allocator.is_none());
     if is_plain && query.find_allocation_meta::<VideoMeta>().is_some() {
         let pool: DecoderPool = glib::Object::new();
         query.set_nth_allocation_pool(0, Some(&pool), size, min, max);

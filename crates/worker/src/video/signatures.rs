@@ -19,7 +19,8 @@ pub(crate) fn run(input: &str) -> Result<Signatures, Failure> {
     let bytes = std::fs::read(input).map_err(|error| internal(&error.to_string()))?;
     // The timestamps are only used to order the frames.
     let samples = fragments::samples(&bytes).map_err(|error| internal(&error.to_string()))?;
-    let samples: Vec<_> = (samples.into_iter())
+    let samples: Vec<_> = samples
+        .into_iter()
         .map(|(data, ticks)| (data, ticks.saturating_mul(1000)))
         .collect();
     let count = samples.len();
@@ -37,7 +38,9 @@ pub(crate) fn run(input: &str) -> Result<Signatures, Failure> {
     }
     Ok(Signatures {
         frames: read.frames.into_flattened(),
-        bars: (read.bars).map(|bars| [bars.top, bars.bottom, bars.left, bars.right]),
+        bars: read
+            .bars
+            .map(|bars| [bars.top, bars.bottom, bars.left, bars.right]),
     })
 }
 

@@ -165,7 +165,8 @@ fn independent(path: &Path, expected: &Expected<'_>) -> Checked {
         &expected.unwrap_or_default(),
         &timecode,
     )?;
-    let channels: Vec<u64> = (of("audio").iter())
+    let channels: Vec<u64> = of("audio")
+        .iter()
         .map(|stream| stream["channels"].as_u64().unwrap_or(0))
         .collect();
     let expected: Vec<u64> = facts
@@ -421,7 +422,8 @@ fn check_clips(case: &Numbered, path: &Path, source: &Probe, map: Option<&[u32]>
             // GStreamer 1.22 mishandles some edit lists. If the numbers differ, decode again with
             // `shown_grey`, which applies the edit list itself.
             if numbers(&file, turned) != expected {
-                let found: Vec<_> = (super::subclips::shown_grey(&file).iter())
+                let found: Vec<_> = super::subclips::shown_grey(&file)
+                    .iter()
                     .map(|frame| read(frame, turned))
                     .collect();
                 same(&label, &expected, &found)?;

@@ -463,7 +463,9 @@ fn with_camera_metadata(mut bytes: Vec<u8>) -> Vec<u8> {
 /// Replaces every occurrence of `written` by `replacement`, which has the same length.
 fn replace(mut bytes: Vec<u8>, written: &[u8], replacement: &[u8]) -> Vec<u8> {
     assert_eq!(written.len(), replacement.len());
-    let offsets: Vec<usize> = (bytes.windows(written.len()).enumerate())
+    let offsets: Vec<usize> = bytes
+        .windows(written.len())
+        .enumerate()
         .filter(|(_, word)| *word == written)
         .map(|(at, _)| at)
         .collect();

@@ -108,7 +108,8 @@ pub(crate) async fn list(
         cursor,
     } = list;
     let limit = video::limit(limit)?;
-    let cursor: Option<u64> = (cursor.as_deref())
+    let cursor: Option<u64> = cursor
+        .as_deref()
         .map(|text| text.parse().map_err(|_| Error::bad_cursor()))
         .transpose()?;
     let filter = Filter {

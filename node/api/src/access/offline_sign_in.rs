@@ -21,7 +21,9 @@ pub(super) fn time_left(api: &Api) -> Option<Span> {
     if !api.catalog.is_disconnected() || !api.catalog.accepts_offline() {
         return None;
     }
-    let left = (api.offline_sign_in).saturating_sub(api.out_of_contact.read());
+    let left = api
+        .offline_sign_in
+        .saturating_sub(api.out_of_contact.read());
     let left_ms = u64::try_from(left.as_millis()).unwrap_or(u64::MAX);
     (left_ms > 0).then_some(Span::from_millis(left_ms))
 }

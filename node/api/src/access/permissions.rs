@@ -45,7 +45,9 @@ pub(crate) fn check(
     // The download of a card leaves out its files in hidden projects.
     let skips_hidden = kind == Object::Card && act == Permission::DownloadOriginal;
     let may = |act| {
-        (found.projects.iter())
+        found
+            .projects
+            .iter()
             .filter(|id| !skips_hidden || permissions.sees(**id))
             .all(|id| catalog.permits(permissions, act, *id))
     };

@@ -360,7 +360,8 @@ pub(crate) async fn preview_move(
             links: links
                 .map(|link| losing(link.id.to_string(), &link.title))
                 .collect(),
-            stringouts: (catalog.stringouts_showing(&plan.videos))
+            stringouts: catalog
+                .stringouts_showing(&plan.videos)
                 .map(|stringout| losing(stringout.id.to_string(), &stringout.name))
                 .collect(),
             locked_until: plan.locked_until,

@@ -264,7 +264,10 @@ pub(crate) async fn finish(
         );
     };
     if let Some(error) = answer.error {
-        let why: String = (answer.error_description.unwrap_or(error).chars())
+        let why: String = answer
+            .error_description
+            .unwrap_or(error)
+            .chars()
             .take(200)
             .collect();
         return refused(&api, &oidc::Error::Refused(why));

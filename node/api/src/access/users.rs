@@ -272,7 +272,8 @@ async fn put_group(
         id,
         name: content.name.trim().to_owned(),
         members: content.members.into_iter().collect(),
-        sso_name: (content.sso_name)
+        sso_name: content
+            .sso_name
             .map(|name| name.trim().to_owned())
             .filter(|name| !name.is_empty()),
         ..Default::default()

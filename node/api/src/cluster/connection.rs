@@ -84,7 +84,8 @@ impl Snapshot {
                 since,
                 unreachable_sites,
                 accepts_uploads,
-                access_until: (since.filter(|_| catalog.has_users()))
+                access_until: since
+                    .filter(|_| catalog.has_users())
                     .map(|since| since + Span::from_millis(period)),
                 waiting_to_sync: 0,
             };
@@ -96,7 +97,10 @@ impl Snapshot {
     }
 
     pub(crate) fn shown(&self, permissions: &Permissions) -> Connection {
-        let visible = (self.waiting.iter()).filter(|(project, _)| permissions.sees(**project));
+        let visible = self
+            .waiting
+            .iter()
+            .filter(|(project, _)| permissions.sees(**project));
         Connection {
             waiting_to_sync: visible.map(|(_, count)| count).sum(),
             ..self.connection.clone()
@@ -125,7 +129,9 @@ pub(crate) fn works_offline(api: &Api) -> bool {
 pub(crate) const REMOVED: &str = "This node was removed from the cluster";
 
 pub(crate) fn is_excluded(api: &Api) -> bool {
-    (api.catalog.exclusion()).is_some_and(Exclusion::refuses_uploads)
+    api.catalog
+        .exclusion()
+        .is_some_and(Exclusion::refuses_uploads)
 }
 
 /// Whether a readiness check with this query accepts the node although it has no majority.
@@ -146,14 +152,18 @@ fn accepts_uploads(api: &Api) -> bool {
 
 /// Whether `node` has reported recently enough to count as online.
 pub(super) fn is_online(reports: &Table, node: NodeId, now: Timestamp) -> bool {
-    (reports.get(&node)).is_some_and(|report| now.since(report.at) <= DOWN_AFTER)
+    reports
+        .get(&node)
+        .is_some_and(|report| now.since(report.at) <= DOWN_AFTER)
 }
 
 /// The other sites at which no voter or learner responds, by name.
 pub(crate) fn unreachable_sites(api: &Api) -> Vec<UnreachableSite> {
     let (me, now) = (api.catalog.node(), now());
     let reports = Table::clone(&api.live.vitals.borrow());
-    let mut sites = (api.catalog).read(|catalog| silent_sites(catalog, &reports, me, now));
+    let mut sites = api
+        .catalog
+        .read(|catalog| silent_sites(catalog, &reports, me, now));
     if api.catalog.has_just_started() && !api.catalog.is_disconnected() {
         // Their first reports may not have arrived yet.
         sites.retain(|site| site.since.is_some());
@@ -175,7 +185,8 @@ fn silent_sites(
             *last = (*last).max(reports.get(&node.id).map(|report| report.at));
         }
     }
-    (last_reports.into_iter())
+    last_reports
+        .into_iter()
         .filter(|(_, last)| last.is_none_or(|at| now.since(at) > DOWN_AFTER))
         .map(|(name, since)| UnreachableSite {
             name: name.to_owned(),

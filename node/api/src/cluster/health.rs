@@ -175,7 +175,8 @@ fn nodes_without_marker(api: &Api) -> Vec<String> {
 pub(super) fn origin_problem(api: &Api) -> Option<String> {
     let origin = api.edge.origin();
     let trouble = origin.trouble().borrow().clone();
-    (origin.doubt())
+    origin
+        .doubt()
         .or_else(|| origin.publish_problem())
         .or(trouble)
 }

@@ -79,7 +79,9 @@ impl FileNames {
             damaged.filter(|(project, _)| node.id == self.me && permissions.sees(*project));
         Node {
             damaged_originals: damaged.map(|(_, name)| name.clone()).collect(),
-            watches: (node.watches).map(|all| if sees_watches { all } else { Vec::new() }),
+            watches: node
+                .watches
+                .map(|all| if sees_watches { all } else { Vec::new() }),
             ..node
         }
     }
@@ -97,7 +99,9 @@ pub(crate) fn shown(api: &Api, access: &Access, name: &str) -> Result<Node, Erro
         && removal.originals_to_copy > 0
     {
         let others = all(api).into_iter().filter(|other| other.name != name);
-        (removal.warnings).extend(others.filter_map(|other| copy_obstacle(&other)));
+        removal
+            .warnings
+            .extend(others.filter_map(|other| copy_obstacle(&other)));
     }
     Ok(FileNames::of(api).shown(node, &access.0))
 }

@@ -102,7 +102,10 @@ impl Pages {
         let is_better = |url: &&str| !url.strip_prefix("http://").is_some_and(is_loopback);
         match &self.public {
             Some(public) => Some(public.as_str()),
-            None => (self.certified.as_deref()).or_else(|| self.of(node).filter(is_better)),
+            None => self
+                .certified
+                .as_deref()
+                .or_else(|| self.of(node).filter(is_better)),
         }
     }
 

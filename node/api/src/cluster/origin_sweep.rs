@@ -86,7 +86,8 @@ fn ended(ended: SweepOutcome) -> Sweep {
         needed: sum(report.needed),
         young: sum(report.young),
         foreign: sum(report.foreign),
-        gone: (orphans::Reason::ALL.iter())
+        gone: orphans::Reason::ALL
+            .iter()
             .filter_map(|reason| Some((reason, report.gone.get(reason)?)))
             .map(|(reason, sum)| Reason {
                 reason: reason.code().to_owned(),
@@ -95,7 +96,9 @@ fn ended(ended: SweepOutcome) -> Sweep {
                 bytes: sum.bytes,
             })
             .collect(),
-        objects: (report.listed.iter())
+        objects: report
+            .listed
+            .iter()
             .map(|orphan| Orphan {
                 key: orphan.key.clone(),
                 size_bytes: orphan.size_bytes,

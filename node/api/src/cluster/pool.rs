@@ -82,7 +82,9 @@ pub(crate) async fn change(
     Json(request): Json<ChangePool>,
 ) -> Result<axum::Json<Pool>, Error> {
     find(&api, &name)?;
-    let change = (api.catalog).read(|catalog| checked(catalog, &access, &name, request))?;
+    let change = api
+        .catalog
+        .read(|catalog| checked(catalog, &access, &name, request))?;
     propose(&api, caller, PoolCommand::ChangePool(change)).await?;
     shown(&api, &access, &name).map(axum::Json)
 }
@@ -175,7 +177,8 @@ pub(crate) async fn revoke_token(
 /// All pools. Pass each through [`view::visible_pool`] before a client gets it.
 pub(crate) fn all(api: &Api) -> Vec<Pool> {
     let figures = api.live.snapshot();
-    (api.catalog).read(|catalog| view::pools(catalog, &figures, now()))
+    api.catalog
+        .read(|catalog| view::pools(catalog, &figures, now()))
 }
 
 fn shown(api: &Api, access: &Access, name: &str) -> Result<Pool, Error> {
@@ -235,10 +238,15 @@ fn checked(
 
 /// Whether `change` would alter `pool`.
 fn differs(pool: &pool::Pool, change: &pool::ChangePool) -> bool {
-    let projects = (change.projects.as_ref()).map(|ids| (!ids.is_empty()).then_some(ids));
+    let projects = change
+        .projects
+        .as_ref()
+        .map(|ids| (!ids.is_empty()).then_some(ids));
     change.site.as_ref().is_some_and(|site| *site != pool.site)
         || projects.is_some_and(|ids| ids != pool.projects.as_ref())
-        || (change.workers_max).is_some_and(|max| max != pool.workers_max.unwrap_or(0))
+        || change
+            .workers_max
+            .is_some_and(|max| max != pool.workers_max.unwrap_or(0))
 }
 
 fn pool_exists(name: &str) -> Error {

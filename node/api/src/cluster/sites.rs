@@ -74,7 +74,10 @@ impl Observer<'_> {
             nodes: u32::try_from(nodes.len()).unwrap_or(u32::MAX),
             nodes_online: u32::try_from(online).unwrap_or(u32::MAX),
             reachable,
-            unreachable_since: (reports().map(|report| report.at).max()).filter(|_| !reachable),
+            unreachable_since: reports()
+                .map(|report| report.at)
+                .max()
+                .filter(|_| !reachable),
             rtt_us: self.rtt_us(name).filter(|_| reachable && !is_local),
             time_zone: settings.map_or_else(|| "UTC".to_owned(), |site| site.time_zone.clone()),
             limit_bytes_per_s: settings.and_then(|site| bandwidth::limit_at(site, self.now)),
@@ -97,7 +100,11 @@ impl Observer<'_> {
 
     /// The two directions of a link are independent, so the slower one decides.
     fn seconds_left(&self, site: &Site) -> Option<u64> {
-        let elsewhere = || (self.catalog.permanent_members()).filter(|it| it.site != site.name);
+        let elsewhere = || {
+            self.catalog
+                .permanent_members()
+                .filter(|it| it.site != site.name)
+        };
         let is_cut_off =
             elsewhere().next().is_some() && !elsewhere().any(|it| self.is_online(it.id));
         if !site.reachable || is_cut_off {
@@ -109,7 +116,9 @@ impl Observer<'_> {
         ];
         let mut longest = None;
         for (backlog, bytes_per_s) in directions {
-            let bytes = (backlog.originals_bytes).saturating_add(backlog.renditions_bytes);
+            let bytes = backlog
+                .originals_bytes
+                .saturating_add(backlog.renditions_bytes);
             if bytes > 0 {
                 let settings = self.catalog.site(&site.name);
                 let time = bandwidth::time_to_transfer(settings, self.now, bytes, bytes_per_s)?;
@@ -127,7 +136,10 @@ impl Observer<'_> {
             (self.is_at(report.node, own) && self.is_at(to, site))
                 || (self.is_at(report.node, site) && self.is_at(to, own))
         };
-        let current = (self.reports.values()).filter(|report| self.is_online(report.node));
+        let current = self
+            .reports
+            .values()
+            .filter(|report| self.is_online(report.node));
         let trips = current.filter_map(|report| {
             let links = report.links.iter().filter(|link| between(report, link.to));
             links.filter_map(|link| link.rtt_us).min()
@@ -140,6 +152,8 @@ impl Observer<'_> {
     }
 
     fn is_at(&self, node: NodeId, site: &str) -> bool {
-        (self.catalog.node(node)).is_some_and(|node| node.site == site)
+        self.catalog
+            .node(node)
+            .is_some_and(|node| node.site == site)
     }
 }

@@ -164,7 +164,9 @@ fn shown_pair(catalog: &Catalog, pair: &pairs::SyncedAudio) -> Option<SyncedAudi
     };
     // Files with the same name can be told apart only by their folders.
     let explain = |conflict: Conflict| {
-        let file = (catalog.video(pair.recording)).filter(|_| conflict == Conflict::Folder);
+        let file = catalog
+            .video(pair.recording)
+            .filter(|_| conflict == Conflict::Folder);
         match file.and_then(|file| catalog.folders_of(file).into_iter().next()) {
             Some(folder) => format!("{} The file is from {folder}.", conflict.message()),
             None => conflict.message().to_owned(),

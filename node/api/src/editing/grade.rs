@@ -84,7 +84,9 @@ pub(crate) async fn import_grade(
 ) -> Result<axum::Json<Option<Cdl>>, Error> {
     let is_dry_run = query.dry_run;
     let (stem, _) = stem_and_grade(&api, video)?;
-    let own = (api.catalog).read(|all| all.video(video).map(|it| place(all, it)));
+    let own = api
+        .catalog
+        .read(|all| all.video(video).map(|it| place(all, it)));
     let own = own.unwrap_or_default();
     let select = move || Grades::parse(&body, None)?.select(query.name.as_deref(), &stem, &own);
     let grade = blocking(select).await;
@@ -146,7 +148,9 @@ pub(super) fn place(catalog: &Catalog, video: &Video) -> Place {
 }
 
 fn stem_and_grade(api: &Api, id: VideoId) -> Result<(String, Option<Cdl>), Error> {
-    let found = (api.catalog).read(|catalog| catalog.video(id).map(|it| (it.stem(), it.grade())));
+    let found = api
+        .catalog
+        .read(|catalog| catalog.video(id).map(|it| (it.stem(), it.grade())));
     found.ok_or_else(|| Error::video_not_found(id))
 }
 

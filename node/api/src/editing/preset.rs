@@ -205,7 +205,10 @@ pub(crate) async fn add_lut(
     Query(named): Query<LutUploadQuery>,
     body: axum::body::Bytes,
 ) -> Result<(StatusCode, axum::Json<Lut>), Error> {
-    if !(api.catalog).read(|catalog| catalog.edits_any_project(&access.0)) {
+    if !api
+        .catalog
+        .read(|catalog| catalog.edits_any_project(&access.0))
+    {
         return Err(Error::lacks(Permission::Edit));
     }
     if !access.0.is_admin {
@@ -225,7 +228,8 @@ pub(crate) async fn add_lut(
     }
     let hash = lut.hash();
     if !access.0.is_admin {
-        (api.catalog).read(|catalog| check_name_is_free(catalog, hash, &lut.name))?;
+        api.catalog
+            .read(|catalog| check_name_is_free(catalog, hash, &lut.name))?;
     }
     let mut answer = Lut {
         blake3: hash.to_string(),

@@ -118,7 +118,8 @@ pub(crate) fn of_video(api: &Api, video: VideoId) -> Result<Proxies, Error> {
         if catalog.video(video).is_none() {
             return Err(Error::video_not_found(video));
         }
-        let items: Vec<Proxy> = (catalog.proxies_of_video(video))
+        let items: Vec<Proxy> = catalog
+            .proxies_of_video(video)
             .map(|proxy| view::proxy(catalog, &figures, proxy))
             .collect();
         let total = items.len() as u64;
@@ -237,7 +238,8 @@ impl RenderedProxy {
             let proxy = catalog
                 .proxy(id)
                 .ok_or_else(|| Error::proxy_not_found(id))?;
-            let generation = (proxy.rendered)
+            let generation = proxy
+                .rendered
                 .ok_or_else(|| Error::proxy_not_ready(id, proxy.failure.is_some()))?;
             let video = catalog.video(proxy.video);
             let video = video.ok_or_else(|| Error::video_not_found(proxy.video))?;

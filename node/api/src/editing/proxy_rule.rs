@@ -39,7 +39,10 @@ fn shown(catalog: &Catalog, rule: &Rule, made: &BTreeMap<RuleId, ProxyCounts>) -
         ready: made.ready,
         waiting: made.waiting,
         failed: made.failed,
-        problem: (found.err().map(|error| error.to_string())).or_else(|| approval(catalog, rule)),
+        problem: found
+            .err()
+            .map(|error| error.to_string())
+            .or_else(|| approval(catalog, rule)),
     }
 }
 

@@ -199,7 +199,8 @@ pub(crate) async fn download(
 ) -> Result<Response, Error> {
     let (video, generation, name) = api.catalog.read(|catalog| {
         let clip = catalog.clip(id).ok_or_else(|| Error::clip_not_found(id))?;
-        let generation = (clip.rendered)
+        let generation = clip
+            .rendered
             .ok_or_else(|| Error::clip_not_rendered(id, catalog.status_of_clip(clip)))?;
         Ok::<_, Error>((clip.video, generation, clip.name.clone()))
     })?;

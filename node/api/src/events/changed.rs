@@ -228,7 +228,8 @@ pub(super) type Availability = (NodeId, bool, bool);
 
 fn availability(api: &Api) -> Vec<Availability> {
     let (reports, now) = (api.live.vitals.borrow(), now());
-    (reports.iter())
+    reports
+        .iter()
         .filter(|(id, report)| !id.is_pool_worker() && now.since(report.at) <= DOWN_AFTER)
         .map(|(id, report)| (*id, report.rest.is_some(), report.publish_problem.is_some()))
         .collect()

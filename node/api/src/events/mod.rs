@@ -256,7 +256,9 @@ pub(super) async fn follow(
 
 /// The event for `current` if it differs from `last`. A new stream assumes the normal state.
 fn connection_event(current: Connection, last: &mut Option<Connection>) -> Option<EncodedEvent> {
-    let is_known = (last.as_ref()).map_or_else(|| is_normal(&current), |last| *last == current);
+    let is_known = last
+        .as_ref()
+        .map_or_else(|| is_normal(&current), |last| *last == current);
     if is_known {
         return None;
     }

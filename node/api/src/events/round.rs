@@ -111,7 +111,9 @@ pub(super) fn events(api: &Api, changed: &Changed, subscribers: &Subscribers) ->
         changed.markers.len(),
     ];
     add(Topic::Library, of_library.iter().sum(), &|| {
-        let mut events = (api.catalog).read(|catalog| library(catalog, &figures, changed));
+        let mut events = api
+            .catalog
+            .read(|catalog| library(catalog, &figures, changed));
         let videos = events.iter_mut().filter_map(|(event, _)| match event {
             Event::Video(video) => Some(&mut **video),
             _ => None,

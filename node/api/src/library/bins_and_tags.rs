@@ -59,11 +59,13 @@ pub(crate) async fn facets(State(api): State<Api>, access: Access) -> axum::Json
         Facets {
             tags: tags.collect(),
             bins,
-            rates: (catalog.rates(&scope))
+            rates: catalog
+                .rates(&scope)
                 .map(|(frame_rate, videos)| RateCount { frame_rate, videos })
                 .collect(),
             sites: sites.collect(),
-            cards: (cards.into_iter())
+            cards: cards
+                .into_iter()
                 .map(|card| CardCount {
                     id: card.id,
                     name: card.name.clone(),
@@ -75,7 +77,9 @@ pub(crate) async fn facets(State(api): State<Api>, access: Access) -> axum::Json
             reels: counted(catalog.reels(&scope)),
             hdr,
             sdr,
-            bit_depths: (catalog.bit_depths(&scope).into_iter())
+            bit_depths: catalog
+                .bit_depths(&scope)
+                .into_iter()
                 .map(|(bits, videos)| BitDepthCount { bits, videos })
                 .collect(),
             searches: view::searches(catalog, &access.0),
@@ -137,7 +141,11 @@ pub(super) fn skip_hidden(
 ) -> Result<Response, Error> {
     let mut skipped = Vec::new();
     api.catalog.read(|catalog| {
-        let sees = |id: &VideoId| (catalog.video(*id)).is_some_and(|it| access.0.sees(it.project));
+        let sees = |id: &VideoId| {
+            catalog
+                .video(*id)
+                .is_some_and(|it| access.0.sees(it.project))
+        };
         skipped.extend(videos.iter().copied().filter(|id| !sees(id)));
         videos.retain(sees);
         videos.iter().try_for_each(|id| check_synced(catalog, *id))
@@ -280,7 +288,8 @@ pub(crate) async fn order_clips(
     .await?;
     let figures = api.live.snapshot();
     let items: Vec<Clip> = api.catalog.read(|catalog| {
-        (catalog.clips_of_video(video))
+        catalog
+            .clips_of_video(video)
             .map(|clip| view::clip(catalog, &figures, clip))
             .collect()
     });

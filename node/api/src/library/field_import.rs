@@ -67,7 +67,9 @@ pub(crate) async fn import_fields(
                 && project.is_none_or(|project| project == video.project)
                 && catalog.permits(&access.0, Permission::Edit, video.project)
         });
-        (videos.map(|video| (Arc::clone(video), card_names(catalog, video)))).collect()
+        videos
+            .map(|video| (Arc::clone(video), card_names(catalog, video)))
+            .collect()
     });
     let columns = query.columns.iter().flat_map(|list| list.split(','));
     let columns = columns.filter(|it| !it.trim().is_empty());
@@ -88,8 +90,10 @@ pub(crate) async fn import_fields(
     }
     require_level(&api, FormatLevel::has_transactions, "Importing fields")?;
     check_limits(&report)?;
-    (api.catalog).read(|catalog| changes.keys().try_for_each(|id| check_synced(catalog, *id)))?;
-    let commands: Vec<Command> = (changes.into_iter())
+    api.catalog
+        .read(|catalog| changes.keys().try_for_each(|id| check_synced(catalog, *id)))?;
+    let commands: Vec<Command> = changes
+        .into_iter()
         .map(|(video, changes)| ChangeFields { video, changes }.into())
         .collect();
     api.catalog.propose_all(caller, commands).await?;

@@ -109,7 +109,9 @@ pub(crate) async fn change(
     Id(video): Id<VideoId>,
     Json(changes): Json<BTreeMap<String, Option<String>>>,
 ) -> Result<axum::Json<Video>, Error> {
-    let current = (api.catalog).read(|catalog| Some(catalog.video(video)?.fields.clone()));
+    let current = api
+        .catalog
+        .read(|catalog| Some(catalog.video(video)?.fields.clone()));
     let current = current.ok_or_else(|| Error::video_not_found(video))?;
     require_level(
         &api,
@@ -162,7 +164,8 @@ impl<T: DeserializeOwned> FieldQuery<T> {
         if fields.len() > FIELDS_PER_VIDEO_MAX {
             return Err(Error::bad_query(sentence(&fields::Error::Count)));
         }
-        let others: Vec<&str> = (query.split('&'))
+        let others: Vec<&str> = query
+            .split('&')
             .filter(|pair| !pair.starts_with("field="))
             .collect();
         let Query(rest) = Query::<T>::parse(&uri(&others.join("&"))?)?;

@@ -51,7 +51,9 @@ pub(crate) async fn original(
 ) -> Result<Response, Error> {
     let response = send(&api, id, &headers).await?;
     if response.status().is_success()
-        && (caller.by()).is_some_and(|by| needs_entry(&api, by.who, id, &headers))
+        && caller
+            .by()
+            .is_some_and(|by| needs_entry(&api, by.who, id, &headers))
     {
         audit_log::record(&api, caller, AuditCommand::Original { video: id }).await?;
     }

@@ -56,7 +56,10 @@ pub(crate) async fn list_subclips(
             return Err(Error::bad_query(detail));
         }
     };
-    let after = (list.cursor.as_deref()).map(|text| cursor::read(text, order as u8));
+    let after = list
+        .cursor
+        .as_deref()
+        .map(|text| cursor::read(text, order as u8));
     let mut query = ClipQuery {
         text: video::search_text(list.q)?.unwrap_or_default(),
         projects: None,
@@ -69,7 +72,9 @@ pub(crate) async fn list_subclips(
         query.projects = video::seen(catalog, &access, list.project);
         let page = catalog.page_of_clips(&query);
         Page {
-            items: (page.items.iter())
+            items: page
+                .items
+                .iter()
                 .filter_map(|clip| listed(catalog, &figures, clip))
                 .collect(),
             next_cursor: page.next.map(|after| cursor::write(after, order as u8)),

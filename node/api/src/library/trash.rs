@@ -48,7 +48,10 @@ fn shown(catalog: &Catalog, trashed: &Trashed) -> TrashedVideo {
             .map(|who| audit_log::name_of(catalog, &who)),
         kept_until: trashed.kept_until,
         project: trashed.video.project,
-        held_because: (trashed.held.as_deref()).map(|held| held.reason.sentence().to_owned()),
+        held_because: trashed
+            .held
+            .as_deref()
+            .map(|held| held.reason.sentence().to_owned()),
         thumbnail_url: has_poster.then(|| format!("/api/v1/trash/{}/thumbnail", video.id)),
     }
 }
@@ -82,7 +85,9 @@ pub(crate) async fn trash_thumbnail(
     headers: HeaderMap,
 ) -> Result<Response, Error> {
     check(&api, &access, Permission::Edit, id)?;
-    let generation = (api.catalog).read(|catalog| catalog.trashed(id)?.video.published);
+    let generation = api
+        .catalog
+        .read(|catalog| catalog.trashed(id)?.video.published);
     let generation = generation.ok_or_else(|| Error::thumbnail_not_found(id))?;
     let class = WIDTH_CLASSES[0];
     let mut response =
@@ -162,7 +167,9 @@ fn check(api: &Api, access: &Access, act: Permission, id: VideoId) -> Result<boo
         let trashed = catalog.trashed(id);
         if let Some(held) = trashed.filter(|trashed| trashed.held.is_some()) {
             let is_visible = catalog.manages_held(&access.0, held.video.project);
-            return (is_visible.then_some(true)).ok_or_else(|| Error::video_not_found(id));
+            return is_visible
+                .then_some(true)
+                .ok_or_else(|| Error::video_not_found(id));
         }
         let project = trashed.map(|trashed| trashed.video.project);
         match project.filter(|project| access.0.sees(*project)) {

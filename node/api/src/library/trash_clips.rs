@@ -100,7 +100,11 @@ fn shown(catalog: &Catalog, access: &Access, trashed: &trash::TrashedClip) -> Op
         project: video.project,
         duration_frames: clip.frames.end - clip.frames.start,
         deleted_at: trashed.deleted_at,
-        deleted_by: (trashed.deleted_by).map(|who| audit_log::name_of(catalog, &who)),
-        kept_until: (trashed.kept_until).max(catalog.locked_until(video).unwrap_or_default()),
+        deleted_by: trashed
+            .deleted_by
+            .map(|who| audit_log::name_of(catalog, &who)),
+        kept_until: trashed
+            .kept_until
+            .max(catalog.locked_until(video).unwrap_or_default()),
     })
 }

@@ -60,13 +60,17 @@ pub(crate) async fn restore_comment(
 ) -> Result<axum::Json<Marker>, Error> {
     let reply = CommentId::from_uuid(*id.as_uuid());
     let video = |all: &Catalog| {
-        (all.marker(id).map(|it| it.video)).or_else(|| Some(all.comment(reply)?.video))
+        all.marker(id)
+            .map(|it| it.video)
+            .or_else(|| Some(all.comment(reply)?.video))
     };
     if repeated.is_none() || !can_see(&api, &access, video) {
         let restore = TrashCommand::RestoreThread(video_of(&api, &access, id)?, id);
         api.catalog.propose(caller, Command::Trash(restore)).await?;
     }
-    let parent = (api.catalog).read(|catalog| catalog.comment(reply).map(|it| it.marker));
+    let parent = api
+        .catalog
+        .read(|catalog| catalog.comment(reply).map(|it| it.marker));
     comment::shown(&api, parent.unwrap_or(id)).map(axum::Json)
 }
 

@@ -186,7 +186,7 @@ pub(crate) fn spoken_search(api: &Api, query: &VideoQuery) -> Option<Search> {
 /// Blocks, because it reads the index.
 fn add_spoken_matches(api: &Api, search: &Search, videos: &mut [Video]) {
     for video in videos {
-        let (transcripts, record) = (api.catalog).read(|catalog| {
+        let (transcripts, record) = api.catalog.read(|catalog| {
             (
                 catalog.transcripts(video.id),
                 catalog.video(video.id).cloned(),
@@ -348,7 +348,9 @@ fn page(api: &Api, query: &VideoQuery) -> Page<Video> {
                 .items
                 .iter()
                 .map(|video| Video {
-                    matches: (query.text.as_deref())
+                    matches: query
+                        .text
+                        .as_deref()
                         .map(|text| catalog.search_matches(video, text))
                         .unwrap_or_default(),
                     ..view::video(catalog, &figures, video)
@@ -568,7 +570,9 @@ fn order(sort: Option<&str>) -> Result<VideoOrder, Error> {
 
 /// Parses a comma-separated list of tags.
 fn tags(text: Option<&str>) -> Result<Vec<String>, Error> {
-    let tags: Vec<String> = (text.unwrap_or_default().split(','))
+    let tags: Vec<String> = text
+        .unwrap_or_default()
+        .split(',')
         .map(|tag| tag.trim().to_owned())
         .filter(|tag| !tag.is_empty())
         .collect();

@@ -103,7 +103,9 @@ pub(crate) async fn of_videos(
             Error::bad_query(format!("The `videos` parameter is invalid: {error}."))
         })
     };
-    let ids: Vec<VideoId> = (form.videos.split(','))
+    let ids: Vec<VideoId> = form
+        .videos
+        .split(',')
         .map(parse)
         .collect::<Result<_, _>>()?;
     let act = match form.media {
@@ -170,7 +172,11 @@ fn parts_of(catalog: &Catalog, access: &Access, ids: &[VideoId]) -> BTreeSet<Vid
     let videos = ids.iter().filter_map(|id| catalog.video(*id));
     let mut parts: BTreeSet<VideoId> = videos
         .flat_map(|video| video.span().parts.iter().copied())
-        .filter(|id| (access.check(catalog, Permission::DownloadOriginal, *id)).is_ok())
+        .filter(|id| {
+            access
+                .check(catalog, Permission::DownloadOriginal, *id)
+                .is_ok()
+        })
         .collect();
     for id in ids {
         parts.remove(id);
@@ -214,7 +220,11 @@ pub(crate) async fn of_card(
             .filter(|(_, video)| access.0.sees(video.project))
             .map(|(path, video)| on_card(path, video.size_bytes, Content::Original(video.id)))
             .collect();
-        files.extend((card.empty.iter()).map(|path| on_card(path, 0, Content::Text(Bytes::new()))));
+        files.extend(
+            card.empty
+                .iter()
+                .map(|path| on_card(path, 0, Content::Text(Bytes::new()))),
+        );
         Ok::<_, Error>((card.name.clone(), files))
     })?;
     if let Some(folder) = &query.folder {
@@ -458,7 +468,7 @@ async fn answer(
 
 async fn archive(api: &Api, name: &str, mut files: Vec<File>) -> Response {
     let paths = paths(files.iter().map(|file| RequestedPath {
-        card: (file.card.as_ref()).map(|(id, name)| (*id, name.as_str())),
+        card: file.card.as_ref().map(|(id, name)| (*id, name.as_str())),
         path: &file.path,
     }));
     for (file, path) in files.iter_mut().zip(paths) {

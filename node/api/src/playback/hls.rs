@@ -158,7 +158,9 @@ async fn find(
     let is_missing = |error: &Error| error.status() == StatusCode::NOT_FOUND;
     if found.as_ref().is_err_and(is_missing)
         && names::is_valid(name)
-        && let Some(newest) = (api.catalog).read(|it| successor(it, video_id, generation_id))
+        && let Some(newest) = api
+            .catalog
+            .read(|it| successor(it, video_id, generation_id))
     {
         return Ok(preview_uploading::moved(newest, name));
     }
@@ -279,7 +281,8 @@ pub(super) async fn file(
 
 /// Whether the final playlists of `generation` are served.
 pub(super) fn is_finished(api: &Api, generation: &Generation) -> bool {
-    (api.catalog).read(|catalog| playlists::is_finished(catalog, generation))
+    api.catalog
+        .read(|catalog| playlists::is_finished(catalog, generation))
 }
 
 /// Builds the playlist of a generation that is still being rendered, from the manifests of its

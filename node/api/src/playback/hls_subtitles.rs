@@ -205,7 +205,11 @@ async fn tracks_of_video(
 async fn tracks_of_timeline(api: Api, shown: Timeline) -> Vec<Track> {
     let sources = Sources::read(&api, &shown, 0..u64::MAX).await;
     let tracks = sources.subtitles(Edge::Strict).into_iter().map(|it| Track {
-        key: (it.language.as_deref().unwrap_or(UNKNOWN_LANGUAGE)).to_owned(),
+        key: it
+            .language
+            .as_deref()
+            .unwrap_or(UNKNOWN_LANGUAGE)
+            .to_owned(),
         language: it.language,
         label: it.label,
         replaces: None,

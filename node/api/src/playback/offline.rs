@@ -40,7 +40,9 @@ pub(super) fn is_whole(served: &Generation) -> bool {
 
 /// Whether nodes can play all of `video` from an offline render.
 pub(crate) fn is_seekable(catalog: &Catalog, video: VideoId) -> bool {
-    let building = (catalog.video(video)).and_then(|video| catalog.generation(video.building?));
+    let building = catalog
+        .video(video)
+        .and_then(|video| catalog.generation(video.building?));
     building.is_some_and(|generation| is_whole(&with_adopted_units(generation)))
 }
 

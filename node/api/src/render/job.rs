@@ -79,7 +79,9 @@ fn unpublished(catalog: &Catalog, query: &JobQuery) -> Records {
         let project = catalog.video(job.video).map(|video| video.project);
         query.video.is_none_or(|video| video == job.video)
             && query.phase.is_none_or(|phase| phase == job.state.phase())
-            && (query.projects.as_ref())
+            && query
+                .projects
+                .as_ref()
                 .is_none_or(|seen| project.is_some_and(|id| seen.contains(&id)))
     };
     let mut items: Vec<Arc<JobRecord>> = Vec::new();
@@ -92,7 +94,9 @@ fn unpublished(catalog: &Catalog, query: &JobQuery) -> Records {
     let total = items.len() as u64;
     let position = |job: &JobRecord| (job.created_at, job.id);
     items.retain(|job| {
-        (query.after).is_none_or(|after| position(job) < (after.created_at, after.id))
+        query
+            .after
+            .is_none_or(|after| position(job) < (after.created_at, after.id))
     });
     items.sort_by_key(|job| Reverse(position(job)));
     let has_more = items.len() > query.limit;

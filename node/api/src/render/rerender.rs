@@ -121,7 +121,7 @@ pub(super) fn check_original(api: &Api, id: VideoId) -> Result<(), Error> {
             .video(id)
             .ok_or_else(|| Error::video_not_found(id))?;
         let is_away = |file: &&catalog::library::video::Video| {
-            !(catalog.intact_holders(file).iter()).any(|node| online.contains(node))
+            !catalog.intact_holders(file).iter().any(|node| online.contains(node))
         };
         let away = catalog.sources(video).find(is_away);
         let footage = away.unwrap_or_else(|| catalog.footage(video));

@@ -80,7 +80,9 @@ pub(crate) async fn list_inbox(
         let last = items.get(limit - 1).filter(|_| items.len() > limit);
         Page {
             next_cursor: last.map(|item| cursor::write(position(item), 0)),
-            items: (items.iter().take(limit))
+            items: items
+                .iter()
+                .take(limit)
                 .map(|item| shown(&api, catalog, item, mentions(item)))
                 .collect(),
             total,
@@ -141,7 +143,10 @@ fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> Inbo
     let video = thread.and_then(|it| catalog.video(it.video));
     let video = video.map_or(item.video, |it| it);
     let frame = thread.map_or(0, |it| it.frames.start);
-    let probe = (video.probe.as_deref()).filter(|probe| thread.is_some() && !probe.is_still());
+    let probe = video
+        .probe
+        .as_deref()
+        .filter(|probe| thread.is_some() && !probe.is_still());
     InboxItem {
         id: position(item).2,
         marker_id: thread.map_or(MarkerId::LEAST, |it| it.id),
@@ -151,7 +156,9 @@ fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> Inbo
         project: video.project,
         thumbnail_url: view::small_poster_url(catalog, video),
         frame,
-        timecode: (probe.and_then(Clock::of)).map(|clock| clock.at(frame).to_string()),
+        timecode: probe
+            .and_then(Clock::of)
+            .map(|clock| clock.at(frame).to_string()),
         text: item.text.to_owned(),
         author: item.author.to_owned(),
         guest: item.is_by_guest,
@@ -161,7 +168,9 @@ fn shown(api: &Api, catalog: &Catalog, item: &Item<'_>, mentioned: bool) -> Inbo
         created_at: item.at,
         stringout,
         approval: item.approval.map(|it| it.decision),
-        outdated: (item.approval).is_some_and(|it| catalog.is_outdated_approval(it)),
+        outdated: item
+            .approval
+            .is_some_and(|it| catalog.is_outdated_approval(it)),
     }
 }
 

@@ -72,7 +72,9 @@ pub(crate) async fn create(
     let originals = new.download.contains(&Download::Original);
     let needed = [Permission::Share].into_iter();
     let mut needed = needed.chain(originals.then_some(Permission::DownloadOriginal));
-    let lacking = (api.catalog).read(|all| needed.find(|it| !all.permits(&access.0, *it, project)));
+    let lacking = api
+        .catalog
+        .read(|all| needed.find(|it| !all.permits(&access.0, *it, project)));
     if let Some(permission) = lacking {
         return Err(Error::lacks(permission));
     }
@@ -317,7 +319,8 @@ impl LinkContext {
             || catalog.permits(&self.access.0, Permission::DownloadOriginal, share.project);
         let url = can_use.then(|| format!("{}{}", self.origin, link::path(share)));
         let (timelines, videos) = (catalog.shared_timelines(share), catalog.shared(share));
-        let first = (timelines.first())
+        let first = timelines
+            .first()
             .and_then(|id| Some(catalog.timeline(*id)?.sources().next()?.video))
             .or_else(|| videos.first().map(|(id, _)| *id))
             .and_then(|id| catalog.video(id));
@@ -380,7 +383,9 @@ fn visit_of(catalog: &Catalog, visit: &review_link::Visit) -> body::Visit {
 /// The name of the video, string-out or restricted subclip that guests know by this ID.
 fn name_of(catalog: &Catalog, id: VideoId) -> Option<&String> {
     let uuid = *id.as_uuid();
-    (catalog.video(id).map(|video| &video.filename))
+    catalog
+        .video(id)
+        .map(|video| &video.filename)
         .or_else(|| Some(&catalog.stringout(StringoutId::from_uuid(uuid))?.name))
         .or_else(|| Some(&catalog.clip(ClipId::from_uuid(uuid))?.name))
 }

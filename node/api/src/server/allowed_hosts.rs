@@ -97,7 +97,9 @@ fn authority_of(origin: &str) -> Option<&str> {
 /// Whether `host` names the loopback interface.
 pub(crate) fn is_loopback(host: &str) -> bool {
     let name = without_port(host);
-    (LOOPBACK_NAMES.iter()).any(|ours| name.eq_ignore_ascii_case(ours))
+    LOOPBACK_NAMES
+        .iter()
+        .any(|ours| name.eq_ignore_ascii_case(ours))
 }
 
 fn without_port(host: &str) -> &str {

@@ -70,7 +70,8 @@ async fn serve(catalog: Handle, request: Request, next: Next) -> Result<Response
     let removes = parts.method == Method::DELETE;
     let was_done = || {
         catalog.read(|all| {
-            (all.stored_replies(&key)).is_some_and(|stored| stored.request == fingerprint)
+            all.stored_replies(&key)
+                .is_some_and(|stored| stored.request == fingerprint)
         })
     };
     let mut request = Request::from_parts(parts, Body::from(body));

@@ -98,7 +98,9 @@ async fn edited_video(request: &mut Request) -> Option<VideoId> {
 
 /// The text of `error` for a sign-in page, which [`explain`] can't change.
 pub(crate) fn text_for_page(api: &Api, error: &Error) -> String {
-    let explained = (error.blocked()).and_then(|blocked| refusal(api, blocked, false));
+    let explained = error
+        .blocked()
+        .and_then(|blocked| refusal(api, blocked, false));
     explained.as_ref().unwrap_or(error).detail().to_owned()
 }
 

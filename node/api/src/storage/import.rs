@@ -55,8 +55,9 @@ pub(crate) async fn import_archive(
     Json(request): Json<ImportArchive>,
 ) -> Result<axum::Json<ArchiveImport>, Error> {
     let name = request.archive.as_str();
-    let is_cold =
-        (api.catalog).read(|all| all.archive_or_refuse(name).map(|it| it.details.is_cold))?;
+    let is_cold = api
+        .catalog
+        .read(|all| all.archive_or_refuse(name).map(|it| it.details.is_cold))?;
     let archives = api.blobs.configured_archives();
     let Some((archives, target)) = archives.and_then(|it| Some((it, it.mounted(name)?))) else {
         return Err(api.catalog.read(|all| not_mounted(all, name)));
@@ -129,8 +130,10 @@ impl Import<'_> {
         for paths in empty.chunks(IMPORTED_AT_ONCE) {
             let mut part = none.clone();
             part.empty = paths.to_vec();
-            part.empty =
-                (self.api.catalog).read(|all| all.empty_files_to_import(self.caller.by(), &part));
+            part.empty = self
+                .api
+                .catalog
+                .read(|all| all.empty_files_to_import(self.caller.by(), &part));
             if !part.empty.is_empty() {
                 self.propose(part).await?;
             }
@@ -176,7 +179,9 @@ impl Import<'_> {
     }
 
     fn check(&self, part: &ImportFiles) -> Vec<Result<(), Skip>> {
-        (self.api.catalog).read(|all| all.check_import(self.caller.by(), part))
+        self.api
+            .catalog
+            .read(|all| all.check_import(self.caller.by(), part))
     }
 
     async fn propose(&self, part: ImportFiles) -> Result<(), Error> {

@@ -37,7 +37,9 @@ impl Uses {
 /// Counts handing out the playback URLs of `videos` as their use if there is a CDN, because the
 /// nodes may never see the playback itself.
 pub(crate) fn opened(api: &Api, videos: impl IntoIterator<Item = VideoId>) {
-    let has_cdn = (api.catalog).read(|catalog| !catalog.settings().delivery_base_url.is_empty());
+    let has_cdn = api
+        .catalog
+        .read(|catalog| !catalog.settings().delivery_base_url.is_empty());
     if has_cdn {
         api.transient.uses.add(videos);
     }
@@ -57,7 +59,8 @@ pub(crate) async fn write(api: &Api) {
     let all: Vec<VideoId> = api.transient.uses.take().into_iter().collect();
     for batch in all.chunks(FILES_AT_ONCE) {
         let (mut due, now) = (batch.to_vec(), api.catalog.now());
-        (api.catalog).read(|catalog| due.retain(|id| catalog.needs_use_recorded(*id, now)));
+        api.catalog
+            .read(|catalog| due.retain(|id| catalog.needs_use_recorded(*id, now)));
         if due.is_empty() {
             continue;
         }

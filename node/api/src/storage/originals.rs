@@ -207,7 +207,9 @@ fn ids(files: Files) -> Vec<VideoId> {
 
 fn plan_archiving(api: &Api, access: &Access, request: &ArchiveOriginals) -> Result<Plan, Error> {
     let scope = selection::resolve(api, access, &request.selection)?;
-    let target = (api.catalog).read(|all| all.archive_or_refuse(&request.archive).cloned())?;
+    let target = api
+        .catalog
+        .read(|all| all.archive_or_refuse(&request.archive).cloned())?;
     let frees = !request.keep_local;
     let is_done = |video: &Video| {
         video

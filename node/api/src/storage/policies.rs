@@ -196,7 +196,9 @@ fn visible<'a>(catalog: &'a Catalog, access: &'a Access) -> impl Iterator<Item =
 }
 
 fn check_exists(api: &Api, access: &Access, id: PolicyId) -> Result<(), Error> {
-    let exists = (api.catalog).read(|catalog| visible(catalog, access).any(|it| it.id == id));
+    let exists = api
+        .catalog
+        .read(|catalog| visible(catalog, access).any(|it| it.id == id));
     exists
         .then_some(())
         .ok_or_else(|| Error::policy_not_found(id))
@@ -243,7 +245,10 @@ async fn save(
 ) -> Result<axum::Json<StoragePolicy>, Error> {
     let policy = validated(api, access, id, settings)?;
     let is_namesake = |other: &Policy| other.id != id && is_same(&other.name, &policy.name);
-    if (api.catalog).read(|catalog| visible(catalog, access).any(is_namesake)) {
+    if api
+        .catalog
+        .read(|catalog| visible(catalog, access).any(is_namesake))
+    {
         let detail = format!("A storage policy named {:?} already exists.", policy.name);
         return Err(Error::conflict("policy_exists", detail));
     }

@@ -100,7 +100,9 @@ pub(crate) fn files(
         api.catalog.read(|catalog| {
             let mut found = catalog.files_in(&batch, is_covered);
             found.retain(|(id, _)| {
-                (catalog.original(*id)).is_some_and(|file| sees(catalog, access, file.project))
+                catalog
+                    .original(*id)
+                    .is_some_and(|file| sees(catalog, access, file.project))
             });
             all.extend(found);
         });

@@ -124,7 +124,10 @@ struct Tally<'a> {
 
 impl<'a> Tally<'a> {
     fn new(live: &'a LiveStats) -> Self {
-        let online = (live.vitals.values()).filter(|it| live.reachable.contains(&it.node));
+        let online = live
+            .vitals
+            .values()
+            .filter(|it| live.reachable.contains(&it.node));
         let reports = online.flat_map(|report| &report.archives);
         Self {
             live,

@@ -55,12 +55,17 @@ pub(crate) async fn storage_report(
 }
 
 fn projects(catalog: &Catalog, usage: &Usage, permissions: &Permissions) -> Vec<ProjectStorage> {
-    let managed = (usage.projects.iter()).filter(|(id, _)| catalog.manages(permissions, **id));
+    let managed = usage
+        .projects
+        .iter()
+        .filter(|(id, _)| catalog.manages(permissions, **id));
     let mut projects: Vec<ProjectStorage> = managed
         .map(|(id, used)| ProjectStorage {
             id: *id,
             // A cluster without users has no record of its only project.
-            name: (catalog.project(*id)).map_or_else(|| "Library".to_owned(), |it| it.name.clone()),
+            name: catalog
+                .project(*id)
+                .map_or_else(|| "Library".to_owned(), |it| it.name.clone()),
             used: *used,
         })
         .collect();
@@ -105,7 +110,9 @@ fn disk(report: &StatusReport, used: &StorageBytes) -> DiskStorage {
     DiskStorage {
         cache_bytes: report.cache_bytes,
         scratch_bytes: report.scratch_bytes,
-        other_bytes: (known.into_iter()).fold(report.disk_total_bytes, u64::saturating_sub),
+        other_bytes: known
+            .into_iter()
+            .fold(report.disk_total_bytes, u64::saturating_sub),
         free_bytes: report.disk_free_bytes,
         total_bytes: report.disk_total_bytes,
         reserve_bytes: report.disk_reserve_bytes,
@@ -113,7 +120,9 @@ fn disk(report: &StatusReport, used: &StorageBytes) -> DiskStorage {
 }
 
 fn archives(catalog: &Catalog, usage: &Usage) -> Vec<ArchiveStorage> {
-    let mut archives: Vec<ArchiveStorage> = (usage.archives.iter())
+    let mut archives: Vec<ArchiveStorage> = usage
+        .archives
+        .iter()
         .map(|(name, &(files, size_bytes))| ArchiveStorage {
             name: name.clone(),
             is_cold: catalog.archive(name).is_some_and(|it| it.details.is_cold),

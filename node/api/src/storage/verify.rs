@@ -82,7 +82,9 @@ pub(crate) async fn start(
     run.state.send_modify(|state| state.id = id.to_string());
     let state = run.state.subscribe();
     let started = state.borrow().clone();
-    (api.transient.verifications).add(Entry { id, account, state })?;
+    api.transient
+        .verifications
+        .add(Entry { id, account, state })?;
     tokio::spawn(run.run());
     Ok((StatusCode::ACCEPTED, axum::Json(started)))
 }
@@ -98,8 +100,15 @@ pub(crate) async fn show(
     access: Access,
     Id(id): Id<Uuid>,
 ) -> Result<axum::Json<Verification>, Error> {
-    let runs = (api.transient.verifications.0.lock()).expect("no holder panics");
-    let own = (runs.iter()).find(|it| it.id == id && it.account == access.0.account);
+    let runs = api
+        .transient
+        .verifications
+        .0
+        .lock()
+        .expect("no holder panics");
+    let own = runs
+        .iter()
+        .find(|it| it.id == id && it.account == access.0.account);
     let own = own.ok_or_else(Error::verification_not_found)?;
     let state = own.state.borrow().clone();
     Ok(axum::Json(state))
@@ -127,7 +136,8 @@ fn prepare(
         return Err(Error::not_allowed(detail));
     };
     if let Some(name) = &request.archive {
-        (api.catalog).read(|catalog| catalog.archive_or_refuse(name).map(drop))?;
+        api.catalog
+            .read(|catalog| catalog.archive_or_refuse(name).map(drop))?;
     }
     let node = request.node.as_deref();
     let target = Target {
@@ -186,7 +196,7 @@ fn all_originals(api: &Api) -> Vec<VideoId> {
     let mut ids = Vec::new();
     loop {
         let (after, known) = (ids.last().copied(), ids.len());
-        (api.catalog)
+        api.catalog
             .read(|all| ids.extend(all.originals_after(after).take(BATCH).map(|it| it.id)));
         if ids.len() == known {
             return ids;

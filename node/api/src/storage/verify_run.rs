@@ -59,7 +59,7 @@ impl Target {
 
     /// Leaves out the copies that aren't written yet.
     pub(super) fn archive_copies<'a>(&self, file: &'a Video) -> Vec<&'a ArchiveCopy> {
-        (file.archive_copies())
+        file.archive_copies()
             .filter(|copy| copy.state != CopyState::Unwritten)
             .filter(|copy| self.is_everywhere() || self.archive.as_ref() == Some(&copy.archive))
             .collect()
@@ -171,7 +171,9 @@ impl Run {
         let (own, sealed): (Vec<VideoId>, Vec<VideoId>) = catalog.read(|all| {
             let manages =
                 |it: &Video| selection::permits(all, &self.access, Permission::Manage, it.project);
-            (ids.iter().copied()).partition(|id| all.original(*id).is_some_and(manages))
+            ids.iter()
+                .copied()
+                .partition(|id| all.original(*id).is_some_and(manages))
         });
         for (caller, ids) in [(self.caller, own), (Caller::Node, sealed)] {
             if !ids.is_empty() {
@@ -192,8 +194,11 @@ impl Run {
                     && online.contains(&node)
                     && !own.any(|it| it.name == archive && it.is_blocked)
             };
-            let done: Vec<Pending> = catalog
-                .read(|all| (pending.extract_if(.., |copy| copy.update(all, &can_read))).collect());
+            let done: Vec<Pending> = catalog.read(|all| {
+                pending
+                    .extract_if(.., |copy| copy.update(all, &can_read))
+                    .collect()
+            });
             for copy in done {
                 self.add(copy.row);
             }

@@ -72,7 +72,9 @@ async fn a_stream_gets_the_topics_that_it_asks_for() {
         let other = catalog::cluster::node::Node {
             id: protocol::id::NodeId(2),
             name: "other".to_owned(),
-            ..(node.catalog).read(|catalog| catalog.members().next().unwrap().clone())
+            ..node
+                .catalog
+                .read(|catalog| catalog.members().next().unwrap().clone())
         };
         let announce = commands::announce(other);
         propose(&node.catalog, announce).await;

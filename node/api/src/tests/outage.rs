@@ -134,10 +134,9 @@ impl Studio {
 
     async fn sign_in(&self, password: &str) -> Answer {
         let body = json!({"name": "manager", "password": password, "token_name": "test"});
-        (self
-            .node
-            .json(Method::POST, "/api/v1/session", &body.to_string()))
-        .await
+        self.node
+            .json(Method::POST, "/api/v1/session", &body.to_string())
+            .await
     }
 
     async fn with_token(&self, token: &str, method: Method, path: &str, body: &str) -> Answer {
@@ -192,9 +191,13 @@ async fn the_connection_is_reported_even_after_access_has_ended() {
     assert_eq!(get("stranger", offline).await.status, StatusCode::OK);
 
     studio.disconnect(Duration::from_hours(2));
-    (get("viewer", "/api/v1/videos").await).check_problem(503, "out_of_contact");
+    get("viewer", "/api/v1/videos")
+        .await
+        .check_problem(503, "out_of_contact");
     assert!(!connection("viewer").await.accepts_uploads);
-    (get("stranger", "/api/v1/connection").await).check_problem(401, "token_missing");
+    get("stranger", "/api/v1/connection")
+        .await
+        .check_problem(401, "token_missing");
     assert_eq!(get("stranger", offline).await.status.as_u16(), 503);
     let bearer = format!("Bearer {}", access::users::secret("viewer"));
     let headers = [("authorization", bearer.as_str()), ("accept", "text/html")];
@@ -250,7 +253,9 @@ async fn edits_are_refused_with_the_reason_and_guests_get_no_site_names() {
         .await
         .json();
     let id = share["id"].as_str().unwrap().parse().unwrap();
-    let link = (node.catalog).read(|it| crate::review::guest::link::path(it.share(id).unwrap()));
+    let link = node
+        .catalog
+        .read(|it| crate::review::guest::link::path(it.share(id).unwrap()));
     studio.disconnect(Duration::from_mins(1));
 
     let (path, comment) = (
@@ -264,7 +269,9 @@ async fn edits_are_refused_with_the_reason_and_guests_get_no_site_names() {
         detail(&refused),
         "No connection to berlin since 00:00 UTC, so this change can't be saved. You can upload and watch."
     );
-    (node.by("viewer", "POST", &markers, comment).await).check_problem(403, "forbidden");
+    node.by("viewer", "POST", &markers, comment)
+        .await
+        .check_problem(403, "forbidden");
     let download = node
         .by("editor", "GET", &format!("{path}/original"), "")
         .await;
@@ -308,7 +315,9 @@ async fn an_edit_of_a_video_that_is_waiting_to_sync_says_so_until_it_has_synced(
             refused.check_problem(503, "disconnected");
             assert!(detail(&refused).contains("waiting to sync"));
         }
-        (node.by("outsider", "DELETE", &path, "").await).check_problem(404, "video_not_found");
+        node.by("outsider", "DELETE", &path, "")
+            .await
+            .check_problem(404, "video_not_found");
         assert_eq!(
             node.by("viewer", "GET", &path, "").await.status,
             StatusCode::OK
@@ -330,10 +339,10 @@ async fn offline_sign_in_is_off_by_default() {
         .await
         .check_problem(503, "not_leader");
     let form = format!("name=manager&password={PASSWORD}");
-    let page = (studio
+    let page = studio
         .node
-        .call(Method::POST, "/api/v1/sign-in", &[FORM], &form))
-    .await;
+        .call(Method::POST, "/api/v1/sign-in", &[FORM], &form)
+        .await;
     assert!(text(&page).contains(notice));
     assert!(studio.node.catalog.pending().items().is_empty());
 }
@@ -342,7 +351,10 @@ async fn offline_sign_in_is_off_by_default() {
 async fn users_sign_in_and_out_offline_within_the_period() {
     let studio = Studio::new(WEEK).await;
     studio.disconnect(Duration::from_hours(6 * 24));
-    (studio.sign_in("wrong-password").await).check_problem(401, "sign_in_refused");
+    studio
+        .sign_in("wrong-password")
+        .await
+        .check_problem(401, "sign_in_refused");
     let token = studio
         .sign_in(PASSWORD)
         .await
@@ -359,8 +371,11 @@ async fn users_sign_in_and_out_offline_within_the_period() {
         .await;
     assert_eq!(allowed.status, StatusCode::OK);
     assert!(studio.works(&cli.to_string()).await);
-    let until =
-        (studio.node.api.catalog).read(|it| it.credential(&cli.hash()).unwrap().valid_until);
+    let until = studio
+        .node
+        .api
+        .catalog
+        .read(|it| it.credential(&cli.hash()).unwrap().valid_until);
     let (first, last) = (Timestamp::default(), studio.node.api.catalog.now());
     let day = Span::from_secs(86_400);
     assert!((first + day..=last + day).contains(&until), "{until}");

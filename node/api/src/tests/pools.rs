@@ -171,7 +171,9 @@ async fn a_pool_reveals_no_restricted_project_and_any_user_reads_its_demand() {
         &only(ProjectId::LIBRARY).to_string(),
     )
     .await;
-    let projects = (node.catalog).read(|catalog| catalog.pool("night").unwrap().projects.clone());
+    let projects = node
+        .catalog
+        .read(|catalog| catalog.pool("night").unwrap().projects.clone());
     assert_eq!(projects, Some([test_project(), ProjectId::LIBRARY].into()));
 
     let (path, allow) = (

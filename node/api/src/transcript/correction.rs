@@ -44,7 +44,9 @@ pub(crate) async fn change_transcript(
         let changes = merge(&text.cues, &stored, change.cues)?;
         if !changes.is_empty() {
             let command = TranscriptCommand::Correct { video, id, changes };
-            (api.catalog.propose(caller, Command::Transcript(command))).await?;
+            api.catalog
+                .propose(caller, Command::Transcript(command))
+                .await?;
         }
     }
     with_text(&api, video, id).await
@@ -99,6 +101,12 @@ fn merge(
 /// Whether `change` expects another text or speaker than `cue` has.
 fn is_stale(change: &CueChange, cue: &Cue) -> bool {
     let speaker = cue.speaker.as_deref().unwrap_or_default();
-    (change.expected_text.as_deref()).is_some_and(|expected| expected != cue.text)
-        || (change.expected_speaker.as_deref()).is_some_and(|expected| expected != speaker)
+    change
+        .expected_text
+        .as_deref()
+        .is_some_and(|expected| expected != cue.text)
+        || change
+            .expected_speaker
+            .as_deref()
+            .is_some_and(|expected| expected != speaker)
 }

@@ -66,7 +66,7 @@ pub(crate) async fn export_transcript(
     Query(query): Query<ExportQuery>,
 ) -> Result<Response, Error> {
     let format = parse_format(query.format.as_deref())?;
-    let title = (api.catalog).read(|catalog| Some(catalog.video(id)?.stem()));
+    let title = api.catalog.read(|catalog| Some(catalog.video(id)?.stem()));
     let title = title.ok_or_else(|| Error::video_not_found(id))?;
     let text = choose(&api, id, &query).await?;
     check_has_text(&text.cues, || "The transcript has no text.".to_owned())?;
@@ -250,7 +250,8 @@ fn check_has_text(cues: &[Cue], detail: impl FnOnce() -> String) -> Result<(), E
 }
 
 fn clock(api: &Api, video: VideoId) -> Option<Clock> {
-    (api.catalog).read(|catalog| Clock::of(catalog.video(video)?.probe.as_deref()?))
+    api.catalog
+        .read(|catalog| Clock::of(catalog.video(video)?.probe.as_deref()?))
 }
 
 fn write(cues: &[Cue], format: Format, clock: Option<Clock>) -> String {

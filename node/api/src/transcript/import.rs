@@ -118,7 +118,9 @@ pub(crate) async fn import_transcript(
             filename,
         });
         // An upload that repairs a lost or archived file returns that file, which must stay as it is.
-        let name = (api.catalog).read(|it| Some(it.video(file)?.filename.clone()));
+        let name = api
+            .catalog
+            .read(|it| Some(it.video(file)?.filename.clone()));
         let is_new = name.is_some_and(|name| name.starts_with(PROVISIONAL));
         let mut commands: Vec<Command> = is_new.then_some(rename).into_iter().collect();
         commands.push(attach(video, file, language));
@@ -165,7 +167,9 @@ pub(crate) async fn attach_subtitle_file(
     let result = api.catalog.propose(caller, command).await;
     // The caller may not be allowed to know about files in other projects.
     let is_in_trash = api.catalog.read(|catalog| {
-        (catalog.trashed(file).zip(catalog.video(video)))
+        catalog
+            .trashed(file)
+            .zip(catalog.video(video))
             .is_some_and(|(trashed, video)| trashed.video.project == video.project)
     });
     if is_in_trash && matches!(result, Err(raft::Error::Rejected(_))) {

@@ -74,7 +74,8 @@ pub(crate) async fn set_speech_model(
     access: Access,
     Json(NewSpeechModel { file }): Json<NewSpeechModel>,
 ) -> Result<axum::Json<SpeechSetup>, Error> {
-    (api.catalog).read(|catalog| access.check(catalog, Permission::Watch, file))?;
+    api.catalog
+        .read(|catalog| access.check(catalog, Permission::Watch, file))?;
     let model = original::find(&api, file).await?;
     let head = model.bytes(0..model.size_bytes.min(HEADER_BYTES as u64));
     let head = head.await?.map_ok(Vec::<u8>::from).try_concat().await;

@@ -49,7 +49,9 @@ pub(crate) async fn list(
     Query(list): Query<ListQuery>,
 ) -> Result<axum::Json<Page<Card>>, Error> {
     let limit = video::limit(list.limit)?;
-    let after: Option<CardId> = (list.cursor.as_deref())
+    let after: Option<CardId> = list
+        .cursor
+        .as_deref()
         .map(|text| text.parse().map_err(|_| Error::bad_cursor()))
         .transpose()?;
     let reports = Table::clone(&api.live.vitals.borrow());
@@ -64,11 +66,14 @@ pub(crate) async fn list(
         let rest = &cards[before.map_or(0, |before| before + 1)..];
         let shown = &rest[..limit.min(rest.len())];
         Page {
-            items: (shown.iter())
+            items: shown
+                .iter()
                 .map(|card| view::card(catalog, &access.0, card, &is_online))
                 .map(|card| with_node_state(&live, is_removed, catalog, card))
                 .collect(),
-            next_cursor: (shown.last().filter(|_| rest.len() > limit))
+            next_cursor: shown
+                .last()
+                .filter(|_| rest.len() > limit)
                 .map(|card| card.id.to_string()),
             total: cards.len() as u64,
         }
@@ -138,12 +143,12 @@ pub(crate) async fn file(
             "The card's key must be 1 to {KEY_MAX} bytes long."
         )));
     }
-    let expected = (request
+    let expected = request
         .blake3
         .as_deref()
         .map(str::parse::<BlobHash>)
-        .transpose())
-    .map_err(|_| Error::bad_query("`blake3` must be 64 hexadecimal digits.".to_owned()))?;
+        .transpose()
+        .map_err(|_| Error::bad_query("`blake3` must be 64 hexadecimal digits.".to_owned()))?;
     let project = match request.video {
         Some(id) => api.catalog.read(|catalog| {
             access.check(catalog, Permission::Edit, id)?;

@@ -266,7 +266,10 @@ fn visible(api: &Api, access: &Access, headers: &HeaderMap) -> Vec<UploadLink> {
 fn files_by_account(catalog: &Catalog) -> BTreeMap<BlobHash, Vec<VideoId>> {
     let mut files = BTreeMap::<_, Vec<_>>::new();
     for charge in catalog.charges().filter(|it| is_link_account(&it.token)) {
-        if (catalog.original(charge.video)).is_some_and(|video| video.blob.is_some()) {
+        if catalog
+            .original(charge.video)
+            .is_some_and(|video| video.blob.is_some())
+        {
             files.entry(charge.token).or_default().push(charge.video);
         }
     }
@@ -278,7 +281,10 @@ fn recent_files(catalog: &Catalog, link: &Stored, files: &[VideoId]) -> Vec<Rece
     let videos = files.iter().filter_map(|id| catalog.video(*id));
     let mut videos: Vec<_> = videos.filter(|it| it.project == link.project).collect();
     videos.sort_by_key(|video| video.created_at);
-    (videos.iter().rev().take(RECENT_FILES))
+    videos
+        .iter()
+        .rev()
+        .take(RECENT_FILES)
         .map(|video| ReceivedFile {
             video_id: video.id,
             filename: video.filename.clone(),

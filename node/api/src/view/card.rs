@@ -63,7 +63,8 @@ pub(crate) fn contents(
         .chain(kept.map(|(path, video)| (path, Some(video))))
         .collect();
     files.sort_by_key(|(path, _)| *path);
-    let shapes: Vec<File<'_>> = (files.iter())
+    let shapes: Vec<File<'_>> = files
+        .iter()
         .map(|&(path, video)| File {
             path: path_for_grouping(path, video.is_some_and(|video| video.is_media())),
             size_bytes: video.map_or(0, |video| video.size_bytes),
@@ -90,7 +91,8 @@ pub(crate) fn contents(
         super::span::regroup(sorted.recordings, |index| files[index].1.map(Arc::as_ref));
     body::upload::card::CardContents {
         card: self::card(catalog, permissions, card, is_online),
-        recordings: (recordings.into_iter())
+        recordings: recordings
+            .into_iter()
             .map(|recording| body::upload::card::Recording {
                 parts: shown(recording.parts),
                 sidecars: shown(recording.sidecars),

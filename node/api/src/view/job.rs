@@ -41,7 +41,9 @@ pub(crate) fn job(catalog: &Catalog, figures: &LiveStats, job: &Job) -> body::jo
         },
         state: job_state(job.state.phase()),
         node: node.map(|node| node_name(catalog, node)),
-        duplicate_node: (job.duplicate.as_ref())
+        duplicate_node: job
+            .duplicate
+            .as_ref()
             .map(|duplicate| node_name(catalog, duplicate.node)),
         attempts: job.failed_attempts + u32::from(tried),
         max_attempts: catalog.settings().max_attempts,
@@ -168,7 +170,7 @@ impl WaitReasons {
         if let Some(holder) = self.holders.get(&job) {
             return vec![scheduler::unpublished_because(view, *holder, self.now)];
         }
-        let forecast = (self.forecast).get_or_init(|| Forecast::of(view, self.now));
+        let forecast = self.forecast.get_or_init(|| Forecast::of(view, self.now));
         scheduler::waiting_because(view, forecast, job, self.now)
     }
 }
@@ -193,7 +195,9 @@ impl RecognitionProgress {
         video: VideoId,
     ) -> Self {
         let recognition = catalog.recognition(video);
-        let Some(building) = (recognition.filter(|it| it.is_in_progress())).map(|it| it.building)
+        let Some(building) = recognition
+            .filter(|it| it.is_in_progress())
+            .map(|it| it.building)
         else {
             let failure = recognition.and_then(|it| it.failure.as_deref());
             return Self {
@@ -224,8 +228,12 @@ impl RecognitionProgress {
         };
         let is_running = jobs.iter().any(|job| job.state.phase() == Phase::Running);
         let queued = jobs.iter().filter(|job| job.state == State::Waiting);
-        let next = (queued.min_by_key(|job| job.not_before))
-            .or_else(|| (jobs.iter()).find(|job| unpublished_on(catalog, job).is_some()))
+        let next = queued
+            .min_by_key(|job| job.not_before)
+            .or_else(|| {
+                jobs.iter()
+                    .find(|job| unpublished_on(catalog, job).is_some())
+            })
             .filter(|_| !is_running);
         Self {
             permille: Some(progress.permille().min(999)),

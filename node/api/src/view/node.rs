@@ -102,11 +102,15 @@ pub(crate) fn node(
         resting: vitals.and_then(|vitals| vitals.rest).map(pause_name),
         hold: vitals.and_then(|vitals| vitals.hold).map(hold_name),
         // The last report of an offline node must not keep an alert alive.
-        publish_problem: (vitals.filter(|_| up)).and_then(|vitals| vitals.publish_problem.clone()),
-        pool: (catalog.pool_worker(node.id)).map(|worker| worker.pool.clone()),
+        publish_problem: vitals
+            .filter(|_| up)
+            .and_then(|vitals| vitals.publish_problem.clone()),
+        pool: catalog
+            .pool_worker(node.id)
+            .map(|worker| worker.pool.clone()),
         barred: bars_of(catalog, node.id, observer.due_now),
         damaged_originals: Vec::new(),
-        gpu_sessions: (node.encoders.iter().any(|name| is_hardware(name))).then(|| {
+        gpu_sessions: node.encoders.iter().any(|name| is_hardware(name)).then(|| {
             let renders = catalog.jobs_running_on(node.id);
             let gaining = renders.filter(|job| match job.processor_on(node.id) {
                 Some(processor) => processor == Processor::Gpu,
@@ -114,14 +118,17 @@ pub(crate) fn node(
             });
             u16::try_from(gaining.count()).unwrap_or(u16::MAX)
         }),
-        gpus: (vitals.into_iter())
+        gpus: vitals
+            .into_iter()
             .flat_map(|vitals| &vitals.gpus)
             .map(body::cluster::node::Gpu::from)
             .collect(),
         cache_bytes: vitals.map(|vitals| vitals.cache_bytes),
         scratch_bytes: vitals.map(|vitals| vitals.scratch_bytes),
         last_backup_at: observer.last_backup_at.filter(|_| node.id == observer.me),
-        links: (vitals.filter(|_| up).into_iter())
+        links: vitals
+            .filter(|_| up)
+            .into_iter()
             .flat_map(|vitals| &vitals.links)
             .filter_map(|link| linked(catalog, link))
             .collect(),

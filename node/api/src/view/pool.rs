@@ -46,14 +46,20 @@ fn pool(
     pool: &Pool,
     demand: Option<&Demand>,
 ) -> body::Pool {
-    let workers = || (catalog.pool_workers()).filter(|worker| worker.pool == pool.name);
+    let workers = || {
+        catalog
+            .pool_workers()
+            .filter(|worker| worker.pool == pool.name)
+    };
     let nodes = || workers().filter_map(|worker| catalog.node(worker.node));
     let statuses = || workers().filter_map(|worker| reports.get(&worker.node));
     let gpus = || statuses().flat_map(|status| &status.gpus);
     let is_paused = |id: NodeId| reports.get(&id).is_some_and(|status| status.rest.is_some());
     let cpu_slots: u32 = nodes().map(|node| u32::from(node.slots)).sum();
     let gpu_slots: u32 = gpus().map(|gpu| u32::from(gpu.slots)).sum();
-    let mut tokens: Vec<_> = (pool.tokens.iter())
+    let mut tokens: Vec<_> = pool
+        .tokens
+        .iter()
         .map(|(hash, token)| body::PoolToken {
             id: hash.short(),
             created_at: token.created_at,
@@ -66,7 +72,10 @@ fn pool(
     body::Pool {
         name: pool.name.clone(),
         site: pool.site.clone(),
-        projects: (pool.projects.as_ref()).map(|ids| ids.iter().copied().collect()),
+        projects: pool
+            .projects
+            .as_ref()
+            .map(|ids| ids.iter().copied().collect()),
         max_workers: pool.workers_max,
         created_at: pool.created_at,
         workers: count(workers()),

@@ -76,7 +76,8 @@ const fn proxy_status(status: proxy::Status) -> ProxyStatus {
 
 /// The status of a video's proxies. It is ready only if all of them are.
 pub(super) fn overall_status(catalog: &Catalog, video: VideoId) -> Option<ProxyStatus> {
-    (catalog.proxies_of_video(video))
+    catalog
+        .proxies_of_video(video)
         .map(|proxy| proxy_status(catalog.status_of_proxy(proxy)))
         .min_by_key(|status| match status {
             ProxyStatus::Rendering => 0,

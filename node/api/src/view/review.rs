@@ -44,7 +44,8 @@ pub(crate) fn marker(catalog: &Catalog, marker: &Marker) -> body::review::Marker
         edited_at: marker.edited_at,
         resolved_at: resolved.map(|resolved| resolved.at),
         resolved_by: resolved.map(|resolved| resolved.by.clone()),
-        comments: (catalog.comments_of_marker(marker.id))
+        comments: catalog
+            .comments_of_marker(marker.id)
             .map(|comment| body::review::Comment {
                 id: comment.id,
                 text: comment.text.clone(),

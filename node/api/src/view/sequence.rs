@@ -50,7 +50,11 @@ fn missing_frames(sequence: &Sequence) -> u64 {
         (Some(expected), Some(present)) => expected.count_missing(present.numbers, present.files),
         (None, Some(present)) => {
             let step = u64::from(present.step.max(1));
-            (present.numbers.frame_count().div_ceil(step)).saturating_sub(present.files)
+            present
+                .numbers
+                .frame_count()
+                .div_ceil(step)
+                .saturating_sub(present.files)
         }
     }
 }

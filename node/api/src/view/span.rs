@@ -96,7 +96,9 @@ pub(super) fn regroup<'a>(
     file: impl Fn(usize) -> Option<&'a Video>,
 ) -> Vec<Recording> {
     let first = |recording: &Recording| file(*recording.parts.first()?);
-    let starts: BTreeMap<VideoId, usize> = (recordings.iter().enumerate())
+    let starts: BTreeMap<VideoId, usize> = recordings
+        .iter()
+        .enumerate()
         .filter_map(|(at, recording)| Some((first(recording)?.id, at)))
         .collect();
     for at in 0..recordings.len() {

@@ -72,7 +72,8 @@ pub(crate) fn thumbnail_url(
 /// The generation whose posters can be served, preferring the published one.
 pub(crate) fn stills(catalog: &Catalog, video: &Video) -> Option<GenerationId> {
     let has_stills = |id: &GenerationId| {
-        (catalog.generation(*id))
+        catalog
+            .generation(*id)
             .is_some_and(|it| is_published(it, Unit::Stills) || is_adopted(it, Unit::Stills))
     };
     [video.published, video.building]

@@ -140,7 +140,8 @@ pub(crate) fn video(
         seekable: is_seekable(catalog, video),
         private: catalog.is_playback_private(),
         project: video.project,
-        sprites_url: (stored.or_else(|| early.map(|early| early.generation.id)))
+        sprites_url: stored
+            .or_else(|| early.map(|early| early.generation.id))
             .map(|generation| names::sprites_url(video.id, generation)),
         peaks_url: stored.and_then(|generation| peaks_url(catalog, video.id, generation)),
         thumbnails: thumbnails(catalog, video),

@@ -81,7 +81,8 @@ fn damage(video: &Video, generation: &Generation) -> Option<String> {
             clock.at(last.into())
         ),
     };
-    let mut spans: Vec<String> = (generation.damage())
+    let mut spans: Vec<String> = generation
+        .damage()
         .map(|(first, last)| match (time(first), time(last)) {
             (from, to) if from == to => format!("at {from}{}", timecodes(first, last)),
             (from, to) => format!("between {from} and {to}{}", timecodes(first, last)),

@@ -68,7 +68,8 @@ pub async fn run(
             });
             let about = (base.clone(), signs.map(|key| key.id));
             let is_new = last.as_ref().is_none_or(|(seen, _)| *seen != about);
-            let is_old = (last.as_ref())
+            let is_old = last
+                .as_ref()
                 .is_none_or(|(_, at): &(_, tokio::time::Instant)| at.elapsed() >= CHECK_INTERVAL);
             if is_new || is_old {
                 let sentence = match signs {

@@ -95,7 +95,9 @@ macro_rules! verify_signatures {
             cert: &CertificateDer<'_>,
             dss: &DigitallySignedStruct,
         ) -> Result<HandshakeSignatureValid, rustls::Error> {
-            (self.get().servers).verify_tls12_signature(message, cert, dss)
+            self.get()
+                .servers
+                .verify_tls12_signature(message, cert, dss)
         }
 
         fn verify_tls13_signature(
@@ -104,7 +106,9 @@ macro_rules! verify_signatures {
             cert: &CertificateDer<'_>,
             dss: &DigitallySignedStruct,
         ) -> Result<HandshakeSignatureValid, rustls::Error> {
-            (self.get().servers).verify_tls13_signature(message, cert, dss)
+            self.get()
+                .servers
+                .verify_tls13_signature(message, cert, dss)
         }
 
         fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
@@ -144,7 +148,9 @@ impl ClientCertVerifier for Live {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, rustls::Error> {
-        (self.get().clients).verify_client_cert(end_entity, intermediates, now)
+        self.get()
+            .clients
+            .verify_client_cert(end_entity, intermediates, now)
     }
 
     verify_signatures!();

@@ -23,7 +23,9 @@ fn accepts_client(server: &Identity, client: &Identity) -> bool {
 fn accepts_server(client: &Identity, server: &Identity, name: &str) -> bool {
     let (chain, now) = (chain(server), UnixTime::now());
     let name = ServerName::try_from(name).unwrap();
-    let verified = (client.live).verify_server_cert(&chain[0], &chain[1..], &name, &[], now);
+    let verified = client
+        .live
+        .verify_server_cert(&chain[0], &chain[1..], &name, &[], now);
     verified.is_ok()
 }
 

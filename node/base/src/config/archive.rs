@@ -112,7 +112,9 @@ impl Archive {
 
     /// The settings of the connection. The URL of a folder starts with `file://`.
     pub fn bucket(&self) -> Bucket {
-        let folder = (self.folder()).map(|path| format!("file://{}", path.display()));
+        let folder = self
+            .folder()
+            .map(|path| format!("file://{}", path.display()));
         Bucket {
             url: folder.unwrap_or_else(|| self.url.clone()),
             provider: self.provider,

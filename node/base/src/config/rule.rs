@@ -85,7 +85,9 @@ impl Rule {
     fn put(&self, catalog: &Catalog) -> Result<RuleCommand, Error> {
         let key = |problem: String| Error::invalid(format!("rule {:?}", self.name), problem);
         let project = self.project.as_ref().map(|name| {
-            let found = (catalog.projects()).find(|project| folded(&project.name) == folded(name));
+            let found = catalog
+                .projects()
+                .find(|project| folded(&project.name) == folded(name));
             found.ok_or_else(|| key(format!("there is no project {name:?}")))
         });
         let project = project.transpose()?.map(|project| project.id);

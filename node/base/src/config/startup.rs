@@ -106,7 +106,9 @@ fn read_at_start(config: &Config, node: &Node) -> BTreeMap<String, Value> {
         deliveries.push((folder, writers.map(|it| &it.name).collect::<BTreeSet<_>>()));
     }
     // The web UI fails over to the other nodes, and uploads to them.
-    let others = (nodes.iter()).filter(|it| it.name != node.name && it.has_catalogue());
+    let others = nodes
+        .iter()
+        .filter(|it| it.name != node.name && it.has_catalogue());
     let others = others.filter(|_| node.has_catalogue());
     let urls: BTreeMap<_, _> = others.map(|it| (&it.name, it.page_url())).collect();
     let archives = config.archives_on(node);

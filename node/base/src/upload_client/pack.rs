@@ -108,7 +108,9 @@ impl Pack {
 
     /// Fails if a file has changed since the pack was created. Blocks on the disk.
     pub fn check_unchanged(&self) -> Result<(), Error> {
-        (self.members.iter()).try_for_each(|it| it.check_unchanged(it.path.metadata()))
+        self.members
+            .iter()
+            .try_for_each(|it| it.check_unchanged(it.path.metadata()))
     }
 }
 

@@ -425,7 +425,9 @@ fn list_others(shared: &Shared, pools: &[Pool], join_tokens: &[UnusedJoinToken])
                 pool.name.clone(),
                 token.workers.to_string(),
                 pools::projects(pool),
-                (token.expires_at).map_or_else(|| "never".to_owned(), table::time),
+                token
+                    .expires_at
+                    .map_or_else(|| "never".to_owned(), table::time),
                 token.id.clone(),
             ]
         })
@@ -437,7 +439,8 @@ fn list_others(shared: &Shared, pools: &[Pool], join_tokens: &[UnusedJoinToken])
     for finding in findings::pool_tokens(pools) {
         println!("{}", table::printable(&finding.sentences()));
     }
-    let rows: Vec<[String; 3]> = (join_tokens.iter())
+    let rows: Vec<[String; 3]> = join_tokens
+        .iter()
         .map(|token| {
             let expires = table::time(token.expires_at);
             [token.role.clone(), expires, token.id.clone()]

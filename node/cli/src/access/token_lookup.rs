@@ -37,7 +37,10 @@ impl TokenName {
             return Ok(Target::ApiToken);
         }
         let api_tokens: Page<ApiToken> = client.fetch("/api-tokens", &[]).await?;
-        let is_api_token = (api_tokens.items.iter()).any(|token| is_same(&token.name, &self.name));
+        let is_api_token = api_tokens
+            .items
+            .iter()
+            .any(|token| is_same(&token.name, &self.name));
         let pools = pools::all(client).await?;
         choose(
             &self.name,

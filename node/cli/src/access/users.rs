@@ -116,7 +116,9 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
                 );
                 return Ok(());
             }
-            let rows: Vec<[String; 3]> = (page.items.iter())
+            let rows: Vec<[String; 3]> = page
+                .items
+                .iter()
                 .map(|one| [one.name.clone(), one.full_name.clone(), state(one)])
                 .collect();
             table::print_released(["NAME", "FULL NAME", "STATE"], &rows);

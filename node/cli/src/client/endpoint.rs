@@ -413,7 +413,8 @@ fn loopback(url: &Url) -> Vec<SocketAddr> {
         host.parse::<IpAddr>().into_iter().collect()
     };
     let port = url.port_or_known_default().unwrap_or_default();
-    (addresses.into_iter())
+    addresses
+        .into_iter()
         .map(|ip| SocketAddr::new(ip, port))
         .collect()
 }

@@ -196,7 +196,9 @@ fn suggest(error: Error, suggestions: &[&str]) -> Error {
     if suggestions.is_empty() {
         return error;
     }
-    let quoted: Vec<String> = (suggestions.iter().take(CANDIDATES_MAX))
+    let quoted: Vec<String> = suggestions
+        .iter()
+        .take(CANDIDATES_MAX)
         .map(|name| format!("{name:?}"))
         .collect();
     error.hint(format!("did you mean {}?", quoted.join(" or ")))

@@ -209,7 +209,8 @@ impl Ambiguous {
         let mut lines = vec![advice.to_owned()];
         for mut one in self.candidates.into_iter().take(CANDIDATES_MAX) {
             let project = projects.iter().find(|(id, _)| Some(*id) == one.project);
-            (one.details).extend(project.map(|(_, name)| format!("in {name}")));
+            one.details
+                .extend(project.map(|(_, name)| format!("in {name}")));
             lines.push(printable(&if one.details.is_empty() {
                 format!("{}  {}", one.id, one.name)
             } else {

@@ -775,7 +775,9 @@ mod tests {
         // Well below the request timeout, which would also end the first attempt.
         let in_time = tokio::time::timeout(Duration::from_secs(20), Box::pin(requests));
         in_time.await.unwrap();
-        let keys: Vec<bool> = (fine.requests().iter())
+        let keys: Vec<bool> = fine
+            .requests()
+            .iter()
             .map(|sent| key(sent).is_some())
             .collect();
         assert_eq!(keys, [false, false, false, true]);

@@ -61,7 +61,10 @@ async fn fetch_place(client: &Client, id: VideoId) -> Option<(VideoId, String)> 
 /// The folder, card or episode of a video.
 pub(super) fn place(video: &Video) -> Option<String> {
     let frames = video.sequence.as_ref().map(|it| it.folder.as_str());
-    let in_place = (video.in_place.as_ref()).and_then(|it| Some(it.path.rsplit_once('/')?.0));
+    let in_place = video
+        .in_place
+        .as_ref()
+        .and_then(|it| Some(it.path.rsplit_once('/')?.0));
     let episode = video.fields.get("episode").map(String::as_str);
     let card = video.cards.first().map(|it| it.name.as_str());
     let mut known = [frames, in_place, episode, card].into_iter().flatten();

@@ -120,7 +120,9 @@ pub(super) async fn with_alerts(
 /// Returns `None` if `/readyz` already reports the problem. Alerts are warnings, so that another
 /// node's problem doesn't fail `doctor`.
 fn of_alert(alert: &Alert, nodes: &[Node]) -> Option<Finding> {
-    let is_own = (nodes.iter()).any(|node| node.name == alert.subject && node.watches.is_some());
+    let is_own = nodes
+        .iter()
+        .any(|node| node.name == alert.subject && node.watches.is_some());
     let check = match alert.name.strip_prefix("Reelmesh").unwrap_or_default() {
         "NoLeader" => return None,
         "NotReady" | "Disconnected" | "OriginDown" | "OriginalDamaged" | "CertificateExpires"
@@ -149,7 +151,9 @@ async fn optional<T: DeserializeOwned>(client: &Client, path: &str) -> Result<Op
 /// Describes the last scheduled backup of the node that responded, as a clause. `/readyz` reports
 /// failed backups.
 pub fn last_backup(nodes: &[Node], now: Timestamp) -> Option<String> {
-    let (node, at) = (nodes.iter()).find_map(|node| Some((node, node.last_backup_at?)))?;
+    let (node, at) = nodes
+        .iter()
+        .find_map(|node| Some((node, node.last_backup_at?)))?;
     let age = match now.since(at).as_millis() / 60_000 {
         minutes @ ..120 => table::count(minutes, "minute"),
         minutes @ 120..2880 => table::count(minutes / 60, "hour"),
@@ -160,9 +164,15 @@ pub fn last_backup(nodes: &[Node], now: Timestamp) -> Option<String> {
 
 /// Whether no voter or learner at `site` responds, so that its link may be down.
 pub fn is_site_unreachable(nodes: &[Node], site: &str) -> bool {
-    let members = || (nodes.iter()).filter(|node| node.site == site && node.role != "worker");
+    let members = || {
+        nodes
+            .iter()
+            .filter(|node| node.site == site && node.role != "worker")
+    };
     // Only the node that responds reports its watch folders.
-    let is_local = (nodes.iter()).any(|node| node.site == site && node.watches.is_some());
+    let is_local = nodes
+        .iter()
+        .any(|node| node.site == site && node.watches.is_some());
     !is_local && members().next().is_some() && members().all(|node| node.state != "up")
 }
 
@@ -282,7 +292,10 @@ fn low_disk(node: &Node) -> Option<Finding> {
     let (free_bytes, reserve_bytes) = node.disk_free_bytes.zip(node.disk_reserve_bytes)?;
     let room_bytes = free_bytes.saturating_sub(reserve_bytes);
     // A node's capacity can be smaller than its reserve.
-    let size_bytes = (node.disk_total_bytes.unwrap_or(u64::MAX)).saturating_sub(reserve_bytes);
+    let size_bytes = node
+        .disk_total_bytes
+        .unwrap_or(u64::MAX)
+        .saturating_sub(reserve_bytes);
     let is_low = room_bytes < reserve_bytes && room_bytes <= size_bytes / 2;
     (is_low && node.state == "up" && node.pool.is_none()).then(|| {
         let text = format!(

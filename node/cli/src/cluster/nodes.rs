@@ -405,8 +405,10 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
 /// Sentences for the problems whose reasons don't fit into a table cell.
 fn problems(node: &Node) -> Vec<String> {
     let name = &node.name;
-    let publish =
-        (node.publish_problem.iter()).map(|why| format!("Node {name} can't publish: {why}."));
+    let publish = node
+        .publish_problem
+        .iter()
+        .map(|why| format!("Node {name} can't publish: {why}."));
     let bars = node.barred.iter().map(|bar| {
         let (work, until) = (work_name(&bar.work), table::time(bar.until));
         let why = bar.why.trim_end_matches('.');
@@ -458,7 +460,9 @@ fn row(node: &Node) -> [String; 11] {
         role.push_str(", leader");
     }
     let reserve_bytes = node.disk_reserve_bytes.unwrap_or(0);
-    let usable_bytes = (node.disk_free_bytes).map(|it| it.saturating_sub(reserve_bytes));
+    let usable_bytes = node
+        .disk_free_bytes
+        .map(|it| it.saturating_sub(reserve_bytes));
     [
         node.name.clone(),
         node.site.clone(),

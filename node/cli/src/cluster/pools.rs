@@ -174,8 +174,13 @@ async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error>
 
 fn describe_token(token: &PoolToken) -> String {
     let workers = table::count(token.workers.into(), "worker");
-    let expires = (token.expires_at).map_or_else(|| "never".to_owned(), table::time);
-    let problem = (token.problem.as_ref()).map_or_else(String::new, |why| format!("; {why}"));
+    let expires = token
+        .expires_at
+        .map_or_else(|| "never".to_owned(), table::time);
+    let problem = token
+        .problem
+        .as_ref()
+        .map_or_else(String::new, |why| format!("; {why}"));
     format!("{}: {workers}; expires: {expires}{problem}", token.id)
 }
 
@@ -189,7 +194,8 @@ fn row(pool: &Pool) -> [String; 8] {
         pool.site.clone(),
         pool.workers.to_string(),
         pool.workers_wanted.to_string(),
-        (pool.max_workers).map_or_else(|| "none".to_owned(), |max| max.to_string()),
+        pool.max_workers
+            .map_or_else(|| "none".to_owned(), |max| max.to_string()),
         slots(pool),
         pool.jobs_queued.to_string(),
         projects(pool),

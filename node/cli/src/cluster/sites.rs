@@ -53,8 +53,12 @@ fn row(site: &Site) -> [String; HEAD.len()] {
         site.name.clone(),
         link,
         format!("{}/{}", site.nodes_online, site.nodes),
-        or_dash((site.rtt_us).map(|us| format!("{}.{} ms", us / 1000, us % 1000 / 100))),
-        (site.limit_bytes_per_s).map_or_else(|| "unlimited".to_owned(), rate),
+        or_dash(
+            site.rtt_us
+                .map(|us| format!("{}.{} ms", us / 1000, us % 1000 / 100)),
+        ),
+        site.limit_bytes_per_s
+            .map_or_else(|| "unlimited".to_owned(), rate),
         rate(site.sent_bytes_per_s),
         rate(site.received_bytes_per_s),
         backlog(site.to_send),
@@ -71,7 +75,11 @@ fn rate(bytes_per_s: u64) -> String {
 }
 
 fn backlog(backlog: Backlog) -> String {
-    table::bytes((backlog.originals_bytes).saturating_add(backlog.renditions_bytes))
+    table::bytes(
+        backlog
+            .originals_bytes
+            .saturating_add(backlog.renditions_bytes),
+    )
 }
 
 fn time_left(seconds: u64) -> String {

@@ -79,8 +79,9 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
         let problems: Vec<_>;
         let of_server = findings::server_alerts(&client).await?;
         let found = findings::with_alerts(&client, &nodes, of_server.as_deref()).await?;
-        (advice, problems) =
-            (found.into_iter()).partition(|finding| finding.severity == Severity::Advice);
+        (advice, problems) = found
+            .into_iter()
+            .partition(|finding| finding.severity == Severity::Advice);
         all_alerts.extend(problems.iter().map(Finding::sentences));
         if of_server.is_none() {
             all_alerts.extend(offline_alerts(&nodes));
@@ -104,7 +105,8 @@ pub(crate) async fn run(shared: &Shared, _: Args) -> Result<(), Error> {
         },
         videos: VideoCounts {
             // Documents are never rendered, so they would count as in progress forever.
-            total: (count(&client, "/videos", None).await?)
+            total: count(&client, "/videos", None)
+                .await?
                 .saturating_sub(count(&client, "/videos", Some(("status", "kept"))).await?),
             ready: count(&client, "/videos", Some(("status", "ready"))).await?,
             failed: count(&client, "/videos", Some(("status", "failed"))).await?,
@@ -125,7 +127,9 @@ async fn alerts(client: &Client) -> Vec<String> {
 /// switched off, which is not a problem.
 fn offline_alerts(nodes: &[Node]) -> Vec<String> {
     let is_offline = |node: &&Node| node.state != "up" && node.role != "worker";
-    let mut alerts: Vec<String> = (nodes.iter().filter(is_offline))
+    let mut alerts: Vec<String> = nodes
+        .iter()
+        .filter(is_offline)
         .map(|node| format!("Node {} is offline.", node.name))
         .collect();
     let voters = nodes.iter().filter(|node| node.role == "voter");

@@ -122,8 +122,16 @@ pub(super) async fn save(
     if args.media != "originals" {
         query.push(("media", args.media.clone()));
     }
-    query.extend((args.media_folder.clone()).map(|folder| ("media_folder", folder)));
-    query.extend((args.ale_video_format.clone()).map(|name| ("ale_video_format", name)));
+    query.extend(
+        args.media_folder
+            .clone()
+            .map(|folder| ("media_folder", folder)),
+    );
+    query.extend(
+        args.ale_video_format
+            .clone()
+            .map(|name| ("ale_video_format", name)),
+    );
     if args.bom {
         query.push(("bom", "true".to_owned()));
     }

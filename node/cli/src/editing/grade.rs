@@ -121,7 +121,9 @@ pub(crate) async fn run(shared: &Shared, action: Action) -> Result<(), Error> {
             force,
         } => {
             let video = client.video(&video).await?;
-            let is_cc = (output.extension()).is_some_and(|it| it.eq_ignore_ascii_case("cc"));
+            let is_cc = output
+                .extension()
+                .is_some_and(|it| it.eq_ignore_ascii_case("cc"));
             let query = [("format", if is_cc { "cc" } else { "cdl" }.to_owned())];
             let path = format!("/videos/{}/grade/export", video.id);
             let file = client.bytes(&path, &query).await?;
@@ -219,7 +221,12 @@ fn name_of(file: &Path) -> String {
 
 fn describe(grade: &ImportedGrade, places: &Places) -> String {
     let mut parts = vec![format!("{}:", grade.name)];
-    parts.extend((grade.reason.iter()).map(|reason| format!("skipped. {reason}")));
+    parts.extend(
+        grade
+            .reason
+            .iter()
+            .map(|reason| format!("skipped. {reason}")),
+    );
     let videos = grade.videos.iter();
     parts.extend(videos.map(|it| places.name(it.video_id, &it.filename)));
     parts.join(" ")

@@ -157,7 +157,10 @@ async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Erro
     }
     let codec = args.codec.or_else(|| base.as_ref().map(|base| base.codec));
     let codec = codec.ok_or_else(|| usage("a new preset needs --codec or --from"))?;
-    let mut overlays = (base.as_ref().map(|base| base.overlays.clone())).unwrap_or_default();
+    let mut overlays = base
+        .as_ref()
+        .map(|base| base.overlays.clone())
+        .unwrap_or_default();
     args.apply(&mut overlays)?;
     let change = PresetChange {
         codec,
@@ -167,7 +170,9 @@ async fn set(shared: &Shared, client: &Client, args: SetArgs) -> Result<(), Erro
         colour_transform: base
             .as_ref()
             .map_or_else(|| codec.is_review(), |base| base.colour_transform),
-        synced_audio: (base.as_ref()).map_or_else(|| codec.is_review(), |base| base.synced_audio),
+        synced_audio: base
+            .as_ref()
+            .map_or_else(|| codec.is_review(), |base| base.synced_audio),
         overlays: Some(overlays),
         logo_png: args.logo.as_deref().map(read_logo).transpose()?,
     };
@@ -264,7 +269,9 @@ fn read_logo(path: &Path) -> Result<String, Error> {
 fn name(text: &str) -> Result<String, &'static str> {
     let is_plain = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-');
     let is_valid = !text.is_empty() && text.bytes().all(is_plain);
-    (is_valid.then(|| text.to_owned())).ok_or("use only a-z, 0-9 and -")
+    is_valid
+        .then(|| text.to_owned())
+        .ok_or("use only a-z, 0-9 and -")
 }
 
 fn codec(text: &str) -> Result<EditCodec, &'static str> {

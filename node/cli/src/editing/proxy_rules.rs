@@ -293,7 +293,9 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
         }
         return Ok(());
     }
-    let rows: Vec<[String; 7]> = (page.items.iter())
+    let rows: Vec<[String; 7]> = page
+        .items
+        .iter()
         .map(|rule| {
             [
                 rule.name.clone(),

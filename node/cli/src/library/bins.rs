@@ -367,11 +367,15 @@ fn with_paths(bins: &[Bin]) -> Vec<Entry> {
 fn find<'a>(bins: &'a [Entry], name: &str) -> Result<&'a Entry, Error> {
     let path = folded(name);
     let ending = format!("/{path}");
-    let exact = (bins.iter()).filter(|one| folded(&one.path) == path || has_id(one, name));
+    let exact = bins
+        .iter()
+        .filter(|one| folded(&one.path) == path || has_id(one, name));
     if let Some(entry) = unique(exact, name)? {
         return Ok(entry);
     }
-    let nested = (bins.iter()).filter(|one| folded(&one.path).ends_with(&ending));
+    let nested = bins
+        .iter()
+        .filter(|one| folded(&one.path).ends_with(&ending));
     unique(nested, name)?.ok_or_else(|| not_found(name))
 }
 

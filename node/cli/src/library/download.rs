@@ -227,7 +227,9 @@ fn only_project(filter: &[(&'static str, String)]) -> Result<Option<ProjectId>, 
     match filter {
         [] => Ok(None),
         // A saved search can contain any text as its project.
-        [("project", id)] => (id.parse::<ProjectId>().map(Some))
+        [("project", id)] => id
+            .parse::<ProjectId>()
+            .map(Some)
             .map_err(|error| Error::new(Kind::Usage, error.to_string())),
         _ => Err(Error::new(
             Kind::Usage,
@@ -291,7 +293,10 @@ async fn source(client: &Client, video: &Video, is_proxy: bool) -> Result<String
     let proxies: Proxies = client
         .fetch(&format!("/videos/{}/proxies", video.id), &[])
         .await?;
-    let ready = (proxies.items.iter()).filter(|proxy| proxy.status == ProxyStatus::Ready);
+    let ready = proxies
+        .items
+        .iter()
+        .filter(|proxy| proxy.status == ProxyStatus::Ready);
     let newest = ready.max_by_key(|proxy| proxy.created_at).ok_or_else(|| {
         Error::new(
             Kind::NotFound,

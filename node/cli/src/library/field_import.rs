@@ -67,7 +67,9 @@ fn row(row: &FieldImportRow, places: &Places) -> [String; 5] {
         FieldImportOutcome::Changed => "changed",
     };
     let videos = row.videos.iter();
-    let videos: Vec<String> = (videos.map(|it| places.name(it.video_id, &it.filename))).collect();
+    let videos: Vec<String> = videos
+        .map(|it| places.name(it.video_id, &it.filename))
+        .collect();
     let values = row.values.iter().map(|(name, value)| {
         match row.videos.iter().find_map(|it| it.replaced.get(name)) {
             Some(old) => format!("{name}={value} (was {old})"),

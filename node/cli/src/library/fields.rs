@@ -48,14 +48,19 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
     let name = args.video.expect("it is required without a subcommand");
     let mut video: Video = client.video(&name).await?;
     let removed = args.remove.into_iter().map(|name| (name, None));
-    let set = (args.set.into_iter()).map(|(name, value)| (name, Some(value)));
+    let set = args
+        .set
+        .into_iter()
+        .map(|(name, value)| (name, Some(value)));
     let changes: Changes = removed.chain(set).collect();
     if !changes.is_empty() {
         let path = format!("/videos/{}/fields", video.id);
         video = client.send_json(Method::PATCH, &path, &changes).await?;
     }
     print(shared, &video.fields, || {
-        let mut lines: Vec<String> = (video.fields.iter())
+        let mut lines: Vec<String> = video
+            .fields
+            .iter()
             .map(|(name, value)| format!("{name}={value}"))
             .collect();
         if lines.is_empty() {

@@ -235,8 +235,11 @@ fn of_address(query: &str) -> Result<(Parameters, Vec<String>), Error> {
                     .transpose()?
                     .map(|at| ("to", at)),
             ),
-            _ => found
-                .extend((SAME.into_iter().find(|same| *same == name)).map(|same| (same, value))),
+            _ => found.extend(
+                SAME.into_iter()
+                    .find(|same| *same == name)
+                    .map(|same| (same, value)),
+            ),
         }
     }
     Ok((found, tags))

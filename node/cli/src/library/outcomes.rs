@@ -46,6 +46,8 @@ impl Outcomes {
     /// Fails with the exit code of the first failure, if there was one.
     pub(crate) fn finish(self) -> Result<(), Error> {
         let message = format!("{} of {} videos failed", self.failed.len(), self.total);
-        (self.failed.first()).map_or(Ok(()), |kind| Err(Error::new(*kind, message)))
+        self.failed
+            .first()
+            .map_or(Ok(()), |kind| Err(Error::new(*kind, message)))
     }
 }

@@ -70,7 +70,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             println!("{:<12} {}", "bin", bin.name);
         }
     }
-    if let Some(number) = (video.first_frame_number).filter(|_| video.sequence.is_none()) {
+    if let Some(number) = video
+        .first_frame_number
+        .filter(|_| video.sequence.is_none())
+    {
         println!("{:<12} {number}", "first frame");
     }
     if video.rating > 0 {
@@ -182,7 +185,10 @@ async fn audio_lines(client: &Client, video: &Video) -> Vec<String> {
             track.channels,
             track.sample_rate,
             track.language.as_deref().unwrap_or("no language"),
-            (track.label.as_ref()).map_or_else(String::new, |label| format!(", {label}"))
+            track
+                .label
+                .as_ref()
+                .map_or_else(String::new, |label| format!(", {label}"))
         )
     });
     lines.collect()

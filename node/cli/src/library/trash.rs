@@ -122,8 +122,10 @@ pub(crate) async fn run(shared: &Shared, args: Args) -> Result<(), Error> {
             // others.
             let stringouts = stringout::trash::list(&client).await?;
             let mut refused = Vec::new();
-            let (held, deleted): (Vec<_>, Vec<_>) =
-                (trash.items.iter()).partition(|one| one.held_because.is_some());
+            let (held, deleted): (Vec<_>, Vec<_>) = trash
+                .items
+                .iter()
+                .partition(|one| one.held_because.is_some());
             for one in deleted {
                 match remove(shared, &client, one).await {
                     Err(error) if error.kind() == Kind::Refused => {

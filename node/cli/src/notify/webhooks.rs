@@ -300,7 +300,10 @@ fn state(webhook: &Webhook) -> String {
 
 async fn show(shared: &Shared, client: &Client, name: &str) -> Result<(), Error> {
     let webhook = find(client, name).await?;
-    let events: Vec<&str> = (webhook.kinds.iter().copied())
+    let events: Vec<&str> = webhook
+        .kinds
+        .iter()
+        .copied()
         .map(EventKind::as_str)
         .chain(webhook.alerts.then_some("alerts"))
         .collect();

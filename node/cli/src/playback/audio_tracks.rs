@@ -125,7 +125,9 @@ fn parse_source(text: &str) -> Result<AudioSource, &'static str> {
         let index = number.parse::<NonZeroU16>().map(|it| it.get() - 1);
         index.map_err(|_| "expected TRACK or TRACK:CHANNEL, counted from 1, such as 2 or 2:1")
     };
-    let (track, channel) = (text.split_once(':')).map_or((text, None), |(a, b)| (a, Some(b)));
+    let (track, channel) = text
+        .split_once(':')
+        .map_or((text, None), |(a, b)| (a, Some(b)));
     Ok(AudioSource {
         track: index(track)?,
         channel: channel.map(index).transpose()?,

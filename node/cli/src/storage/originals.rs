@@ -328,7 +328,8 @@ pub(crate) fn archive_facts(summary: &ArchivalSummary) -> Vec<(&'static str, Str
             ArchivedCopyState::Pending => "pending",
             ArchivedCopyState::Damaged => "damaged",
         };
-        let verified = (copy.verified_at)
+        let verified = copy
+            .verified_at
             .map_or_else(String::new, |at| format!(", verified {}", table::time(at)));
         let path = copy.path.as_deref().unwrap_or("path hidden");
         (

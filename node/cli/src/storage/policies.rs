@@ -255,7 +255,9 @@ fn figures(preview: &PolicyPreview) -> Vec<(&'static str, String)> {
     for video in &preview.first_videos {
         fields.push(("", table::printable(&video.filename)));
     }
-    let unlisted = (preview.videos).saturating_sub(preview.first_videos.len() as u64);
+    let unlisted = preview
+        .videos
+        .saturating_sub(preview.first_videos.len() as u64);
     if unlisted > 0 && !preview.first_videos.is_empty() {
         fields.push(("", format!("and {unlisted} more")));
     }

@@ -57,7 +57,9 @@ impl SelectionArgs {
             all.retain(|bin| selection.project.is_none_or(|id| bin.project == id));
             selection.bin = Some(bins::id_of(&all, name)?);
         }
-        selection.search = (self.search.as_deref())
+        selection.search = self
+            .search
+            .as_deref()
             .map(|text| format!("q={}", utf8_percent_encode(text, NON_ALPHANUMERIC)));
         Ok(selection)
     }

@@ -138,8 +138,11 @@ fn archive_row(archive: &ArchiveStorage) -> [String; 4] {
 
 /// Bars for the originals on nodes, including the trash, at even steps back from the last sample.
 fn chart(history: &[StorageSample]) -> Vec<[String; 3]> {
-    let stored =
-        |it: &StorageSample| (it.total.originals_bytes).saturating_add(it.total.trash_bytes);
+    let stored = |it: &StorageSample| {
+        it.total
+            .originals_bytes
+            .saturating_add(it.total.trash_bytes)
+    };
     let step = history.len().div_ceil(CHART_ROWS).max(1);
     let shown: Vec<&StorageSample> = history.iter().rev().step_by(step).collect();
     let largest = shown.iter().copied().map(stored).max().unwrap_or(0).max(1);
@@ -173,7 +176,8 @@ fn hint(report: &StorageReport) -> Option<String> {
 }
 
 fn is_full(node: &NodeStorage) -> bool {
-    (node.disk).is_some_and(|disk| disk.free_bytes <= disk.reserve_bytes)
+    node.disk
+        .is_some_and(|disk| disk.free_bytes <= disk.reserve_bytes)
 }
 
 fn date(at: Timestamp) -> String {

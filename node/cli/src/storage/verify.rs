@@ -143,7 +143,9 @@ fn print(state: &Verification) {
         (results.not_read, CopyResult::NotRead),
     ];
     let counts = counts.into_iter().filter(|(count, _)| *count > 0);
-    let counts: Vec<String> = (counts.map(|(count, it)| format!("{count} {}", name(it)))).collect();
+    let counts: Vec<String> = counts
+        .map(|(count, it)| format!("{count} {}", name(it)))
+        .collect();
     if counts.is_empty() {
         println!("The selection has no copies to verify.");
         return;
@@ -166,7 +168,8 @@ fn row(copy: &VerifiedCopy) -> [String; 5] {
         copy.video.map_or_else(String::new, |id| id.to_string()),
         table::printable(&place),
         name(copy.result).to_owned(),
-        (copy.verified_at).map_or_else(|| "unknown".to_owned(), table::time),
+        copy.verified_at
+            .map_or_else(|| "unknown".to_owned(), table::time),
         table::printable(copy.filename.as_deref().unwrap_or("(in a hidden project)")),
     ]
 }

@@ -107,7 +107,10 @@ pub(super) async fn correct(
     }];
     let change = TranscriptChange { cues };
     let text: TranscriptText = client.send_json(Method::PATCH, &path, &change).await?;
-    let changed = (text.cues.iter()).find(|cue| (cue.start_ms, cue.end_ms) == times);
+    let changed = text
+        .cues
+        .iter()
+        .find(|cue| (cue.start_ms, cue.end_ms) == times);
     print(shared, &changed, || match changed {
         Some(cue) if cue.text.is_empty() => {
             let time = timecode(&video, cue.start_ms);
@@ -122,12 +125,14 @@ pub(super) async fn correct(
 }
 
 fn frame(video: &Video, ms: u64) -> u64 {
-    (video.frame_rate).map_or(0, |rate| frame_at(rate, ms))
+    video.frame_rate.map_or(0, |rate| frame_at(rate, ms))
 }
 
 fn timecode(video: &Video, ms: u64) -> String {
     let start = video.start_timecode.as_deref().unwrap_or("00:00:00:00");
-    let clock = (video.frame_rate).and_then(|rate| Clock::starting(rate, start).ok());
+    let clock = video
+        .frame_rate
+        .and_then(|rate| Clock::starting(rate, start).ok());
     clock.map_or_else(
         || format!("{}.{:03}s", ms / 1000, ms % 1000),
         |clock| clock.at(frame(video, ms)).to_string(),

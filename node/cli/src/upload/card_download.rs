@@ -247,7 +247,8 @@ impl ExistingChecksums {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(earlier),
             Err(error) => return Err(cannot_read(lists, &error)),
         };
-        let mut paths: Vec<PathBuf> = (entries.flatten())
+        let mut paths: Vec<PathBuf> = entries
+            .flatten()
             .map(|entry| entry.path())
             .filter(|path| path.extension().is_some_and(|ending| ending == "mhl"))
             .collect();

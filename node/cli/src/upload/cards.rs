@@ -302,7 +302,9 @@ async fn list(shared: &Shared, client: &Client) -> Result<(), Error> {
     let with_safety = |card: &Card| {
         let [id, videos, others, size, name] = row(card);
         let safe = if card.safe_to_erase { "yes" } else { "no" };
-        let safe = (card.shortfall).map_or_else(|| safe.to_owned(), |it| it.to_string());
+        let safe = card
+            .shortfall
+            .map_or_else(|| safe.to_owned(), |it| it.to_string());
         [id, videos, others, size, safe, name]
     };
     let rows: Vec<_> = cards.iter().map(with_safety).collect();

@@ -94,7 +94,9 @@ impl Folder {
     /// The locations of its files, including the empty ones.
     pub(super) fn locations(&mut self) -> impl Iterator<Item = &mut CardLocation> {
         let items = self.items.iter_mut();
-        (items.filter_map(|item| item.location.as_mut())).chain(&mut self.empty)
+        items
+            .filter_map(|item| item.location.as_mut())
+            .chain(&mut self.empty)
     }
 
     /// Sets and returns the number of files that its card must have, if the card already has files
@@ -175,8 +177,9 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
     let card = CardId::of_key(&card::key(&name, known));
     let clips = Clips::of(named.iter().map(|(_, text, _)| &**text));
     // Other files don't identify a card that has recordings, so they needn't be read.
-    let has_recordings =
-        (named.iter()).any(|(_, text, stamp)| stamp.size_bytes > 0 && is_recording(text));
+    let has_recordings = named
+        .iter()
+        .any(|(_, text, stamp)| stamp.size_bytes > 0 && is_recording(text));
     let mut lists = ChecksumFiles::default();
     let warnings = lists.refresh(root, &files);
     let mut folder = Folder {
@@ -190,7 +193,8 @@ pub(super) fn gather(root: &Path, finds_sequences: bool) -> Result<Folder, Error
             project: None,
             files: Vec::new(),
         },
-        skipped: (skipped.into_iter())
+        skipped: skipped
+            .into_iter()
             .map(|(path, reason)| (root.join(path), reason))
             .collect(),
         shots,
@@ -233,7 +237,9 @@ fn checked(root: &Path, mut folder: Folder) -> Result<Folder, Error> {
         return Ok(folder);
     }
     if folder.shots.is_empty() {
-        let skipped = (folder.skipped.iter())
+        let skipped = folder
+            .skipped
+            .iter()
             .map(|(path, reason)| format!("; {} was skipped: {}", path.display(), reason.text()));
         let skipped = skipped.collect::<Vec<_>>().concat();
         let message = format!("{} has no files to upload{skipped}", root.display());
@@ -304,7 +310,9 @@ mod tests {
         }
         let folder = gather(&root.join("CLIP/.."), true).unwrap();
         assert_eq!(folder.name, "A001");
-        let locations: Vec<_> = (folder.items.iter())
+        let locations: Vec<_> = folder
+            .items
+            .iter()
             .map(|item| item.location.as_ref().unwrap().path.as_str())
             .collect();
         assert_eq!(locations, ["CLIP/C0001.MP4", "CLIP/C0001M01.XML"]);

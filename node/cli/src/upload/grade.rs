@@ -44,7 +44,9 @@ pub(super) async fn of_shot(client: &Client, bars: &Bars, shot: &Shot, video: Vi
 
 /// The file with the first possible of `names`, in the first possible of `folders`.
 fn find(folders: &[&Path], names: &[&str]) -> Option<PathBuf> {
-    let files = (names.iter()).flat_map(|name| ["cdl", "cc"].map(|it| format!("{name}.{it}")));
+    let files = names
+        .iter()
+        .flat_map(|name| ["cdl", "cc"].map(|it| format!("{name}.{it}")));
     let mut paths = files.flat_map(|file| folders.iter().map(move |folder| folder.join(&file)));
     paths.find(|path| path.is_file())
 }

@@ -59,7 +59,8 @@ pub(super) async fn identify(
     let paths: Vec<&str> = known.iter().map(|file| file.path.as_str()).collect();
     let files = folder.count_files(&paths);
     // A file whose original is lost must be sent again, which repairs it.
-    let mut stored: BTreeMap<&str, (VideoId, BlobHash)> = (known.iter())
+    let mut stored: BTreeMap<&str, (VideoId, BlobHash)> = known
+        .iter()
         .filter(|file| !file.is_lost)
         .filter_map(|file| Some((&*file.path, (file.id?, file.blake3.as_ref()?.parse().ok()?))))
         .collect();
@@ -100,8 +101,10 @@ pub(super) async fn identify(
     stored.retain(|path, _| !is_recording(path) || matched.contains(path));
     if finds_stored && !found.stored_paths.is_empty() {
         for item in &mut folder.items {
-            item.stored =
-                (item.location.as_ref()).and_then(|location| stored.get(&*location.path).copied());
+            item.stored = item
+                .location
+                .as_ref()
+                .and_then(|location| stored.get(&*location.path).copied());
         }
     }
     Ok(())

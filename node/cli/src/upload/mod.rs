@@ -461,7 +461,10 @@ async fn one(
     let (video, is_new) = (finished.video, finished.was_sent && !finished.was_there);
     let fields = send::uploaded_event(item, source.size_bytes(), &finished, &node);
     progress.event("uploaded", fields);
-    let is_pending = (finished.storage.as_ref()).is_some_and(|it| it.waiting_to_sync);
+    let is_pending = finished
+        .storage
+        .as_ref()
+        .is_some_and(|it| it.waiting_to_sync);
     if source_folder::is_wav(path)
         && item.location.is_none()
         && !is_pending

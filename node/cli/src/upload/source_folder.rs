@@ -42,7 +42,8 @@ pub(super) fn of_frames(dir: &Path, numbers: &[FrameNumber]) -> SourceFolder {
 
 /// Whether the file can be the audio of an image sequence.
 pub(super) fn is_wav(path: &Path) -> bool {
-    (path.extension()).is_some_and(|it| it.eq_ignore_ascii_case("wav"))
+    path.extension()
+        .is_some_and(|it| it.eq_ignore_ascii_case("wav"))
 }
 
 pub(super) fn is_video(path: &Path) -> bool {

@@ -23,7 +23,9 @@ pub(super) fn is_subtitles(path: &Path) -> bool {
 
 /// Fails if the node couldn't read the subtitle file at `path`.
 pub(super) fn check(path: &Path) -> Result<(), Error> {
-    let is_too_large = (path.metadata()).is_ok_and(|it| it.len() > SUBTITLE_FILE_MAX_BYTES);
+    let is_too_large = path
+        .metadata()
+        .is_ok_and(|it| it.len() > SUBTITLE_FILE_MAX_BYTES);
     let reason = if is_too_large {
         format!("it is larger than {} MiB", SUBTITLE_FILE_MAX_BYTES >> 20)
     } else if let Err(error) = media::transcript::parse(&read_file(path)?, None) {

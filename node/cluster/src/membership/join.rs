@@ -82,19 +82,25 @@ impl Server {
     }
 
     fn is_pool_token(&self, token: &BlobHash) -> bool {
-        (self.catalog).read(|catalog| catalog.pool_of_token(token).is_some())
+        self.catalog
+            .read(|catalog| catalog.pool_of_token(token).is_some())
     }
 
     async fn admit_worker(&self, request: Request) -> Result<Admission, Answer> {
         let unavailable = |error: &dyn fmt::Display| Answer::Unavailable(error.to_string());
-        (self.identity.authority_key_pem()).map_err(|error| unavailable(&error))?;
+        self.identity
+            .authority_key_pem()
+            .map_err(|error| unavailable(&error))?;
         authority::check_public_key(&request.public_key)
             .map_err(|error| Answer::Refused(error.to_string()))?;
         check_clocks(self.catalog.time_of_day(), request.at).map_err(Answer::Refused)?;
         let token = BlobHash::of(&request.secret);
         if !self.is_pool_token(&token) {
             // The token may be newer than this replica.
-            (self.catalog.linearize().await).map_err(|error| unavailable(&error))?;
+            self.catalog
+                .linearize()
+                .await
+                .map_err(|error| unavailable(&error))?;
             if !self.is_pool_token(&token) {
                 return Err(Answer::Refused(
                     self.why_not_a_pool_token(&token).to_owned(),
@@ -123,7 +129,10 @@ impl Server {
     }
 
     fn why_not_a_pool_token(&self, token: &BlobHash) -> &'static str {
-        if (self.catalog).read(|catalog| catalog.tokens().any(|known| known.hash == *token)) {
+        if self
+            .catalog
+            .read(|catalog| catalog.tokens().any(|known| known.hash == *token))
+        {
             "this is a single-use join token for `reelmesh serve`; create a pool token with `reelmesh tokens create --pool NAME`"
         } else {
             "the pool token was revoked or does not exist; create another with `reelmesh tokens create --pool NAME`"

@@ -75,7 +75,10 @@ async fn write_after_move(catalog: &Handle, node: NodeId) {
             warn!(%error, "a node whose address changed might lag behind until the next change");
         }
         let members = catalog.members();
-        if (members.iter()).any(|member| member.node == node && member.answers == Some(true)) {
+        if members
+            .iter()
+            .any(|member| member.node == node && member.answers == Some(true))
+        {
             return;
         }
     }

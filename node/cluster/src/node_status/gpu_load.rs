@@ -92,7 +92,8 @@ fn parent(process: &Path) -> Option<u32> {
 /// Parses the engines from the `fdinfo` of one open device. Several file descriptors of a
 /// process can belong to the same DRM client, which the driver identifies by a number.
 fn engines(text: &str) -> EngineUse {
-    let fields: BTreeMap<&str, &str> = (text.lines())
+    let fields: BTreeMap<&str, &str> = text
+        .lines()
         .filter_map(|line| line.split_once(':'))
         .map(|(key, value)| (key, value.trim()))
         .collect();
@@ -212,7 +213,8 @@ impl Nvidia {
                 let percent = sample.sm_util.max(sample.enc_util).max(sample.dec_util);
                 newest.insert(sample.pid, percent.min(100));
             }
-            let uses: Vec<_> = (newest.into_iter())
+            let uses: Vec<_> = newest
+                .into_iter()
                 .map(|(id, percent)| (owner(processes, own, id), percent))
                 .collect();
             let is_unknown = uses.iter().any(|(owner, _)| *owner == Owner::Unknown);

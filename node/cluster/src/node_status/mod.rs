@@ -328,8 +328,11 @@ impl Service {
         loop {
             let began = Instant::now();
             hold.mark_unchanged();
-            let needs_gpu_load =
-                is_polite || (gpus.borrow().iter()).any(|gpu| gpu.state != GpuState::Unusable);
+            let needs_gpu_load = is_polite
+                || gpus
+                    .borrow()
+                    .iter()
+                    .any(|gpu| gpu.state != GpuState::Unusable);
             // Sampling reads only a few small kernel files, but can block if the data disk is a
             // slow network mount.
             let sampled = blocking(move || {
@@ -392,7 +395,9 @@ impl Service {
         vitals.speech_engine = *self.rendering.speech_engine.borrow();
         vitals.started_with.clone_from(&self.started_with);
         vitals.archives = archive_reports::fit(self.archives.read());
-        (vitals.conditions).clone_from(&self.rendering.conditions.borrow());
+        vitals
+            .conditions
+            .clone_from(&self.rendering.conditions.borrow());
         let pending = options.catalog.pending().own_items();
         let uploads = pending.iter().filter(|item| item.as_file().is_some());
         vitals.site_traffic = SiteTraffic {

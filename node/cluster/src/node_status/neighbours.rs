@@ -55,7 +55,9 @@ pub(super) fn can_relay(catalog: &Catalog, me: NodeId, node: &Node) -> bool {
 /// Whether `me` forwards the reports of its site while there is no leader. That is the task of the
 /// online voter or learner with the lowest id.
 pub(super) fn is_relay(catalog: &Catalog, me: NodeId, is_online: impl Fn(NodeId) -> bool) -> bool {
-    let candidates = (catalog.permanent_members()).filter(|node| can_relay(catalog, me, node));
+    let candidates = catalog
+        .permanent_members()
+        .filter(|node| can_relay(catalog, me, node));
     let online = candidates
         .map(|node| node.id)
         .filter(|id| *id == me || is_online(*id));

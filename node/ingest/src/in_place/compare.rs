@@ -84,7 +84,10 @@ impl Deleted {
         for (path, state) in ignored {
             let file = listing.files.get(path);
             if !file.is_some_and(|it| it.state.matches(state)) && !listing.is_unknown(path) {
-                (names.entry(state).or_default()).insert(name(path).to_owned());
+                names
+                    .entry(state)
+                    .or_default()
+                    .insert(name(path).to_owned());
             }
         }
         Self(names)
@@ -93,7 +96,9 @@ impl Deleted {
     /// Whether this file is one of them. Only a precise time identifies a file with a new name.
     pub(super) fn has_moved_to(&self, path: &str, state: FileState) -> bool {
         let is_precise = state.modified_ns % COARSE_NS != 0;
-        (self.0.get(&state)).is_some_and(|names| is_precise || names.contains(name(path)))
+        self.0
+            .get(&state)
+            .is_some_and(|names| is_precise || names.contains(name(path)))
     }
 }
 
@@ -137,7 +142,8 @@ pub(super) fn compare(known: &BTreeMap<String, KnownFile>, listing: &Listing) ->
             continue;
         }
         let alike = free.get(&file.state.size_bytes).into_iter().flatten();
-        let alike: Vec<(&str, &KnownFile)> = (alike.copied())
+        let alike: Vec<(&str, &KnownFile)> = alike
+            .copied()
             .filter(|(_, one)| !taken.contains(&one.video))
             .collect();
         let read = listing.fingerprint(path, file.state).map(|read| read.hash);
@@ -185,7 +191,8 @@ fn choose(
         return same.map_or(Choice::New, |(_, one)| Choice::Is(one.video));
     }
     let moved: Vec<_> = alike.iter().filter(|(_, one)| one.state == state).collect();
-    let same_name: Vec<_> = (moved.iter())
+    let same_name: Vec<_> = moved
+        .iter()
         .filter(|(other, _)| name(other) == name(path))
         .collect();
     // Cards and buckets store coarse times, so different recordings of one size can have equal ones.
@@ -306,7 +313,9 @@ mod tests {
             file.is_steady = false;
         }
         let changes = compare(&before, &after);
-        let moved: Vec<_> = (changes.moved.iter())
+        let moved: Vec<_> = changes
+            .moved
+            .iter()
             .map(|(path, _, video)| (path.as_str(), *video))
             .collect();
         assert_eq!(

@@ -134,7 +134,9 @@ pub(super) fn hashed_file(
         video,
         state,
         hash: fingerprint.hash,
-        essence: (level.relinks_in_place_media()).then_some(fingerprint.essence),
+        essence: level
+            .relinks_in_place_media()
+            .then_some(fingerprint.essence),
     }
 }
 

@@ -95,7 +95,9 @@ impl Reader {
     pub(super) async fn step(&mut self) -> Result<bool, raft::Error> {
         let question = {
             let mut questions = self.questions.lock().expect("no holder panics");
-            (questions.archived).retain(|_, checked| checked.elapsed() < ARCHIVED_FOR);
+            questions
+                .archived
+                .retain(|_, checked| checked.elapsed() < ARCHIVED_FOR);
             questions.next()
         };
         if let Some((path, state, previous_bytes)) = question {

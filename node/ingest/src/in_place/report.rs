@@ -103,7 +103,8 @@ impl Service {
         if files.is_empty() {
             return files;
         }
-        let deleted = (self.catalog)
+        let deleted = self
+            .catalog
             .read(|catalog| Deleted::new(catalog.ignored_files(&self.options.name), listing));
         files.retain(|(path, state)| !deleted.has_moved_to(path, *state));
         let mut selected = Vec::new();

@@ -32,7 +32,9 @@ impl Service {
         }
         warnings.extend_from_slice(&self.shared.lock().expect("no holder panics").warnings);
         let (configured, own) = (&self.options.configured, &self.options.name);
-        let former = (self.catalog).read(|all| remount::duplicated(all, configured, own));
+        let former = self
+            .catalog
+            .read(|all| remount::duplicated(all, configured, own));
         warnings.extend(former.map(|former| {
             format!(
                 "{name} has the same files as the storage {former:?}, which is no longer configured, so they were imported again without their comments. If it is the same storage, set name = {former:?} in its [[in_place]] section of cluster.toml."

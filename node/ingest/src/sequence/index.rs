@@ -160,7 +160,9 @@ impl Service {
         let found = self.catalog().read(|all| {
             let sequence = all.video(video)?;
             // This node has just failed to read its own copy, if it has one.
-            let is_lost = (sequence.intact_copies()).all(|it| it == me || !online.contains(&it));
+            let is_lost = sequence
+                .intact_copies()
+                .all(|it| it == me || !online.contains(&it));
             // Wait for an offline or cold pack, because the list would lose its frames.
             let packs = listed(all, video)
                 .map(|it| reader(all, it, &online).and_then(|_| PackFile::of(it)));
@@ -179,7 +181,8 @@ impl Service {
             for pack in packs {
                 let index = pack.index(self.reader.originals(), &list.pattern).await?;
                 let index = index.map_err(|_| Error::Mismatch)?;
-                (list.add_pack(pack.blob, &index.members, &order)).map_err(|_| Error::Mismatch)?;
+                list.add_pack(pack.blob, &index.members, &order)
+                    .map_err(|_| Error::Mismatch)?;
                 list.ignored.add(&index.ignored);
                 added.insert(pack.id);
             }

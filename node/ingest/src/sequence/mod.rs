@@ -85,7 +85,9 @@ impl Service {
             let pending = self.sequences_to_index();
             failed.retain(|video, _| pending.contains(video));
             for video in pending {
-                let is_due = (failed.get(&video)).is_none_or(|(at, pause)| at.elapsed() >= *pause);
+                let is_due = failed
+                    .get(&video)
+                    .is_none_or(|(at, pause)| at.elapsed() >= *pause);
                 if is_due && busy.len() < AT_ONCE && busy.insert(video) {
                     running.push(async move { (video, self.index(video).await) });
                 }

@@ -87,7 +87,9 @@ impl Batch {
         account.is_none_or(|account| size_bytes <= account.left_bytes())
             && catalog.count_paths(location.card) + count <= card::FILES_MAX
             && catalog.check_upload(self.caller, &together).is_ok()
-            && (catalog.check_filing(self.caller, &AddFile { video, location })).is_ok()
+            && catalog
+                .check_filing(self.caller, &AddFile { video, location })
+                .is_ok()
     }
 }
 
@@ -156,7 +158,10 @@ impl Handle {
             }
             // An ordinary upload shares or repairs such an original. Other projects don't count,
             // because the answer would reveal their files.
-            if (all.originals_of_blob(&file.hash)).any(|video| video.project == project) {
+            if all
+                .originals_of_blob(&file.hash)
+                .any(|video| video.project == project)
+            {
                 return None;
             }
             Some(Step::Store(OpenUpload {

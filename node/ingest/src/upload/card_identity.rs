@@ -180,7 +180,8 @@ impl Matcher<'_> {
         let (offline, is_protected) = (offline_nodes(self.catalog), is_recording(&location.path));
         let occupants: Vec<(Arc<Video>, bool)> = self.catalog.read(|all| {
             let cards = std::iter::successors(Some(location.card), |card| Some(successor(*card)));
-            (cards.map(|card| stored_id(all, card, self.project)))
+            cards
+                .map(|card| stored_id(all, card, self.project))
                 .take_while(|card| all.card(*card).is_some())
                 .filter_map(|card| file_at(all, card, &location.path))
                 .filter(|video| video.size_bytes == file.size_bytes)
@@ -227,11 +228,13 @@ impl Matcher<'_> {
             let renamed: BTreeSet<_> = renamed
                 .map(|card| stored_id(all, *card, self.project))
                 .collect();
-            let mut cards: Vec<_> = (all.cards())
+            let mut cards: Vec<_> = all
+                .cards()
                 .filter(|card| is_same(&card.name, name.trim()) || renamed.contains(&card.id))
                 .collect();
             cards.sort_by_key(|card| Reverse(card.created_at));
-            (cards.into_iter())
+            cards
+                .into_iter()
                 .flat_map(|card| std::iter::once(card.id).chain(all.overflow_cards(card.id)))
                 .filter(|card| is_in_project(all, *card, self.project))
                 .collect()
@@ -247,15 +250,20 @@ impl Matcher<'_> {
         history: &CardHistory,
     ) -> Option<(usize, Vec<String>)> {
         let pairs: Vec<(&ManifestFile, Arc<Video>)> = self.catalog.read(|all| {
-            let stored: BTreeMap<_, _> =
-                (all.files_of_card(stored_id(all, card, self.project))).collect();
-            (files.iter())
+            let stored: BTreeMap<_, _> = all
+                .files_of_card(stored_id(all, card, self.project))
+                .collect();
+            files
+                .iter()
                 .filter_map(|file| Some((*file, Arc::clone(stored.get(file.path.as_str())?))))
                 .collect()
         });
         let shared = pairs.len();
-        let is_incomplete =
-            |video: &Video| (video.blob).is_some_and(|blob| history.incomplete.contains(&blob));
+        let is_incomplete = |video: &Video| {
+            video
+                .blob
+                .is_some_and(|blob| history.incomplete.contains(&blob))
+        };
         let (mut stored, offline) = (Vec::new(), offline_nodes(self.catalog));
         for (file, video) in pairs {
             if is_incomplete(&video) {

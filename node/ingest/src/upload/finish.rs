@@ -225,7 +225,9 @@ impl Handle {
     /// Points a complete upload to the video that it has repaired, which replaces its own.
     pub(super) async fn follow_repair(&self, live: &Arc<ActiveUpload>) -> Result<(), Error> {
         let upload = live.upload();
-        let found = (self.catalogue()).read(|all| Some(all.video_of_upload(upload)?.id));
+        let found = self
+            .catalogue()
+            .read(|all| Some(all.video_of_upload(upload)?.id));
         let Some(video) = found.filter(|video| *video != live.video()) else {
             return Ok(());
         };

@@ -156,7 +156,10 @@ impl Handle {
     ) -> Result<Option<VideoId>, Error> {
         let (catalogue, blob) = (self.catalogue(), adopt.blob);
         // The original may belong only to uploads that are waiting to sync.
-        if (self.replica()).read(|all| all.originals_of_blob(&blob).next().is_some()) {
+        if self
+            .replica()
+            .read(|all| all.originals_of_blob(&blob).next().is_some())
+        {
             let command = Command::Ingest(IngestCommand::Adopt(adopt.clone()));
             match self.try_propose(caller, command).await? {
                 Some(Reply::UploadCompleted { video }) => return Ok(Some(video)),

@@ -46,7 +46,8 @@ impl Handle {
 
     /// Longer file names are truncated to this many characters.
     pub(super) fn filename_chars(&self) -> usize {
-        (self.catalogue()).read(|all| all.settings().filename_max_chars as usize)
+        self.catalogue()
+            .read(|all| all.settings().filename_max_chars as usize)
     }
 
     pub(super) fn check_size(&self, size_bytes: u64) -> Result<(), Error> {

@@ -11,7 +11,9 @@ use super::registry::Handle;
 impl Handle {
     /// The video that users know an upload by: the sequence for a pack, and otherwise its own.
     pub fn listed_video(&self, video: VideoId) -> VideoId {
-        (self.catalogue().read(|all| sequence_of(all, video))).unwrap_or(video)
+        self.catalogue()
+            .read(|all| sequence_of(all, video))
+            .unwrap_or(video)
     }
 
     /// Scopes the upload of a pack to its sequence's project, where the catalogue checks the

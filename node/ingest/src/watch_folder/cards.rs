@@ -38,7 +38,8 @@ impl Service {
         all: &BTreeMap<PathBuf, FileStamp>,
         now: Timestamp,
     ) {
-        let files: BTreeMap<PathBuf, FileStamp> = (all.range(folder.to_owned()..))
+        let files: BTreeMap<PathBuf, FileStamp> = all
+            .range(folder.to_owned()..)
             .take_while(|(path, _)| path.starts_with(folder))
             .filter(|(_, stamp)| stamp.size_bytes > 0)
             .map(|(path, stamp)| (path.clone(), *stamp))
@@ -47,16 +48,20 @@ impl Service {
             return;
         };
         if let Some(before) = before
-            && (files.iter()).all(|(path, stamp)| before.files.get(path) == Some(stamp))
+            && files
+                .iter()
+                .all(|(path, stamp)| before.files.get(path) == Some(stamp))
         {
             return;
         }
         let mut history = history(folder, &files, known, all, now);
-        let changed: Vec<_> = (files.iter())
+        let changed: Vec<_> = files
+            .iter()
             .filter(|(path, stamp)| !known.has(path, stamp))
             .filter_map(|(path, _)| Some((self.options.path.join(path), known.get(path)?.content?)))
             .collect();
-        let sizes: Vec<(String, u64)> = (files.iter())
+        let sizes: Vec<(String, u64)> = files
+            .iter()
             .filter_map(|(path, stamp)| {
                 let inside = path.strip_prefix(folder).ok()?.to_str()?;
                 check_path(inside).ok()?;
@@ -68,7 +73,8 @@ impl Service {
         let samples;
         (samples, history.incomplete) = blocking(move || {
             // A file that cannot be read is reported when its import fails.
-            let samples = (sizes.iter())
+            let samples = sizes
+                .iter()
                 .filter_map(|(path, size)| ManifestFile::read(&root, path, *size).ok())
                 .collect();
             let incomplete = changed.into_iter().filter_map(|(path, blob)| {
@@ -104,10 +110,13 @@ impl Service {
         let Some(Some(identified)) = self.cards.get_mut(folder) else {
             return;
         };
-        let here: Vec<_> = (all.range(folder.to_owned()..))
+        let here: Vec<_> = all
+            .range(folder.to_owned()..)
             .map_while(|(path, _)| Some(path.strip_prefix(folder).ok()?.to_string_lossy()))
             .collect();
-        let skipped = (self.skipped.iter())
+        let skipped = self
+            .skipped
+            .iter()
             .filter(|(path, reason)| path.starts_with(folder) && reason.may_hold_data())
             .count();
         identified.file_count = Some(self.handle.catalogue().read(|catalog| {
@@ -137,7 +146,8 @@ fn history(
             path.starts_with(folder) || (file.aside.is_none() && !all.contains_key(*path))
         })
         .filter_map(|(_, file)| file.card);
-    let last_moved = (known.files())
+    let last_moved = known
+        .files()
         .filter(|(path, file)| path.starts_with(folder) && file.aside.is_some())
         .filter_map(|(_, file)| Some((file.gone_since?, file.card?)))
         .max()

@@ -24,7 +24,9 @@ impl Service {
         all: &mut BTreeMap<PathBuf, FileStamp>,
         now: Timestamp,
     ) {
-        let deferred: Vec<(PathBuf, File)> = (journal.known().files())
+        let deferred: Vec<(PathBuf, File)> = journal
+            .known()
+            .files()
             .filter(|(_, file)| file.is_deferred)
             .map(|(path, file)| (path.clone(), file.clone()))
             .collect();

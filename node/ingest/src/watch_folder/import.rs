@@ -192,7 +192,9 @@ impl Service {
     /// Records the folder of a WAV file, by which it is matched to an image sequence. Returns false
     /// if that has to wait for a majority.
     pub(super) async fn add_folder(&self, video: VideoId, path: &Path) -> Result<bool, Error> {
-        let is_wav = (path.extension()).is_some_and(|it| it.eq_ignore_ascii_case("wav"));
+        let is_wav = path
+            .extension()
+            .is_some_and(|it| it.eq_ignore_ascii_case("wav"));
         let is_supported = self.handle.catalogue().level().matches_by_folder();
         if !is_wav || !is_supported || !self.exists(video) {
             return Ok(true);

@@ -92,7 +92,8 @@ impl ImportedFiles {
     /// Returns the imported files of this size, which may be duplicates of a new file.
     pub fn of_size(&self, size_bytes: u64) -> impl Iterator<Item = (&Path, &File)> {
         let from = (size_bytes, PathBuf::new());
-        (self.by_size.range(from..))
+        self.by_size
+            .range(from..)
             .take_while(move |(size, _)| *size == size_bytes)
             .filter_map(|(_, path)| Some((path.as_path(), self.files.get(path)?)))
     }
@@ -111,7 +112,9 @@ impl ImportedFiles {
     ) -> Vec<Change> {
         let mut changes = BTreeMap::new();
         let is_valid = |file: &File| file.gone_since.is_none() || file.video.is_some_and(&exists);
-        let displaced: BTreeMap<FileStamp, (&PathBuf, &File)> = (self.files.iter())
+        let displaced: BTreeMap<FileStamp, (&PathBuf, &File)> = self
+            .files
+            .iter()
             .filter(|(path, file)| all.get(*path).map(identity) != Some(identity(&file.stamp)))
             .filter(|(_, file)| is_valid(file))
             .map(|(path, file)| (identity(&file.stamp), (path, file)))
@@ -134,7 +137,10 @@ impl ImportedFiles {
             };
             // Older versions recorded no change time, and the first one no hash.
             let may_differ = file.stamp.inode != stamp.inode
-                || (file.stamp.changed_ns).is_some_and(|ns| Some(ns) != stamp.changed_ns);
+                || file
+                    .stamp
+                    .changed_ns
+                    .is_some_and(|ns| Some(ns) != stamp.changed_ns);
             let file = File {
                 stamp: *stamp,
                 needs_hash: file.needs_hash || (may_differ && file.content.is_some()),
@@ -152,7 +158,9 @@ impl ImportedFiles {
             file.is_some_and(|file| file.stamp.is_like(stamp))
         });
         let missing = |path: &PathBuf| !all.contains_key(path) && !changes.contains_key(path);
-        let mut gone: Vec<(Timestamp, &PathBuf, &File)> = (self.files.iter())
+        let mut gone: Vec<(Timestamp, &PathBuf, &File)> = self
+            .files
+            .iter()
             .filter(|(path, file)| (is_there || file.gone_since.is_some()) && missing(path))
             .map(|(path, file)| (file.gone_since.unwrap_or(now), path, file))
             .collect();
@@ -259,7 +267,7 @@ mod tests {
         all: &BTreeMap<PathBuf, FileStamp>,
         change: impl Fn(&Path, FileStamp) -> Option<(PathBuf, FileStamp)>,
     ) -> BTreeMap<PathBuf, FileStamp> {
-        (all.iter())
+        all.iter()
             .filter_map(|(path, stamp)| change(path, *stamp))
             .collect()
     }

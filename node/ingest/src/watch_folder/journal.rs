@@ -108,7 +108,10 @@ impl Journal {
         self.is_old_outdated = true;
         written?;
         let end = self.log.metadata()?.len();
-        let stored = (self.log.write_all(&lines)).and_then(|()| self.log.sync_data());
+        let stored = self
+            .log
+            .write_all(&lines)
+            .and_then(|()| self.log.sync_data());
         if stored.is_err() {
             // Truncate: a partial line would make the next one unreadable.
             self.log.set_len(end)?;

@@ -331,7 +331,8 @@ impl Service {
             warn!(folder = %self.options.path.display(), "{sentence}");
             self.report_problem(sentence);
         }
-        let mut ready: Vec<ReadyFile> = (ready.into_iter())
+        let mut ready: Vec<ReadyFile> = ready
+            .into_iter()
             .map(|(path, stamp)| ReadyFile {
                 whole: root.join(&path),
                 checksum: self.lists.checksum(&path),
@@ -385,7 +386,9 @@ impl Service {
             let after = card_names::folders(journal.known());
             self.rename_cards(project, &before, after).await;
         }
-        let aside: Vec<(PathBuf, PathBuf, FileStamp)> = (journal.known().files())
+        let aside: Vec<(PathBuf, PathBuf, FileStamp)> = journal
+            .known()
+            .files()
             .filter(|(_, file)| {
                 let since = file.gone_since;
                 since.is_some_and(|since| since + ASIDE_WATCHED > now)

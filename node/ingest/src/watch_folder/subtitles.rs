@@ -29,7 +29,9 @@ impl Service {
             return;
         }
         for attach in pairs(known, added) {
-            let reply = (self.handle).try_propose(self.caller, Command::Transcript(attach));
+            let reply = self
+                .handle
+                .try_propose(self.caller, Command::Transcript(attach));
             // The file is in the library, where it can still be matched by name.
             if let Err(error) = Box::pin(reply).await {
                 warn!(%error, "cannot attach a subtitle file to the video beside it");
@@ -44,7 +46,9 @@ fn pairs(known: &ImportedFiles, added: &BTreeSet<PathBuf>) -> Vec<TranscriptComm
     let mut subtitles = Vec::new();
     for (path, file) in known.files() {
         let folder = path.parent();
-        let id = (file.video).filter(|_| file.card.is_none() && folders.contains(&folder));
+        let id = file
+            .video
+            .filter(|_| file.card.is_none() && folders.contains(&folder));
         let Some((id, filename)) = id.zip(path.file_name().and_then(OsStr::to_str)) else {
             continue;
         };

@@ -622,8 +622,9 @@ async fn a_file_that_is_imported_offline_is_tagged_and_moved_only_after_its_sync
     node.service.step(&mut node.journal, at(60)).await;
     assert!(!world.path("a.mov").exists() && world.path("taken/a.mov").exists());
     assert_eq!(node.status.borrow().problems, Vec::<String>::new());
-    let tags: Vec<usize> =
-        (world.catalogue).read(|all| all.videos().map(|video| video.labels.tags.len()).collect());
+    let tags: Vec<usize> = world
+        .catalogue
+        .read(|all| all.videos().map(|video| video.labels.tags.len()).collect());
     assert_eq!(tags, [1]);
 }
 
@@ -686,8 +687,9 @@ async fn a_card_is_renamed_with_its_folder() {
     node.settle(0).await;
     std::fs::rename(world.path("_UNPACK_day1"), world.path("day1")).unwrap();
     node.settle(100).await;
-    let names: Vec<String> =
-        (world.catalogue).read(|all| all.cards().map(|card| card.name.clone()).collect());
+    let names: Vec<String> = world
+        .catalogue
+        .read(|all| all.cards().map(|card| card.name.clone()).collect());
     assert_eq!(names, ["day1"]);
     assert_eq!(world.videos(), ["1.mov"]);
 }

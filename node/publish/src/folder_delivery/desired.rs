@@ -113,7 +113,9 @@ impl DesiredFiles {
         let videos = self.videos.values().flatten();
         let lists = self.lists.iter();
         let lists = lists.map(|(card, file)| (Subject::ChecksumFile { card: *card }, file));
-        (videos.map(|(subject, file)| (subject.clone(), file))).chain(lists)
+        videos
+            .map(|(subject, file)| (subject.clone(), file))
+            .chain(lists)
     }
 
     pub fn card(&self, id: CardId) -> Option<&Card> {
@@ -180,7 +182,9 @@ fn of_video(catalog: &Catalog, rules: &Rules, video: &Video) -> Vec<(Subject, De
         return Vec::new();
     }
     let mut files = Vec::new();
-    let mut locations: Vec<Option<OnCard>> = (video.slots.iter())
+    let mut locations: Vec<Option<OnCard>> = video
+        .slots
+        .iter()
         .map(|slot| {
             let (card, path) = (slot.card, slot.path.clone());
             Some(OnCard { card, path })

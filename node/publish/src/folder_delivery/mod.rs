@@ -293,7 +293,9 @@ impl Service {
     async fn follow(&mut self) {
         let project = match &self.options.project {
             None => Some(None),
-            Some(name) => (self.catalog).read(|all| all.configured_project(name).map(Some)),
+            Some(name) => self
+                .catalog
+                .read(|all| all.configured_project(name).map(Some)),
         };
         let Some(project) = project else {
             // Leave the folder unchanged: the project may only have been renamed.
@@ -321,7 +323,8 @@ impl Service {
         if self.rules.as_ref() != Some(&rules) {
             self.news.forget();
         }
-        self.is_outdated |= (self.news)
+        self.is_outdated |= self
+            .news
             .update(&self.catalog, &rules, &mut self.desired)
             .await;
         self.rules = Some(rules);

@@ -62,7 +62,8 @@ fn cut(name: &str, max: usize) -> &str {
 
 fn printable(name: &str) -> String {
     let is_refused = |c: char| c.is_control() || "<>:\"/\\|?*".contains(c);
-    let mut name: String = (name.chars())
+    let mut name: String = name
+        .chars()
         .map(|c| if is_refused(c) { '_' } else { c })
         .collect();
     // A leading dot would hide the file, and `..` would escape the folder.

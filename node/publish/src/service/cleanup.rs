@@ -154,7 +154,8 @@ pub(super) async fn clean_outbox(context: &Context) -> Result<(), Error> {
     // An offline render is in the outbox before the catalogue has its generation. Its item stays
     // pending until then, so read the items first.
     let items = context.catalog.pending().own_items();
-    let adopting: BTreeSet<GenerationId> = (items.iter())
+    let adopting: BTreeSet<GenerationId> = items
+        .iter()
         .filter_map(|item| Some(item.as_file()?.render.as_ref()?.generation))
         .collect();
     // Wait until the catalogue is up to date. Otherwise it may lack a generation that this node is

@@ -138,17 +138,20 @@ async fn copy_units(origin: &Origin, batch: &Batch) -> Result<Vec<Unit>, Error> 
     let reads: Vec<_> = reads.collect();
     let sources: Vec<Source> = try_join_all(reads).await?.into_iter().flatten().collect();
     // Units share their init segments.
-    let objects: BTreeMap<&str, &Object> = (sources.iter())
+    let objects: BTreeMap<&str, &Object> = sources
+        .iter()
         .flat_map(|source| source.manifest.objects())
         .map(|object| (object.name.as_str(), object))
         .collect();
-    let copies: Vec<_> = (objects.into_values())
+    let copies: Vec<_> = objects
+        .into_values()
         .map(|object| copy_object(origin, batch, object))
         .collect();
     let copies = stream::iter(copies).buffer_unordered(OBJECTS_AT_ONCE);
     let lost: Vec<Option<String>> = copies.try_collect().await?;
     let lost: BTreeSet<String> = lost.into_iter().flatten().collect();
-    let writes: Vec<_> = (sources.iter())
+    let writes: Vec<_> = sources
+        .iter()
         .filter(|source| source.manifest.objects().all(|it| !lost.contains(&it.name)))
         .map(|source| write_manifest(origin, batch, source))
         .collect();

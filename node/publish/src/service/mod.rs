@@ -176,7 +176,8 @@ impl Context {
         let statuses = Arc::clone(&self.options.statuses.borrow());
         let leader = self.catalog.leader();
         // Reports are dated by this machine's clock.
-        let writer = (self.catalog)
+        let writer = self
+            .catalog
             .read(|catalog| scheduler::playlist_writer(catalog, &statuses, leader, now()));
         writer == Some(self.catalog.node())
     }

@@ -83,7 +83,9 @@ impl Monitor {
             must_write = !self.is_healthy()
                 || timeout(idle, context.failure.notified()).await.is_ok()
                 || is_folder
-                || (self.written_at).is_none_or(|at| at.elapsed() >= BUCKET_WRITE_EVERY);
+                || self
+                    .written_at
+                    .is_none_or(|at| at.elapsed() >= BUCKET_WRITE_EVERY);
         }
     }
 
@@ -139,7 +141,10 @@ impl Monitor {
         if context.catalog.leader().is_none() {
             return;
         }
-        let elapsed = (self.unmarked_since.get_or_insert_with(Instant::now)).elapsed();
+        let elapsed = self
+            .unmarked_since
+            .get_or_insert_with(Instant::now)
+            .elapsed();
         if elapsed >= UNMARKED_GRACE {
             report(context, Problem::Foreign);
         }

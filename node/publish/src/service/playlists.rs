@@ -290,7 +290,8 @@ async fn write(
             write_waveform(origin, generation, waveform).await?;
         }
     }
-    let mut writes: Vec<_> = (playlists::whole(generation, &manifests)?.into_iter())
+    let mut writes: Vec<_> = playlists::whole(generation, &manifests)?
+        .into_iter()
         .map(|(name, text)| write_playlist(origin, generation, name, text, all))
         .collect();
     // The multivariant playlist refers to the others, so it is written last.

@@ -150,7 +150,9 @@ fn is_replaceable(catalog: &Catalog, generation: &Generation) -> bool {
     };
     generation.stage == Stage::Published
         && !generation.is_on_demand()
-        && (catalog.video(generation.video)).is_some_and(|it| is_readable(it))
+        && catalog
+            .video(generation.video)
+            .is_some_and(|it| is_readable(it))
 }
 
 async fn is_missing(

@@ -54,7 +54,9 @@ impl Limits {
         };
         // The estimate uses the average bit rate, but a copied range can hold most of the original.
         let copied_bytes = if copies_source { original_bytes } else { 0 };
-        let bytes = (attempt.needed_bytes.saturating_mul(4))
+        let bytes = attempt
+            .needed_bytes
+            .saturating_mul(4)
             .saturating_add(copied_bytes)
             .saturating_add(EXTRA_BYTES);
         Self { files, bytes }

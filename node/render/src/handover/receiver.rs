@@ -221,7 +221,8 @@ impl Receiver {
 
     async fn store_log(&self, worker: NodeId, job: JobId, lines: Vec<LogLine>) -> Reply {
         let is_own = |catalog: &Catalog| {
-            (catalog.job(job))
+            catalog
+                .job(job)
                 .is_some_and(|job| job.runs_on(worker) || job.last_node == Some(worker))
         };
         let catalog = &self.inbox.catalog;
@@ -390,7 +391,9 @@ impl Handler for Receiver {
 }
 
 fn holds_lease(catalog: &Catalog, worker: NodeId, offer: Offer) -> bool {
-    (catalog.job(offer.job)).is_some_and(|job| job.epoch == offer.epoch && job.runs_on(worker))
+    catalog
+        .job(offer.job)
+        .is_some_and(|job| job.epoch == offer.epoch && job.runs_on(worker))
 }
 
 /// Ends the exchange unless `worker` holds the lease. A worker that missed the reply gets it again.

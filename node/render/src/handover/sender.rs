@@ -177,7 +177,8 @@ impl Sender {
                     name: node.name.clone(),
                     address: node.address.clone(),
                     is_remote: site != Some(&node.site),
-                    failed_recently: (failed_at.get(&node.id))
+                    failed_recently: failed_at
+                        .get(&node.id)
                         .is_some_and(|at| at.elapsed() < AVOID_FOR),
                 })
                 .collect()

@@ -84,7 +84,9 @@ mod tests {
         let mut file = file(1);
         let render = file.render.as_mut().unwrap();
         let generation = render.generation;
-        (render.finished).insert(Unit::Stills, outbox::totals(&manifest));
+        render
+            .finished
+            .insert(Unit::Stills, outbox::totals(&manifest));
         assert!(adoption.fill_outbox(&file).await.is_err(), "not stored");
         let folder = adoption.renditions.folder(file.video, generation);
         folder.add_unit(Unit::Stills, &result).unwrap();

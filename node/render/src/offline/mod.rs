@@ -98,12 +98,18 @@ impl Service {
 
     fn start_steps(&mut self) {
         let catalog = &self.context.catalog;
-        let free = (self.context.workers.free_slots()).saturating_sub(self.running.len());
+        let free = self
+            .context
+            .workers
+            .free_slots()
+            .saturating_sub(self.running.len());
         if free == 0 {
             return;
         }
         let items = catalog.pending().own_items();
-        let mut files: Vec<&File> = (items.iter().map(AsRef::as_ref))
+        let mut files: Vec<&File> = items
+            .iter()
+            .map(AsRef::as_ref)
             .filter_map(Item::as_file)
             .filter(|file| queue::has_steps(file))
             .collect();
@@ -115,7 +121,9 @@ impl Service {
         });
         for (file, step) in self.queue.start(&files, free, now()) {
             let (context, video, file) = (Arc::clone(&self.context), file.video, file.clone());
-            let task = (self.tasks).spawn(async move { Box::pin(context.run(&file, step)).await });
+            let task = self
+                .tasks
+                .spawn(async move { Box::pin(context.run(&file, step)).await });
             self.running.insert(task.id(), (video, step));
         }
     }

@@ -66,15 +66,18 @@ impl Queue {
             let steps = steps.into_iter().filter(|(_, step)| {
                 let key = (file.video, *step);
                 !self.running.contains(&key)
-                    && (self.failed.get(&key)).is_none_or(|(_, until)| *until <= now)
+                    && self.failed.get(&key).is_none_or(|(_, until)| *until <= now)
             });
             due.extend(steps.take(count).map(|(phase, step)| (phase, file, step)));
         }
         // The sort is stable, so the steps of one file keep their order.
         due.sort_by_key(|(phase, file, _)| (*phase, file.at, file.video));
         due.truncate(count);
-        (self.running).extend(due.iter().map(|(_, file, step)| (file.video, *step)));
-        (due.into_iter().map(|(_, file, step)| (file, step))).collect()
+        self.running
+            .extend(due.iter().map(|(_, file, step)| (file.video, *step)));
+        due.into_iter()
+            .map(|(_, file, step)| (file, step))
+            .collect()
     }
 
     pub(super) fn finish(&mut self, video: VideoId, step: Step, is_done: bool, now: Timestamp) {
@@ -90,7 +93,8 @@ impl Queue {
     fn missing_steps(&mut self, render: &Render) -> Vec<(Phase, Step)> {
         let plan = self.plans.entry(render.generation);
         let plan = plan.or_insert_with(|| ordered_units(&render.generation()));
-        let mut steps: Vec<(Phase, Step)> = (plan.iter())
+        let mut steps: Vec<(Phase, Step)> = plan
+            .iter()
             .filter(|(_, unit)| !render.finished.contains_key(unit))
             .filter(|(_, unit)| !render.omitted.contains(unit))
             .map(|(phase, unit)| (*phase, Step::Unit(*unit)))
@@ -106,7 +110,10 @@ impl Queue {
 pub(super) fn has_steps(file: &File) -> bool {
     file.blob.is_some()
         && file.failure.is_none()
-        && (file.render.as_ref()).is_none_or(|render| !render.is_complete)
+        && file
+            .render
+            .as_ref()
+            .is_none_or(|render| !render.is_complete)
 }
 
 /// A piece can be played only with its audio, so the audio of a position comes first.
@@ -125,7 +132,9 @@ fn ordered_units(generation: &Generation) -> Vec<(Phase, Unit)> {
             start,
         )
     };
-    let mut units: Vec<((Phase, u64), bool, Unit)> = (generation.units.keys())
+    let mut units: Vec<((Phase, u64), bool, Unit)> = generation
+        .units
+        .keys()
         .map(|&unit| match unit {
             Unit::Stills => ((Phase::Poster, 0), false, unit),
             Unit::Audio(number) => (position(&generation.audio, number), false, unit),
@@ -136,7 +145,10 @@ fn ordered_units(generation: &Generation) -> Vec<(Phase, Unit)> {
         })
         .collect();
     units.sort_unstable();
-    (units.into_iter().map(|((phase, _), _, unit)| (phase, unit))).collect()
+    units
+        .into_iter()
+        .map(|((phase, _), _, unit)| (phase, unit))
+        .collect()
 }
 
 #[cfg(test)]

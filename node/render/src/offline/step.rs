@@ -75,7 +75,9 @@ impl Context {
         let input = input(file, &path);
         let probe = self.workers.probe(&input, self.keep_location).await?;
         let id = GenerationId::from_uuid(uuid::Uuid::now_v7());
-        let render = (self.catalog).read(|view| view.plan_offline(file.video, id, &probe))?;
+        let render = self
+            .catalog
+            .read(|view| view.plan_offline(file.video, id, &probe))?;
         self.update(file, |file| {
             file.render.get_or_insert(render);
         })
@@ -83,7 +85,10 @@ impl Context {
     }
 
     async fn unit(&self, file: &File, render: &Render, unit: Unit) -> Result<(), Failure> {
-        let scratch = (self.workers.folder).join(format!("{}-{unit}", render.generation));
+        let scratch = self
+            .workers
+            .folder
+            .join(format!("{}-{unit}", render.generation));
         let manifest = self.render(file, render, unit, &scratch).await;
         let folder = self.renditions.folder(file.video, render.generation);
         let is_verified = manifest.is_ok();
@@ -161,7 +166,10 @@ impl Context {
             change(&mut file);
             Some(Item::File(file))
         });
-        (updated.await.map(drop)).map_err(|error| disk_failure(&error))
+        updated
+            .await
+            .map(drop)
+            .map_err(|error| disk_failure(&error))
     }
 }
 

@@ -105,7 +105,8 @@ impl Spawner {
 fn fork(server: &mut Option<ForkServer>) -> Option<(Group, Streams)> {
     let mut usable = server.take_if(|server| server.is_usable())?;
     let (ours, theirs) = pipes().ok()?;
-    let group = (usable.fork(&theirs))
+    let group = usable
+        .fork(&theirs)
         .inspect_err(|error| warn!(%error, "cannot fork a worker; starting it directly"))
         .ok()?;
     *server = Some(usable);

@@ -74,7 +74,8 @@ impl Inspector {
         let turn = tokio::time::timeout(WAIT_MAX, self.turns.acquire()).await;
         let _turn = turn.ok().and_then(Result::ok).ok_or(Error::Busy)?;
         let (task, originals) = (Task::Inspect(Box::new(task)), self.reader.originals());
-        let input = (originals.catalog())
+        let input = originals
+            .catalog()
             .read(|catalog| SequenceInput::new(catalog, &task, FramePolicy::Strict))
             .map_err(Error::Failed)?;
         let frames = Box::pin(FetchedFrames::open(self.reader.clone(), video, input)).await;
@@ -92,7 +93,9 @@ impl Inspector {
         };
         let (clocks, stop) = (TimeLimits::of(&request.task), CancellationToken::new());
         let supplier = Some(Supplier::Frames(&frames));
-        let run = (self.launcher).run_with(&request, supplier, clocks, |_| {}, |_| {}, &stop);
+        let run = self
+            .launcher
+            .run_with(&request, supplier, clocks, |_| {}, |_| {}, &stop);
         let end = Box::pin(run).await;
         match (end, frames.take_error()) {
             (End::Done(_), _) => {

@@ -370,7 +370,12 @@ impl Service {
                     if !has_encoder {
                         warn!("no working encoder found: this node cannot render");
                     }
-                    let gpus: Vec<String> = (self.options.status.gpus.borrow().iter())
+                    let gpus: Vec<String> = self
+                        .options
+                        .status
+                        .gpus
+                        .borrow()
+                        .iter()
                         .map(|gpu| protocol::http::cluster::node::Gpu::from(gpu).summary())
                         .collect();
                     info!(

@@ -89,7 +89,9 @@ impl AttemptContext {
             let request = request(&engine, &model, task, &folder);
             let (logs, clocks) = (self.logs.clone(), TimeLimits::of(&request.task));
             let log = move |text: &str| logs.log_line(job, text);
-            let run = (self.launcher).run_with(&request, None, clocks, &mut on_progress, log, stop);
+            let run = self
+                .launcher
+                .run_with(&request, None, clocks, &mut on_progress, log, stop);
             let result = match run.await {
                 End::Done(_) => engine_output(Path::new(&folder)).await,
                 End::Failed(failure) => Err(failure),

@@ -28,7 +28,9 @@ impl AttemptContext {
             return Err(unreadable(FailureClass::Resource, reason));
         };
         let language = settings.language.as_deref();
-        let found = (self.catalogue).read(|all| all.default_transcript(video, language));
+        let found = self
+            .catalogue
+            .read(|all| all.default_transcript(video, language));
         let Some(transcript) = found else {
             return Ok(Vec::new());
         };

@@ -129,7 +129,8 @@ impl AttemptTask {
             Some(recording) => catalog.sources(recording).collect(),
             None => catalog.inputs_of(job).collect(),
         };
-        let originals: Option<Vec<_>> = (inputs.iter())
+        let originals: Option<Vec<_>> = inputs
+            .iter()
             .filter(|file| file.sequence().is_none())
             .map(|file| Some((file.blob?, file.size_bytes)))
             .collect();
@@ -211,7 +212,9 @@ impl AttemptTask {
             Task::Clip(task) => {
                 self.is_archived && task.probe.has_sample_index() && task.probe.video.random_access
             }
-            Task::StringoutPiece(task) => (task.probe.as_ref())
+            Task::StringoutPiece(task) => task
+                .probe
+                .as_ref()
                 .is_some_and(|probe| probe.video.random_access && probe.is_read_in_parts()),
             _ => false,
         }
@@ -282,7 +285,8 @@ pub(super) fn of_unit(
         })),
         Unit::Stills => Ok(Task::Stills(StillsTask {
             probe: probe.clone(),
-            widths: (STILL_WIDTHS.into_iter())
+            widths: STILL_WIDTHS
+                .into_iter()
                 .chain(protocol::media::poster::extra_class(probe))
                 .collect(),
         })),
@@ -411,7 +415,8 @@ fn recording(catalog: &Catalog, video: &Video) -> Option<(Vec<BlobHash>, Recordi
     let audio = catalog.video(pair.recording)?;
     // If an archived file can't be read, the attempt ends and the job waits for it.
     let readable = |file: &Video| {
-        (file.blob).filter(|_| file.is_only_in_archives() || !catalog.holders(file).is_empty())
+        file.blob
+            .filter(|_| file.is_only_in_archives() || !catalog.holders(file).is_empty())
     };
     let files: Option<Vec<BlobHash>> = catalog.sources(audio).map(readable).collect();
     let recording = Recording {
@@ -515,7 +520,9 @@ fn audio_range(
 ) -> Result<AudioTask, Failure> {
     let outputs = worker::audio::pipeline::outputs(probe)?;
     let rate = probe.video.frame_rate;
-    let cuts: Vec<u64> = (generation.cuts.iter())
+    let cuts: Vec<u64> = generation
+        .cuts
+        .iter()
         .map(|cut| rate.frame_to_ns(*cut))
         .collect();
     let boundary = |frame| aac_frame(generation, probe, frame);

@@ -65,7 +65,9 @@ impl GpuReport {
     /// Whether a GPU failed to render a sample, or its result differs from the software result.
     pub(crate) fn has_mismatch(&self) -> bool {
         let differs = |comparison: &Comparison| comparison.problem.is_some();
-        (self.gpus.iter()).any(|gpu| gpu.error.is_some() || gpu.comparisons.iter().any(differs))
+        self.gpus
+            .iter()
+            .any(|gpu| gpu.error.is_some() || gpu.comparisons.iter().any(differs))
     }
 }
 

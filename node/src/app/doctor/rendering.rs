@@ -138,7 +138,8 @@ async fn check_encoders(config: &Config, trial: &Trial) -> CheckResult {
             INSTALL_GSTREAMER,
         );
     }
-    let mut names: Vec<String> = (gpus.iter())
+    let mut names: Vec<String> = gpus
+        .iter()
         .filter_map(|gpu| gpu.encoder.as_ref())
         .map(|encoder| format!("{} (session limit {})", encoder.element, encoder.sessions))
         .collect();

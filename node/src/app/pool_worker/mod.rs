@@ -249,7 +249,10 @@ fn registry_cache() -> Option<PathBuf> {
     let cache = environment("XDG_CACHE_HOME").map(PathBuf::from).or(home);
     let cache = cache.filter(|cache| std::fs::create_dir_all(cache).is_ok());
     let [_, temporary] = local_socket::folders(rustix::process::geteuid().as_raw());
-    let mut folders = (cache.map(|cache| cache.join("reelmesh")).into_iter()).chain([temporary]);
+    let mut folders = cache
+        .map(|cache| cache.join("reelmesh"))
+        .into_iter()
+        .chain([temporary]);
     let folder = folders.find(|folder| local_socket::own(folder).is_ok())?;
     Some(folder.join(format!("gstreamer-{}.registry", host_name())))
 }

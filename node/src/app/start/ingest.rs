@@ -110,7 +110,11 @@ fn upload_options(config: &Config) -> upload::Options {
         reserve_bytes: config.limits.disk_reserve.as_bytes(),
         // Also allow the URLs of all nodes, because the web UI fails over to another node if its
         // own goes down.
-        cors_origins: (config.http.cors_origins.iter().cloned())
+        cors_origins: config
+            .http
+            .cors_origins
+            .iter()
+            .cloned()
             .chain(config.nodes.iter().filter_map(config::Node::page_url))
             .chain(
                 config

@@ -55,7 +55,10 @@ impl Batch {
     ) -> Option<Self> {
         let folder = catalog.archive_folder(id)?;
         let (mut tasks, mut bytes) = (Vec::new(), 0);
-        for (file, copy) in (catalog.due_copies(id)).filter(|(it, _)| !skipped.contains(&it.id)) {
+        for (file, copy) in catalog
+            .due_copies(id)
+            .filter(|(it, _)| !skipped.contains(&it.id))
+        {
             if tasks.len() == FILES_MAX || bytes >= BYTES_MAX {
                 break;
             }

@@ -203,7 +203,10 @@ async fn process(
         marker.map(|_| Bytes::new()).map_err(io::Error::other)
     };
     let source = source.chain(stream::once(last_check)).boxed();
-    if !(store.put_stream(&task.key, task.size_bytes, source, replaces.as_ref())).await? {
+    if !store
+        .put_stream(&task.key, task.size_bytes, source, replaces.as_ref())
+        .await?
+    {
         bail!("another node has just written it");
     }
     // If the commit stalled, another node may have carried out a deletion before the file appeared.

@@ -71,7 +71,9 @@ pub(super) async fn identify(
     if marker.is_none() && known.is_none() {
         let id = uuid::Uuid::now_v7();
         let text = serde_json::json!({ "name": name, "id": id.to_string() }).to_string();
-        (store.create(&format!("{OWN_FOLDER}/archive.json"), text.into(), HEADERS)).await?;
+        store
+            .create(&format!("{OWN_FOLDER}/archive.json"), text.into(), HEADERS)
+            .await?;
         marker = read(store, name).await?;
     }
     let id = marker.ok_or(Error::Missing)?.id;

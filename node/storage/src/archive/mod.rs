@@ -89,7 +89,8 @@ impl Archives {
         catalog: Handle,
         stores: impl IntoIterator<Item = (config::Archive, Origin)>,
     ) -> Self {
-        let targets = (stores.into_iter())
+        let targets = stores
+            .into_iter()
             .map(|(section, store)| (section.name.clone(), Arc::new(Target::new(section, store))));
         Self {
             targets: Arc::new(targets.collect()),
@@ -108,7 +109,10 @@ impl Archives {
             let state = target.state();
             ArchiveReport {
                 name: name.clone(),
-                problem: (state.obstacle.iter().chain(state.failures.values()))
+                problem: state
+                    .obstacle
+                    .iter()
+                    .chain(state.failures.values())
                     .next()
                     .cloned(),
                 is_blocked: state.obstacle.is_some(),

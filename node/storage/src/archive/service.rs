@@ -202,7 +202,8 @@ impl Options {
             }
             self.verify_suspects(target).await;
             let online = reachable_nodes(self.catalog().node(), &self.statuses.borrow(), now());
-            let batches = (self.catalog())
+            let batches = self
+                .catalog()
                 .read(|catalog| self.next_batches(catalog, target, &online, &busy, &mut backoffs));
             for batch in batches {
                 busy.insert(batch.folder.id);
@@ -226,7 +227,9 @@ impl Options {
             return Vec::new();
         }
         let is_own = |id: &FolderId| {
-            (catalog.archive_folder(*id)).is_some_and(|it| it.archive == target.section.name)
+            catalog
+                .archive_folder(*id)
+                .is_some_and(|it| it.archive == target.section.name)
                 && writer(catalog, *id, online) == Some(self.catalog().node())
         };
         let due = catalog.due_archive_folders();
@@ -280,7 +283,9 @@ fn record(
         problem, "work on an archive failed, and will be retried"
     );
     target.set_failure(folder, Some(problem));
-    let delay = (old.as_ref()).map_or(BACKOFF, |old| (old.delay * 2).min(BACKOFF_MAX));
+    let delay = old
+        .as_ref()
+        .map_or(BACKOFF, |old| (old.delay * 2).min(BACKOFF_MAX));
     if let Some(old) = old.filter(|old| old.until > at && !failures.videos.is_empty()) {
         failures.videos.extend(old.videos);
     }

@@ -98,13 +98,13 @@ impl Meter {
 
     /// Whether either site has a limit, so that a transfer may have to wait for any length of time.
     pub fn can_wait(&self) -> bool {
-        (self.link.catalog()).is_some_and(|handle| {
+        self.link.catalog().is_some_and(|handle| {
             handle.read(|catalog| catalog.is_link_limited(handle.node(), self.peer))
         })
     }
 
     fn crosses_sites(&self) -> bool {
-        (self.link.catalog()).is_some_and(|handle| {
+        self.link.catalog().is_some_and(|handle| {
             handle.read(|catalog| catalog.sites_between(handle.node(), self.peer).is_some())
         })
     }

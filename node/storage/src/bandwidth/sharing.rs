@@ -39,8 +39,11 @@ pub(super) struct Members {
 
 impl Members {
     pub(super) fn of(catalog: &Catalog, site: &str) -> Self {
-        let nodes =
-            || (catalog.nodes()).filter(|node| node.site == site && node.removed_at.is_none());
+        let nodes = || {
+            catalog
+                .nodes()
+                .filter(|node| node.site == site && node.removed_at.is_none())
+        };
         let mut arbiters: Vec<_> = nodes()
             .filter(|node| !node.id.is_pool_worker() && !node.no_replica)
             .map(|node| (node.role == Role::Worker, node.id))
@@ -85,7 +88,9 @@ impl Sharing {
 
     pub(super) fn set_members(&self, members: Members) {
         let mut state = self.state();
-        (state.unreachable).retain(|node| members.arbiters.contains(node));
+        state
+            .unreachable
+            .retain(|node| members.arbiters.contains(node));
         state.members = members;
     }
 

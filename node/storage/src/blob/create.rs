@@ -36,7 +36,10 @@ impl Fetcher {
         }
         let store = self.store().clone();
         blocking(move || {
-            let is_complete = (file.as_file().metadata()).is_ok_and(|it| it.len() == size_bytes);
+            let is_complete = file
+                .as_file()
+                .metadata()
+                .is_ok_and(|it| it.len() == size_bytes);
             let hashed = hasher.finish().filter(|_| is_complete);
             let wrong_size = || io("cannot write", &path)(std::io::ErrorKind::InvalidData.into());
             let (hash, chunks) = hashed.ok_or_else(wrong_size)?;

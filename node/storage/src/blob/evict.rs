@@ -58,7 +58,11 @@ pub async fn run(catalog: Handle, originals: Fetcher) {
 /// The originals that have been fetched as a whole, including incomplete transfers.
 fn fetched(originals: &Fetcher) -> Vec<BlobHash> {
     let incoming = std::fs::read_dir(originals.store().root().join("incoming"));
-    let names = (incoming.into_iter().flatten().flatten()).map(|file| file.file_name());
+    let names = incoming
+        .into_iter()
+        .flatten()
+        .flatten()
+        .map(|file| file.file_name());
     let mut hashes = originals.store().list().unwrap_or_default();
     hashes.extend(names.filter_map(|name| {
         let hash = name.to_str()?.strip_suffix(".part")?;
@@ -85,7 +89,9 @@ pub(super) fn surplus(
     kept_for: Duration,
 ) -> Vec<BlobHash> {
     idle.sort_unstable();
-    (idle.into_iter().rev().enumerate())
+    idle.into_iter()
+        .rev()
+        .enumerate()
         .filter(|(rank, (at, _))| *rank >= keep || now.duration_since(*at) > kept_for)
         .map(|(_, (_, hash))| hash)
         .collect()

@@ -29,7 +29,9 @@ struct Entry {
 
 impl Entry {
     fn is_in_use(&self) -> bool {
-        (self.decoded.as_ref()).is_some_and(|list| Arc::strong_count(list) > 1)
+        self.decoded
+            .as_ref()
+            .is_some_and(|list| Arc::strong_count(list) > 1)
     }
 }
 
@@ -62,7 +64,9 @@ impl FrameLists {
     /// Records that a list has entered the store.
     pub(super) fn record(&self, hash: BlobHash) {
         let (decoded, used_at) = (None, Instant::now());
-        (self.entries().entry(hash)).or_insert(Entry { decoded, used_at });
+        self.entries()
+            .entry(hash)
+            .or_insert(Entry { decoded, used_at });
     }
 
     pub(super) fn forget(&self, hash: &BlobHash) {

@@ -194,7 +194,8 @@ impl Fetcher {
     /// Also deletes those that have been idle for longer than `kept_for`.
     pub(super) async fn evict_partials(&self, keep: usize, kept_for: Duration) {
         let mut partials = self.partials().lock().await;
-        let idle: Vec<(Instant, BlobHash)> = (partials.values())
+        let idle: Vec<(Instant, BlobHash)> = partials
+            .values()
             .filter(|partial| Arc::strong_count(partial) == 1)
             .map(|partial| (partial.chunks().left_at, partial.hash))
             .collect();

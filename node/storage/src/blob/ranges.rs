@@ -152,8 +152,10 @@ impl Peer {
             // get the rest, and it can't save credit for a burst.
             let ahead_ms = (self.connection.rtt() + CREDIT_AHEAD).as_millis();
             let ahead_ms = u64::try_from(ahead_ms).unwrap_or(u64::MAX);
-            let ahead =
-                (self.meter.limit()).map_or(length, |limit| limit.saturating_mul(ahead_ms) / 1000);
+            let ahead = self
+                .meter
+                .limit()
+                .map_or(length, |limit| limit.saturating_mul(ahead_ms) / 1000);
             let has_room = received.wait_for(|received| granted <= received + ahead);
             if has_room.await.is_err() {
                 break;

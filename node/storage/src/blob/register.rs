@@ -73,7 +73,8 @@ fn is_unavailable(holding: &Holding, is_reachable: &impl Fn(NodeId) -> bool) -> 
 
 /// The holdings that are unreachable or lost, each with its number of originals.
 fn unavailable(catalog: &Catalog, is_reachable: &impl Fn(NodeId) -> bool) -> Vec<(Holding, usize)> {
-    (catalog.holdings())
+    catalog
+        .holdings()
         .filter(|(holding, _)| is_unavailable(holding, is_reachable))
         .map(|(holding, videos)| (holding.clone(), videos.len()))
         .collect()

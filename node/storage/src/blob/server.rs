@@ -165,13 +165,17 @@ async fn send_range(
     let request: ReadRange = frames::read_frame(&mut receive, MESSAGE_MAX, FRAME_TIMEOUT).await?;
     let found = match request.frame {
         Some(frame) => read_frame(&store, catalog, node, frame, &request).await,
-        None => (read_original(&store, catalog, node, request).await).ok_or(RangeResponse::Missing),
+        None => read_original(&store, catalog, node, request)
+            .await
+            .ok_or(RangeResponse::Missing),
     };
     let (size_bytes, bytes) = match found {
         Ok(found) => found,
         Err(response) => {
             // Only a node at format level 3 requests frames.
-            let level = (request.frame).map_or(FormatLevel::FIRST, |_| FormatLevel::THIRD);
+            let level = request
+                .frame
+                .map_or(FormatLevel::FIRST, |_| FormatLevel::THIRD);
             frames::write_frame_at(level, &mut send, &response, FRAME_TIMEOUT).await?;
             drop(send.finish());
             return Ok(());

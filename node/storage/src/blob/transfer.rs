@@ -333,9 +333,15 @@ impl Fetcher {
             return Ok(());
         }
         self.check_space(size_bytes)?;
-        let _claim = (self.inner.store.claim(size_bytes)).map_err(store::Error::from)?;
-        let address =
-            (self.inner.catalog).read(|catalog| Some(catalog.node(node)?.address.clone()));
+        let _claim = self
+            .inner
+            .store
+            .claim(size_bytes)
+            .map_err(store::Error::from)?;
+        let address = self
+            .inner
+            .catalog
+            .read(|catalog| Some(catalog.node(node)?.address.clone()));
         let address = address.filter(|address| !address.is_empty());
         let failed = |why: String| Error::NoHolder(format!("node {node}: {why}"));
         let address = address.ok_or_else(|| failed("its address is not known".to_owned()))?;
@@ -523,7 +529,8 @@ impl Fetcher {
             // Videos with the same original can have different holders.
             let videos = || catalog.originals_of_blob(&hash);
             let all: BTreeSet<NodeId> = videos().flat_map(|it| catalog.suppliers(it)).collect();
-            let mut holders: Vec<_> = (all.into_iter())
+            let mut holders: Vec<_> = all
+                .into_iter()
                 .filter(|&holder| holder != me)
                 .filter(|holder| !is_in_bucket || videos().any(|it| it.copies.contains(holder)))
                 .filter_map(|holder| catalog.node(holder))

@@ -82,7 +82,8 @@ impl<'a> Sources<'a> {
     async fn open_local(&self, range: Range<u64>) -> Result<OpenFile, Error> {
         let (renditions, lookup) = self.local.as_ref().ok_or(Error::NotFound)?;
         let file = renditions.open(lookup, self.key, range).await;
-        (file.map_err(|error| unavailable(&error))?).ok_or(Error::NotFound)
+        file.map_err(|error| unavailable(&error))?
+            .ok_or(Error::NotFound)
     }
 
     async fn get_local(&self, max_bytes: u64) -> Result<Loaded, Error> {

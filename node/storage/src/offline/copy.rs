@@ -98,7 +98,9 @@ fn rank(
     let is_useful = |at: &String| {
         sites.len() < policy.required() || (policy.sites.contains(at) && !sites.contains(&at))
     };
-    let mut targets: Vec<_> = (policy.nodes.iter())
+    let mut targets: Vec<_> = policy
+        .nodes
+        .iter()
         .filter(|(node, at)| !holders.contains(node) && is_useful(at))
         .filter_map(|(node, at)| {
             let free = free_bytes.get(node).filter(|free| **free >= size_bytes)?;

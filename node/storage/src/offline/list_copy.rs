@@ -35,7 +35,7 @@ impl ListPeers {
     ) -> Option<NodeId> {
         let node = self.target(video)?;
         let request = Request::CopyList { blob, size_bytes };
-        let call = (self.client).call::<_, Response>(node, &request, COPY_WITHIN);
+        let call = self.client.call::<_, Response>(node, &request, COPY_WITHIN);
         let response = tokio::time::timeout(COPY_WITHIN, call).await;
         matches!(response, Ok(Ok(Response::Done))).then_some(node)
     }

@@ -189,7 +189,9 @@ impl Exchange {
 
     async fn call(&self, node: NodeId, request: &Request, within: Duration) -> Option<Response> {
         let response = self.client.call(node, request, within).await;
-        (response.inspect_err(|error| debug!(%node, %error, "cannot exchange pending items"))).ok()
+        response
+            .inspect_err(|error| debug!(%node, %error, "cannot exchange pending items"))
+            .ok()
     }
 
     /// The other voters and learners that are online, and whether each is at this site.
@@ -201,7 +203,7 @@ impl Exchange {
         let is_online = reachable(catalog, &self.statuses(), now());
         catalog.read(|all| {
             let site = all.node(me).map(|node| &node.site);
-            (all.permanent_members())
+            all.permanent_members()
                 .filter(|node| node.id != me && node.role != Role::Worker && is_online(node.id))
                 .map(|node| (node.id, Some(&node.site) == site))
                 .collect()

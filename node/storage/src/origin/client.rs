@@ -167,7 +167,10 @@ impl Client {
         *request.headers_mut() = parts.headers;
         let size = body.content_length();
         // The task can also fetch credentials, so look for the upload's ID.
-        let has_upload = (parts.uri.query()).is_some_and(|query| query.contains("uploadId="));
+        let has_upload = parts
+            .uri
+            .query()
+            .is_some_and(|query| query.contains("uploadId="));
         if has_upload && CREATES_ONLY.try_with(|it| *it).unwrap_or(false) {
             let any = HeaderValue::from_static("*");
             request.headers_mut().insert(IF_NONE_MATCH, any);

@@ -300,14 +300,18 @@ impl Object {
             }
             None => (TAG, self.bytes.clone()).into_response(),
         };
-        let restore = (self.is_restoring).map(|it| format!("ongoing-request=\"{it}\""));
+        let restore = self
+            .is_restoring
+            .map(|it| format!("ongoing-request=\"{it}\""));
         for (name, value) in [
             ("last-modified", Some("Thu, 01 Jan 2026 00:00:00 GMT")),
             (CLASS, self.class.as_deref()),
             ("x-amz-restore", restore.as_deref()),
         ] {
             if let Some(value) = value {
-                (response.headers_mut()).insert(name, HeaderValue::from_str(value).unwrap());
+                response
+                    .headers_mut()
+                    .insert(name, HeaderValue::from_str(value).unwrap());
             }
         }
         response
@@ -348,7 +352,8 @@ impl Contents {
         }
         let done = (TAG, "<Result><ETag>tag</ETag></Result>").into_response();
         let Some(id) = parameter(request, "uploadId") else {
-            (self.objects).insert(key, Object::new(bytes, header_of(request, CLASS)));
+            self.objects
+                .insert(key, Object::new(bytes, header_of(request, CLASS)));
             return done;
         };
         if request.method == Method::DELETE {
@@ -363,7 +368,8 @@ impl Contents {
             self.uploads.insert(id, upload);
         } else {
             let parts: Vec<Vec<u8>> = upload.parts.into_values().collect();
-            (self.objects).insert(key, Object::new(parts.concat(), upload.class));
+            self.objects
+                .insert(key, Object::new(parts.concat(), upload.class));
         }
         done
     }
@@ -436,7 +442,10 @@ impl FakeStore {
         let max = value("max-uploads").and_then(|max| max.parse().ok());
         let max: usize = max.unwrap_or(1000).min(1000);
         let after = value("key-marker").unwrap_or_default();
-        let left: Vec<_> = (self.behaviour.unfinished.iter())
+        let left: Vec<_> = self
+            .behaviour
+            .unfinished
+            .iter()
             .filter(|key| **key > after)
             .collect();
         let page = &left[..left.len().min(max)];

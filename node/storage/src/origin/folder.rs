@@ -304,7 +304,10 @@ impl fmt::Debug for Upload {
 impl MultipartUpload for Upload {
     fn put_part(&mut self, data: PutPayload) -> UploadPart {
         // This only assigns the part's offset. The write starts when the future is polled.
-        let part = (self.upload.as_mut()).map(|upload| upload.get_mut().0.put_part(data));
+        let part = self
+            .upload
+            .as_mut()
+            .map(|upload| upload.get_mut().0.put_part(data));
         let part = part.map(|part| self.mount.guard(Part(part)));
         Box::pin(write_part(self.mount.clone(), part))
     }

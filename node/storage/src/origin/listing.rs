@@ -212,7 +212,8 @@ mod tests {
             .get("continuation-token")
             .or_else(|| query.get("start-after"));
         let keys = KEYS.map(|key| format!("Küste 4/{key}"));
-        let keys: Vec<String> = (keys.into_iter())
+        let keys: Vec<String> = keys
+            .into_iter()
             .filter(|key| key.starts_with(&query["prefix"]) && Some(key) > after)
             .collect();
         let mut body = vec![format!("<IsTruncated>{}</IsTruncated>", keys.len() > 2)];

@@ -56,7 +56,8 @@ impl Origin {
         let is_unverified = self.ownership().is_unverified;
         let unverified = || format!("the origin at {} has not been verified yet", self.url());
         let may_be_foreign = change == Change::Delete && self.scope == Scope::Any;
-        let reason = (self.doubt())
+        let reason = self
+            .doubt()
             .or_else(|| is_unverified.then(unverified))
             .or_else(|| self.shared_warning().filter(|_| may_be_foreign));
         reason.map_or(Ok(()), |text| Err(Error::NotOurs { text }))
@@ -110,7 +111,11 @@ impl Origin {
     /// of its predecessor, which are older than its own mark.
     pub fn for_generation(&self, created_at: Timestamp) -> Option<Self> {
         let is_only_cluster = self.ownership().others.is_empty();
-        let is_after_mark = (self.inner.memory.marked_at()).is_some_and(|at| at <= created_at);
+        let is_after_mark = self
+            .inner
+            .memory
+            .marked_at()
+            .is_some_and(|at| at <= created_at);
         (is_only_cluster || is_after_mark).then(|| self.with_scope(Scope::OwnFiles))
     }
 

@@ -174,9 +174,9 @@ impl Origin {
                 object_store::Error::Precondition { .. }
                 | object_store::Error::AlreadyExists { .. },
             ) if creates_only => Ok(None),
-            completed => {
-                (completed.map(Some)).map_err(Error::of("complete the multipart upload of", key))
-            }
+            completed => completed
+                .map(Some)
+                .map_err(Error::of("complete the multipart upload of", key)),
         }
     }
 }

@@ -51,7 +51,9 @@ pub fn playable(generation: &Generation) -> Vec<Unit> {
 pub fn is_replaced(catalog: &Catalog, generation: &Generation) -> bool {
     generation.stage == Stage::Retired
         && generation.has_playlists()
-        && (catalog.original(generation.video)).is_some_and(|video| video.sequence().is_some())
+        && catalog
+            .original(generation.video)
+            .is_some_and(|video| video.sequence().is_some())
 }
 
 /// Whether the final playlists of `generation` are served.

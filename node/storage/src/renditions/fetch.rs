@@ -59,7 +59,9 @@ pub(super) struct Fetch<'a> {
 
 impl Fetch<'_> {
     pub(super) fn folder(&self) -> Folder {
-        (self.renditions.store).folder(self.generation.video, self.generation.id)
+        self.renditions
+            .store
+            .folder(self.generation.video, self.generation.id)
     }
 
     /// Fetches the files of `unit` that are not here yet. `totals` is what the catalogue records.
@@ -80,7 +82,8 @@ impl Fetch<'_> {
         if !has_totals(&manifest, totals) {
             return Err(Error::Mismatch(key));
         }
-        let objects: BTreeMap<&str, &Object> = (manifest.objects())
+        let objects: BTreeMap<&str, &Object> = manifest
+            .objects()
             .map(|object| (object.name.as_str(), object))
             .collect();
         let fetches: Vec<_> = objects.into_values().map(|it| self.object(it)).collect();
@@ -106,7 +109,8 @@ impl Fetch<'_> {
             }
         }
         let stream = self.origin.open_object(&key, None).await?.stream;
-        (self.store(object, stream.map_err(io::Error::other).boxed())).await
+        self.store(object, stream.map_err(io::Error::other).boxed())
+            .await
     }
 
     /// Adds the file to the store if it matches `object`.

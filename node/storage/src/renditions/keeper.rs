@@ -144,13 +144,17 @@ impl Service {
         let stored = blocking(move || videos.into_iter().map(list).collect::<io::Result<Vec<_>>>());
         // The order matters. An item is pending before it has files, and until the catalogue has its
         // generation.
-        let (mut later, mut due): (Vec<_>, Vec<_>) = (stored.await?.into_iter())
+        let (mut later, mut due): (Vec<_>, Vec<_>) = stored
+            .await?
+            .into_iter()
             .partition(|(video, _)| self.catalog.pending().get(ItemId::File(*video)).is_some());
         let has_files = due.iter().any(|(_, stored)| !stored.is_empty());
         if has_files && self.catalog.linearize().await.is_err() {
             later.append(&mut due);
         }
-        (self.state().unchecked).extend(later.into_iter().map(|(video, _)| video));
+        self.state()
+            .unchecked
+            .extend(later.into_iter().map(|(video, _)| video));
         let rule = self.rule();
         for (video, stored) in due {
             self.check_video(&rule, video, &stored).await;
@@ -163,7 +167,9 @@ impl Service {
         let rule = self.rule();
         let is_due = {
             let state = self.state();
-            let is_old = (state.scanned_at).is_none_or(|at| at.elapsed() >= FULL_SCAN_EVERY);
+            let is_old = state
+                .scanned_at
+                .is_none_or(|at| at.elapsed() >= FULL_SCAN_EVERY);
             rule != state.rule || (is_old && matches!(state.scan, Scan::Done))
         };
         if is_due {
@@ -181,10 +187,14 @@ impl Service {
         let count = if rule.projects.is_empty() { 0 } else { BATCH };
         let batch: Vec<(VideoId, bool)> = self.catalog.read(|catalog| {
             let videos = catalog.videos_after(after).take(count);
-            (videos.map(|video| (video.id, rule.projects.contains(&video.project)))).collect()
+            videos
+                .map(|video| (video.id, rule.projects.contains(&video.project)))
+                .collect()
         });
         let mut state = self.state();
-        state.scan = (batch.last()).map_or(Scan::Done, |(last, _)| Scan::After(Some(*last)));
+        state.scan = batch
+            .last()
+            .map_or(Scan::Done, |(last, _)| Scan::After(Some(*last)));
         let needed = batch.into_iter().filter(|(_, is_needed)| *is_needed);
         state.unchecked.extend(needed.map(|(video, _)| video));
         Ok(())
@@ -193,7 +203,8 @@ impl Service {
     fn rule(&self) -> Rule {
         let reports = Arc::clone(&self.renditions.statuses.borrow());
         let me = self.catalog.node();
-        (self.catalog).read(|catalog| Rule::of(catalog, me, &reports, now(), self.began))
+        self.catalog
+            .read(|catalog| Rule::of(catalog, me, &reports, now(), self.began))
     }
 
     /// Removes the unneeded generations among `stored`, and queues the video if it is missing.
@@ -231,7 +242,10 @@ impl Service {
             return false;
         }
         let fingerprint = placement::fingerprint(generation);
-        let folder = (self.renditions.store).folder(generation.video, generation.id);
+        let folder = self
+            .renditions
+            .store
+            .folder(generation.video, generation.id);
         let is_complete = has_files && blocking(move || folder.is_complete(fingerprint)).await;
         // Of two complete copies, only the fetcher's replaces the other, so that one always stays.
         let mut others: Vec<NodeId> = if is_complete && rule.holders.contains(&me) {

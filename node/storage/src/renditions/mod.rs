@@ -104,7 +104,10 @@ impl Renditions {
         from: &Path,
     ) -> io::Result<()> {
         let me = self.catalog.node();
-        if !(self.catalog).read(|catalog| placement::can_keep(catalog, me, generation)) {
+        if !self
+            .catalog
+            .read(|catalog| placement::can_keep(catalog, me, generation))
+        {
             return Ok(());
         }
         let (folder, from) = (self.store.folder(video, generation), from.to_owned());
@@ -155,7 +158,10 @@ impl Renditions {
     }
 
     fn is_online(&self, node: NodeId) -> bool {
-        (self.statuses.borrow().get(&node)).is_some_and(|report| is_online(report, now()))
+        self.statuses
+            .borrow()
+            .get(&node)
+            .is_some_and(|report| is_online(report, now()))
     }
 }
 

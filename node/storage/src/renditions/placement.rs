@@ -44,7 +44,8 @@ impl Rule {
         let Some(site) = catalog.node(me).map(|node| &node.site) else {
             return Self::default();
         };
-        let projects: BTreeSet<ProjectId> = (catalog.projects())
+        let projects: BTreeSet<ProjectId> = catalog
+            .projects()
             .map(|project| project.id)
             .filter(|project| catalog.site_rules(*project).renditions.contains(site))
             .collect();
@@ -106,7 +107,7 @@ pub(super) fn storage_nodes<'a>(
 /// Whether the project of `generation` wants it at `site`.
 pub(super) fn is_needed_at(catalog: &Catalog, generation: &Generation, site: &str) -> bool {
     let video = catalog.original(generation.video);
-    video.is_some_and(|video| (catalog.site_rules(video.project).renditions).contains(site))
+    video.is_some_and(|video| catalog.site_rules(video.project).renditions.contains(site))
         && generation.stage != Stage::Retired
         && generation.has_playlists()
 }

@@ -155,7 +155,8 @@ impl Folder {
             manifests.insert(*unit, self.manifest(*unit)?);
         }
         let texts = playlists::whole(generation, &manifests).map_err(io::Error::other)?;
-        let mut files: Vec<(String, Vec<u8>)> = (texts.into_iter())
+        let mut files: Vec<(String, Vec<u8>)> = texts
+            .into_iter()
             .map(|(name, text)| (name, text.into_bytes()))
             .collect();
         for waveform in waveform::list(&manifests) {

@@ -167,7 +167,7 @@ fn a_node_that_is_gone_or_full_leaves_its_renditions_to_another() {
         UserCommand::CreateProject(CreateProject { project, name }),
         rule,
     ];
-    for command in (nodes.into_iter()).chain(rules.map(Command::Users)) {
+    for command in nodes.into_iter().chain(rules.map(Command::Users)) {
         world.apply(at_ms(0), command).reply.unwrap();
     }
     add(&mut world, 1, "a.mov", 0);

@@ -91,7 +91,10 @@ impl Reader {
     ) -> Result<(BlobHash, Arc<FrameList>), Error> {
         let (mut failed, mut reason) = (None, "it is damaged".to_owned());
         for _ in 0..ATTEMPTS {
-            let found = (self.originals.catalog()).read(|all| Some(all.original(video)?.blob));
+            let found = self
+                .originals
+                .catalog()
+                .read(|all| Some(all.original(video)?.blob));
             let hash = found.ok_or_else(|| Error::no_sequence(video))?;
             let no_frames = || Error::Unavailable("the sequence has no frames yet".to_owned());
             let hash = hash.ok_or_else(no_frames)?;
@@ -120,7 +123,11 @@ impl Reader {
         self.originals.check_space(list_bytes)?;
         let bytes = stream::iter([Ok(Bytes::from(bytes))]).boxed();
         let blob = self.originals.create(list_bytes, bytes).await?;
-        let _held = (self.originals.store().frame_lists()).insert(blob, change.list);
+        let _held = self
+            .originals
+            .store()
+            .frame_lists()
+            .insert(blob, change.list);
         let copy = match self.originals.list_peers() {
             Some(peers) => peers.copy(video, blob, list_bytes).await,
             None => None,

@@ -119,7 +119,10 @@ impl FrameList {
 
     /// Like [`Self::range`], extended to include the `expected` frames.
     pub fn span(&self, expected: Option<NumberRange>) -> Option<NumberRange> {
-        (self.range().into_iter().chain(expected)).reduce(NumberRange::hull)
+        self.range()
+            .into_iter()
+            .chain(expected)
+            .reduce(NumberRange::hull)
     }
 
     /// Number of frames that have a file.
@@ -226,7 +229,8 @@ impl FrameList {
         let rank_of = |old: &Frame| ranks.get(&self.pack_of(old)?).copied();
         let rank = ranks.get(&pack).copied().unwrap_or(usize::MAX);
         let position = u32::try_from(self.packs.len()).map_err(|_| TooLong)?;
-        let frames: Vec<Frame> = (members.iter())
+        let frames: Vec<Frame> = members
+            .iter()
             .filter(|it| self.get(it.number).and_then(rank_of) <= Some(rank))
             .map(|it| Frame {
                 number: it.number,

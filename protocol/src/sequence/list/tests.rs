@@ -32,7 +32,8 @@ fn members(shot: &Shot) -> Vec<Member> {
 
 fn list_of(shot: &Shot) -> FrameList {
     let (mut list, pack) = (empty(), BlobHash::of(b"pack"));
-    (list.add_pack(pack, &members(shot), &[pack])).expect("a short shot");
+    list.add_pack(pack, &members(shot), &[pack])
+        .expect("a short shot");
     list
 }
 

@@ -95,7 +95,13 @@ pub fn group<'a>(
             others.push(name);
         }
     }
-    sequences.extend((explicit.iter().cloned().zip(matched)).filter(|it| !it.1.is_empty()));
+    sequences.extend(
+        explicit
+            .iter()
+            .cloned()
+            .zip(matched)
+            .filter(|it| !it.1.is_empty()),
+    );
     for (padding, files) in families.into_values().flat_map(split_by_padding) {
         let pattern = files[0].1.pattern(padding);
         let mut numbers: Vec<_> = files.iter().map(|it| it.1.number).collect();
@@ -155,7 +161,9 @@ fn is_sequence(folder: &str, pattern: &Pattern, numbers: &[FrameNumber], arrival
     let words = prefix.split(|it: char| !it.is_ascii_alphabetic());
     let words: Vec<_> = words.filter(|it| !it.is_empty()).collect();
     let is_dotted = prefix.ends_with('.') && pattern.padding >= 3;
-    let is_on_card = (folder.split(['/', '\\'])).any(|it| it.eq_ignore_ascii_case("dcim"));
+    let is_on_card = folder
+        .split(['/', '\\'])
+        .any(|it| it.eq_ignore_ascii_case("dcim"));
     let is_photo = words.first().is_some_and(|it| PHOTO_WORDS.contains(it)) || has_date(&prefix);
     // Years, and dates such as 20240131.
     let is_date = |it: &FrameNumber| matches!(it, 1900..2100 | 19_000_000..);

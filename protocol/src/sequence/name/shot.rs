@@ -14,7 +14,10 @@ impl Pattern {
     /// The name of the shot, such as `sh010_comp_v002`. Bare numbers take the folder's name.
     pub fn shot<'a>(&'a self, folder: &'a str) -> &'a str {
         match self.prefix.trim_end_matches(SEPARATORS) {
-            "" => (folder.rsplit(['/', '\\']).find(|it| !it.is_empty())).unwrap_or(""),
+            "" => folder
+                .rsplit(['/', '\\'])
+                .find(|it| !it.is_empty())
+                .unwrap_or(""),
             name => name,
         }
     }
@@ -55,5 +58,6 @@ impl Pattern {
 
 /// Whether the text ends in a `v` that is not part of a word.
 pub(super) fn ends_with_version_mark(text: &str) -> bool {
-    (text.strip_suffix(['v', 'V'])).is_some_and(|it| !it.ends_with(char::is_alphabetic))
+    text.strip_suffix(['v', 'V'])
+        .is_some_and(|it| !it.ends_with(char::is_alphabetic))
 }

@@ -37,7 +37,8 @@ impl FromStr for Selection {
     type Err = Error;
 
     fn from_str(text: &str) -> Result<Self, Error> {
-        let trailing = (text.rsplit_once(' '))
+        let trailing = text
+            .rsplit_once(' ')
             .filter(|(name, _)| format_of(name).is_some() && format_of(text).is_none());
         let name = trailing.map_or(text, |it| it.0);
         let (start, found) = last_placeholder(name).ok_or(Error::NoPlaceholder)?;

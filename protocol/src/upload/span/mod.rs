@@ -142,7 +142,8 @@ pub fn recordings(files: &[File<'_>], is_complete: bool) -> Vec<Vec<Part>> {
             )
     });
     let videos: BTreeMap<usize, &Name> = videos.map(|(name, index)| (*index, name)).collect();
-    let next: BTreeMap<usize, usize> = (videos.iter())
+    let next: BTreeMap<usize, usize> = videos
+        .iter()
         .filter_map(|(index, name)| Some((*index, card.continuation(*index, name)?)))
         .collect();
     let later: BTreeSet<usize> = next.values().copied().collect();
@@ -224,7 +225,8 @@ impl<'a> Card<'a> {
 
     /// Whether the file is on its way.
     fn is_expected(&self, name: &Name) -> bool {
-        (self.file(name)).map_or(!self.is_complete, |file| file.content == Content::Pending)
+        self.file(name)
+            .map_or(!self.is_complete, |file| file.content == Content::Pending)
     }
 
     /// The identifier of the clip that `links` gives for the clip `name`.
@@ -263,7 +265,9 @@ impl<'a> Card<'a> {
         let is_pending = |index: &usize| self.files[*index].content == Content::Pending;
         let has_all = name.audio(0).is_none()
             || self.is_complete
-            || (self.metadata(name)).is_some_and(|it| found.len() >= usize::from(it.audio_files));
+            || self
+                .metadata(name)
+                .is_some_and(|it| found.len() >= usize::from(it.audio_files));
         (has_all && !found.iter().any(is_pending)).then_some(found)
     }
 

@@ -39,7 +39,9 @@ impl Catalog {
         let project = |id: ProjectId, action| Authorization {
             needs: Requirement::ManagerOf(id),
             action: Some(action),
-            subject: (self.project(id)).map_or_else(String::new, |project| project.name.clone()),
+            subject: self
+                .project(id)
+                .map_or_else(String::new, |project| project.name.clone()),
             project: id,
             ..Authorization::nothing()
         };
@@ -94,7 +96,9 @@ impl Catalog {
                 }
             }
             UserCommand::SsoSignIn(enter) => Authorization {
-                action: (self.user_by_identity(&enter.identity).is_none())
+                action: self
+                    .user_by_identity(&enter.identity)
+                    .is_none()
                     .then_some(Action::UserSso),
                 subject: enter
                     .join

@@ -27,7 +27,9 @@ impl Catalog {
             }
             ArchiveCommand::Restore(ids) => {
                 // A restore from cold storage costs money.
-                let is_cold = (ids.iter()).any(|id| self.original(*id).is_some_and(Video::is_cold));
+                let is_cold = ids
+                    .iter()
+                    .any(|id| self.original(*id).is_some_and(Video::is_cold));
                 let act = if is_cold { Manage } else { Edit };
                 self.on_originals(ids, act, Action::OriginalRestore)
             }

@@ -198,15 +198,15 @@ impl Catalog {
             Requirement::Nothing | Requirement::Parts => true,
             Requirement::Node => !rules.has_safeguards(),
             Requirement::Own(user) => permissions.is_admin || permissions.user == Some(*user),
-            Requirement::In(act, projects) => {
-                (projects.iter()).all(|project| self.permits(&permissions, *act, *project))
-            }
+            Requirement::In(act, projects) => projects
+                .iter()
+                .all(|project| self.permits(&permissions, *act, *project)),
             Requirement::OnOriginals(act, projects) => projects.iter().all(|project| {
                 self.permits(&permissions, *act, *project) || self.manages(&permissions, *project)
             }),
-            Requirement::InEach(acts, project) => {
-                (acts.iter()).all(|act| self.permits(&permissions, *act, *project))
-            }
+            Requirement::InEach(acts, project) => acts
+                .iter()
+                .all(|act| self.permits(&permissions, *act, *project)),
             Requirement::Author(project, author) => {
                 self.can_edit_comment(&permissions, *project, *author)
             }
@@ -427,7 +427,7 @@ impl Catalog {
 
     fn on_new_video(&self, by: &Actor, id: VideoId, filename: &str) -> Authorization {
         Authorization {
-            video: (self.level.audits_each_video()).then_some(id),
+            video: self.level.audits_each_video().then_some(id),
             ..Authorization::in_project(by.project, Permission::Edit, Action::VideoUpload, filename)
         }
     }
@@ -548,7 +548,9 @@ impl Catalog {
                 Authorization::nothing()
             }
             TrashCommand::RestoreClip(video, clip) => {
-                let name = (self.trashed_clip(video, clip)).map_or("", |one| &one.clip.name);
+                let name = self
+                    .trashed_clip(video, clip)
+                    .map_or("", |one| &one.clip.name);
                 Authorization {
                     subject: format!("{name} ({})", self.name_of(video)),
                     ..self.on_video(video, Permission::Edit, Action::ClipRestore)

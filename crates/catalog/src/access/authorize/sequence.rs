@@ -75,7 +75,9 @@ impl Catalog {
             SequenceCommand::SetDefaults { project, .. } => Authorization {
                 needs: Requirement::In(Permission::Edit, [*project].into()),
                 action: Some(ACTION),
-                subject: (self.project(*project)).map_or_else(String::new, |it| it.name.clone()),
+                subject: self
+                    .project(*project)
+                    .map_or_else(String::new, |it| it.name.clone()),
                 project: *project,
                 ..Authorization::nothing()
             },

@@ -113,10 +113,18 @@ impl Catalog {
     pub(crate) fn user_records(&self) -> impl Iterator<Item = UserRecord> {
         let branding = Some(self.branding().clone()).filter(|it| *it != Branding::default());
         let were_sealed = self.users.were_sealed.iter().copied();
-        (self.users().cloned().map(UserRecord::User))
+        self.users()
+            .cloned()
+            .map(UserRecord::User)
             .chain(self.groups().cloned().map(UserRecord::Group))
             .chain(self.projects().cloned().map(UserRecord::Project))
-            .chain((self.users.credentials.values().cloned()).map(UserRecord::Credential))
+            .chain(
+                self.users
+                    .credentials
+                    .values()
+                    .cloned()
+                    .map(UserRecord::Credential),
+            )
             .chain(branding.map(UserRecord::Branding))
             .chain(were_sealed.map(UserRecord::WasSealed))
     }

@@ -255,7 +255,9 @@ impl Catalog {
             ));
         }
         self.release_stringouts_of(id)?;
-        let bins: Vec<_> = (self.bins.values())
+        let bins: Vec<_> = self
+            .bins
+            .values()
             .filter(|bin| bin.project == id)
             .map(|bin| bin.id)
             .collect();

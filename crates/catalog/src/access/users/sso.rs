@@ -87,7 +87,7 @@ impl Catalog {
             Some(false) => user.is_admin_by_sso && self.check_other_admin(user.id).is_ok(),
             None => false,
         };
-        let changes_groups = (command.groups.as_ref()).is_some_and(|listed| {
+        let changes_groups = command.groups.as_ref().is_some_and(|listed| {
             self.groups()
                 .any(|group| is_outdated(group, user.id, listed))
         });

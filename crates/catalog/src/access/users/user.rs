@@ -432,7 +432,9 @@ impl Catalog {
         user: UserId,
         is_over: impl Fn(&Credential) -> bool,
     ) {
-        (self.users.credentials).retain(|_, one| one.user != user || !is_over(one));
+        self.users
+            .credentials
+            .retain(|_, one| one.user != user || !is_over(one));
     }
 
     /// Refuses a change after which no administrator could sign in.

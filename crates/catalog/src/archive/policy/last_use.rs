@@ -32,7 +32,9 @@ impl Catalog {
     pub fn needs_use_recorded(&self, id: VideoId, now: Timestamp) -> bool {
         let is_old = |at: Timestamp| now.since(at) >= RECORDED_EVERY;
         !self.archive.archives.is_empty()
-            && (self.video(id)).is_some_and(|video| video.used_at.is_none_or(is_old))
+            && self
+                .video(id)
+                .is_some_and(|video| video.used_at.is_none_or(is_old))
     }
 
     /// Whether `video` may have been used after `time`.
@@ -46,7 +48,9 @@ impl Catalog {
         ];
         let mut proxies = self.proxies_of_video(video.id);
         own.into_iter().flatten().any(|at| at > time)
-            || (self.clips_of_video(video.id)).any(|clip| clip.created_at > time)
+            || self
+                .clips_of_video(video.id)
+                .any(|clip| clip.created_at > time)
             || proxies.any(|proxy| proxy.rule.is_none() && proxy.created_at > time)
             || self.markers_of_video(video.id).any(|marker| {
                 let mut replies = self.comments_of_marker(marker.id);

@@ -114,7 +114,9 @@ impl Catalog {
 
     /// Deletes the policies of a project that is being removed.
     pub(crate) fn forget_policies_of(&mut self, project: ProjectId) {
-        (self.archive.policies).retain(|_, policy| policy.project != Some(project));
+        self.archive
+            .policies
+            .retain(|_, policy| policy.project != Some(project));
     }
 
     fn policy_covers(&self, policy: &Policy, project: ProjectId) -> bool {

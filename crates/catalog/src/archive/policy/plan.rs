@@ -151,7 +151,9 @@ impl Planner<'_> {
 
     fn is_old(&self, video: &Video) -> bool {
         let is_unused = |age: Span| !self.catalog.is_used_after(video, self.now - age);
-        (self.policy.older_than).is_none_or(|age| self.now.since(video.uploaded_at()) >= age)
+        self.policy
+            .older_than
+            .is_none_or(|age| self.now.since(video.uploaded_at()) >= age)
             && self.policy.unused_for.is_none_or(is_unused)
     }
 
@@ -164,10 +166,17 @@ impl Planner<'_> {
         if let Some(pack) = file.pack() {
             let changed_at = self.catalog.video(pack.sequence)?.uploaded_at();
             let is_growing = self.now.since(changed_at) < SEQUENCE_GROWS_FOR
-                || (self.catalog.pending_packs_of(pack.sequence).next()).is_some();
+                || self
+                    .catalog
+                    .pending_packs_of(pack.sequence)
+                    .next()
+                    .is_some();
             return is_growing.then_some(Skip::GrowingSequence);
         }
-        let is_unfinished = (file.slots.iter()).any(|slot| self.is_card_unfinished(slot.card));
+        let is_unfinished = file
+            .slots
+            .iter()
+            .any(|slot| self.is_card_unfinished(slot.card));
         is_unfinished.then_some(Skip::UnfinishedCard)
     }
 

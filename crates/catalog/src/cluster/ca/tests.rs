@@ -140,7 +140,9 @@ fn only_a_member_with_its_recorded_key_is_served_and_only_a_voter_gets_the_ca_ke
     cluster.run(&[2]);
     let served = |node, key| {
         [false, true].map(|needs_key| {
-            (cluster.catalog).can_request_from_ca(NodeId(node), &key_of(key), needs_key)
+            cluster
+                .catalog
+                .can_request_from_ca(NodeId(node), &key_of(key), needs_key)
         })
     };
     assert_eq!(served(2, 2), [true, true]);

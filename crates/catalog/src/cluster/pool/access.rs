@@ -15,7 +15,10 @@ use crate::render::job::{Job, Kind};
 impl Catalog {
     /// Whether the pool's limit includes the project. A sealed project must also allow the pool.
     pub fn pool_can_render(&self, pool: &Pool, project: ProjectId) -> bool {
-        let is_included = (pool.projects.as_ref()).is_none_or(|all| all.contains(&project));
+        let is_included = pool
+            .projects
+            .as_ref()
+            .is_none_or(|all| all.contains(&project));
         is_included
             && self
                 .project(project)
@@ -34,7 +37,8 @@ impl Catalog {
 
     /// Whether `job` burns in subtitles, which only a node with the whole catalogue can read.
     pub(crate) fn needs_replica(&self, job: &Job) -> bool {
-        (self.proxy_of_job(job)).is_some_and(|proxy| proxy.has_subtitles())
+        self.proxy_of_job(job)
+            .is_some_and(|proxy| proxy.has_subtitles())
     }
 
     /// Whether `worker` is a pool worker with a running job that reads this original.
@@ -70,7 +74,8 @@ impl Catalog {
         };
         let uses_recording = match unit {
             Unit::Clip => self.reads_original(job),
-            Unit::Proxy => (self.proxy_of_generation(generation))
+            Unit::Proxy => self
+                .proxy_of_generation(generation)
                 .is_some_and(|proxy| proxy.preset.synced_audio),
             Unit::Speech(_) => true,
             Unit::Piece(_) | Unit::Audio(_) | Unit::Stills | Unit::Subtitles => false,
@@ -85,7 +90,9 @@ impl Catalog {
     ) -> impl Iterator<Item = &'a Video> + use<'a> {
         let recording = self.recording_of_job(job);
         let recording = recording.and_then(|pair| self.video(pair.recording));
-        (recording.into_iter()).flat_map(move |recording| self.sources(recording))
+        recording
+            .into_iter()
+            .flat_map(move |recording| self.sources(recording))
     }
 
     /// The files that `job` reads besides its video: a synced recording and a speech model.

@@ -123,7 +123,9 @@ impl Catalog {
         let pairs = || self.synced_audio.of_video(video);
         let is_open = !pairs().any(SyncedAudio::is_confirmed);
         let ambiguous = pairs().filter(|pair| is_open && pair.is_ambiguous());
-        (ambiguous.filter_map(|pair| self.media_file(pair.recording))).collect()
+        ambiguous
+            .filter_map(|pair| self.media_file(pair.recording))
+            .collect()
     }
 
     /// Keeps the other recordings of a sequence on their frames, whose indexes grow by `offset`.

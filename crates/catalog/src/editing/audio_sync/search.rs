@@ -57,7 +57,8 @@ impl Catalog {
             } else {
                 moved.iter().filter_map(|id| self.video(*id)).collect()
             };
-            let videos: Vec<VideoId> = (videos.into_iter())
+            let videos: Vec<VideoId> = videos
+                .into_iter()
                 .filter(|video| is_candidate(recording, video))
                 .map(|video| video.id)
                 .filter(|video| self.synced_audio(*video, recording.id).is_none())

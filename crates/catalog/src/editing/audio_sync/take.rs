@@ -23,7 +23,9 @@ impl Catalog {
         let earlier = recordings.range(..own.id).rev().take(NEIGHBOURS);
         let later = recordings.range(own.id..).take(NEIGHBOURS);
         let matched = self.synced_audio.of_video(pair.video);
-        let ids: BTreeSet<VideoId> = (earlier.chain(later).copied())
+        let ids: BTreeSet<VideoId> = earlier
+            .chain(later)
+            .copied()
             .chain(matched.map(|pair| pair.recording))
             .collect();
         let mut files = vec![own];

@@ -187,7 +187,10 @@ impl ProxyTables {
         let proxies = self.proxies.values();
         let proxies = proxies.map(|proxy| ProxyRecord::Proxy((**proxy).clone()));
         let presets = self.presets.values().cloned().map(ProxyRecord::Preset);
-        let logos = (self.logos.values()).map(|png| ProxyRecord::Logo(png.to_vec()));
+        let logos = self
+            .logos
+            .values()
+            .map(|png| ProxyRecord::Logo(png.to_vec()));
         proxies
             .chain(presets)
             .chain(logos)
@@ -207,7 +210,9 @@ impl Catalog {
     /// The edit proxies of one video, oldest first.
     pub fn proxies_of_video(&self, video: VideoId) -> impl Iterator<Item = &Arc<Proxy>> {
         let set = self.proxy_tables.by_video.get(&video);
-        (set.into_iter().flatten()).filter_map(|(_, id)| self.proxy_tables.proxies.get(id))
+        set.into_iter()
+            .flatten()
+            .filter_map(|(_, id)| self.proxy_tables.proxies.get(id))
     }
 
     /// The edit proxy whose file is, or will be, in `generation`.
@@ -250,7 +255,7 @@ impl Catalog {
 
     /// The built-in presets at the cluster's format level, except those that a saved one replaces.
     fn built_in_presets(&self) -> impl Iterator<Item = Preset> {
-        let review = (self.level.has_review_files()).then(Preset::built_in_review);
+        let review = self.level.has_review_files().then(Preset::built_in_review);
         let all = Preset::built_in()
             .into_iter()
             .chain(review.into_iter().flatten());
@@ -379,7 +384,10 @@ impl Catalog {
         new_logo: Option<BlobHash>,
     ) -> Result<Reply, Rejection> {
         preset.check().map_err(|error| unfit(&preset, &error))?;
-        if (Preset::built_in().iter()).any(|reserved| reserved.name == preset.name) {
+        if Preset::built_in()
+            .iter()
+            .any(|reserved| reserved.name == preset.name)
+        {
             return Err(Rejection::WrongState {
                 what: format!("preset {:?}", preset.name),
                 state: "built in".to_owned(),
@@ -449,7 +457,11 @@ impl Catalog {
         let unmade = |proxy: &&Arc<Proxy>| proxy.rendered.is_none();
         let waiting = self.proxies().filter(unmade);
         let waiting = waiting.map(|proxy| &proxy.preset);
-        (self.proxy_tables.presets.values().chain(waiting)).find(|preset| preset.lut == Some(hash))
+        self.proxy_tables
+            .presets
+            .values()
+            .chain(waiting)
+            .find(|preset| preset.lut == Some(hash))
     }
 
     /// The edit proxy whose file `job` renders.
@@ -509,7 +521,8 @@ impl Catalog {
 
     /// Removes the edit proxies of a video and returns them.
     pub(crate) fn take_proxies(&mut self, context: &mut Context, video: VideoId) -> Vec<Proxy> {
-        let proxies: Vec<Proxy> = (self.proxies_of_video(video))
+        let proxies: Vec<Proxy> = self
+            .proxies_of_video(video)
             .map(|proxy| (**proxy).clone())
             .collect();
         self.remove_proxies_of_video(context, video);

@@ -65,7 +65,9 @@ impl Catalog {
         let copies = self.proxies().map(|proxy| &proxy.preset);
         let presets = self.proxy_tables.presets.values().chain(copies);
         let used: BTreeSet<BlobHash> = presets.filter_map(Preset::logo_image).collect();
-        (self.proxy_tables.logos).retain(|hash, _| used.contains(hash));
+        self.proxy_tables
+            .logos
+            .retain(|hash, _| used.contains(hash));
     }
 
     /// The values of the placeholders in `preset` at the time `at`. Empty values are left out, as
@@ -117,7 +119,8 @@ impl Catalog {
             !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit())
         };
         let folder = video.sequence.iter().map(|it| it.folder.as_str());
-        let words = (folder.chain([video.filename.as_str()]))
+        let words = folder
+            .chain([video.filename.as_str()])
             .flat_map(|text| text.split(|letter: char| !letter.is_alphanumeric()));
         if let Some(version) = words.rev().find(is_version) {
             return version.to_owned();
@@ -136,7 +139,10 @@ impl Catalog {
         };
         let current = self.placeholder_values(video, &proxy.preset, proxy.created_at);
         let counts = |(name, _): &(&String, &String)| name.as_str() != DATE;
-        (current.iter().filter(counts)).ne(proxy.values.iter().filter(counts))
+        current
+            .iter()
+            .filter(counts)
+            .ne(proxy.values.iter().filter(counts))
     }
 
     /// Gives a proxy that is rendered again the date of `at` and the video's current fields.
@@ -165,7 +171,8 @@ impl Video {
         let before = before.trim_end_matches('#').trim_end_matches(SEPARATORS);
         match format!("{before}{after}").trim_start_matches(SEPARATORS) {
             // Frames with bare numbers are named after their folder.
-            "" => (self.sequence())
+            "" => self
+                .sequence()
                 .map(|sequence| sequence.pattern.shot(&sequence.folder))
                 .filter(|name| !name.is_empty())
                 .unwrap_or("frames")

@@ -120,9 +120,11 @@ impl Catalog {
                 let id: Option<BinId> = value.parse().ok();
                 let is_meant =
                     |id: BinId, name: &str| matches_glob(name, value) || value == id.to_string();
-                let bins = (self.bins())
+                let bins = self
+                    .bins()
                     .filter(|bin| project.is_none_or(|project| project == bin.project));
-                let bins: Vec<BinId> = (bins.filter(|bin| is_meant(bin.id, &bin.name)))
+                let bins: Vec<BinId> = bins
+                    .filter(|bin| is_meant(bin.id, &bin.name))
                     .flat_map(|bin| self.with_descendants(bin.id))
                     .collect();
                 if bins.is_empty() && id.is_none() {

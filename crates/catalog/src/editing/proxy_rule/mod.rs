@@ -325,7 +325,8 @@ impl Catalog {
             video.rules.insert(rule.id, rule.revision);
             self.put_video(context, video);
             reply = Reply::Done;
-            let same = (self.proxies_of_video(id))
+            let same = self
+                .proxies_of_video(id)
                 .find(|proxy| self.is_proxy_current(proxy, &preset))
                 .map(|proxy| (proxy.id, proxy.rendered.is_some()));
             match same {
@@ -375,7 +376,8 @@ impl Catalog {
     fn is_of_other_rule(&self, proxy: &Proxy, but: RuleId) -> bool {
         let applied = self.video(proxy.video).map(|video| &video.rules);
         let applied = applied.into_iter().flat_map(|rules| rules.keys());
-        (applied.filter(|id| **id != but))
+        applied
+            .filter(|id| **id != but)
             .filter_map(|id| self.rule(*id))
             .any(|rule| self.preset(&rule.preset).as_ref() == Some(&proxy.preset))
     }

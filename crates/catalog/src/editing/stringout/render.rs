@@ -107,7 +107,9 @@ struct Step {
 
 impl Step {
     fn published(&self) -> Option<&Arc<Generation>> {
-        (self.generation.as_ref()).filter(|it| it.stage == Stage::Published)
+        self.generation
+            .as_ref()
+            .filter(|it| it.stage == Stage::Published)
     }
 }
 
@@ -138,7 +140,8 @@ impl Catalog {
 
     /// Whether `job` reads pieces from the origin, which pool workers can't access.
     pub fn reads_origin(&self, job: &Job) -> bool {
-        (self.recipe_of_job(job)).is_some_and(|it| matches!(it.content, Content::Audio(_)))
+        self.recipe_of_job(job)
+            .is_some_and(|it| matches!(it.content, Content::Audio(_)))
     }
 
     /// The files of a timeline, if all are published.
@@ -174,7 +177,8 @@ impl Catalog {
         let requested = self.stringouts().filter(|it| it.is_requested);
         let links = self.shares().filter(|share| share.options.has_timelines());
         let links = links.filter_map(|share| self.open_share(share.id, now));
-        (requested.map(|it| TimelineId::Stringout(it.id)))
+        requested
+            .map(|it| TimelineId::Stringout(it.id))
             .chain(links.flat_map(|share| self.shared_timelines(share)))
             .collect()
     }
@@ -322,15 +326,24 @@ impl Catalog {
         let video = self.video(id)?;
         let mut originals: Vec<_> = self.sources(video).map(|file| file.blob).collect();
         // A take can get further tracks after it was synced.
-        if let Some(take) = (self.active_recording(id)).and_then(|it| self.video(it.recording)) {
+        if let Some(take) = self
+            .active_recording(id)
+            .and_then(|it| self.video(it.recording))
+        {
             originals.extend(self.sources(take).skip(1).map(|file| file.blob));
         }
         let view = video.sequence().and(video.published);
         let lut = self.colour_transform(video).map(|(lut, _)| lut);
-        let audio = (self.active_recording(id)).map(|it| (it.recording, it.start_ns));
+        let audio = self
+            .active_recording(id)
+            .map(|it| (it.recording, it.start_ns));
         let mut fingerprint = hash(&(originals, view, lut, audio));
         // Pieces from before a fallback can have failed, or can show the wrong frames.
-        if let Some(fallback) = (video.probe.as_ref()).and_then(|it| it.found.fallback.as_ref()) {
+        if let Some(fallback) = video
+            .probe
+            .as_ref()
+            .and_then(|it| it.found.fallback.as_ref())
+        {
             fingerprint = hash(&(fingerprint, fallback.path));
         }
         if let Some(grade) = video.grade_before_lut() {
@@ -427,5 +440,7 @@ fn obstacle(timeline: &Timeline) -> Option<String> {
     if timeline.sources().next().is_none() {
         return Some("empty, or has only gaps".to_owned());
     }
-    (timeline.is_too_long()).then(|| format!("longer than {DURATION_MAX_HOURS} hours"))
+    timeline
+        .is_too_long()
+        .then(|| format!("longer than {DURATION_MAX_HOURS} hours"))
 }

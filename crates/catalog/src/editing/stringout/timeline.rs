@@ -143,7 +143,11 @@ impl Catalog {
         let projects: BTreeSet<_> = videos.iter().filter_map(project_of).collect();
         self.stringouts()
             .filter(move |it| projects.contains(&it.project) && it.trashed.is_none())
-            .filter(|it| (self.timeline_of(it).sources()).any(|it| videos.contains(&it.video)))
+            .filter(|it| {
+                self.timeline_of(it)
+                    .sources()
+                    .any(|it| videos.contains(&it.video))
+            })
     }
 
     /// Returns `None` if the string-out or subclip doesn't exist or is in the trash.

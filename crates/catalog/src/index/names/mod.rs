@@ -279,8 +279,9 @@ impl NameIndex {
     pub(crate) fn with_stem(&self, stem: &str) -> Vec<VideoId> {
         let from = |name: &str| {
             let key = Key::Name(name, VideoId::LEAST);
-            let slots =
-                (self.by_name).forward_from(|it| is_before(&self.named, it, Sort::Name, key));
+            let slots = self
+                .by_name
+                .forward_from(|it| is_before(&self.named, it, Sort::Name, key));
             let entries = slots.filter_map(|slot| self.named.get(index(slot))?.as_ref());
             let is_prefix = name != stem;
             let entries = entries.map_while(|it| Some((it.name.strip_prefix(name)?, it.id)));
@@ -298,7 +299,10 @@ impl NameIndex {
 
     /// The ids of all videos with `facet`.
     pub(crate) fn ids_with(&self, facet: &Facet) -> Vec<VideoId> {
-        (self.by_facet.get(facet).into_iter().flatten())
+        self.by_facet
+            .get(facet)
+            .into_iter()
+            .flatten()
             .filter_map(|slot| self.named[index(slot)].as_ref())
             .map(|named| named.id)
             .collect()
@@ -327,7 +331,8 @@ impl NameIndex {
     /// All facets except folders and fields, and the videos with each. There can be as many of those
     /// as videos, which would slow down every caller.
     pub(crate) fn facets(&self) -> impl Iterator<Item = (&Facet, &RoaringBitmap)> {
-        (self.by_facet).range(Facet::Tag("".into())..Facet::field("", ""))
+        self.by_facet
+            .range(Facet::Tag("".into())..Facet::field("", ""))
     }
 
     /// The folders from `first` on, in order: the card and path of each, and the videos in it.
@@ -335,10 +340,12 @@ impl NameIndex {
         &self,
         first: Facet,
     ) -> impl Iterator<Item = (Option<CardId>, &str, &RoaringBitmap)> {
-        (self.by_facet.range(first..)).map_while(|(facet, set)| match facet {
-            Facet::Folder(folder) => Some((folder.0, folder.1.as_str(), set)),
-            _ => None,
-        })
+        self.by_facet
+            .range(first..)
+            .map_while(|(facet, set)| match facet {
+                Facet::Folder(folder) => Some((folder.0, folder.1.as_str(), set)),
+                _ => None,
+            })
     }
 
     /// The facets of all fields, and the videos with each.
@@ -358,7 +365,8 @@ impl NameIndex {
                 .map(|named| named.created_at)
         };
         let before = |slot| from.is_some_and(|from| made(slot).is_some_and(|at| at < from));
-        (self.by_created.forward_from(before))
+        self.by_created
+            .forward_from(before)
             .take_while(|slot| to.is_none_or(|to| made(*slot).is_some_and(|at| at < to)))
             .collect()
     }
@@ -396,7 +404,8 @@ impl NameIndex {
         most: usize,
     ) -> Vec<&NameEntry> {
         if found.len() <= SORT_THRESHOLD {
-            let mut few: Vec<_> = (found.iter())
+            let mut few: Vec<_> = found
+                .iter()
                 .filter_map(|slot| self.named[index(slot)].as_ref())
                 .filter(|named| match after {
                     None => true,
@@ -442,7 +451,8 @@ impl NameIndex {
             });
             first_in(walk, found, most)
         };
-        (slots.into_iter())
+        slots
+            .into_iter()
             .filter_map(|slot| self.named[index(slot)].as_ref())
             .collect()
     }
@@ -460,12 +470,13 @@ impl NameIndex {
             .collect();
         let mut found = RoaringBitmap::new();
         let mut sets = Vec::with_capacity(1 + rest.len());
-        for (here, set) in
-            (self.by_bigram).range(bigram_key(first, 0)..=bigram_key(first, OFFSET_MAX))
+        for (here, set) in self
+            .by_bigram
+            .range(bigram_key(first, 0)..=bigram_key(first, OFFSET_MAX))
         {
             sets.clear();
             sets.push(set);
-            sets.extend((rest.iter()).map_while(|(at, pair)| {
+            sets.extend(rest.iter().map_while(|(at, pair)| {
                 let there = bigram_key(*pair, (here & OFFSET_MAX) + at);
                 self.by_bigram.get(&there)
             }));
@@ -499,7 +510,8 @@ impl NameIndex {
 
     /// The first slot at or after `key` in the order of creation.
     fn slot_at(&self, key: Key<'_>) -> Option<(Slot, &NameEntry)> {
-        let mut walk = (self.by_created)
+        let mut walk = self
+            .by_created
             .forward_from(|other| is_before(&self.named, other, Sort::Created, key));
         let slot = walk.next()?;
         Some((slot, self.named[index(slot)].as_ref()?))
@@ -525,7 +537,9 @@ impl NameIndex {
         for (rank, slot) in (0..).zip(self.by_created.forward_from(|_| false)) {
             ranks[index(slot)] = rank;
         }
-        let named = (self.by_created.forward_from(|_| false))
+        let named = self
+            .by_created
+            .forward_from(|_| false)
             .map(|slot| Content::NameEntry(self.named[index(slot)].as_ref()));
         let orders = [
             &self.by_name,
@@ -544,18 +558,21 @@ impl NameIndex {
             ranked.sort_unstable();
             ranked
         };
-        let statuses = (self.by_status.iter()).map(|(key, set)| (*key as u64, set));
-        let bytes = (self.by_byte.iter()).map(|(key, set)| (u64::from(*key), set));
-        let bigrams = (self.by_bigram.iter()).map(|(key, set)| (*key, set));
+        let statuses = self.by_status.iter().map(|(key, set)| (*key as u64, set));
+        let bytes = self.by_byte.iter().map(|(key, set)| (u64::from(*key), set));
+        let bigrams = self.by_bigram.iter().map(|(key, set)| (*key, set));
         named
             .chain(orders)
             .chain(
-                (statuses.chain(bytes).chain(bigrams))
+                statuses
+                    .chain(bytes)
+                    .chain(bigrams)
                     .map(|(key, set)| Content::Set(key, ranked(set)))
                     .collect::<Vec<_>>(),
             )
             .chain(
-                (self.by_facet.iter())
+                self.by_facet
+                    .iter()
                     .map(|(facet, set)| Content::Facet(facet, ranked(set)))
                     .collect::<Vec<_>>(),
             )
@@ -597,7 +614,9 @@ fn bigram_keys(name: &str) -> impl Iterator<Item = u64> {
 }
 
 fn is_before(named: &[Option<NameEntry>], slot: Slot, sort: Sort, key: Key<'_>) -> bool {
-    (named[index(slot)].as_ref()).is_some_and(|named| named.key(sort) < key)
+    named[index(slot)]
+        .as_ref()
+        .is_some_and(|named| named.key(sort) < key)
 }
 
 fn link<K: Ord>(map: &mut BTreeMap<K, RoaringBitmap>, key: K, slot: Slot) {
@@ -616,7 +635,9 @@ fn unlink<K: Ord>(map: &mut BTreeMap<K, RoaringBitmap>, key: &K, slot: Slot) {
 
 /// The first `most` slots of `walk` that are in `found`.
 fn first_in(mut walk: impl Iterator<Item = Slot>, found: &RoaringBitmap, most: usize) -> Vec<Slot> {
-    let mut first: Vec<Slot> = (walk.by_ref().take(LOOKUPS_MAX))
+    let mut first: Vec<Slot> = walk
+        .by_ref()
+        .take(LOOKUPS_MAX)
         .filter(|slot| found.contains(*slot))
         .take(most)
         .collect();
@@ -627,7 +648,9 @@ fn first_in(mut walk: impl Iterator<Item = Slot>, found: &RoaringBitmap, most: u
             words[index(slot) / 64] |= 1 << (slot % 64);
         }
         let is_found = |slot: &Slot| {
-            (words.get(index(*slot) / 64)).is_some_and(|word| word >> (slot % 64) & 1 == 1)
+            words
+                .get(index(*slot) / 64)
+                .is_some_and(|word| word >> (slot % 64) & 1 == 1)
         };
         first.extend(walk.filter(is_found).take(most - first.len()));
     }
@@ -652,7 +675,8 @@ mod tests {
         sort: Sort,
         is_descending: bool,
     ) -> Vec<NameEntry> {
-        let mut found: Vec<_> = (videos.iter())
+        let mut found: Vec<_> = videos
+            .iter()
             .filter(|(named, of)| {
                 without_accents(&named.name).contains(&*without_accents(text))
                     && status.is_none_or(|status| *of == status)
@@ -772,7 +796,7 @@ mod tests {
             // Try every video as the cursor, including those that do not match the search.
             for (after, _) in &videos {
                 let after = after.key(sort);
-                let rest: Vec<_> = (expected.iter())
+                let rest: Vec<_> = expected.iter()
                     .filter(|named| {
                         let key = named.key(sort);
                         if is_descending { key < after } else { key > after }
@@ -793,7 +817,7 @@ mod tests {
             let (index, videos) = play(steps);
             let range = (Timestamp::from_millis(from), Timestamp::from_millis(to));
             let made = index.created_between(Some(range.0), Some(range.1));
-            let count = (videos.iter())
+            let count = videos.iter()
                 .filter(|(named, _)| named.created_at >= range.0 && named.created_at < range.1)
                 .count();
             prop_assert_eq!(made.len(), count as u64);

@@ -78,8 +78,13 @@ impl Order {
     /// none.
     fn position(&self, before: impl Fn(Slot) -> bool) -> (usize, usize) {
         let is_before = |slot: &Slot| before(*slot);
-        let block = (self.blocks).partition_point(|block| block.last().is_some_and(is_before));
-        let index = (self.blocks.get(block)).map_or(0, |block| block.partition_point(is_before));
+        let block = self
+            .blocks
+            .partition_point(|block| block.last().is_some_and(is_before));
+        let index = self
+            .blocks
+            .get(block)
+            .map_or(0, |block| block.partition_point(is_before));
         (block, index)
     }
 }

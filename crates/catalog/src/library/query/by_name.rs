@@ -38,7 +38,10 @@ impl Catalog {
                 _ if clip.is_some() => false,
                 ShareItem::Video(named) => named == id,
                 ShareItem::NewestOf(named) => self.newest_version(named) == id,
-                ShareItem::Bin(bin) => (video.labels.bins.iter())
+                ShareItem::Bin(bin) => video
+                    .labels
+                    .bins
+                    .iter()
                     .any(|own| self.with_ancestors(*own).any(|one| one == bin)),
             });
             Some((item, natural_key(&video.filename), video.created_at))
@@ -55,7 +58,10 @@ impl Catalog {
         after: &VideoCursor,
         order: VideoOrder,
     ) -> (String, Timestamp) {
-        let (name, time) = (after.key.rsplit_once('\0')).unwrap_or((after.key.as_str(), ""));
+        let (name, time) = after
+            .key
+            .rsplit_once('\0')
+            .unwrap_or((after.key.as_str(), ""));
         let start = if order.is_descending() {
             i64::MAX
         } else {

@@ -51,7 +51,10 @@ impl Catalog {
     pub fn page_of_clips(&self, query: &ClipQuery) -> Page<Arc<Clip>, ClipCursor> {
         let text = fold_for_search(&query.text);
         let is_visible = |video: &&Arc<Video>| {
-            (query.projects.as_ref()).is_none_or(|projects| projects.contains(&video.project))
+            query
+                .projects
+                .as_ref()
+                .is_none_or(|projects| projects.contains(&video.project))
         };
         let mut keys = Vec::new();
         for (video, clips) in &self.index.clips.by_video {
@@ -65,7 +68,8 @@ impl Catalog {
                 let at = video.created_at.as_millis().abs_diff(i64::MIN);
                 format!("{}\0{at:020}{}", natural_key(&video.filename), video.id)
             });
-            let words: Vec<&str> = (text.split_whitespace())
+            let words: Vec<&str> = text
+                .split_whitespace()
                 .filter(|word| !filename.contains(*word) && !tags.contains(*word))
                 .collect();
             for &(_, frames, created_at, id) in clips {

@@ -24,7 +24,10 @@ impl Catalog {
         // As in `with_word`, a single letter matches only file names.
         let is_long = |word: &&str| word.chars().count() > 1;
         let words: Vec<&str> = search.split_whitespace().filter(is_long).collect();
-        let mut found: Vec<_> = (self.index.texts.of_video(video.id))
+        let mut found: Vec<_> = self
+            .index
+            .texts
+            .of_video(video.id)
             .filter_map(|(source, text)| {
                 let score = words.iter().filter(|word| text.contains(**word)).count();
                 let score = (score > 0).then_some(score)?;
@@ -33,10 +36,14 @@ impl Catalog {
             .collect();
         found.sort_by_key(|(score, (one, _))| (Reverse(*score), one.frame.unwrap_or(u64::MAX)));
         let clock = video.probe.as_deref().and_then(Clock::of);
-        (found.into_iter().take(MATCHES))
+        found
+            .into_iter()
+            .take(MATCHES)
             .map(|(_, (one, text))| SearchMatch {
                 text: excerpt(text, &words),
-                timecode: (clock.zip(one.frame)).map(|(clock, frame)| clock.at(frame).to_string()),
+                timecode: clock
+                    .zip(one.frame)
+                    .map(|(clock, frame)| clock.at(frame).to_string()),
                 ..one
             })
             .collect()

@@ -31,7 +31,8 @@ impl Catalog {
                 *subfolders.entry(name).or_default() |= videos;
             }
         }
-        (subfolders.into_iter())
+        subfolders
+            .into_iter()
             .map(|(name, videos)| {
                 (
                     name.to_owned(),
@@ -62,7 +63,8 @@ impl Catalog {
     /// The videos whose folder's path contains `word`, which must be folded and without accents.
     pub(super) fn with_folder_word(&self, word: &str) -> RoaringBitmap {
         let index = &self.index.videos.by_text;
-        (index.folders_from(Facet::folder(None, "")))
+        index
+            .folders_from(Facet::folder(None, ""))
             .filter(|(_, path, _)| fold_for_search(path).contains(word))
             .map(|(.., videos)| videos)
             .union()
@@ -77,7 +79,8 @@ impl Catalog {
     ) -> impl Iterator<Item = (&'a str, &'a RoaringBitmap)> {
         let index = &self.index.videos.by_text;
         let prefix = folder_prefix(folder);
-        (index.folders_from(Facet::folder(Some(card), folder)))
+        index
+            .folders_from(Facet::folder(Some(card), folder))
             .take_while(move |(other, ..)| *other == Some(card))
             .map_while(move |(_, path, videos)| Some((path.strip_prefix(&prefix)?, videos)))
     }

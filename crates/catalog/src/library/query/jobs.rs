@@ -57,7 +57,7 @@ impl Catalog {
         let is_plain = phase.is_none() && projects.is_none();
         let fits = |id: &JobId| {
             is_plain
-                || (self.jobs.get(id)).is_some_and(|job| {
+                || self.jobs.get(id).is_some_and(|job| {
                     phase.is_none_or(|phase| job.state.phase() == phase) && sees(job)
                 })
         };
@@ -93,7 +93,9 @@ impl Catalog {
     /// Jobs of one video, oldest first.
     pub fn jobs_of_video(&self, video: VideoId) -> impl Iterator<Item = &Arc<Job>> {
         let set = self.index.jobs.by_video.get(&video);
-        (set.into_iter().flatten()).filter_map(|(_, id)| self.jobs.get(id))
+        set.into_iter()
+            .flatten()
+            .filter_map(|(_, id)| self.jobs.get(id))
     }
 
     /// The job that renders a unit.
@@ -105,7 +107,7 @@ impl Catalog {
     /// Jobs that `node` runs according to the catalogue, including duplicate attempts.
     pub fn jobs_running_on(&self, node: NodeId) -> impl Iterator<Item = &Arc<Job>> {
         let set = self.index.jobs.running.get(&node);
-        (set.into_iter().flatten()).filter_map(|id| self.jobs.get(id))
+        set.into_iter().flatten().filter_map(|id| self.jobs.get(id))
     }
 
     /// All running jobs, grouped by the node of their first attempt.
@@ -140,6 +142,10 @@ impl Catalog {
 
     /// Number of jobs in `phase`.
     pub fn count_of_jobs(&self, phase: Phase) -> u64 {
-        (self.index.jobs.by_phase.get(&phase)).map_or(0, |set| count(set.len()))
+        self.index
+            .jobs
+            .by_phase
+            .get(&phase)
+            .map_or(0, |set| count(set.len()))
     }
 }

@@ -197,16 +197,27 @@ impl Catalog {
         let index = &self.index.videos.by_text;
         let found = self.collapsed(query, self.found(query));
         let sort = query.order.sort();
-        let by_name = (query.after.as_ref()).map(|after| self.name_position(after, query.order));
+        let by_name = query
+            .after
+            .as_ref()
+            .map(|after| self.name_position(after, query.order));
         let after = query.after.as_ref().and_then(|after| match sort {
             Sort::Created => time_key(after).map(|(at, id)| Key::Created(at, id)),
-            Sort::Length => (after.key.parse().ok()).map(|length| Key::Length(length, after.id)),
-            Sort::Name | Sort::Natural => {
-                (by_name.as_ref()).map(|(key, at)| Key::Natural(key, *at, after.id))
-            }
-            Sort::Timecode => (after.key.parse().ok()).map(|start| Key::Timecode(start, after.id)),
+            Sort::Length => after
+                .key
+                .parse()
+                .ok()
+                .map(|length| Key::Length(length, after.id)),
+            Sort::Name | Sort::Natural => by_name
+                .as_ref()
+                .map(|(key, at)| Key::Natural(key, *at, after.id)),
+            Sort::Timecode => after
+                .key
+                .parse()
+                .ok()
+                .map(|start| Key::Timecode(start, after.id)),
             Sort::Shot => time_key(after).map(|(at, id)| Key::Shot(at, id)),
-            Sort::Size => (after.key.parse().ok()).map(|size| Key::Size(size, after.id)),
+            Sort::Size => after.key.parse().ok().map(|size| Key::Size(size, after.id)),
         });
         // Fetch one extra item to find out whether there is another page.
         let most = query.limit.clamp(1, PAGE_MAX) + 1;
@@ -266,7 +277,9 @@ impl Catalog {
             found &= videos;
         }
         if let Some(site) = &query.site {
-            let there = (self.members().filter(|node| node.site == *site))
+            let there = self
+                .members()
+                .filter(|node| node.site == *site)
                 .filter_map(|node| index.with(&Facet::Holder(node.id)));
             found &= there.union();
         }
@@ -304,7 +317,8 @@ impl Catalog {
             _ => None,
         });
         // The frame list of an image sequence stays on the nodes, so its packs decide.
-        let sequences = (self.sequences())
+        let sequences = self
+            .sequences()
             .filter(|video| self.packs_of(video.id).any(|it| it.tier() != Tier::Nodes));
         archived.union() | index.set_of(sequences.map(|video| (video.created_at, video.id)))
     }
@@ -359,7 +373,8 @@ impl Catalog {
     /// The videos of `projects`.
     pub(crate) fn in_projects(&self, projects: &BTreeSet<ProjectId>) -> RoaringBitmap {
         let index = &self.index.videos.by_text;
-        (projects.iter())
+        projects
+            .iter()
             .filter_map(|id| index.with(&Facet::Project(*id)))
             .union()
     }
@@ -367,7 +382,11 @@ impl Catalog {
     /// Number of videos in a project.
     pub fn count_in_project(&self, project: ProjectId) -> u64 {
         let facet = Facet::Project(project);
-        (self.index.videos.by_text.with(&facet)).map_or(0, RoaringBitmap::len)
+        self.index
+            .videos
+            .by_text
+            .with(&facet)
+            .map_or(0, RoaringBitmap::len)
     }
 
     /// The scope of facet counts for an account that can see only `projects`; `None` means all
@@ -381,13 +400,17 @@ impl Catalog {
 
     /// Frame rates in the library and the number of videos with each.
     pub fn rates(&self, scope: &Scope) -> impl Iterator<Item = (FrameRate, u64)> {
-        (self.index.videos.by_text.facets()).filter_map(|(facet, set)| match facet {
-            Facet::Rate(num, den) => {
-                let count = scope.count(set);
-                Some((FrameRate::new(*num, *den)?, count)).filter(|_| count > 0)
-            }
-            _ => None,
-        })
+        self.index
+            .videos
+            .by_text
+            .facets()
+            .filter_map(|(facet, set)| match facet {
+                Facet::Rate(num, den) => {
+                    let count = scope.count(set);
+                    Some((FrameRate::new(*num, *den)?, count)).filter(|_| count > 0)
+                }
+                _ => None,
+            })
     }
 
     /// Returns the number of HDR videos and the number of SDR videos.
@@ -420,7 +443,8 @@ impl Catalog {
                 *all |= set;
             }
         }
-        (sites.into_iter())
+        sites
+            .into_iter()
             .map(|(site, set)| (site, scope.count(&set)))
             .collect()
     }

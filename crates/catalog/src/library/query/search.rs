@@ -47,7 +47,10 @@ impl Catalog {
 
     /// The `videos` for which each term is in a transcript or matches as in [`Self::with_words`].
     pub(super) fn with_terms(&self, videos: &RoaringBitmap, spoken: &SpokenTerms) -> RoaringBitmap {
-        let written: Vec<(u128, RoaringBitmap)> = (spoken.terms.iter().zip(0..u128::BITS))
+        let written: Vec<(u128, RoaringBitmap)> = spoken
+            .terms
+            .iter()
+            .zip(0..u128::BITS)
             .map(|(term, bit)| (1_u128 << bit, self.with_words(videos.clone(), term)))
             .collect();
         let only_spoken = written.iter().filter(|(_, set)| set.is_empty());
@@ -61,7 +64,10 @@ impl Catalog {
             let existing = transcripts.iter().filter(|it| self.still_has(it.0, it.1));
             let mask = existing.fold(0_u128, |mask, it| mask | it.2);
             let video = self.video(transcripts[0].0);
-            (groups.entry(mask).or_default()).extend(video.map(|it| (it.created_at, it.id)));
+            groups
+                .entry(mask)
+                .or_default()
+                .extend(video.map(|it| (it.created_at, it.id)));
         }
         let mut found = RoaringBitmap::new();
         for (mask, group) in groups {
@@ -108,7 +114,8 @@ impl Catalog {
                 | Facet::Reel(name)
                 | Facet::RecordedOn(name)
                 | Facet::Slate(name) => has_word(name),
-                Facet::Bin(id) => (self.with_ancestors(*id))
+                Facet::Bin(id) => self
+                    .with_ancestors(*id)
                     .filter_map(|id| self.bin(id))
                     .any(|bin| has_word(&bin.name)),
                 Facet::Card(id) => self.card(*id).is_some_and(|card| has_word(&card.name)),

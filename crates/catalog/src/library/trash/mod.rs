@@ -356,7 +356,9 @@ impl Catalog {
         let Bundle { trashed, parts } = Arc::unwrap_or_clone(bundle);
         self.index.unlink_trash(&trashed.video);
         for generation in generations(&parts) {
-            (self.index.rendered).moved(generation, Some(trashed.video.project), None);
+            self.index
+                .rendered
+                .moved(generation, Some(trashed.video.project), None);
         }
         let Trashed {
             mut video,
@@ -377,7 +379,9 @@ impl Catalog {
         video.labels.bins.retain(|bin| self.bins.contains_key(bin));
         // Drop the upload id if it now belongs to a newer video, because the same upload was
         // started again.
-        video.upload = (video.upload).filter(|upload| self.video_of_upload(*upload).is_none());
+        video.upload = video
+            .upload
+            .filter(|upload| self.video_of_upload(*upload).is_none());
         self.settle_in_place(&mut video);
         video.labels.tags = self.spelled(video.project, &video.labels.tags);
         for part in &parts {
@@ -438,7 +442,9 @@ impl Catalog {
     fn load_bundle(&mut self, bundle: Bundle) {
         self.index.link_trash(&bundle.trashed.video);
         for generation in generations(&bundle.parts) {
-            (self.index.rendered).moved(generation, None, Some(bundle.trashed.video.project));
+            self.index
+                .rendered
+                .moved(generation, None, Some(bundle.trashed.video.project));
         }
         self.trash.insert(bundle.trashed.video.id, Arc::new(bundle));
     }

@@ -13,7 +13,9 @@ impl Catalog {
     /// Refuses to delete a file that a video is rendered from.
     pub(super) fn check_not_a_part(&self, file: &Video) -> Result<(), Rejection> {
         let pack = file.pack().filter(|_| file.blob.is_some());
-        let owner = (pack.map(|pack| &pack.sequence)).or_else(|| file.span().owners.first());
+        let owner = pack
+            .map(|pack| &pack.sequence)
+            .or_else(|| file.span().owners.first());
         match owner.and_then(|id| self.original(*id)) {
             Some(owner) => Err(Rejection::WrongState {
                 what: format!("file {:?}", file.filename),

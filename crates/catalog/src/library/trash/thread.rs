@@ -76,7 +76,9 @@ impl Catalog {
     /// goes to the trash, and stays on its video if the trash is full.
     pub(crate) fn delete_carried_marker(&mut self, context: &mut Context, marker: Marker) {
         let (act, action) = (Permission::Comment, Action::CommentDelete);
-        let entry = (self.video(marker.video)).map(|it| Authorization::on(it, act, action));
+        let entry = self
+            .video(marker.video)
+            .map(|it| Authorization::on(it, act, action));
         if !self.level().trashes_everything() {
             self.remove_marker(context, marker.id);
         } else if self.trash_thread(context, marker).is_ok()

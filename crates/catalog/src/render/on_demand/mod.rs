@@ -92,7 +92,11 @@ impl Catalog {
         let index = &self.index.generations.on_demand;
         let mut up_to = index.range((parent, stream, 0)..=(parent, stream, segment));
         let render = self.generation(*up_to.next_back()?.1)?;
-        (render.on_demand()?.segments.contains(&segment)).then_some(render)
+        render
+            .on_demand()?
+            .segments
+            .contains(&segment)
+            .then_some(render)
     }
 
     /// The on-demand renders of a stream that are not retired, in the order of their segments.

@@ -185,7 +185,8 @@ impl<'a> Planner<'a> {
         let not_found = || Rejection::NotFound {
             what: format!("segment {} in generation {id}", request.segment),
         };
-        let parent: &Generation = (catalog.generation(id))
+        let parent: &Generation = catalog
+            .generation(id)
             .filter(|parent| catalog.renders_on_demand(parent))
             .ok_or_else(not_found)?;
         let video = catalog.video(parent.video).ok_or_else(not_found)?;
@@ -336,7 +337,8 @@ impl<'a> Planner<'a> {
     /// Queues a render in place of the failed ones that cover its segments.
     fn queue(&mut self, segments: Range<u32>, urgency: Urgency) {
         let (catalog, request) = (self.catalog, self.request);
-        let replaced = (segments.clone())
+        let replaced = segments
+            .clone()
             .filter_map(|at| catalog.on_demand_render(request.generation, request.stream, at));
         self.changes
             .retired

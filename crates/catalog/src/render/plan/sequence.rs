@@ -42,7 +42,8 @@ impl Catalog {
         let gop = gop.next_multiple_of(step.unwrap_or(1).into());
         let before = published.filter(|it| u64::from(it.gop_frames) == gop && it.pieces.len() > 1);
         let before = before.and_then(|it| it.pieces.first()).map(|it| it.len());
-        let length = (before.filter(|length| frames <= length * PIECES * GROWTH))
+        let length = before
+            .filter(|length| frames <= length * PIECES * GROWTH)
             .unwrap_or_else(|| piece_length(frames, gop));
         let segment = length.min(gop * SEGMENT_GOPS);
         let segments = segment_count(frames, segment, rate.frames_in_ms(SHORTEST_SEGMENT_MS));

@@ -52,11 +52,17 @@ pub fn of_pools(
     }
     let view = View::of_nodes(catalog, reports, now);
     let rules = Rules::new(&view, now);
-    let permanent_slots: u64 = (view.nodes.values())
+    let permanent_slots: u64 = view
+        .nodes
+        .values()
         .filter(|node| node.pool.is_none() && node.publish_problem.is_none())
         .map(|node| free_slots(node, now))
         .sum();
-    let renders: u64 = (catalog.index.jobs.waiting.iter())
+    let renders: u64 = catalog
+        .index
+        .jobs
+        .waiting
+        .iter()
         .filter(|((class, _), _)| *class == Class::Bulk)
         .map(|(_, set)| set.len() as u64)
         .sum();
@@ -105,7 +111,9 @@ impl Backlog {
                         && (class >= Class::Bulk || !rules.holder_can_run(like))
                     {
                         startable += 1;
-                        (backlog.full).retain(|id| disk_obstacle(&nodes[id], 0, like).is_some());
+                        backlog
+                            .full
+                            .retain(|id| disk_obstacle(&nodes[id], 0, like).is_some());
                     }
                 }
                 // The rest of a very long queue is assumed to resemble its head.
@@ -124,7 +132,13 @@ impl Backlog {
 
 /// The number of workers that a pool needs to start `jobs` in addition to its running ones.
 fn workers_for(rules: Rules<'_>, pool: usize, jobs: u64, full: &BTreeSet<NodeId>) -> u64 {
-    let workers = || (rules.view.nodes.values()).filter(|node| node.pool == Some(pool));
+    let workers = || {
+        rules
+            .view
+            .nodes
+            .values()
+            .filter(|node| node.pool == Some(pool))
+    };
     let busy = || workers().filter(|node| node.load.total() + node.load.gpu > 0);
     let is_full = |node: &&NodeView| full.contains(&node.id);
     let usable = busy().filter(|node| !is_full(node));
@@ -135,7 +149,9 @@ fn workers_for(rules: Rules<'_>, pool: usize, jobs: u64, full: &BTreeSet<NodeId>
         .map(|node| u64::from(node.slots) + u64::from(node.gpus.slots))
         .sum();
     let slots_each = slots.checked_div(announced().count() as u64);
-    let more = (jobs.saturating_sub(free)).div_ceil(slots_each.unwrap_or(ASSUMED_SLOTS));
+    let more = jobs
+        .saturating_sub(free)
+        .div_ceil(slots_each.unwrap_or(ASSUMED_SLOTS));
     let idle_and_full = workers().filter(is_full).count() - busy().filter(is_full).count();
     // Limited, because the new workers may be too small for the jobs as well.
     let replaced = (idle_and_full as u64).min(more);

@@ -59,7 +59,9 @@ fn is_suspended(view: &View, job: &RunningJob) -> bool {
 /// Chooses the duplicates to start, given the `loads` after all queued jobs have been placed.
 pub(super) fn plan(rules: Rules<'_>, mut loads: BTreeMap<NodeId, Load>) -> Vec<Decision> {
     let Rules { view, now, .. } = rules;
-    let mut late: Vec<_> = (view.duplicable.values())
+    let mut late: Vec<_> = view
+        .duplicable
+        .values()
         .filter(|job| rules.has_source(job))
         .filter_map(|job| {
             let attempt = view.running.get(&job.id)?;
@@ -116,7 +118,8 @@ fn remaining_ms(view: &View, attempt: &RunningJob, now: Timestamp) -> u64 {
     }
     let renewed_at = (attempt.lease_until - view.lease).min(now);
     let observed_ms = renewed_at.since(attempt.started_at).as_millis();
-    let total_ms = (observed_ms.saturating_mul(1000))
+    let total_ms = observed_ms
+        .saturating_mul(1000)
         .checked_div(attempt.progress_permille.into())
         .or_else(|| Some(attempt.placement?.estimate_ms.into()));
     let elapsed_ms = now.since(attempt.started_at).as_millis();

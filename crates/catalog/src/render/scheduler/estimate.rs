@@ -66,7 +66,11 @@ pub fn result_bytes(catalog: &Catalog, job: &Job) -> u64 {
             .iter()
             .map(|it| u64::from(it.video_kbps));
         let kbps = 2 * video.sum::<u64>() + PCM_KBPS;
-        let ns = (recipe.content.format().rate).frame_to_ns(frames_of(generation, unit));
+        let ns = recipe
+            .content
+            .format()
+            .rate
+            .frame_to_ns(frames_of(generation, unit));
         return (kbps * 125 * ns.div_ceil(1_000_000_000)).saturating_add(SMALL_BYTES);
     }
     let (kbps, ns) = match unit {

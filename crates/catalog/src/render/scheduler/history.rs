@@ -105,7 +105,9 @@ impl History {
                 outage.isolated_since = None;
             }
         }
-        let replaceable: BTreeMap<_, bool> = (view.stranded.iter())
+        let replaceable: BTreeMap<_, bool> = view
+            .stranded
+            .iter()
             .map(|(id, job)| {
                 (
                     *id,
@@ -115,7 +117,10 @@ impl History {
             .collect();
         let abandoned = view.rendered.iter().filter(|unit| {
             replaceable.get(&unit.generation) == Some(&true)
-                && (self.outages.get_mut(&unit.node)).is_some_and(|it| it.gives_up(unit, now))
+                && self
+                    .outages
+                    .get_mut(&unit.node)
+                    .is_some_and(|it| it.gives_up(unit, now))
         });
         abandoned.map(Decision::lose).collect()
     }
@@ -123,7 +128,9 @@ impl History {
     /// Excludes the jobs whose duplicates keep ending without a result.
     fn limit_duplicates(&mut self, view: &mut View) {
         self.duplicates.retain(|(job, epoch), _| {
-            (view.running.get(job)).is_some_and(|attempt| attempt.epoch == *epoch)
+            view.running
+                .get(job)
+                .is_some_and(|attempt| attempt.epoch == *epoch)
         });
         for ((job, _), started) in &self.duplicates {
             if *started >= DUPLICATES_MAX {

@@ -36,7 +36,8 @@ pub(super) fn is_expired(job: &RunningJob, now: Timestamp) -> bool {
 }
 
 pub(super) fn expired_uploads(view: &View, now: Timestamp) -> impl Iterator<Item = UploadId> {
-    (view.uploads.iter())
+    view.uploads
+        .iter()
         .filter(move |upload| {
             let node = view.nodes.get(&upload.node);
             let expiry = if node.is_some_and(|node| node.is_fresh(now)) {

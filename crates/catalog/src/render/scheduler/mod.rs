@@ -105,7 +105,10 @@ impl Decision {
         Self::Release {
             job: attempt.id,
             epoch: attempt.epoch,
-            node: (view.duplicates.contains_key(&attempt.id)).then_some(attempt.node),
+            node: view
+                .duplicates
+                .contains_key(&attempt.id)
+                .then_some(attempt.node),
             reason,
         }
     }
@@ -205,17 +208,21 @@ fn assignments(
     assigned: Vec<(JobId, NodeId, Option<Placement>)>,
     lease_until: Timestamp,
 ) -> impl Iterator<Item = Decision> {
-    (assigned.into_iter()).map(move |(job, node, placement)| Decision::Assign {
-        job,
-        node,
-        lease_until,
-        placement,
-    })
+    assigned
+        .into_iter()
+        .map(move |(job, node, placement)| Decision::Assign {
+            job,
+            node,
+            lease_until,
+            placement,
+        })
 }
 
 fn dry_run(rules: Rules<'_>) -> Planned {
     let Rules { view, now, .. } = rules;
-    let mut loads: BTreeMap<NodeId, Load> = (view.nodes.iter())
+    let mut loads: BTreeMap<NodeId, Load> = view
+        .nodes
+        .iter()
         .map(|(id, node)| (*id, node.load))
         .collect();
     // The slot of an expired job is free: its node has stopped the job or is gone.

@@ -149,7 +149,8 @@ impl<'a> Chooser<'a> {
                 return Some(Choice::Wait(Wait { busy, free }));
             }
         }
-        let others = (free.iter())
+        let others = free
+            .iter()
             .filter(|other| (other.node.id, other.processor) != (slot.node.id, slot.processor));
         let runner_up = others.min_by_key(|other| other.ms).map(Candidate::estimate);
         Some(Choice::Start { slot, runner_up })
@@ -305,7 +306,9 @@ impl<'a> Chooser<'a> {
             node.offers(processor, job) && self.rules.obstacle(node, load, job, processor).is_none()
         };
         let fetchers = estimator.transfers.only.into_iter().flatten();
-        let mut slots: BTreeSet<(usize, Processor)> = (job.copies.iter())
+        let mut slots: BTreeSet<(usize, Processor)> = job
+            .copies
+            .iter()
             .chain(fetchers.take(SLOTS_COMPARED))
             .filter_map(|id| self.indexes.get(id))
             .flat_map(|&index| [(index, Processor::Cpu), (index, Processor::Gpu)])
@@ -382,7 +385,9 @@ impl Estimator<'_> {
             processor,
             remote_source: transfer.remote_source,
             mixes_encoders: self.job.work == Work::Piece
-                && (self.families).is_some_and(|used| !used.contains(&node.family(processor))),
+                && self
+                    .families
+                    .is_some_and(|used| !used.contains(&node.family(processor))),
             speed,
             share,
             ms: transfer.ms.saturating_add(slowed_ms),
@@ -411,7 +416,8 @@ impl Estimator<'_> {
 
     /// Whether `slot` should fetch the original for the job.
     fn allows(&self, slot: &Candidate<'_>) -> bool {
-        (self.transfers).allow(slot.node, rendering_ms(self.job, slot.speed))
+        self.transfers
+            .allow(slot.node, rendering_ms(self.job, slot.speed))
     }
 
     /// Books the busy slot that would finish the job first, if it beats the slot `free`.
@@ -422,7 +428,10 @@ impl Estimator<'_> {
         free: &Candidate<'_>,
         accepts: impl Fn(&Candidate<'_>) -> bool,
     ) -> Option<Estimate> {
-        let least = (free.speed.megapixels_per_s).saturating_mul(WORTH_WAITING_PERCENT);
+        let least = free
+            .speed
+            .megapixels_per_s
+            .saturating_mul(WORTH_WAITING_PERCENT);
         let least = least.div_ceil(100);
         let compared = free.remote_source.map_or(0, |_| nodes.len());
         let nearer = (0..compared).filter(|index| self.transfers.is_at_site_of(nodes[*index]));
@@ -445,8 +454,10 @@ impl Estimator<'_> {
                 let others = slot.node.slots_of(slot.processor).saturating_sub(1);
                 let mut later = self.on(slot.node, index, slot.processor, others);
                 let own_ms = later.ms;
-                later.ms =
-                    (slot.remaining_ms.saturating_add(slot.booked_ms)).saturating_add(own_ms);
+                later.ms = slot
+                    .remaining_ms
+                    .saturating_add(slot.booked_ms)
+                    .saturating_add(own_ms);
                 if later.rank() < best_rank && accepts(&later) {
                     best_rank = later.rank();
                     best = Some((index, position, own_ms, later.estimate()));

@@ -103,7 +103,10 @@ impl<'a> Rules<'a> {
 
     /// The online nodes that have the original of `job`.
     pub(super) fn holders(self, job: &WaitingJob) -> impl Iterator<Item = &'a NodeView> {
-        let holders = (job.copies.iter()).filter_map(move |id| self.view.nodes.get(id));
+        let holders = job
+            .copies
+            .iter()
+            .filter_map(move |id| self.view.nodes.get(id));
         holders.filter(move |node| node.is_fresh(self.now))
     }
 
@@ -125,7 +128,9 @@ impl<'a> Rules<'a> {
     pub(super) fn holders_site_can_run(self, job: &WaitingJob) -> bool {
         self.view.nodes.values().any(|node| {
             self.holders(job).any(|holder| holder.site == node.site)
-                && (self.obstacle(node, Load::default(), job, Processor::Cpu)).is_none()
+                && self
+                    .obstacle(node, Load::default(), job, Processor::Cpu)
+                    .is_none()
         })
     }
 
@@ -193,7 +198,12 @@ impl<'a> Rules<'a> {
         if !job.pools.contains(&pool) {
             return Some(PoolObstacle::NotAllowed);
         }
-        if (self.view.pool_sites.get(pool)).is_some_and(|site| self.excludes(site, job)) {
+        if self
+            .view
+            .pool_sites
+            .get(pool)
+            .is_some_and(|site| self.excludes(site, job))
+        {
             return Some(PoolObstacle::ExcludedSite);
         }
         if !self.holders(job).any(|node| node.serves_pools) {
@@ -284,7 +294,9 @@ pub(super) fn standing_obstacle(node: &NodeView, now: Timestamp) -> Option<Obsta
     if node.slots == 0 {
         return Some(Obstacle::NoSlots);
     }
-    (node.hold.map(Obstacle::Held)).or_else(|| node.rest.map(Obstacle::Paused))
+    node.hold
+        .map(Obstacle::Held)
+        .or_else(|| node.rest.map(Obstacle::Paused))
 }
 
 /// Returns an obstacle if the job would use up the node's disk reserve. The node makes the same

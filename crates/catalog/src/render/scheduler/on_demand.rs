@@ -84,7 +84,9 @@ pub(super) fn assign<'a>(rules: Rules<'a>, chooser: &mut Chooser<'a>, planned: &
     let view = rules.view;
     let mut families = view.on_demand.families.clone();
     for class in [Class::Requested, Class::Prefetch] {
-        let mut queue: Vec<(&WaitingJob, Viewer, StreamId)> = (view.waiting.values())
+        let mut queue: Vec<(&WaitingJob, Viewer, StreamId)> = view
+            .waiting
+            .values()
             .filter(|job| job.class == class && job.due <= rules.now && rules.has_source(job))
             .filter_map(|job| {
                 let (viewer, stream) = *view.on_demand.jobs.get(&job.id)?;
@@ -103,7 +105,9 @@ pub(super) fn assign<'a>(rules: Rules<'a>, chooser: &mut Chooser<'a>, planned: &
         let limit = viewer_limit(rules, class);
         while has_room(rules, planned, class) {
             // The queue is in the order of ids, so the oldest job wins a tie.
-            let turns = (queue.iter().enumerate())
+            let turns = queue
+                .iter()
+                .enumerate()
                 .map(|(position, job)| (running.get(&job.1).copied().unwrap_or(0), position));
             let Some((_, position)) = turns.filter(|turn| turn.0 < limit).min() else {
                 break;
@@ -184,7 +188,10 @@ fn silent_from(view: &View, node: &NodeView) -> Timestamp {
 /// Why the on-demand `attempt` should move to another node now, if it should.
 pub(super) fn release_reason(rules: Rules<'_>, attempt: &RunningJob) -> Option<&'static str> {
     let Rules { view, now, .. } = rules;
-    let node = (view.nodes.get(&attempt.node)).filter(|_| attempt.class.is_on_demand())?;
+    let node = view
+        .nodes
+        .get(&attempt.node)
+        .filter(|_| attempt.class.is_on_demand())?;
     let since = silent_from(view, node);
     let reason = if node.rest.is_some() {
         "its node is paused"
@@ -194,7 +201,9 @@ pub(super) fn release_reason(rules: Rules<'_>, attempt: &RunningJob) -> Option<&
     } else {
         return None;
     };
-    (working_nodes(rules).any(|other| now < silent_from(view, other))).then_some(reason)
+    working_nodes(rules)
+        .any(|other| now < silent_from(view, other))
+        .then_some(reason)
 }
 
 /// Says why no node could render any part of `video` now. The sentence names no node or path,
@@ -224,7 +233,8 @@ pub fn on_demand_obstacle(
     };
     // Other nodes can't fetch an original that has not been hashed yet.
     let obstacles = || {
-        (nodes.iter())
+        nodes
+            .iter()
             .filter(|node| !footage.is_unread() || is_holder(node))
             .filter(|node| !is_excluded(excluded, &node.site, online_holders()))
             .map(|node| standing_obstacle(node, now))

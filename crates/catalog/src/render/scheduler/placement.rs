@@ -48,7 +48,9 @@ pub(super) fn assign(rules: Rules<'_>, loads: BTreeMap<NodeId, Load>) -> Planned
     let mut round = Round {
         rules,
         chooser: Chooser::new(rules),
-        barred: (view.nodes.values())
+        barred: view
+            .nodes
+            .values()
             .filter(|node| !node.barred.is_empty())
             .collect(),
         running: Running::default(),
@@ -63,9 +65,8 @@ pub(super) fn assign(rules: Rules<'_>, loads: BTreeMap<NodeId, Load>) -> Planned
     for job in view.attempts().filter(|job| !job.class.is_on_demand()) {
         round.running.add(job.video, job.project);
     }
-    let mut waiting: Vec<&WaitingJob> = (view.waiting.values())
-        .filter(|job| job.due <= now)
-        .collect();
+    let mut waiting: Vec<&WaitingJob> =
+        view.waiting.values().filter(|job| job.due <= now).collect();
     waiting.sort_by_key(|job| {
         (
             job.class,

@@ -24,13 +24,19 @@ pub(super) struct Queue<'a> {
 
 /// The queues of `class` in the projects that `pool` can render.
 pub(super) fn queues<'a>(catalog: &'a Catalog, pool: &Pool, class: Class) -> Vec<Queue<'a>> {
-    let sets: Vec<_> = (catalog.index.jobs.waiting.iter())
+    let sets: Vec<_> = catalog
+        .index
+        .jobs
+        .waiting
+        .iter()
         .filter(|((of, project), _)| *of == class && catalog.pool_can_render(pool, *project))
         .map(|(_, set)| set)
         .collect();
     let each = (SCANNED_MAX / sets.len().max(1)).max(1);
     let queues = sets.into_iter().map(|set| Queue {
-        head: (set.iter().take(each))
+        head: set
+            .iter()
+            .take(each)
             .filter_map(|(_, _, id)| catalog.jobs.get(id).map(AsRef::as_ref))
             .collect(),
         length: set.len(),
@@ -57,7 +63,9 @@ pub(super) fn hidden_jobs<'a>(catalog: &'a Catalog, view: &View, now: Timestamp)
     if !rules.has_receiver || catalog.count_of_queued_jobs() <= view.waiting.len() as u64 {
         return Vec::new();
     }
-    let with_free_slot: BTreeSet<usize> = (view.nodes.values())
+    let with_free_slot: BTreeSet<usize> = view
+        .nodes
+        .values()
         .filter(|node| standing_obstacle(node, now).is_none())
         .filter(|node| node.load.bulk < u32::from(node.slots) || node.load.gpu < node.gpus.slots)
         .filter_map(|node| node.pool)
@@ -74,7 +82,9 @@ pub(super) fn hidden_jobs<'a>(catalog: &'a Catalog, view: &View, now: Timestamp)
             if visible.any(|job| job.class == class && job.due <= now && can_run(job)) {
                 continue;
             }
-            let jobs = (queues(catalog, pool, class).into_iter()).flat_map(|queue| queue.head);
+            let jobs = queues(catalog, pool, class)
+                .into_iter()
+                .flat_map(|queue| queue.head);
             let jobs = jobs
                 .filter(|job| job.not_before <= now && can_run(samples.like(catalog, job, now)));
             hidden.extend(jobs.take(WAITING_MAX));

@@ -186,10 +186,10 @@ fn pool_sentence(
     for obstacle in &obstacles {
         *states.entry(worker_state(obstacle)).or_default() += 1;
     }
-    let states: Vec<String> = (states
+    let states: Vec<String> = states
         .iter()
-        .map(|(state, count)| format!("{count} {state}")))
-    .collect();
+        .map(|(state, count)| format!("{count} {state}"))
+        .collect();
     Some(format!(
         "Waiting for a free worker in {name} ({}).",
         states.join(", ")

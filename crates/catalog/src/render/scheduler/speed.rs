@@ -50,8 +50,13 @@ impl Speed {
 
 impl Speeds {
     pub(super) fn of(view: &View, job: &WaitingJob) -> Self {
-        let cluster = (job.workload.as_ref()).map(|load| Calibration::of(view, job.work, load));
-        let nodes: Vec<(Speed, Option<Speed>)> = (view.nodes.values())
+        let cluster = job
+            .workload
+            .as_ref()
+            .map(|load| Calibration::of(view, job.work, load));
+        let nodes: Vec<(Speed, Option<Speed>)> = view
+            .nodes
+            .values()
             .map(|node| match &cluster {
                 Some(cluster) => (cluster.cpu(node), cluster.measured(node, Processor::Gpu)),
                 None => (Speed::assumed(nominal(node, job.work)), None),
@@ -59,7 +64,9 @@ impl Speeds {
             .collect();
         let known = nodes.iter().flat_map(|(cpu, gpu)| [Some(*cpu), *gpu]);
         let fastest = known.flatten().map(|speed| speed.megapixels_per_s).max();
-        let mut measured: Vec<_> = (nodes.iter().enumerate())
+        let mut measured: Vec<_> = nodes
+            .iter()
+            .enumerate()
             .filter_map(|(index, (cpu, gpu))| {
                 let speeds = [Some(*cpu), *gpu].into_iter().flatten();
                 let speeds = speeds.filter(|speed| speed.basis != SpeedBasis::Assumed);
@@ -80,7 +87,8 @@ impl Speeds {
 
     /// The positions of the nodes that have measured at least `megapixels_per_s`.
     pub(super) fn nodes_from(&self, megapixels_per_s: u64) -> impl Iterator<Item = usize> {
-        (self.measured.iter())
+        self.measured
+            .iter()
             .take_while(move |(speed, _)| speed.0 >= megapixels_per_s)
             .map(|(_, index)| *index)
     }
@@ -174,7 +182,9 @@ fn measurements<'a>(
     node: &'a NodeView,
     workload: &'a Workload,
 ) -> impl Iterator<Item = &'a Throughput> {
-    (node.throughputs.iter()).filter(|one| one.product == workload.product)
+    node.throughputs
+        .iter()
+        .filter(|one| one.product == workload.product)
 }
 
 /// The speed of one of the node's own slots, judging by what the node announced.

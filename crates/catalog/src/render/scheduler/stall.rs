@@ -29,18 +29,23 @@ pub fn video_waiting_because(
     let Some(video) = catalog.video(video).filter(|video| video.failure.is_none()) else {
         return Vec::new();
     };
-    let jobs: Vec<&Job> = (catalog.jobs_of_video(video.id).map(AsRef::as_ref))
+    let jobs: Vec<&Job> = catalog
+        .jobs_of_video(video.id)
+        .map(AsRef::as_ref)
         .filter(|job: &&Job| match job.kind {
             Kind::Probe => true,
             Kind::Unit { generation, .. } => video.building == Some(generation),
         })
         .collect();
-    let at_work: BTreeSet<NodeId> = (jobs.iter())
+    let at_work: BTreeSet<NodeId> = jobs
+        .iter()
         .flat_map(|job| [view.running.get(&job.id), view.duplicates.get(&job.id)])
         .flatten()
         .map(|attempt| attempt.node)
         .collect();
-    let stalled = (at_work.iter().filter_map(|id| view.nodes.get(id)))
+    let stalled = at_work
+        .iter()
+        .filter_map(|id| view.nodes.get(id))
         .map(|node| stalled_sentence(node, now))
         .collect::<Option<Vec<String>>>();
     let Some(mut sentences) = stalled else {
@@ -86,7 +91,8 @@ fn stalled_sentence(node: &NodeView, now: Timestamp) -> Option<String> {
 fn queue_sentences(view: &View, forecast: &Forecast, jobs: &[&Job], now: Timestamp) -> Vec<String> {
     let mut sentences = Vec::new();
     for is_due in [true, false] {
-        let queued = (jobs.iter())
+        let queued = jobs
+            .iter()
             .filter(|job| job.state == State::Waiting && (job.not_before <= now) == is_due);
         let first = queued.min_by_key(|job| (!view.waiting.contains_key(&job.id), job.not_before));
         match first {
@@ -118,7 +124,9 @@ fn publishing_sentences(
             .then(|| "Waiting for the playlists to be written to the origin.".to_owned());
         return waiting.into_iter().chain(problem).collect();
     }
-    let holders: BTreeSet<NodeId> = (generation.units.values())
+    let holders: BTreeSet<NodeId> = generation
+        .units
+        .values()
         .filter_map(|state| match state {
             UnitState::Rendered { node, .. } => Some(*node),
             UnitState::Pending | UnitState::Published { .. } => None,
@@ -128,7 +136,8 @@ fn publishing_sentences(
         let node = view.nodes.get(id);
         node.is_some_and(|node| node.is_fresh(now) && node.publish_problem.is_none())
     };
-    (holders.into_iter())
+    holders
+        .into_iter()
         .filter(|id| is_overdue || !is_healthy(id))
         .take(NODES_NAMED_MAX)
         .map(|id| unpublished_because(view, id, now))

@@ -127,7 +127,10 @@ impl<'a> Transfers<'a> {
             return Transfer::default();
         }
         let is_local = self.is_at_site_of(node);
-        let sources = (self.holders.iter()).filter(|holder| !is_local || holder.site == node.site);
+        let sources = self
+            .holders
+            .iter()
+            .filter(|holder| !is_local || holder.site == node.site);
         // A measurement in the opposite direction is better than a guess.
         let measured = |holder: &NodeView| {
             let inbound = node.links.get(&holder.id);

@@ -336,7 +336,9 @@ impl Load {
     pub(super) fn remove(&mut self, class: Class, processor: Processor, result_bytes: u64) {
         let count = self.of(class, processor);
         *count = count.saturating_sub(1);
-        self.speech = (self.speech).saturating_sub(u32::from(class == Class::Speech));
+        self.speech = self
+            .speech
+            .saturating_sub(u32::from(class == Class::Speech));
         self.result_bytes = self.result_bytes.saturating_sub(result_bytes);
     }
 
@@ -393,7 +395,9 @@ impl NodeView {
                 .map(StatusReport::free_for_renders_bytes),
             disk_reserve_bytes: report.map_or(0, |report| report.disk_reserve_bytes),
             link_bytes_per_s: known(link, LINK_BYTES_PER_S),
-            links: (report.into_iter().flat_map(|report| &report.links))
+            links: report
+                .into_iter()
+                .flat_map(|report| &report.links)
                 .filter(|link| link.bytes_per_s > 0)
                 .map(|link| (link.to, link.bytes_per_s))
                 .collect(),
@@ -483,7 +487,9 @@ impl View {
         view.on_demand = OnDemandView::of(catalog, &view);
         view.families = families(catalog, &view.nodes, &view.waiting);
         if catalog.level().duplicates_slow_jobs() {
-            view.duplicable = (view.running.values())
+            view.duplicable = view
+                .running
+                .values()
                 .filter_map(|attempt| {
                     let job = catalog.job(attempt.id)?;
                     duplicate::is_eligible(&view, attempt, job.kind, now)
@@ -492,7 +498,8 @@ impl View {
                 .collect();
         }
         for node in catalog.nodes().map(|node| node.id) {
-            let kept: BTreeSet<GenerationId> = (catalog.generations_rendered_on(node))
+            let kept: BTreeSet<GenerationId> = catalog
+                .generations_rendered_on(node)
                 .filter(|generation| view.keeps_offline_render(catalog, generation, node, now))
                 .map(|generation| generation.id)
                 .collect();
@@ -506,7 +513,9 @@ impl View {
                     node,
                 }));
         }
-        view.stranded = (view.nodes.values())
+        view.stranded = view
+            .nodes
+            .values()
             .filter(|node| node.publish_problem.is_some())
             .flat_map(|node| catalog.generations_rendered_on(node.id))
             .filter_map(|of| {
@@ -516,7 +525,8 @@ impl View {
                 Some((of.id, describe(job)))
             })
             .collect();
-        view.uploads = (catalog.uploads())
+        view.uploads = catalog
+            .uploads()
             .map(|upload| UploadView {
                 id: upload.id,
                 node: upload.node,
@@ -561,7 +571,10 @@ impl View {
         catalog: &Catalog,
         bytes_per_s: impl Fn(&Site) -> Option<u64>,
     ) -> Self {
-        self.site_limits = (catalog.settings().sites.iter())
+        self.site_limits = catalog
+            .settings()
+            .sites
+            .iter()
             .filter_map(|site| Some((site.name.clone(), bytes_per_s(site)?)))
             .collect();
         self
@@ -591,16 +604,22 @@ impl View {
         let node_view =
             |node: &Node| NodeView::of(node, vitals.get(&node.id), catalog.level(), now);
         let mut view = Self {
-            nodes: (catalog.members().map(|node| (node.id, node_view(node)))).collect(),
+            nodes: catalog
+                .members()
+                .map(|node| (node.id, node_view(node)))
+                .collect(),
             pools: catalog.pools().map(|pool| pool.name.clone()).collect(),
             pool_sites: catalog.pools().map(|pool| pool.site.clone()).collect(),
-            pools_without_token: (catalog.pools().enumerate())
+            pools_without_token: catalog
+                .pools()
+                .enumerate()
                 .filter(|(_, pool)| pool.tokens.values().all(|token| token.is_expired(now)))
                 .map(|(position, _)| position)
                 .collect(),
             lease: catalog.settings().lease,
             upload_expiry: catalog.settings().upload_expiry,
-            shares: (catalog.projects())
+            shares: catalog
+                .projects()
                 .filter(|project| project.share != SHARE_DEFAULT)
                 .map(|project| (project.id, project.share))
                 .collect(),
@@ -625,7 +644,8 @@ impl View {
                 node.load.add(job.class, job.processor(), job.result_bytes);
             }
         }
-        view.remote_reads = (view.attempts())
+        view.remote_reads = view
+            .attempts()
             .filter_map(|attempt| view.remote_read(catalog, attempt))
             .collect();
         view
@@ -738,21 +758,24 @@ impl WaitingJob {
             workload: estimate::workload(catalog, job)
                 .filter(|_| catalog.level().schedules_by_speed()),
             due: job.not_before,
-            failed: (job.failure.clone()).map(|failure| (job.last_node, failure)),
+            failed: job.failure.clone().map(|failure| (job.last_node, failure)),
             suspect: suspects.contains(&job.video),
             copies: video.map_or_else(Vec::new, |video| catalog.media_holders(video)),
             folder: video
                 .filter(|video| video.copies.is_empty())
                 .and_then(|video| Some(video.in_place.as_deref()?.folder.clone()))
                 .or_else(|| Some(video?.sequence()?.storage()?.to_owned())),
-            parked_because: (job.is_parked)
+            parked_because: job
+                .is_parked
                 .then(|| catalog.parked_because(job, now))
                 .flatten(),
             is_unread: video.is_some_and(Video::is_unread),
             extra_encoder: encodes_av1(catalog, job).then_some(Encoder::SvtAv1),
             reads_origin: catalog.reads_origin(job),
             needs_replica: catalog.needs_replica(job),
-            pools: (catalog.pools().enumerate())
+            pools: catalog
+                .pools()
+                .enumerate()
                 .filter(|(_, pool)| catalog.pool_can_run(pool, job))
                 .filter(|_| pools_can_fetch_extra_inputs(catalog, job))
                 .map(|(position, _)| position)
@@ -806,7 +829,10 @@ fn families(
     nodes: &BTreeMap<NodeId, NodeView>,
     waiting: &BTreeMap<JobId, WaitingJob>,
 ) -> BTreeMap<VideoId, BTreeSet<EncoderFamily>> {
-    if (nodes.values()).all(|node| node.gpus.family == EncoderFamily::Software) {
+    if nodes
+        .values()
+        .all(|node| node.gpus.family == EncoderFamily::Software)
+    {
         return BTreeMap::new();
     }
     let generation_of = |job: &Job| match job.kind {
@@ -816,7 +842,8 @@ fn families(
         } if !job.is_on_demand() => Some(generation),
         _ => None,
     };
-    let generations: BTreeMap<VideoId, GenerationId> = (waiting.values())
+    let generations: BTreeMap<VideoId, GenerationId> = waiting
+        .values()
         .filter_map(|job| Some((job.video, generation_of(catalog.job(job.id)?)?)))
         .collect();
     let mut families: BTreeMap<VideoId, BTreeSet<EncoderFamily>> = BTreeMap::new();

@@ -49,7 +49,8 @@ impl Render {
 
     pub(super) fn plan(&self) -> Result<Generation, Failure> {
         let mut generation =
-            (self.inputs).plan(self.generation, self.video, self.planned_at, &self.probe)?;
+            self.inputs
+                .plan(self.generation, self.video, self.planned_at, &self.probe)?;
         for unit in self.omitted.iter().filter(|unit| is_optional(**unit)) {
             generation.units.remove(*unit);
         }
@@ -179,7 +180,8 @@ impl Catalog {
 
     /// Whether the video's jobs are waiting for the rest of its adoption.
     pub(super) fn is_being_adopted(&self, video: VideoId) -> bool {
-        (self.jobs_of_video(video)).any(|job| is_unstarted(job) && job.not_before > self.at)
+        self.jobs_of_video(video)
+            .any(|job| is_unstarted(job) && job.not_before > self.at)
     }
 
     fn unstarted_jobs(&self, video: VideoId) -> Vec<Job> {

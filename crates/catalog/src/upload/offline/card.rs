@@ -35,8 +35,9 @@ impl Catalog {
             self.video(self.file_at(&Slot { card, path })?)?.blob
         };
         let stored = blob_on(location.card);
-        let is_displaced =
-            (self.overflow_cards(location.card)).any(|card| blob_on(card) == Some(hash));
+        let is_displaced = self
+            .overflow_cards(location.card)
+            .any(|card| blob_on(card) == Some(hash));
         if !is_displaced {
             self.expect_content(&slot, expected);
         } else if self.expected_at(location) == expected {
@@ -64,7 +65,8 @@ impl Catalog {
         for number in 1..=CARDS_TRIED {
             let tried = on_numbered_card(location, number);
             let stored = self.file_at(&Slot::of(&tried)).filter(|id| {
-                (self.video(*id)).is_some_and(|it| it.blob == Some(blob) && it.project == project)
+                self.video(*id)
+                    .is_some_and(|it| it.blob == Some(blob) && it.project == project)
             });
             if stored.is_some() {
                 self.raise_file_count(location.card, location.files);

@@ -89,7 +89,10 @@ impl Catalog {
             .video(file.video)
             .filter(|_| self.has_open_upload(file));
         let project = open.map_or_else(|| file.project(), |video| video.project);
-        let account = (file.by.as_ref().and_then(authorize::account))
+        let account = file
+            .by
+            .as_ref()
+            .and_then(authorize::account)
             .or(file.token)
             .or_else(|| self.owner(open?.id));
         let denied = self.reason_to_deny(account, project);
@@ -128,14 +131,17 @@ impl Catalog {
 
     /// `project`, or the default project if it has been removed.
     pub(crate) fn existing_project(&self, project: ProjectId) -> ProjectId {
-        (self.project(project)).map_or(ProjectId::LIBRARY, |project| project.id)
+        self.project(project)
+            .map_or(ProjectId::LIBRARY, |project| project.id)
     }
 
     /// Attaches an empty file to a held upload of its card, with which it is then restored. Without
     /// such an upload it is skipped, because it has no content.
     pub(super) fn hold_empty_file(&mut self, empty: &EmptyFile) {
         let has_room = |held: &Held| {
-            (held.location.as_ref()).is_some_and(|location| location.card == empty.location.card)
+            held.location
+                .as_ref()
+                .is_some_and(|location| location.card == empty.location.card)
                 && held.empty_files.len() < EMPTY_FILES_PER_UPLOAD
         };
         let carrier = self.trash().find(|one| {

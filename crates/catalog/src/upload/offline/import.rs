@@ -105,7 +105,7 @@ impl Catalog {
 
     /// Whether the upload of `file` was opened in the catalogue before the link failed.
     pub(super) fn has_open_upload(&self, file: &File) -> bool {
-        (self.video(file.video))
+        self.video(file.video)
             .is_some_and(|video| video.blob.is_none() && video.size_bytes == file.size_bytes)
     }
 
@@ -156,7 +156,12 @@ impl Catalog {
     }
 
     pub(super) fn import_empty_file(&mut self, context: &mut Context, empty: &EmptyFile) -> bool {
-        if (self.offline.receipts.insert(empty.receipt_key(), None)).is_some() {
+        if self
+            .offline
+            .receipts
+            .insert(empty.receipt_key(), None)
+            .is_some()
+        {
             return false;
         }
         if self.permits_empty_file(empty) {
@@ -171,7 +176,12 @@ impl Catalog {
 
     /// Permissions aren't checked again, because a card must not seem complete when it isn't.
     pub(super) fn import_report(&mut self, report: &CardReport) -> bool {
-        if (self.offline.receipts.insert(report.receipt_key(), None)).is_some() {
+        if self
+            .offline
+            .receipts
+            .insert(report.receipt_key(), None)
+            .is_some()
+        {
             return false;
         }
         self.apply_report(&report.location, report.location.expected);

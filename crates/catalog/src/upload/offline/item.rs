@@ -191,7 +191,9 @@ impl SignIn {
 
     /// Identifies the user's current password without revealing its hash; `None` if there is none.
     pub fn fingerprint(user: &User) -> Option<BlobHash> {
-        (user.password.as_ref()).map(|password| BlobHash::of(password.as_bytes()))
+        user.password
+            .as_ref()
+            .map(|password| BlobHash::of(password.as_bytes()))
     }
 }
 

@@ -42,7 +42,9 @@ pub(crate) struct OfflineTables {
 
 impl OfflineTables {
     pub(crate) fn records(&self) -> impl Iterator<Item = Receipt> {
-        (self.receipts.iter()).map(|(&key, &video)| Receipt { key, video })
+        self.receipts
+            .iter()
+            .map(|(&key, &video)| Receipt { key, video })
     }
 
     pub(crate) fn load(&mut self, receipt: Receipt) {
@@ -53,7 +55,8 @@ impl OfflineTables {
 impl Catalog {
     /// Whether `item` has been imported, even if its video or session was deleted since.
     pub fn has_imported(&self, item: &Item) -> bool {
-        (item.receipt_key()).is_some_and(|key| self.offline.receipts.contains_key(&key))
+        item.receipt_key()
+            .is_some_and(|key| self.offline.receipts.contains_key(&key))
     }
 
     /// The video that a synced upload was merged into, because its card already had that content.

@@ -41,7 +41,10 @@ impl Item {
 impl Catalog {
     /// Whether a video is shown from a pending item. Always false outside a local view.
     pub fn is_waiting_to_sync(&self, video: VideoId) -> bool {
-        (self.offline.view.as_ref()).is_some_and(|view| view.waiting.contains(&video))
+        self.offline
+            .view
+            .as_ref()
+            .is_some_and(|view| view.waiting.contains(&video))
     }
 
     /// The videos and card files that are shown from pending items, including unfinished uploads.
@@ -83,7 +86,9 @@ impl Catalog {
     /// Inserts or updates `item`, which turns this catalogue into a local view. It checks no
     /// permissions or limits, and queues no jobs, webhook messages or audit log entries.
     pub fn show(&mut self, item: &Item) {
-        let is_shown = (item.as_file()).is_some_and(|file| self.is_waiting_to_sync(file.video));
+        let is_shown = item
+            .as_file()
+            .is_some_and(|file| self.is_waiting_to_sync(file.video));
         if !is_shown && !self.lacks(item) {
             return;
         }

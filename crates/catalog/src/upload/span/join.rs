@@ -307,7 +307,10 @@ impl Catalog {
             return;
         }
         let parts = std::mem::take(&mut video.span_mut().joining);
-        let mut dropped: Vec<_> = (video.span().parts.iter())
+        let mut dropped: Vec<_> = video
+            .span()
+            .parts
+            .iter()
             .filter(|part| !parts.contains(part))
             .map(|part| (id, *part))
             .collect();

@@ -128,14 +128,20 @@ impl Video {
             Some(FileTiming {
                 frames: probe.video.frames,
                 start_timecode: probe.timecode.as_ref().map(|found| found.text.clone()),
-                audio: (self.span().take).map_or_else(Vec::new, |_| probe.audio.clone()),
+                audio: self
+                    .span()
+                    .take
+                    .map_or_else(Vec::new, |_| probe.audio.clone()),
             })
         })
     }
 
     /// What the file's own probe found out about joining it.
     fn edges(&self) -> Option<Edges> {
-        let edges = (self.span().edges).or_else(|| Edges::of(self.probe.as_deref()?));
+        let edges = self
+            .span()
+            .edges
+            .or_else(|| Edges::of(self.probe.as_deref()?));
         edges.filter(|_| self.shown_from.is_none())
     }
 }

@@ -50,7 +50,10 @@ impl Catalog {
         };
         let target = |file: &Video| file.span().refusal.as_ref()?.retry_with;
         let targets = [Some(id), target(video)];
-        let files = (video.slots.iter()).flat_map(|slot| self.files_of_card(slot.card));
+        let files = video
+            .slots
+            .iter()
+            .flat_map(|slot| self.files_of_card(slot.card));
         let files = files.map(|(_, file)| file).filter(|file| {
             let expected = target(file);
             file.project == video.project && expected.is_some() && targets.contains(&expected)

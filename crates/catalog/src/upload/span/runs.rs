@@ -137,7 +137,9 @@ impl Catalog {
         self.has_work_on_frames(id)
             || self.review_state(id).is_some()
             || self.proxies_of_video(id).any(|proxy| proxy.rule.is_none())
-            || (self.active_recording(id)).is_some_and(|pair| pair.found_by == FoundBy::User)
+            || self
+                .active_recording(id)
+                .is_some_and(|pair| pair.found_by == FoundBy::User)
     }
 
     /// Whether comments or subclips refer to the frame numbers of a video.

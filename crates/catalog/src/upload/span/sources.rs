@@ -55,7 +55,8 @@ impl Catalog {
 
     /// Whether `job` reads its video. The gaps and the audio of a string-out don't.
     pub fn reads_original(&self, job: &Job) -> bool {
-        (self.recipe_of_job(job)).is_none_or(|recipe| recipe.content.reads_original())
+        self.recipe_of_job(job)
+            .is_none_or(|recipe| recipe.content.reads_original())
     }
 
     fn footage_with<'a>(

@@ -102,7 +102,8 @@ impl Catalog {
         run.parts.extend(joined.iter().map(|file| file.id));
         let mut runs = Vec::new();
         for file in new.into_iter().filter(|file| is_free(file)) {
-            let obstacle = (self.obstacle(card, first, &run, file, 0))
+            let obstacle = self
+                .obstacle(card, first, &run, file, 0)
                 .or_else(|| self.take_obstacle(first, &run, file).map(str::to_owned));
             match obstacle {
                 None => run.parts.push(file.id),
@@ -116,7 +117,8 @@ impl Catalog {
                 Some(_) => {}
             }
         }
-        (run.parts).sort_by_key(|id| files.iter().position(|file| file.id == *id));
+        run.parts
+            .sort_by_key(|id| files.iter().position(|file| file.id == *id));
         run.videos.extend(&run.parts);
         run.is_waiting = is_waiting;
         runs.push(run);
@@ -147,7 +149,8 @@ impl Catalog {
     }
 
     fn matches_of_recording(&self, id: VideoId) -> impl Iterator<Item = &SyncedAudio> {
-        (self.audio_matches_of(id)).filter(move |pair| pair.recording == id)
+        self.audio_matches_of(id)
+            .filter(move |pair| pair.recording == id)
     }
 
     /// Labels the tracks of a joined `probe` that the recorder didn't name after their files. The

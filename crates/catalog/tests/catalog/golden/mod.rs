@@ -182,7 +182,6 @@ fn full_probe() -> protocol::media::probe::Probe {
 }
 
 /// Exhaustive match, so that a new variant cannot be forgotten here.
-#[expect(clippy::too_many_lines, reason = "one line for each command")]
 pub(crate) fn name_of_command(command: &Command) -> &'static str {
     match command {
         Command::AnnounceNode { .. } => "announce_node",

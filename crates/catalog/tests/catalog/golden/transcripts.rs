@@ -56,7 +56,10 @@ pub(super) fn commands() -> impl Iterator<Item = Command> {
             rule: Some(Rule { language }),
         },
     ];
-    (transcripts.map(Command::Transcript).into_iter()).chain(recognition.map(Command::Recognition))
+    transcripts
+        .map(Command::Transcript)
+        .into_iter()
+        .chain(recognition.map(Command::Recognition))
 }
 
 pub(super) const fn name_of(command: &TranscriptCommand) -> &'static str {

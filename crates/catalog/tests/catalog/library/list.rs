@@ -133,7 +133,9 @@ fn walk(
 /// The expected page, computed by a linear scan.
 fn expected(world: &World, query: &VideoQuery) -> Vec<VideoId> {
     let text = fold_for_search(query.text.as_deref().unwrap_or_default());
-    let mut videos: Vec<_> = (world.catalog.videos())
+    let mut videos: Vec<_> = world
+        .catalog
+        .videos()
         .filter(|video| query.status.is_none_or(|status| video.status == status))
         .filter(|video| {
             text.split_whitespace()
@@ -160,7 +162,7 @@ fn expected(world: &World, query: &VideoQuery) -> Vec<VideoId> {
             videos.sort_by_key(|video| (video.media_bytes(), video.id));
         }
         VideoOrder::Length | VideoOrder::LengthDescending => {
-            let length = |video: &Video| (video.probe.as_ref()).map_or(0, |p| p.video.duration_ns);
+            let length = |video: &Video| video.probe.as_ref().map_or(0, |p| p.video.duration_ns);
             videos.sort_by_key(|video| (length(video), video.id));
         }
     }
@@ -190,7 +192,10 @@ fn has_word(world: &World, video: &Video, word: &str) -> bool {
         .as_ref()
         .and_then(|probe| probe.found.recording.at.as_ref());
     let day = recorded.map(|at| at[..10].to_owned());
-    let mut others = (video.labels.tags.iter())
+    let mut others = video
+        .labels
+        .tags
+        .iter()
         .chain(bins.map(|bin| &bin.name))
         .chain(reel)
         .chain(&day);
@@ -201,14 +206,22 @@ fn has_word(world: &World, video: &Video, word: &str) -> bool {
 /// Whether `video` passes the query's filters, apart from those for status and name.
 fn fits(video: &Video, query: &VideoQuery) -> bool {
     let rate = video.probe.as_ref().map(|probe| probe.video.frame_rate);
-    let has =
-        |tag: &String| (video.labels.tags.iter()).any(|t| t.to_lowercase() == tag.to_lowercase());
+    let has = |tag: &String| {
+        video
+            .labels
+            .tags
+            .iter()
+            .any(|t| t.to_lowercase() == tag.to_lowercase())
+    };
     query.tags.iter().all(has)
         && query.bin.is_none_or(|bin| video.labels.bins.contains(&bin))
         && query.rate.is_none_or(|filter| rate == Some(filter))
         && query.from.is_none_or(|from| video.created_at >= from)
         && query.to.is_none_or(|to| video.created_at < to)
-        && (query.site.as_ref()).is_none_or(|site| site == "here" && !video.copies.is_empty())
+        && query
+            .site
+            .as_ref()
+            .is_none_or(|site| site == "here" && !video.copies.is_empty())
 }
 
 fn filters() -> impl Strategy<Value = VideoQuery> {

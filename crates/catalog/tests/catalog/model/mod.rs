@@ -80,7 +80,10 @@ fn uncovered<'a>(samples: &'a [Command], report: &Report) -> Vec<&'a Command> {
             || !report.generated.contains(kind)
             || !(report.accepted.contains(kind) || NEVER_ACCEPTED.contains(&kind))
     };
-    (samples.iter().filter(|it| is_match(name_of_command(it)))).collect()
+    samples
+        .iter()
+        .filter(|it| is_match(name_of_command(it)))
+        .collect()
 }
 
 /// Asserts that an older format level breaks no rules but those that need a newer one.

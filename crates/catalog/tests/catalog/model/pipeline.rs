@@ -39,7 +39,10 @@ impl Studio {
             self.attempt(Command::PublishGeneration { generation });
         }
         self.finish_jobs();
-        for shot in (before.pending_packs()).filter_map(|it| Some(it.pack()?.sequence)) {
+        for shot in before
+            .pending_packs()
+            .filter_map(|it| Some(it.pack()?.sequence))
+        {
             if let Some(list) = frame_list(&self.catalog, shot, self.rng.fresh()) {
                 self.attempt(SequenceCommand::SetFrames(Box::new(list)).into());
             }

@@ -218,21 +218,24 @@ impl<'a> Run<'a> {
         }
         let reply = self.apply(by, &transaction.commit);
         let expected =
-            (parts.iter().zip(1_u64..)).try_fold(Reply::Already, |first, (part, number)| {
-                // At this log index, a command derives the same ids as it does in the transaction.
-                twin.studio.index = (self.studio.index ^ (number << 30)) - 1;
-                let reply = twin.apply(by, part);
-                if reply.is_err() && first != Reply::Already {
-                    self.report.reached.insert(Situation::TransactionUndone);
-                }
-                reply.map(|reply| {
-                    if first == Reply::Already {
-                        reply
-                    } else {
-                        first
+            parts
+                .iter()
+                .zip(1_u64..)
+                .try_fold(Reply::Already, |first, (part, number)| {
+                    // At this log index, a command derives the same ids as it does in the transaction.
+                    twin.studio.index = (self.studio.index ^ (number << 30)) - 1;
+                    let reply = twin.apply(by, part);
+                    if reply.is_err() && first != Reply::Already {
+                        self.report.reached.insert(Situation::TransactionUndone);
                     }
-                })
-            });
+                    reply.map(|reply| {
+                        if first == Reply::Already {
+                            reply
+                        } else {
+                            first
+                        }
+                    })
+                });
         // Review links are compared after the whole transaction, so a later part can be refused first.
         let is_equal = is_for_guests(&expected)
             || (reply == expected

@@ -118,7 +118,9 @@ impl Farm {
     fn renders(&self, stream: Stream) -> Vec<(u32, u32)> {
         let renders = self.catalog().on_demand_renders(self.parent, stream);
         let sources = renders.filter_map(|render| render.on_demand());
-        (sources.map(|it| (it.segments.start, it.segments.end - 1))).collect()
+        sources
+            .map(|it| (it.segments.start, it.segments.end - 1))
+            .collect()
     }
 
     fn render(&self, stream: Stream, segment: u32) -> Arc<Generation> {

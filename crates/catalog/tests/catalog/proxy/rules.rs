@@ -106,7 +106,9 @@ impl Library {
             matches!(job.kind, Kind::Unit { unit: found, .. } if found == unit)
         };
         let waits = |job: &&Job| job.state == catalog::render::job::State::Waiting;
-        (jobs.map(AsRef::as_ref).filter(is_proxy).filter(waits))
+        jobs.map(AsRef::as_ref)
+            .filter(is_proxy)
+            .filter(waits)
             .cloned()
             .collect()
     }
@@ -139,7 +141,10 @@ fn a_rule_makes_a_proxy_of_each_matching_video_once() {
     let made = [1, 2, 3].map(|video| library.presets(video).len());
     assert_eq!(made, [0, 1, 0]);
     let proxy = library.proxies(2)[0].id;
-    let job = (library.world.catalog.jobs())
+    let job = library
+        .world
+        .catalog
+        .jobs()
         .find(|job| {
             matches!(
                 job.kind,

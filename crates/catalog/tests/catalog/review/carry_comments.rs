@@ -135,7 +135,9 @@ fn comments_on_one_frame_are_in_creation_order_on_every_version() {
     let catalog = &world.catalog;
     let listed = |video| -> Vec<_> {
         let comments = catalog.sorted_markers(video_id(video));
-        (comments.map(|it| (it.id, catalog.carried_from_version(it)))).collect()
+        comments
+            .map(|it| (it.id, catalog.carried_from_version(it)))
+            .collect()
     };
     assert_eq!(listed(1), [3, 1, 2].map(|it| (marker_id(it), None)));
     assert_eq!(listed(3), [12, 13, 11].map(|it| (marker_id(it), Some(1))));

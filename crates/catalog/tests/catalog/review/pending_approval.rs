@@ -31,7 +31,9 @@ impl World {
         let page = self.catalog.page_of_videos(&query);
         assert_eq!(page.total, page.items.len() as u64);
         let number = |id| (1..=5).find(|number| video_id(*number) == id);
-        let mut found: Vec<u64> = (page.items.iter())
+        let mut found: Vec<u64> = page
+            .items
+            .iter()
             .filter_map(|video| number(video.id))
             .collect();
         found.sort_unstable();

@@ -38,7 +38,9 @@ fn shared() -> World {
 
 fn outdated(world: &World) -> Vec<bool> {
     let approvals = world.catalog.approvals(TIMELINE.for_guests()).into_iter();
-    (approvals.map(|it| world.catalog.is_outdated_approval(it))).collect()
+    approvals
+        .map(|it| world.catalog.is_outdated_approval(it))
+        .collect()
 }
 
 #[test]

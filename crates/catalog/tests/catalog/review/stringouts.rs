@@ -120,10 +120,15 @@ fn with_still_and_audio() -> World {
     VideoTrack::PLACEHOLDER_CODEC.clone_into(&mut audio.video.codec);
     for (number, found) in [(6, still), (7, audio)] {
         world.upload(number, project(1));
-        let job = (world.catalog.jobs()).find(|job| job.video == video_id(number));
+        let job = world
+            .catalog
+            .jobs()
+            .find(|job| job.video == video_id(number));
         let id = job.expect("its probe").id;
         let assign = catalog::command::AssignJob::new(id, NodeId(1), at_ms(1_000_000));
-        (world.apply(None, Command::AssignJob(assign))).expect("assigned");
+        world
+            .apply(None, Command::AssignJob(assign))
+            .expect("assigned");
         let epoch = world.catalog.job(id).expect("the job").epoch;
         let finish = commands::finish_probe(id, epoch, NodeId(1), found);
         world.apply(None, finish).expect("analysed");

@@ -18,7 +18,9 @@ use testkit::world::{World, at_ms, blob, node, offline_file, probe, video_id};
 fn adopted_units_are_lost_only_after_a_grace_period_and_if_they_can_be_rendered_again() {
     let mut world = World::at_level(FormatLevel::NEWEST);
     let (video, generation) = (video_id(1), GenerationId::derived(at_ms(0), 1, 0));
-    let render = (world.catalog).plan_offline(video, generation, &probe(1920, 1080, 100, true));
+    let render = world
+        .catalog
+        .plan_offline(video, generation, &probe(1920, 1080, 100, true));
     let mut render = render.expect("a valid probe");
     let totals = UnitTotals {
         objects: 3,
@@ -36,7 +38,10 @@ fn adopted_units_are_lost_only_after_a_grace_period_and_if_they_can_be_rendered_
         ..offline_file(1)
     });
     let nodes = [1, 2].map(|id| commands::announce(node(id)));
-    for command in (nodes.into_iter()).chain(item.commands(NodeId(1), true, true)) {
+    for command in nodes
+        .into_iter()
+        .chain(item.commands(NodeId(1), true, true))
+    {
         world.apply(at_ms(0), command).reply.expect("accepted");
     }
     // Only node 2 reports.
@@ -44,7 +49,9 @@ fn adopted_units_are_lost_only_after_a_grace_period_and_if_they_can_be_rendered_
         let now = at_ms(ms);
         let reports = BTreeMap::from([(NodeId(2), status_report(NodeId(2), now))]);
         let decisions = plan(&View::of(catalog, &reports, now), now);
-        (decisions.iter()).any(|decision| matches!(decision, Decision::LoseUnit { .. }))
+        decisions
+            .iter()
+            .any(|decision| matches!(decision, Decision::LoseUnit { .. }))
     };
     assert!(!is_lost(&world.catalog, 3_600_000));
     let copy = Command::Cluster(ClusterCommand::AddCopy(AddCopy {

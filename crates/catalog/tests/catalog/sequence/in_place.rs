@@ -48,7 +48,10 @@ fn a_moved_folder_renders_nothing() {
         let video = shot.id;
         shot.must(SequenceCommand::Locate { video, folder });
     }
-    let found = (shot.world.catalog).sequence_in_place("farm", "archive", &pattern("sh020"));
+    let found = shot
+        .world
+        .catalog
+        .sequence_in_place("farm", "archive", &pattern("sh020"));
     assert_eq!(found.map(|it| (it.id, it.building)), Some((shot.id, None)));
 }
 
@@ -57,7 +60,10 @@ fn scans_ignore_a_deleted_sequence_until_it_is_restored() {
     let mut shot = in_place();
     let video = shot.id;
     let ignored = |shot: &Shot| {
-        let state = (shot.world.catalog).ignored_sequence("farm", "renders", &pattern("sh020"));
+        let state = shot
+            .world
+            .catalog
+            .ignored_sequence("farm", "renders", &pattern("sh020"));
         state.map(|it| it.size_bytes)
     };
     shot.must(Command::Trash(TrashCommand::Put { video }));
@@ -78,7 +84,9 @@ fn a_shot_in_the_trash_keeps_its_frames_in_its_project() {
     // The storage's own project is another one than that of the shot.
     let caller = Caller::Node.in_project(NODE, project(1));
     let target = |storage: &str, name: &str| {
-        (shot.world.catalog).project_for_frames(caller, Some(storage), "renders", &pattern(name))
+        shot.world
+            .catalog
+            .project_for_frames(caller, Some(storage), "renders", &pattern(name))
     };
     assert_eq!(target("farm", "sh030_v001"), ProjectId::LIBRARY);
     assert_eq!(target("farm", "sh030_v002"), ProjectId::LIBRARY);

@@ -292,7 +292,12 @@ impl Shot {
             if !units.is_empty() {
                 self.must(SequenceCommand::UnitsCopied { generation, units });
             }
-            if (self.world.catalog.generation(generation)).is_some_and(|it| it.is_whole()) {
+            if self
+                .world
+                .catalog
+                .generation(generation)
+                .is_some_and(|it| it.is_whole())
+            {
                 self.must(Command::PublishGeneration { generation });
             }
         }

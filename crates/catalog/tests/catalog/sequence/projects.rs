@@ -93,7 +93,9 @@ fn packs_move_with_their_sequence_and_never_alone() {
 fn frames_follow_a_moved_shot_only_for_its_editors() {
     let mut world = with_shot_in(2);
     let target = |world: &World, caller: Caller| {
-        (world.catalog).project_for_frames(caller, None, "renders", &pattern("sh010"))
+        world
+            .catalog
+            .project_for_frames(caller, None, "renders", &pattern("sh010"))
     };
     let caller = |number| Caller::Client(actor(number, 1)).in_project(NODE, ProjectId::LIBRARY);
     assert_eq!(target(&world, Caller::Node), ProjectId::LIBRARY);
@@ -120,7 +122,9 @@ fn a_new_version_follows_a_moved_shot_of_the_same_storage() {
     let moved = Command::Users(UserCommand::MoveVideos(MoveVideos { videos, to }));
     assert_eq!(world.apply(None, moved), Ok(Reply::Done));
     let target = |storage: Option<&str>, name: &str| {
-        (world.catalog).project_for_frames(Caller::Node, storage, "renders", &pattern(name))
+        world
+            .catalog
+            .project_for_frames(Caller::Node, storage, "renders", &pattern(name))
     };
     assert_eq!(target(None, "sh010_v001"), project(1));
     assert_eq!(target(None, "sh010_v002"), project(1));

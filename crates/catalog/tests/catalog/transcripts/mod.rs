@@ -239,7 +239,10 @@ fn a_newer_file_keeps_its_position_and_the_older_one_can_be_attached_again() {
         library.upload(number, name);
     }
     let replaced = |library: &Library, number: u64| -> Vec<VideoId> {
-        let files = (library.0.catalog).replaced_files(video_id(1), video_id(number));
+        let files = library
+            .0
+            .catalog
+            .replaced_files(video_id(1), video_id(number));
         files.iter().map(|it| it.id).collect()
     };
     library.assert_files(1, &[(12, 0), (11, 0)]);

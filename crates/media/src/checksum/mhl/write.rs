@@ -81,7 +81,10 @@ fn files(put: &mut dyn FnMut(Event<'_>), list: &NewChecksumFile<'_>) {
         let size = file.size_bytes.to_string();
         let path = BytesStart::new("path").with_attributes([("size", size.as_str())]);
         element(put, &path, &file.path);
-        let standard = (file.hashes.iter()).filter(|(algorithm, _)| STANDARD.contains(algorithm));
+        let standard = file
+            .hashes
+            .iter()
+            .filter(|(algorithm, _)| STANDARD.contains(algorithm));
         for hash in standard {
             let action = action(hash, &file.hashes, known.map_or(&[], Vec::as_slice));
             let name = name(hash.0).expect("all standard algorithms have a name");

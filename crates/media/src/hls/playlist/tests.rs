@@ -175,7 +175,8 @@ fn a_playlist_from_several_encoders_is_only_appended_to() {
         assert!(text.starts_with(&before), "{text}");
         before = text;
     }
-    let files: Vec<&str> = (before.lines())
+    let files: Vec<&str> = before
+        .lines()
         .filter(|line| line.contains(".m") || line.contains("DISCONTINUITY"))
         .collect();
     assert_eq!(

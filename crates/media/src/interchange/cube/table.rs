@@ -107,7 +107,7 @@ impl Table {
     /// Samples the transform as a grid of values from 0 to 65535 for inputs from 0 to 1. Also
     /// returns the number of points per axis, which is at most `largest`.
     pub(super) fn sampled(&self, largest: usize) -> (usize, Vec<u16>) {
-        let as_it_is = (self.grid.as_ref()).filter(|grid| {
+        let as_it_is = self.grid.as_ref().filter(|grid| {
             self.curves.is_none() && grid.domain == Domain::default() && grid.size <= largest
         });
         if let Some(grid) = as_it_is {

@@ -27,7 +27,10 @@ fn check(file: &str, expected: &[([usize; 3], [u16; 3])]) {
         let [red, green, blue] = input;
         let index = 3 * (red + SIZE * (green + SIZE * blue));
         let found = &table[index..index + 3];
-        let near = (found.iter().zip(output)).all(|(found, output)| found.abs_diff(*output) <= 1);
+        let near = found
+            .iter()
+            .zip(output)
+            .all(|(found, output)| found.abs_diff(*output) <= 1);
         assert!(near, "{input:?}: {found:?} instead of {output:?}");
     }
 }

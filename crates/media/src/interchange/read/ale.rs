@@ -36,7 +36,9 @@ fn cells(line: &str) -> impl Iterator<Item = &str> {
 
 /// Whether the first non-empty cell of `line` is `word`.
 fn is(line: &str, word: &str) -> bool {
-    (cells(line).next()).is_some_and(|cell| cell.eq_ignore_ascii_case(word))
+    cells(line)
+        .next()
+        .is_some_and(|cell| cell.eq_ignore_ascii_case(word))
 }
 
 /// Whether a cell is the heading of a column that identifies a clip.
@@ -69,7 +71,10 @@ pub(crate) fn sections(text: &str, is_heading: impl Fn(&str) -> bool) -> Option<
     let split = |line: &&str| rows::split(line, separator).pop().unwrap_or_default();
     let rows = lines[header..].iter().map(split).zip(header + 1..);
     let mut rows: Vec<(Row, usize)> = rows.filter(|(row, _)| filled(row) > 0).collect();
-    if (rows.get(1)).is_some_and(|(_, number)| is(lines[number - 1], "data")) {
+    if rows
+        .get(1)
+        .is_some_and(|(_, number)| is(lines[number - 1], "data"))
+    {
         rows.remove(1);
     } else if !is_one(text) {
         return None;

@@ -294,11 +294,11 @@ impl Edit {
             let is_meant = |event: &Event| event.reel.eq_ignore_ascii_case(&speed.reel);
             let begins = |event: &Event| event.timecodes[0] == speed.start;
             let events = &self.events;
-            let index = (events
+            let index = events
                 .iter()
-                .position(|event| is_meant(event) && begins(event)))
-            .or_else(|| events.iter().rposition(is_meant))
-            .unwrap_or(0);
+                .position(|event| is_meant(event) && begins(event))
+                .or_else(|| events.iter().rposition(is_meant))
+                .unwrap_or(0);
             self.events[index].speed = Some(speed.tenths);
             return;
         }

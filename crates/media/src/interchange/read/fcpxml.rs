@@ -60,7 +60,9 @@ pub(super) fn assets<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Asset>
             start: time(node, "start").unwrap_or(0),
             duration: time(node, "duration").unwrap_or(0),
             // A still has a duration of zero, and no frame rate of its own.
-            rate: (formats.rate(node)).filter(|_| time(node, "duration") != Some(0)),
+            rate: formats
+                .rate(node)
+                .filter(|_| time(node, "duration") != Some(0)),
             is_audio: has("hasAudio") && !has("hasVideo"),
         };
         Some((node.attribute("id")?, asset))

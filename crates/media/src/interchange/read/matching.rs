@@ -256,7 +256,8 @@ impl Library {
         });
         self.drop_repeats(&mut placed);
         let Some((best, first)) = placed.first() else {
-            let (index, _) = (known.iter())
+            let (index, _) = known
+                .iter()
                 .max_by_key(|(index, evidence)| (*evidence, Reverse(*index)))
                 .expect("it is not empty");
             return missing(self.candidates[*index].elsewhere());

@@ -366,7 +366,11 @@ impl List {
                 "Timeline markers ({markers}) were skipped. To keep them, import them as comments on the video exported from this timeline."
             ));
         }
-        if (self.cuts.iter()).any(|cut| cut.grade.iter().any(|it| *it != Ok(Cdl::IDENTITY))) {
+        if self
+            .cuts
+            .iter()
+            .any(|cut| cut.grade.iter().any(|it| *it != Ok(Cdl::IDENTITY)))
+        {
             let text = "The file's grades (ASC CDL) are not imported with the timeline. Import them with `reelmesh grades import`.";
             warnings.push(text.to_owned());
         }

@@ -49,7 +49,10 @@ impl NameFilter {
     pub fn of(cuts: &[Cut]) -> Self {
         let mut filter = Self {
             names: BTreeSet::new(),
-            shots: (cuts.iter().filter_map(|it| it.shot.as_deref().map(folded))).collect(),
+            shots: cuts
+                .iter()
+                .filter_map(|it| it.shot.as_deref().map(folded))
+                .collect(),
             reels: BTreeSet::new(),
             lengths: BTreeSet::new(),
         };
@@ -137,7 +140,9 @@ impl Names {
         });
         Self {
             files: files.collect(),
-            sequences: (cut.files.iter())
+            sequences: cut
+                .files
+                .iter()
                 .filter_map(|name| Some(key(&sequence::referred_to(name)?.to_string())))
                 .collect(),
             reels: reels.filter(|reel| !reel.key.is_empty()).collect(),

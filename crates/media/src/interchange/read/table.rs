@@ -262,7 +262,11 @@ impl Head {
             _ => None,
         };
         match numbers.and_then(|index| rows::cell(row, *index)) {
-            Some(text) => (text.parse().ok().map(Point::FrameNumber)).or_else(|| point(text, unit)),
+            Some(text) => text
+                .parse()
+                .ok()
+                .map(Point::FrameNumber)
+                .or_else(|| point(text, unit)),
             None => point(rows::cell(row, index)?, unit),
         }
     }

@@ -92,7 +92,9 @@ impl Stringout {
         for event in &mut track.events {
             (event.record, event.rate) = (self.items[event.clip.position], rate);
         }
-        let videos = (sources.iter()).filter(|named| named.source.kind == ItemKind::Video);
+        let videos = sources
+            .iter()
+            .filter(|named| named.source.kind == ItemKind::Video);
         Some(Track {
             clock: Self::clock(rate, videos.map(|named| *named.clock())),
             frame_format: FrameFormat {

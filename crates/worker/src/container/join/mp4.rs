@@ -163,7 +163,9 @@ fn join_video<'a>(movies: &'a [Movie<'a>]) -> Result<(TrackCut<'a>, Vec<Part<'a>
             origin_ns: rescale(shown.starts[0], track.timescale, NS),
             start_ns: rescale((end - from).max(0), track.timescale, NS),
         });
-        end += (times.get(ranks.end)).map_or_else(|| duration(&spans), |time| time - times[0]);
+        end += times
+            .get(ranks.end)
+            .map_or_else(|| duration(&spans), |time| time - times[0]);
         all.append(&mut spans);
         require(all.len() <= MAX_FRAMES, TOO_LONG)?;
     }

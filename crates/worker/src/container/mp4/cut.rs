@@ -411,7 +411,9 @@ impl Chunk {
     }
 
     pub fn samples(&self) -> u32 {
-        (self.spans.iter()).fold(0, |sum: u32, span| sum.saturating_add(span.count))
+        self.spans
+            .iter()
+            .fold(0, |sum: u32, span| sum.saturating_add(span.count))
     }
 }
 
@@ -644,7 +646,10 @@ fn cut_secondary_track<'a>(
     let late = LateFrame::default();
     let chosen = indices(track, settle, (start, end), late, with_next)?;
     let mut cut = TrackCut::of(track, chosen, start, late)?;
-    let copied = (cut.chunks.iter()).fold(0_u64, |sum, chunk| sum.saturating_add(chunk.duration));
+    let copied = cut
+        .chunks
+        .iter()
+        .fold(0_u64, |sum, chunk| sum.saturating_add(chunk.duration));
     let length = u64::try_from(end.saturating_sub(start)).unwrap_or(0);
     let ends = cut.media_time.saturating_add(length);
     let heard = ends.min(copied).saturating_sub(cut.media_time);

@@ -133,7 +133,7 @@ impl FileLayout {
     /// Size of the whole file.
     pub fn size_bytes(&self) -> u64 {
         let head = self.head.len() as u64;
-        (self.extents.iter()).fold(head, |sum, (_, extent)| {
+        self.extents.iter().fold(head, |sum, (_, extent)| {
             sum.saturating_add(extent.end - extent.start)
         })
     }
@@ -229,8 +229,10 @@ impl Layout<'_> {
         }
         track.extend(edits(cut, self.cut.duration));
 
-        let duration =
-            (cut.chunks.iter()).fold(0_u64, |sum, chunk| sum.saturating_add(chunk.duration));
+        let duration = cut
+            .chunks
+            .iter()
+            .fold(0_u64, |sum, chunk| sum.saturating_add(chunk.duration));
         let language = language_code(find(&[*b"mdia", *b"mdhd"])?).unwrap_or(UNDETERMINED);
         let mut mdia = media_times(cut.track.timescale, duration, language);
         mdia.extend(boxed(*b"hdlr", find(&[*b"mdia", *b"hdlr"])?));
@@ -535,7 +537,9 @@ fn legacy_samples(cut: &TrackCut<'_>) -> Option<u32> {
 
 fn sizes(cut: &TrackCut<'_>, packed: Option<u32>) -> Vec<u8> {
     let mut spans = cut.spans();
-    let samples = (cut.spans()).fold(0_u32, |sum, span| sum.saturating_add(span.count));
+    let samples = cut
+        .spans()
+        .fold(0_u32, |sum, span| sum.saturating_add(span.count));
     let mut body = Body::full(0, 0);
     let first = spans.next().map_or(0, |span| span.size);
     if let Some(packed) = packed {

@@ -98,7 +98,9 @@ impl Rewrite {
     pub fn apply(&self, offset: u64, bytes: &mut [u8]) {
         for at in positions(bytes) {
             let packet = &mut bytes[at..at + PACKET_BYTES];
-            let next = (self.routes).partition_point(|(from, _)| *from <= offset + at as u64);
+            let next = self
+                .routes
+                .partition_point(|(from, _)| *from <= offset + at as u64);
             let source = pid(packet[1], packet[2]);
             let mut counter = packet[3];
             match self.routes[next.saturating_sub(1)].1.get(&source) {
@@ -167,7 +169,9 @@ impl Survey {
     }
 
     fn table(&mut self, table: Table, offset: u64) {
-        let known = (self.current).insert(table.programme, (table.clone(), offset));
+        let known = self
+            .current
+            .insert(table.programme, (table.clone(), offset));
         if known.is_none_or(|(known, _)| known != table) && self.periods.len() < PERIODS_MAX {
             self.periods.push(Period {
                 offset,

@@ -38,7 +38,8 @@ pub(super) fn decide(
     let is_applied = |it: &Aperture| it.crop.apply(it.stored).height == video.coded.height;
     let stored = metadata.aperture.filter(is_applied);
     let stored = stored.map_or(video.coded, |aperture| aperture.stored);
-    let aspect = (metadata.pixel_aspect)
+    let aspect = metadata
+        .pixel_aspect
         .or_else(|| cropped_aspect(stored, visible, metadata.display?))
         .or(reported.caps)
         .unwrap_or(reported.decoder);

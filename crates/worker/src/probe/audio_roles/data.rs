@@ -77,7 +77,11 @@ fn excerpt(running: &Running, tracks: &[&AudioTrack]) -> Result<Vec<Vec<u32>>, F
         });
         running.sink(index)?.set_callbacks(callbacks.build());
     }
-    running.run(|| (received.iter()).any(|(bytes, track)| lock(bytes).len() < size(track)))?;
+    running.run(|| {
+        received
+            .iter()
+            .any(|(bytes, track)| lock(bytes).len() < size(track))
+    })?;
     let mut channels: Vec<Vec<u32>> = Vec::new();
     for (bytes, track) in received {
         let (bytes, count) = (lock(&bytes), usize::from(track.channels));

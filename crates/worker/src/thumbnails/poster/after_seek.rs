@@ -29,7 +29,9 @@ pub(super) fn start_at_keyframe(running: &Running, codec: &str) -> Result<(), Fa
     let decoded = running.element(Pipeline::DECODED)?.static_pad("sink");
     let decoder = decoded.as_ref().and_then(|it| it.peer()?.parent_element());
     let coded = decoder.and_then(|decoder| decoder.static_pad("sink"));
-    let (coded, decoded) = (coded.zip(decoded)).ok_or_else(|| internal("there is no decoder"))?;
+    let (coded, decoded) = coded
+        .zip(decoded)
+        .ok_or_else(|| internal("there is no decoder"))?;
     let state = Arc::new(Mutex::new(State::Decoding(None)));
     let at_input = Arc::clone(&state);
     let types = gst::PadProbeType::BUFFER | gst::PadProbeType::EVENT_FLUSH;

@@ -227,7 +227,11 @@ fn choose_by_seeking(input: Input<'_>, description: &Pipeline) -> Result<gst::Sa
     seekable &= input.probe.found.programme != protocol::media::programme::Programme::Rewritten;
     let mut found = false;
     for position in POSITIONS_PERMILLE.into_iter().filter(|_| seekable) {
-        let at = (input.probe.video.frame_rate).frame_to_ns(input.probe.frames_before_hold())
+        let at = input
+            .probe
+            .video
+            .frame_rate
+            .frame_to_ns(input.probe.frames_before_hold())
             / 1000
             * position;
         let flags = gst::SeekFlags::FLUSH | gst::SeekFlags::KEY_UNIT | gst::SeekFlags::SNAP_BEFORE;

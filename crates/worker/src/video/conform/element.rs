@@ -190,7 +190,8 @@ impl Element {
             caps.to_owned()
         };
         let input = VideoInfo::from_caps(&output).ok()?;
-        let is_on_gpu = (output.features(0))
+        let is_on_gpu = output
+            .features(0)
             .is_some_and(|it| !it.contains(gst::CAPS_FEATURE_MEMORY_SYSTEM_MEMORY));
         let padder = match (inner != target.size, is_on_gpu) {
             (true, true) => return None,

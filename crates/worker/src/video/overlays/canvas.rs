@@ -178,7 +178,8 @@ impl<'a> Canvas<'a> {
             let lines = span(index / width, height, view.height);
             let count = columns.len() * lines.len();
             [0, 1, 2].map(|plane| {
-                let points = (lines.clone())
+                let points = lines
+                    .clone()
                     .flat_map(|y| columns.clone().map(move |column| view.locate(column, y)));
                 let sum: usize = points.filter_map(|at| self.sample(plane, at)).sum();
                 u8::try_from(sum / count).unwrap_or(u8::MAX)

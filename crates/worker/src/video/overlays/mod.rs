@@ -143,7 +143,9 @@ pub(crate) fn burn_timecode(
     let top = top + height.saturating_sub(box_height + height / 20);
     let format = frame.format_info();
     let wide = format.depth().first().is_some_and(|depth| *depth > 8);
-    let strides: Vec<usize> = (frame.plane_stride().iter())
+    let strides: Vec<usize> = frame
+        .plane_stride()
+        .iter()
         .map(|stride| usize::try_from(*stride).unwrap_or(0))
         .collect();
     let is_lit = |x: usize, y: usize| {

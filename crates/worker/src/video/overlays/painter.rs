@@ -86,7 +86,9 @@ impl Painter {
             logo.draw(&mut canvas, *rect, *opacity_percent);
         }
         self.text.draw(&mut canvas, index);
-        (self.subtitles.as_ref()).map_or(Ok(()), |subtitles| subtitles.draw(&mut canvas, index))
+        self.subtitles
+            .as_ref()
+            .map_or(Ok(()), |subtitles| subtitles.draw(&mut canvas, index))
     }
 
     /// Turns a copy of the first frame into the slate.

@@ -108,7 +108,9 @@ impl Slate {
 
     /// Replaces the image on `canvas` with the slate. The image becomes the thumbnail.
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>) {
-        let thumbnail = (self.thumbnail).map(|at| (at, canvas.thumbnail(at.width, at.height)));
+        let thumbnail = self
+            .thumbnail
+            .map(|at| (at, canvas.thumbnail(at.width, at.height)));
         canvas.fill(canvas.viewport.whole(), BACKGROUND, u8::MAX);
         canvas.fill(self.rule, RULE, u8::MAX);
         for (text, x, y, colour) in &self.texts {

@@ -155,7 +155,8 @@ impl Font {
                 }
                 count = (fitting + most).div_ceil(2);
             }
-            let space = (rest.get(..=fitting))
+            let space = rest
+                .get(..=fitting)
                 .and_then(|letters| letters.iter().rposition(|letter| *letter == ' '));
             let (line, after) = rest.split_at(space.filter(|at| *at > 0).unwrap_or(fitting));
             rasters.push(self.line(&String::from_iter(line), width)?);
@@ -198,7 +199,8 @@ impl Font {
         let source: gst_app::AppSrc = source.map_err(|_| internal("the text has no appsrc"))?;
         running.play()?;
         let transparent = gst::Buffer::from_mut_slice(vec![0_u8; 4 * width * height]);
-        (source.push_buffer(transparent))
+        source
+            .push_buffer(transparent)
             .and_then(|_| source.end_of_stream())
             .map_err(|error| internal(&format!("text cannot be drawn: {error}")))?;
         running.run(|| true)?;
@@ -238,7 +240,7 @@ pub(super) fn missing_letter(text: impl Iterator<Item = char>) -> Result<Option<
 /// The letters of `text` on one line. Runs of white space become one space. Control characters,
 /// including those that change the writing direction, and characters that XML forbids are removed.
 fn printable(text: &str) -> Vec<char> {
-    let mut letters: Vec<char> = (text.chars())
+    let mut letters: Vec<char> = text.chars()
         .map(|letter| if letter.is_whitespace() { ' ' } else { letter })
         .filter(|letter| {
             !letter.is_control()

@@ -42,7 +42,10 @@ pub(crate) fn install(decoder: &gst::Element) -> Result<(), Failure> {
             lock(&stream).set_caps(event.caps());
         } else if let Some(buffer) = info.buffer_mut()
             && let Some(rewriter) = lock(&stream).rewriter.as_mut()
-            && let Some(frame) = (buffer.map_readable().ok()).and_then(|it| rewriter.rewrite(&it))
+            && let Some(frame) = buffer
+                .map_readable()
+                .ok()
+                .and_then(|it| rewriter.rewrite(&it))
         {
             let memory = gst::Memory::from_mut_slice(frame);
             buffer.make_mut().replace_all_memory(memory);

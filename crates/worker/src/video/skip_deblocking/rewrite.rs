@@ -118,7 +118,9 @@ impl Rewriter {
 }
 
 fn number(bytes: &[u8]) -> usize {
-    (bytes.iter()).fold(0, |sum, byte| sum << 8 | usize::from(*byte))
+    bytes
+        .iter()
+        .fold(0, |sum, byte| sum << 8 | usize::from(*byte))
 }
 
 fn next_unit<'a>(bytes: &mut &'a [u8], length_bytes: usize) -> Option<&'a [u8]> {

@@ -120,7 +120,6 @@ fn codings() -> Vec<Case> {
 }
 
 /// Web, broadcast, editing and legacy codecs.
-#[allow(clippy::too_many_lines)]
 fn other_codings() -> Vec<Case> {
     vec![
         good(

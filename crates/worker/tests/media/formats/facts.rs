@@ -42,8 +42,14 @@ fn fact(found: &Probe, name: &str) -> String {
             let colour = video.colour;
             format!("{},{},{}", colour.primaries, colour.transfer, colour.matrix)
         }
-        "timecode" => (found.timecode.as_ref()).map_or_else(none, |tc| tc.text.clone()),
-        "timecode_source" => (found.timecode.as_ref()).map_or_else(none, |tc| tc.source.clone()),
+        "timecode" => found
+            .timecode
+            .as_ref()
+            .map_or_else(none, |tc| tc.text.clone()),
+        "timecode_source" => found
+            .timecode
+            .as_ref()
+            .map_or_else(none, |tc| tc.source.clone()),
         "recorded" => found.found.recording.at.clone().unwrap_or_else(none),
         "camera" => {
             let camera = found.found.recording.camera.clone();

@@ -56,7 +56,9 @@ fn encoded(extension: &str, image: &DynamicImage, exif: &[u8], profile: &[u8]) -
             encoder.set_exif_metadata(exif.to_vec()).expect("supported");
         }
         if !profile.is_empty() {
-            (encoder.set_icc_profile(profile.to_vec())).expect("supported");
+            encoder
+                .set_icc_profile(profile.to_vec())
+                .expect("supported");
         }
         image.write_with_encoder(encoder).expect("encodable");
     }
@@ -322,7 +324,9 @@ fn gif(delays_ms: [u32; 3]) -> Vec<u8> {
         let image = ImageBuffer::from_pixel(256, 144, Rgba([red, green, blue, 255]));
         Frame::from_parts(image, 0, 0, Delay::from_numer_denom_ms(ms, 1))
     });
-    (GifEncoder::new(&mut bytes).encode_frames(frames)).expect("encodable");
+    GifEncoder::new(&mut bytes)
+        .encode_frames(frames)
+        .expect("encodable");
     bytes
 }
 

@@ -50,7 +50,8 @@ impl Definition {
     }
 
     pub(super) fn alert(&self, condition: &Condition, since: Timestamp) -> Alert {
-        let mut summary = (self.summary)
+        let mut summary = self
+            .summary
             .replace("{{ $value }}", &condition.value.to_string())
             .replace("{{ $value | humanize }}B", &size(condition.value));
         for label in ["instance", "worker", "subject"] {

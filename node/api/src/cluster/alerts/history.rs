@@ -42,7 +42,11 @@ impl History {
         let Sample { at, readings, .. } = now;
         let began = *self.began.get_or_insert(at);
         self.samples.retain(|old| at.since(old.at) <= TREND);
-        if (self.samples.back()).is_none_or(|last| at.since(last.at) >= MINUTE) {
+        if self
+            .samples
+            .back()
+            .is_none_or(|last| at.since(last.at) >= MINUTE)
+        {
             self.samples.push_back(now);
         }
         let oldest_within = |span: Span| {

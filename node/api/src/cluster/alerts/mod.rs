@@ -89,7 +89,11 @@ async fn record(api: &Api, changes: Vec<AlertCommand>) {
 }
 
 fn check(api: &Api) -> Outcome {
-    let mut monitor = (api.transient.alerts.lock()).unwrap_or_else(PoisonError::into_inner);
+    let mut monitor = api
+        .transient
+        .alerts
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner);
     let (live, me, due_now) = (api.live.snapshot(), api.catalog.node(), api.catalog.now());
     let nodes = node::matching(api, |_, _| true);
     let mut own = own_conditions(api, &live, &mut monitor.history);
@@ -120,9 +124,9 @@ fn check(api: &Api) -> Outcome {
     // A node without a majority has a wrong view of the other nodes.
     let has_majority = api.catalog.has_majority();
     let is_exported = |it: &&Condition| match DEFINITIONS.get(&it.name) {
-        Some(definition) if definition.is_per_instance() => {
-            (nodes.iter()).any(|node| node.id == me && node.name == it.subject)
-        }
+        Some(definition) if definition.is_per_instance() => nodes
+            .iter()
+            .any(|node| node.id == me && node.name == it.subject),
         _ => has_majority,
     };
     let exported: Vec<Condition> = found.0.iter().filter(is_exported).cloned().collect();

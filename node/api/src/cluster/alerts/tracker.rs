@@ -55,7 +55,9 @@ impl Tracker {
             let since = firing.get(&key).or_else(|| before.holds_since.get(&key));
             let alert = definition.alert(condition, since.copied().unwrap_or(now));
             let is_firing = firing.contains_key(&key);
-            let is_due = (definition.delay()).is_some_and(|delay| now.since(alert.since) >= delay);
+            let is_due = definition
+                .delay()
+                .is_some_and(|delay| now.since(alert.since) >= delay);
             if is_due && !is_firing {
                 changes.push(AlertCommand::Start(Box::new(alert.clone())));
             }

@@ -89,7 +89,10 @@ impl Delivered {
 
 /// Where `delivery` puts the proxy of `video`; `None` if it doesn't deliver it.
 fn expected(catalog: &Catalog, delivery: &DeliveryFolder, video: VideoId) -> Option<Delivered> {
-    let preset = (delivery.preset.as_deref()).and_then(|name| catalog.preset(name));
+    let preset = delivery
+        .preset
+        .as_deref()
+        .and_then(|name| catalog.preset(name));
     if preset.is_some_and(|preset| !preset.is_for_editing()) {
         return None;
     }

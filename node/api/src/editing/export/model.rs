@@ -140,9 +140,14 @@ pub(crate) fn exported(
     let original = raw.map_or(video, |(_, raw)| raw);
     let sequence = video.first_frame_number().map(|first| Sequence {
         first,
-        pattern: (video.sequence().filter(|_| proxy.is_none())).map(|it| it.pattern.clone()),
+        pattern: video
+            .sequence()
+            .filter(|_| proxy.is_none())
+            .map(|it| it.pattern.clone()),
     });
-    let frame_files = (sequence.as_ref()).and_then(|it| it.filename(probe.video.frames));
+    let frame_files = sequence
+        .as_ref()
+        .and_then(|it| it.filename(probe.video.frames));
     let filename = match proxy {
         None => frame_files.unwrap_or_else(|| original.filename.clone()),
         Some(proxy) => view::proxy_file_name(video, proxy),
@@ -316,7 +321,8 @@ fn has_namesake(catalog: &Catalog, video: &Video) -> bool {
 
 /// Replies are appended to the marker's text, since the exported formats have no replies.
 fn markers(catalog: &Catalog, id: VideoId) -> Vec<Marker> {
-    (catalog.sorted_markers(id))
+    catalog
+        .sorted_markers(id)
         .map(|marker| {
             let text = std::iter::once(marker.text.clone()).chain(replies(catalog, marker.id));
             Marker {

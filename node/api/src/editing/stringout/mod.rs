@@ -92,8 +92,9 @@ pub(crate) async fn create_stringout(
     access: Access,
     Json(new): Json<NewStringout>,
 ) -> Result<(StatusCode, axum::Json<Stringout>), Error> {
-    let (project, items) =
-        (api.catalog).read(|catalog| items::resolve(catalog, &access, new.project, &new.items))?;
+    let (project, items) = api
+        .catalog
+        .read(|catalog| items::resolve(catalog, &access, new.project, &new.items))?;
     let project = access.project(&api.catalog, project)?;
     let (id, name) = (StringoutId::from_uuid(new_id()), new.name.trim().to_owned());
     let mut edits = vec![Edit::Set {
@@ -209,20 +210,27 @@ pub(crate) async fn purge_stringout(
 
 /// The current timeline of a string-out.
 pub(crate) fn timeline(api: &Api, id: StringoutId) -> Result<Timeline, Error> {
-    let found = (api.catalog).read(|catalog| catalog.timeline(TimelineId::Stringout(id)));
+    let found = api
+        .catalog
+        .read(|catalog| catalog.timeline(TimelineId::Stringout(id)));
     found.ok_or_else(|| Error::stringout_not_found(id))
 }
 
 /// Gives an unknown string-out the same error as one that the caller can't see.
 fn check_exists(api: &Api, id: StringoutId) -> Result<(), Error> {
-    let found = (api.catalog).read(|catalog| catalog.any_stringout(id).map(drop));
+    let found = api
+        .catalog
+        .read(|catalog| catalog.any_stringout(id).map(drop));
     found.ok_or_else(|| Error::stringout_not_found(id))
 }
 
 /// Rejects invalid batches before they are proposed, because undoing a transaction is slow.
 fn check_edits(api: &Api, stringout: record::Stringout, edits: &[Edit]) -> Result<(), Error> {
     let edits = edits.iter().cloned();
-    match (api.catalog).read(|catalog| catalog.edited_stringout(stringout, edits)) {
+    match api
+        .catalog
+        .read(|catalog| catalog.edited_stringout(stringout, edits))
+    {
         Err(rejection) if !api.catalog.is_retry() => Err(rejection.into()),
         _ => Ok(()),
     }
@@ -253,7 +261,10 @@ async fn propose(api: &Api, caller: Caller, command: StringoutCommand) -> Result
 }
 
 fn shown(api: &Api, id: StringoutId) -> Result<axum::Json<Stringout>, Error> {
-    let found = (api.catalog)
+    let found = api
+        .catalog
         .read(|catalog| Some(view::stringout::with_items(catalog, catalog.stringout(id)?)));
-    (found.map(axum::Json)).ok_or_else(|| Error::stringout_not_found(id))
+    found
+        .map(axum::Json)
+        .ok_or_else(|| Error::stringout_not_found(id))
 }

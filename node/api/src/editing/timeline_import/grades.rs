@@ -69,7 +69,9 @@ pub(crate) async fn import_grades(
     let file = blocking(move || Grades::parse(&body, filename.as_deref())).await;
     let file = file.map_err(|error| unusable("file", &error))?;
     let (candidates, named) = api.catalog.read(|catalog| {
-        let editable: Vec<&Video> = (catalog.videos().map(|video| &**video))
+        let editable: Vec<&Video> = catalog
+            .videos()
+            .map(|video| &**video)
             .filter(|video| video.is_gradable() && project.is_none_or(|id| id == video.project))
             .filter(|video| catalog.permits(&access.0, Permission::Edit, video.project))
             .collect();
@@ -178,7 +180,11 @@ fn skip_contradictions(grades: &mut [ImportedGrade]) {
         }
     }
     for grade in grades.iter_mut().filter(|grade| grade.reason.is_none()) {
-        if (grade.videos.iter()).any(|video| contradicted.contains(&video.video_id)) {
+        if grade
+            .videos
+            .iter()
+            .any(|video| contradicted.contains(&video.video_id))
+        {
             grade.reason = Some("The file has different grades for this video.".to_owned());
         }
     }
@@ -196,5 +202,9 @@ fn changes(catalog: &Catalog, grades: &[ImportedGrade]) -> Vec<Command> {
 
 fn applied(grades: &[ImportedGrade]) -> impl Iterator<Item = (VideoId, Cdl)> {
     let grades = grades.iter().filter(|grade| grade.reason.is_none());
-    grades.flat_map(|it| (it.videos.iter()).filter_map(|video| Some((video.video_id, it.grade?))))
+    grades.flat_map(|it| {
+        it.videos
+            .iter()
+            .filter_map(|video| Some((video.video_id, it.grade?)))
+    })
 }

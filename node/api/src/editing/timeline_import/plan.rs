@@ -187,7 +187,9 @@ pub(super) fn only_carries_comments(catalog: &Catalog, cut: &ImportCut) -> bool 
         return false;
     }
     let known = model::known(catalog, cut.video_id);
-    (cut.markers.iter()).all(|marker| known.has(marker.in_frame, &comment::text(&marker.text)))
+    cut.markers
+        .iter()
+        .all(|marker| known.has(marker.in_frame, &comment::text(&marker.text)))
 }
 
 /// The frames of an event, without handles.

@@ -58,7 +58,9 @@ pub(crate) async fn list(
     let list = Frames::of(&api, id).await?.list;
     let start = after.map_or(0, |after| list.up_to(after).len());
     let mut files = list.frames[start..].iter().filter(|it| it.has_file());
-    let items: Vec<FrameFile> = (files.by_ref().take(limit))
+    let items: Vec<FrameFile> = files
+        .by_ref()
+        .take(limit)
         .map(|frame| FrameFile {
             number: frame.number,
             filename: list.pattern.filename(frame.number),
@@ -97,7 +99,10 @@ pub(crate) async fn download(
     let video = id.map_err(|error| Error::bad_id(format!("{error}.")))?;
     let response = send(&api, video, number, &headers).await?;
     // The frames that a user downloads in one go share an entry.
-    if (caller.by()).is_some_and(|by| !audit_log::has_download(&api, by.who, video)) {
+    if caller
+        .by()
+        .is_some_and(|by| !audit_log::has_download(&api, by.who, video))
+    {
         audit_log::record(&api, caller, AuditCommand::Original { video }).await?;
     }
     Ok(response)
@@ -133,7 +138,9 @@ pub(crate) async fn send(
     if response.status().is_success() {
         let name = HeaderValue::from_str(&attachment(&filename));
         let name = name.expect("both names are visible ASCII");
-        (response.headers_mut()).insert(header::CONTENT_DISPOSITION, name);
+        response
+            .headers_mut()
+            .insert(header::CONTENT_DISPOSITION, name);
     }
     Ok(response)
 }

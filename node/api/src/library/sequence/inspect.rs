@@ -63,7 +63,9 @@ pub(crate) async fn image(
     let list = Frames::readable(&api, video).await?.list;
     let frame = list.get(number).filter(|it| it.has_file());
     frame.ok_or_else(|| Error::frame_not_found(&list.pattern.filename(number)))?;
-    let probe = (api.catalog).read(|catalog| catalog.video(video)?.probe.clone());
+    let probe = api
+        .catalog
+        .read(|catalog| catalog.video(video)?.probe.clone());
     let is_single = |name: &String| !name.is_empty() && !name.eq_ignore_ascii_case("rgb");
     let task = InspectTask {
         probe: *probe.ok_or_else(|| Error::video_not_probed(video))?,

@@ -63,17 +63,22 @@ pub(crate) async fn open(
     let selection =
         selection.map_err(|error| Error::bad_request("bad_pattern", sentence(&error)))?;
     let (expected, expected_frames) = expected::frames(&api, &request, &selection)?;
-    let changes: Changes = (request.fields.into_iter())
+    let changes: Changes = request
+        .fields
+        .into_iter()
         .map(|(name, value)| (name, Some(value)))
         .collect();
     let mut caller = caller.in_project(api.catalog.node(), project);
     if request.project.is_none() {
         let (folder, pattern) = (&request.folder, &selection.pattern);
-        let project =
-            (api.catalog).read(|all| all.project_for_frames(caller, None, folder, pattern));
+        let project = api
+            .catalog
+            .read(|all| all.project_for_frames(caller, None, folder, pattern));
         caller = caller.in_project(api.catalog.node(), project);
     }
-    let source = (request.source).map(|it| SourceFolder::new(it.folder, it.frames));
+    let source = request
+        .source
+        .map(|it| SourceFolder::new(it.folder, it.frames));
     if source.is_some() {
         require_level(
             &api,
@@ -192,7 +197,8 @@ fn defaults_of(api: &Api, access: &Access, id: ProjectId) -> Result<Settings, Er
 
 /// Whether the video exists and is an image sequence.
 pub(crate) fn is_sequence(api: &Api, id: VideoId) -> bool {
-    (api.catalog).read(|catalog| catalog.video(id).is_some_and(|it| it.sequence().is_some()))
+    api.catalog
+        .read(|catalog| catalog.video(id).is_some_and(|it| it.sequence().is_some()))
 }
 
 fn find(api: &Api, id: VideoId) -> Result<Sequence, Error> {

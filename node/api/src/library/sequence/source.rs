@@ -25,7 +25,9 @@ pub(crate) async fn list(
     State(api): State<Api>,
     Id(id): Id<VideoId>,
 ) -> Result<axum::Json<Vec<String>>, Error> {
-    let folders = (api.catalog).read(|all| all.video(id).map(|it| it.source_folders.clone()));
+    let folders = api
+        .catalog
+        .read(|all| all.video(id).map(|it| it.source_folders.clone()));
     let folders = folders.ok_or_else(|| Error::video_not_found(id))?;
     Ok(axum::Json(folders))
 }

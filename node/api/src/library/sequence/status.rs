@@ -40,7 +40,9 @@ pub(crate) async fn of(api: &Api, id: VideoId) -> Result<FrameStatus, Error> {
         video.map_or_else(Vec::new, |video| catalog.updating_ranges(video))
     });
     Ok(FrameStatus {
-        step: (expected.as_ref()).map_or_else(|| list.step(), FrameSet::step),
+        step: expected
+            .as_ref()
+            .map_or_else(|| list.step(), FrameSet::step),
         missing: list.missing(expected.as_ref()),
         bad,
         updating,
@@ -84,7 +86,9 @@ async fn bad_frames(api: &Api, id: VideoId, pieces_max: usize) -> Result<Vec<Bad
     let Some(generation) = generation else {
         return Ok(Vec::new());
     };
-    let units: Vec<Unit> = (generation.units.iter())
+    let units: Vec<Unit> = generation
+        .units
+        .iter()
         .filter_map(|(unit, state)| match (unit, state) {
             (Unit::Piece(_), UnitState::Published { totals }) if totals.bad_frames > 0 => {
                 Some(*unit)
@@ -94,7 +98,8 @@ async fn bad_frames(api: &Api, id: VideoId, pieces_max: usize) -> Result<Vec<Bad
         .take(pieces_max)
         .collect();
     let manifests = hls::manifests(api, &generation, &units).await?;
-    let mut bad: Vec<BadFrame> = (manifests.into_values())
+    let mut bad: Vec<BadFrame> = manifests
+        .into_values()
         .flat_map(|manifest| manifest.bad_frames)
         .collect();
     bad.sort_by_key(|frame| frame.number);

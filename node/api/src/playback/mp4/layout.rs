@@ -102,7 +102,10 @@ impl Layout {
             audio,
             timing,
         } = source.tracks(api).await?;
-        let frames = (video.iter().chain(&audio).flat_map(|it| &it.segments))
+        let frames = video
+            .iter()
+            .chain(&audio)
+            .flat_map(|it| &it.segments)
             .fold(0_u32, |sum, segment| sum.saturating_add(segment.frames));
         if frames > FRAMES_MAX {
             return Err(unavailable(format!(

@@ -74,7 +74,8 @@ impl Source {
             })
         };
         let generation = video.published.or(video.building);
-        let generation = (generation.and_then(|id| catalog.generation(id)))
+        let generation = generation
+            .and_then(|id| catalog.generation(id))
             .map(with_adopted_units)
             .filter(|it| video.published.is_some() || offline::is_whole(it))
             .ok_or_else(unfinished)?;

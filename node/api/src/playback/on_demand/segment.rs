@@ -259,7 +259,9 @@ impl<'a> Fetch<'a> {
         if let Some(failure) = failure.filter(|_| parent.stage == Stage::Building) {
             return Err(failed(failure));
         }
-        let number = (self.segment).unwrap_or_else(|| self.segment_for_init(catalog));
+        let number = self
+            .segment
+            .unwrap_or_else(|| self.segment_for_init(catalog));
         let render = catalog.on_demand_render(parent.id, self.stream, number);
         let is_rendered = render.is_some_and(|render| {
             let mut units = render.units.values();

@@ -34,7 +34,9 @@ pub(super) async fn create(
 ) -> Result<(StatusCode, axum::Json<SharedComment>), Error> {
     let on = guest.timeline(&api);
     let (video, frames) = match &on {
-        Some(on) => (api.catalog).read(|catalog| timeline::source_range(catalog, on, &mut new))?,
+        Some(on) => api
+            .catalog
+            .read(|catalog| timeline::source_range(catalog, on, &mut new))?,
         None => source_range(&api, &guest, &new)?,
     };
     if new.text.trim().is_empty() && new.strokes.is_empty() {
@@ -80,7 +82,9 @@ fn source_range(
         start,
         end: end.unwrap_or_else(|| start.saturating_add(1)),
     })?;
-    let shown = (api.catalog).read(|catalog| catalog.shared_frames(&guest.share, video, frames));
+    let shown = api
+        .catalog
+        .read(|catalog| catalog.shared_frames(&guest.share, video, frames));
     let detail = "This frame is outside the subclip. Comment on one of the subclip's frames.";
     let frames = shown.ok_or_else(|| Error::bad_clip("frame_outside_subclip", detail))?;
     Ok((video, frames))
@@ -178,7 +182,9 @@ pub(super) async fn draw(
 ) -> Result<(StatusCode, axum::Json<SharedComment>), Error> {
     let marker = shared_comment(&api, &guest)?;
     if let Some((on, video)) = timeline_of(&api, &guest, marker) {
-        let letterbox = (api.catalog).read(|catalog| timeline::letterbox(catalog, &on, video));
+        let letterbox = api
+            .catalog
+            .read(|catalog| timeline::letterbox(catalog, &on, video));
         letterbox.to_source(&mut new.points);
     }
     let draw = Command::Review(drawing::command(marker, new));

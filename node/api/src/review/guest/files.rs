@@ -148,7 +148,8 @@ impl Guest {
     }
 
     fn sees_whole(&self, api: &Api, video: VideoId) -> bool {
-        (api.catalog).read(|catalog| catalog.shared(&self.share).contains(&(video, None)))
+        api.catalog
+            .read(|catalog| catalog.shared(&self.share).contains(&(video, None)))
     }
 
     /// The spanned recording that the link shares in full, and that has `file` as a later part.

@@ -33,12 +33,15 @@ pub(super) async fn list_shared_subtitles(
         return subtitles::page(sources.subtitles(Edge::Strict), sources.outage);
     }
     let video = guest.video(&api)?;
-    let ranges = (api.catalog).read(|catalog| shared_times_ms(catalog, &guest, video));
+    let ranges = api
+        .catalog
+        .read(|catalog| shared_times_ms(catalog, &guest, video));
     let found = readable(&api, video).await;
     let tracks = found.texts.iter().filter_map(|text| {
         let cues: Vec<Cue> = match &ranges {
             None => text.cues.clone(),
-            Some(ranges) => (ranges.iter())
+            Some(ranges) => ranges
+                .iter()
                 .flat_map(|it| excerpt(&text.cues, it.clone(), it.start, Edge::Strict))
                 .collect(),
         };

@@ -59,7 +59,8 @@ impl Guest {
     /// The timeline in the request path, if it names one instead of a video.
     pub(super) fn timeline(&self, api: &Api) -> Option<Timeline> {
         let id = self.named("video").ok()?;
-        (api.catalog).read(|catalog| catalog.shared_timeline(&self.share, id))
+        api.catalog
+            .read(|catalog| catalog.shared_timeline(&self.share, id))
     }
 
     /// Whether the link offers a timeline's MP4. It replaces a restricted subclip's own file, which
@@ -180,7 +181,11 @@ pub(super) fn source_range(
     timeline: &Timeline,
     new: &mut NewGuestComment,
 ) -> Result<(VideoId, FrameRange), Error> {
-    if (new.revision.as_ref()).is_some_and(|it| *it != timeline.revision().to_string()) {
+    if new
+        .revision
+        .as_ref()
+        .is_some_and(|it| *it != timeline.revision().to_string())
+    {
         let detail = "The video was edited while you were writing. Check the frame, and send the comment again.";
         return Err(Error::conflict("timeline_changed", detail));
     }

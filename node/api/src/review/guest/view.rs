@@ -55,7 +55,9 @@ pub(super) fn review(api: &Api, guest: &Guest) -> body::Review {
             logo_url: crate::access::branding::logo_url(catalog),
             watermark: share.options.has_watermark,
             videos: timelines.chain(videos).collect(),
-            leading: (catalog.leading(share.id)).map(|leading| self::leading(guest, leading, now)),
+            leading: catalog
+                .leading(share.id)
+                .map(|leading| self::leading(guest, leading, now)),
         }
     })
 }
@@ -121,7 +123,8 @@ fn video(
         start_timecode: probe.and_then(|probe| Some(probe.timecode.as_ref()?.text.clone())),
         width: probe.map(|probe| probe.video.display.width),
         height: probe.map(|probe| probe.video.display.height),
-        log: (probe.filter(|probe| !probe.video.hdr))
+        log: probe
+            .filter(|probe| !probe.video.hdr)
             .and_then(|probe| probe.found.recording.log.clone()),
         colour_transform: colour_transform::shown(catalog, video),
         first_frame_number: video.first_frame_number(),

@@ -124,7 +124,9 @@ pub(crate) async fn run(api: Api, shutdown: CancellationToken) {
 /// Writes a guest's first visit immediately, so that the leader knows which link they use.
 pub(super) async fn store_first(api: &Api, guest: &Guest) -> Result<(), Error> {
     let (share, id) = (guest.share.id, guest.id);
-    let is_known = (api.catalog).read(|catalog| catalog.visit(share, id).is_some());
+    let is_known = api
+        .catalog
+        .read(|catalog| catalog.visit(share, id).is_some());
     if is_known || api.catalog.is_disconnected() {
         return Ok(());
     }

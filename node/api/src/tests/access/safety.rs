@@ -284,7 +284,9 @@ async fn a_deleted_comment_is_restored_and_a_reply_is_shared_afterwards() {
 async fn editors_restore_a_subclip_and_only_managers_purge_it() {
     let (node, video) = Node::studio().await;
     let new = json!({ "name": "Intro", "in_frame": 1, "out_frame": 9 });
-    let (_, clip) = (node.exchange("editor", "POST", &format!("/videos/{video}/clips"), new)).await;
+    let (_, clip) = node
+        .exchange("editor", "POST", &format!("/videos/{video}/clips"), new)
+        .await;
     let path = format!("/clips/{}", clip["id"].as_str().unwrap());
     let (trashed, restore) = (format!("/trash{path}"), format!("/trash{path}/restore"));
     for (role, method, path, status) in [

@@ -197,18 +197,24 @@ impl Walk {
 
     fn record_homes(&mut self, c: &Catalog) {
         let of = |video| c.original(video).unwrap().project;
-        let names = (c
+        let names = c
             .originals_after(None)
-            .map(|one| (&one.filename, one.project)))
-        .chain(c.clips().map(|one| (&one.name, of(one.video))))
-        .chain(c.markers().map(|one| (&one.text, of(one.video))))
-        .chain(c.comments().map(|one| (&one.text, of(one.video))))
-        .chain((c.trashed_clips()).map(|one| (&one.clip.name, of(one.clip.video))))
-        .chain((c.trashed_threads()).map(|one| (&one.marker.text, of(one.marker.video))))
-        .chain(c.upload_links().map(|one| (&one.title, one.project)))
-        .chain(c.bins().map(|one| (&one.name, one.project)))
-        .chain(c.stringouts().map(|one| (&one.name, one.project)))
-        .chain(c.shares().map(|one| (&one.title, one.project)));
+            .map(|one| (&one.filename, one.project))
+            .chain(c.clips().map(|one| (&one.name, of(one.video))))
+            .chain(c.markers().map(|one| (&one.text, of(one.video))))
+            .chain(c.comments().map(|one| (&one.text, of(one.video))))
+            .chain(
+                c.trashed_clips()
+                    .map(|one| (&one.clip.name, of(one.clip.video))),
+            )
+            .chain(
+                c.trashed_threads()
+                    .map(|one| (&one.marker.text, of(one.marker.video))),
+            )
+            .chain(c.upload_links().map(|one| (&one.title, one.project)))
+            .chain(c.bins().map(|one| (&one.name, one.project)))
+            .chain(c.stringouts().map(|one| (&one.name, one.project)))
+            .chain(c.shares().map(|one| (&one.title, one.project)));
         for (name, project) in names.filter(|(name, _)| name.contains('x')) {
             self.homes.entry(name.clone()).or_default().insert(project);
         }

@@ -119,7 +119,10 @@ async fn an_import_skips_the_grades_that_are_ambiguous() {
         );
         assert_eq!(import("", &edl).await.changed_videos, changed);
     }
-    let grade = |id: &VideoId| (node.catalog).read(|catalog| catalog.video(*id).unwrap().grade());
+    let grade = |id: &VideoId| {
+        node.catalog
+            .read(|catalog| catalog.video(*id).unwrap().grade())
+    };
     let grades: Vec<_> = ids.iter().map(grade).collect();
     assert_eq!(
         grades,
@@ -170,6 +173,10 @@ async fn an_import_grades_only_the_shots_of_its_episode() {
         let result: GradeImport = node.call(Method::POST, &path, &[], file).await.json();
         assert_eq!(result.changed_videos, expected.len() as u64, "{file}");
         let videos = &result.grades[0].videos;
-        assert!((expected.iter()).all(|id| videos.iter().any(|it| it.video_id == *id)));
+        assert!(
+            expected
+                .iter()
+                .all(|id| videos.iter().any(|it| it.video_id == *id))
+        );
     }
 }

@@ -79,7 +79,12 @@ async fn fields_are_imported_completely_or_not_at_all() {
         let path = format!("/api/v1/fields/import?{query}");
         node.by(role, "POST", &path, table).await
     };
-    let fields = || json!((node.catalog).read(|all| all.video(video).unwrap().fields.clone()));
+    let fields = || {
+        json!(
+            node.catalog
+                .read(|all| all.video(video).unwrap().fields.clone())
+        )
+    };
     let table = "Clip Name;Artist;Status\nreel é;Ana;wip\nother.mov;Ben;\n";
     let preview: Value = import("editor", "dry_run=true", table).await.json();
     assert_eq!(preview["rows"][0]["videos"][0]["video_id"], json!(video));

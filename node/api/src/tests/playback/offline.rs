@@ -78,7 +78,10 @@ async fn disconnected() -> (Node, Item, Generation) {
         render: Some(render),
         ..offline_file(1)
     });
-    let stored = (node.catalog.pending()).update(item.id(), |_| Some(item.clone()));
+    let stored = node
+        .catalog
+        .pending()
+        .update(item.id(), |_| Some(item.clone()));
     stored.await.unwrap();
     (node, item, generation)
 }

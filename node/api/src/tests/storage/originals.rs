@@ -35,7 +35,10 @@ impl Studio {
     }
 
     async fn propose(&self, command: ArchiveCommand) {
-        let proposal = (self.node.catalog).propose(Caller::Node, Command::Archive(command));
+        let proposal = self
+            .node
+            .catalog
+            .propose(Caller::Node, Command::Archive(command));
         proposal.await.unwrap();
     }
 

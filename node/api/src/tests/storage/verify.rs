@@ -30,7 +30,10 @@ async fn a_damaged_copy_stops_counting_until_it_is_verified_again() {
     let path = node.api.blobs.path(&BlobHash::of(ORIGINAL));
     std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o644)).unwrap();
     let request = |dry_run: bool| json!({"selection": {"videos": [video]}, "dry_run": dry_run});
-    let is_lost = || (node.catalog).read(|all| all.lacks_original(all.video(video).unwrap()));
+    let is_lost = || {
+        node.catalog
+            .read(|all| all.lacks_original(all.video(video).unwrap()))
+    };
 
     std::fs::write(&path, b"0123x56789").unwrap();
     assert_eq!(verify(&node, request(true)).await, CopyResult::NotRead);

@@ -150,7 +150,8 @@ async fn a_replaced_file_is_listed_explains_its_corrections_and_can_be_attached_
     let (node, video, first) = Box::pin(subtitled()).await;
     correct(&node, &first, json!({ "text": "corrected" })).await;
     let french = SRT.replace("inside", "dedans");
-    (node.import_subtitles(video, "a.srt&language=French", &french)).await;
+    node.import_subtitles(video, "a.srt&language=French", &french)
+        .await;
     let shifted = SRT.replace("05,000", "05,500");
     let newer = node.import_subtitles(video, "INT.en.srt", &shifted).await;
     let newer: Transcript = newer.json();
@@ -185,7 +186,8 @@ async fn a_review_file_warns_if_the_video_lacks_the_subtitles_of_its_preset() {
         let name = language.to_lowercase();
         let overlays = json!({ "subtitles": { "language": language } });
         let preset = json!({ "codec": "h264", "overlays": overlays }).to_string();
-        (node.json(Method::PUT, &format!("/api/v1/presets/{name}"), &preset)).await;
+        node.json(Method::PUT, &format!("/api/v1/presets/{name}"), &preset)
+            .await;
         let path = format!("/videos/{video}/proxies");
         let proxy = node.post_value(&path, json!({ "preset": name })).await;
         assert_eq!(proxy["warnings"][0], expected);
@@ -205,7 +207,12 @@ async fn exports_have_their_own_times_and_the_source_timecodes() {
     assert!(srt.header("content-disposition").contains("\"INT.en.srt\""));
     let french = export(&whole, "language=fr").await;
     french.check_problem(404, "transcript_not_found");
-    assert!((french.json::<Problem>().detail).ends_with("Available languages: en."));
+    assert!(
+        french
+            .json::<Problem>()
+            .detail
+            .ends_with("Available languages: en.")
+    );
     export(&whole, "format=doc")
         .await
         .check_problem(400, "bad_query");
@@ -232,7 +239,9 @@ async fn exports_have_their_own_times_and_the_source_timecodes() {
     let silent = json!({ "in_frame": 600, "out_frame": 700 });
     let silent = node.post_value(&format!("/{whole}/clips"), silent).await;
     let silent = format!("clips/{}", silent["id"].as_str().unwrap());
-    (export(&silent, "").await).check_problem(409, "nothing_to_export");
+    export(&silent, "")
+        .await
+        .check_problem(409, "nothing_to_export");
 
     let item = |start: u64| json!({ "video": video, "in_frame": start, "out_frame": start + 90 });
     let new = json!({ "name": "Selects", "items": [item(390), item(0)] });
@@ -248,7 +257,8 @@ async fn exports_have_their_own_times_and_the_source_timecodes() {
         ["before", "later"]
     );
     // The items become gaps.
-    (node.call(Method::DELETE, &format!("/api/v1/{whole}"), &[], "")).await;
+    node.call(Method::DELETE, &format!("/api/v1/{whole}"), &[], "")
+        .await;
     assert!(words(node.get(&subtitles).await.utf8()).is_empty());
     export(&stringout, "")
         .await
@@ -270,7 +280,9 @@ async fn recognition_needs_a_valid_model_and_a_known_language() {
         let body = json!({ "file": file }).to_string();
         node.by("admin", "PUT", "/api/v1/speech/model", &body).await
     };
-    (set_model(2, b"not a model").await).check_problem(422, "speech_model_invalid");
+    set_model(2, b"not a model")
+        .await
+        .check_problem(422, "speech_model_invalid");
     let tiny = [
         0x6767_6d6c_u32,
         51_865,

@@ -177,7 +177,9 @@ async fn visible_upload(
     let upload: UploadId = upload.parse().map_err(|_| Error::NoUpload(upload))?;
     // An upload that belongs to a token is hidden from all other clients.
     let is_theirs = handle.owner_of(upload).await? == owner;
-    let is_terminated = (handle.find(upload)).is_ok_and(|live| live.meta().is_terminated)
+    let is_terminated = handle
+        .find(upload)
+        .is_ok_and(|live| live.meta().is_terminated)
         || terminated::is_terminated(handle.catalogue(), upload);
     if !is_theirs || is_terminated {
         return Err(Error::NoUpload(upload.to_string()));

@@ -366,7 +366,9 @@ pub(super) fn add_upload_headers(handle: &Handle, opened: &Opened, answer: &mut 
         let owner = opened.live.meta().owner;
         let ticket = owner.and_then(|owner| {
             let upload = opened.live.upload();
-            (handle.catalogue()).read(|state| ticket::issue(state, &owner, upload, now()))
+            handle
+                .catalogue()
+                .read(|state| ticket::issue(state, &owner, upload, now()))
         });
         if let Some(Ok(ticket)) = ticket.map(HeaderValue::try_from) {
             answer.insert(TICKET, ticket);

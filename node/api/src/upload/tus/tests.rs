@@ -257,7 +257,6 @@ async fn creation_may_include_some_or_all_data() {
 }
 
 #[tokio::test]
-#[expect(clippy::too_many_lines, reason = "one table")]
 async fn invalid_requests_get_the_status_that_tus_requires() {
     let f = Fixture::new();
     f.configure(|it| it.upload_max_bytes = 1000).await;

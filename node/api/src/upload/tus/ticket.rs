@@ -52,7 +52,9 @@ pub fn owner(catalogue: &Catalogue, request: &Request) -> Option<BlobHash> {
         let owner = state.owner(state.video_of_upload(upload)?.id)?;
         let is_known = state.account(&owner).is_some();
         let secrets = secrets(state, &owner);
-        let is_signed = (secrets.iter()).any(|secret| is_valid(given, secret, upload, now()));
+        let is_signed = secrets
+            .iter()
+            .any(|secret| is_valid(given, secret, upload, now()));
         (is_known && is_signed).then_some(owner)
     })
 }

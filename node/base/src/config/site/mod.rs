@@ -90,7 +90,9 @@ impl TryFrom<String> for Days {
 
     fn try_from(text: String) -> Result<Self, String> {
         let day = |name: &str| {
-            (DAY_NAMES.iter()).position(|known| known.eq_ignore_ascii_case(name.trim()))
+            DAY_NAMES
+                .iter()
+                .position(|known| known.eq_ignore_ascii_case(name.trim()))
         };
         let add = |days: u8, part: &str| {
             let (first, last) = part.split_once('-').unwrap_or((part, part));
@@ -162,8 +164,10 @@ impl Site {
         }
         let bounds = BitRate::from_bytes_per_s(*BYTES_PER_S.start())
             ..=BitRate::from_bytes_per_s(*BYTES_PER_S.end());
-        let scheduled =
-            (self.schedule.iter()).map(|period| ("site.schedule.bandwidth", period.bandwidth));
+        let scheduled = self
+            .schedule
+            .iter()
+            .map(|period| ("site.schedule.bandwidth", period.bandwidth));
         for (key, bandwidth) in scheduled.chain([("site.bandwidth", self.bandwidth)]) {
             if let Some(limit) = bandwidth.0 {
                 within(key, &BitRate::from_bytes_per_s(limit), &bounds)?;

@@ -58,7 +58,8 @@ pub(super) async fn download(
 /// Makes a file name valid on Windows shares too. Subclip names contain timecodes, and so colons.
 pub(crate) fn plain(name: &str) -> String {
     let is_refused = |c: char| c.is_control() || "<>:\"/\\|?*".contains(c);
-    let plain: String = (name.chars())
+    let plain: String = name
+        .chars()
         .map(|c| if is_refused(c) { '_' } else { c })
         .collect();
     let plain = plain.trim_start_matches('.');

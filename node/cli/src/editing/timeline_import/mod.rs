@@ -189,7 +189,10 @@ async fn apply(
     match work.await {
         Ok(paths) => Ok((made, paths)),
         Err(error) => {
-            let new = (made.clips.iter()).filter(|clip| clip.outcome == ImportOutcome::New);
+            let new = made
+                .clips
+                .iter()
+                .filter(|clip| clip.outcome == ImportOutcome::New);
             let paths: Vec<String> = new
                 .filter_map(|clip| Some(format!("/clips/{}", clip.clip_id?)))
                 .collect();
@@ -246,8 +249,16 @@ async fn write(
     request: &ImportCuts,
 ) -> Result<(), Error> {
     let mut query = vec![("format", format.to_owned()), ("media", args.media.clone())];
-    query.extend((args.media_folder.clone()).map(|folder| ("media_folder", folder)));
-    query.extend((args.ale_video_format.clone()).map(|name| ("ale_video_format", name)));
+    query.extend(
+        args.media_folder
+            .clone()
+            .map(|folder| ("media_folder", folder)),
+    );
+    query.extend(
+        args.ale_video_format
+            .clone()
+            .map(|name| ("ale_video_format", name)),
+    );
     let (document, warnings) = client
         .post_for_document("/imports/list", &query, request, export::WARNINGS_HEADER)
         .await?;

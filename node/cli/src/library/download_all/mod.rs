@@ -87,7 +87,10 @@ pub(super) async fn run(
             last_reason: String::new(),
         },
         only,
-        projects: (projects.iter().map(|one| (one.id, one.name.clone()))).collect(),
+        projects: projects
+            .iter()
+            .map(|one| (one.id, one.name.clone()))
+            .collect(),
         bins: bins.items.into_iter().map(|bin| (bin.id, bin)).collect(),
         seen: BTreeSet::new(),
         subtitle_files: BTreeMap::new(),
@@ -203,8 +206,9 @@ impl Download<'_> {
             let path = format!("/videos/{id}");
             let fields = self.client.fetch_with_retry::<Fields>(&path, &[]).await;
             let name = format!("{}/{}", card.name, file.path);
-            let Some(fields) =
-                (self.report).check(&name, Some(id), fields.map_err(Failure::from))?
+            let Some(fields) = self
+                .report
+                .check(&name, Some(id), fields.map_err(Failure::from))?
             else {
                 continue;
             };
@@ -401,7 +405,9 @@ impl Download<'_> {
 
     fn project_folder(&mut self, project: ProjectId) -> Result<String, Failure> {
         let title = project_name(&self.projects, project);
-        Ok((self.mirror).folder(&format!("project {project}"), ORIGINALS, &title)?)
+        Ok(self
+            .mirror
+            .folder(&format!("project {project}"), ORIGINALS, &title)?)
     }
 
     /// The path that a file gets unless it is taken.

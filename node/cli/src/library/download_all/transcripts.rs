@@ -50,8 +50,9 @@ impl Download<'_> {
 
     /// Downloads the subtitle files that have neither a video nor a card.
     pub(super) async fn unattached_subtitles(&mut self) -> Result<(), Error> {
-        let page =
-            (self.client).fetch_with_retry::<Page<UnattachedSubtitles>>("/subtitle-files", &[]);
+        let page = self
+            .client
+            .fetch_with_retry::<Page<UnattachedSubtitles>>("/subtitle-files", &[]);
         let files = match page.await {
             Ok(page) => page.items,
             // Earlier releases don't have the route.
@@ -74,7 +75,9 @@ impl Download<'_> {
         }
         let path = format!("/videos/{id}");
         let file = self.client.fetch_with_retry::<Video>(&path, &[]).await;
-        let file = (self.report).check(name, Some(id), file.map_err(Failure::from));
+        let file = self
+            .report
+            .check(name, Some(id), file.map_err(Failure::from));
         let Some(file) = file.map_err(Failure::Fatal)? else {
             return Ok(Vec::new());
         };
@@ -115,7 +118,10 @@ impl Download<'_> {
         ];
         let mut document = self.client.bytes(&source, &query).await;
         // An error without a code comes from the network or a proxy.
-        if (document.as_ref()).is_err_and(|error| error.code().is_empty()) {
+        if document
+            .as_ref()
+            .is_err_and(|error| error.code().is_empty())
+        {
             self.client.fail_over().await.map_err(Failure::Fatal)?;
             document = self.client.bytes(&source, &query).await;
         }

@@ -41,7 +41,9 @@ pub(crate) async fn run(
     for file in &files {
         let is_present = match &file.blake3 {
             Some(hash) => {
-                (folder.inspect(&file.filename, file.size_bytes, hash, &mut |_| ())).await?
+                folder
+                    .inspect(&file.filename, file.size_bytes, hash, &mut |_| ())
+                    .await?
             }
             None => false,
         };

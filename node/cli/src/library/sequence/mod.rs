@@ -232,7 +232,12 @@ pub(super) fn facts(video: &Video) -> Vec<(&'static str, String)> {
             "view",
             sourced(applied.view.to_string(), applied.view_source),
         ));
-        facts.extend((applied.layer.as_deref()).map(|layer| ("layer", printable(layer))));
+        facts.extend(
+            applied
+                .layer
+                .as_deref()
+                .map(|layer| ("layer", printable(layer))),
+        );
         if let ([default, _, ..], Some(source)) = (&applied.layers[..], applied.layer_source) {
             let layer = applied.layer.as_ref().unwrap_or(default);
             facts.push(("shown layer", sourced(printable(layer), source)));

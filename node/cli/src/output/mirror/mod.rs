@@ -262,7 +262,9 @@ impl Mirror {
             Err(error) if error.kind() == ErrorKind::NotFound => None,
             known => Some(known?),
         };
-        let known = (known.as_deref()).map(|known| decode_xml(known).unwrap_or_default());
+        let known = known
+            .as_deref()
+            .map(|known| decode_xml(known).unwrap_or_default());
         let mut c4 = Hasher::new(Algorithm::C4);
         c4.update(text.as_bytes());
         // Every ASC MHL tool appends to the chain. An unreadable one is left unchanged.

@@ -66,7 +66,11 @@ impl Sequences<'_> {
 
     /// Looks for this file in the project of `video`; `None` if that fails.
     async fn presence(&self, path: &Path, video: VideoId) -> Option<Presence> {
-        let video: Video = (self.client.fetch(&format!("/videos/{video}"), &[]).await).ok()?;
+        let video: Video = self
+            .client
+            .fetch(&format!("/videos/{video}"), &[])
+            .await
+            .ok()?;
         let name = path.file_name()?.to_str()?;
         let filter = [
             ("project", video.project.to_string()),

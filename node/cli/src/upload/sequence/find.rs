@@ -78,7 +78,8 @@ impl Shot {
     pub(super) fn absent(&self, expected: Option<&FrameSet>) -> Option<String> {
         let selected = self.selections.first()?;
         let first = selected.range().first;
-        let absent: Vec<FrameNumber> = (selected.numbers())
+        let absent: Vec<FrameNumber> = selected
+            .numbers()
             .take_while(|number| number.abs_diff(first) < FRAMES_MAX)
             .filter(|number| {
                 let mut lists = self.selections.iter().chain(expected);
@@ -143,7 +144,8 @@ fn in_folder(
     let grouped = group(&folder, names.iter().copied(), explicit, arrival);
     let others = grouped.others;
     let shots = grouped.sequences.into_iter().map(|found| {
-        let matches = (others.iter())
+        let matches = others
+            .iter()
             .filter_map(|name| Some((found.pattern.audio_match(&folder, name)?, *name)));
         let audio = matches.max().map(|(_, name)| dir.join(name));
         Shot {

@@ -120,11 +120,16 @@ impl<'a> Sequences<'a> {
         let body = OpenSequence {
             source: has_source.then(|| source_folder::of_frames(&shot.dir, &shot.numbers)),
             pattern: shot.pattern.to_string(),
-            folder: (options.folder.clone()).unwrap_or_else(|| find::folder_name(&shot.dir)),
+            folder: options
+                .folder
+                .clone()
+                .unwrap_or_else(|| find::folder_name(&shot.dir)),
             project: self.project,
             expected: options.expect.as_ref().map(FrameSet::range),
             // Older nodes reject this field, so it is sent only if it is needed.
-            expected_frames: (options.expect.as_ref())
+            expected_frames: options
+                .expect
+                .as_ref()
                 .filter(|it| !it.is_range())
                 .map(FrameSet::to_string),
             settings: self.settings.clone(),
@@ -200,7 +205,10 @@ impl<'a> Sequences<'a> {
         if self.count() > 0 || !options.is_explicit() {
             return Ok(());
         }
-        let suffix = (options.frames.as_ref()).map(|it| format!(" with frames {it}"));
+        let suffix = options
+            .frames
+            .as_ref()
+            .map(|it| format!(" with frames {it}"));
         let message = format!("found no image sequence{}", suffix.unwrap_or_default());
         Err(Error::new(Kind::NotFound, message)
             .hint("name the frames with a pattern in quotes, such as 'sh010.####.exr'")

@@ -66,7 +66,8 @@ fn limited(machine: Memory, groups: &Path, own: &str) -> Memory {
         let group = root.join(group(own, version.controller));
         // Check all ancestors up to the root. In a container, the path may be the cgroup's path on
         // the host, and the container's limit is then found at the root.
-        let around: Vec<PathBuf> = (group.ancestors())
+        let around: Vec<PathBuf> = group
+            .ancestors()
             .take_while(|folder| folder.starts_with(&root))
             .map(Path::to_owned)
             .collect();

@@ -78,7 +78,11 @@ pub(super) fn recovered(
         hash: None,
         location: Location::Gone,
     });
-    let older = || (tracker.ready()).filter(|it| it.1.modified_ns <= contents.modified_ns);
+    let older = || {
+        tracker
+            .ready()
+            .filter(|it| it.1.modified_ns <= contents.modified_ns)
+    };
     let mut list = FrameList::new(pattern.clone());
     list.merge(gone.chain(older().map(frame)));
     (list, total(older()) == contents.state())

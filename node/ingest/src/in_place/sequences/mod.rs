@@ -197,7 +197,10 @@ impl Sequences {
                 Storage::Bucket(_) => RenderFolder::default(),
             };
         }
-        if (self.refreshed_at).is_none_or(|at| now < at || now.since(at) >= REFRESH_EVERY) {
+        if self
+            .refreshed_at
+            .is_none_or(|at| now < at || now.since(at) >= REFRESH_EVERY)
+        {
             self.refresh(now);
         }
         self.list_bucket(now).await;

@@ -28,7 +28,8 @@ pub(in crate::in_place) fn take_frames(
             folders.entry(folder).or_default().push(name);
         }
     }
-    let groups: Vec<_> = (folders.into_iter())
+    let groups: Vec<_> = folders
+        .into_iter()
         .map(|(folder, names)| {
             (
                 folder.to_owned(),

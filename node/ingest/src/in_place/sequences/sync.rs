@@ -33,7 +33,8 @@ impl Known {
 
 impl Sequences {
     fn known(&self, key: &Key) -> Option<Known> {
-        (self.lists.catalog)
+        self.lists
+            .catalog
             .read(|all| Known::of(all.sequence_in_place(&self.name, &key.folder, &key.pattern)?))
     }
 
@@ -143,7 +144,9 @@ impl Sequences {
             shot.is_some_and(|it| list::total(it.tracker.files()).matches(total))
         };
         self.lists.catalog.read(|all| {
-            let same = (all.ignored_files(&self.name)).filter(|(_, state)| *state == total);
+            let same = all
+                .ignored_files(&self.name)
+                .filter(|(_, state)| *state == total);
             let mut folders = same.filter_map(|(path, _)| path.strip_suffix(suffix.as_str()));
             folders.any(|folder| !has_frames(folder))
         })
@@ -151,7 +154,10 @@ impl Sequences {
 
     /// The video whose frames have left their folder and are now at `key`.
     async fn moved_to(&self, key: &Key) -> Option<VideoId> {
-        let candidates: Vec<VideoId> = (self.folder.shots.iter())
+        let candidates: Vec<VideoId> = self
+            .folder
+            .shots
+            .iter()
             .filter(|(other, it)| {
                 it.is_listed && it.tracker.is_empty() && other.pattern == key.pattern
             })
@@ -207,7 +213,7 @@ impl Sequences {
         let Storage::Bucket(bucket) = &self.storage else {
             return Ok(());
         };
-        let sequence_bytes: u64 = (self.lists.catalog).read(|all| {
+        let sequence_bytes: u64 = self.lists.catalog.read(|all| {
             all.sequences_in_storage(&self.name)
                 .map(Video::media_bytes)
                 .sum()

@@ -96,7 +96,9 @@ impl Studio {
             ..
         } = self.video(path);
         if known.is_none() {
-            let job = (self.catalog).read(|all| all.jobs_of_video(video).next().unwrap().id);
+            let job = self
+                .catalog
+                .read(|all| all.jobs_of_video(video).next().unwrap().id);
             let assign = AssignJob::new(job, NodeId(1), at_ms(15_000));
             self.propose(Command::AssignJob(assign)).await;
             self.propose(commands::finish_probe(
@@ -238,7 +240,7 @@ async fn a_video_without_an_essence_hash_survives_appended_metadata_but_not_appe
 #[tokio::test]
 async fn a_commented_video_from_an_older_version_gets_an_essence_hash() {
     let (mut studio, video) = commented(FormatLevel::new(2)).await;
-    let jobs: Vec<_> = (studio.catalog).read(|all| {
+    let jobs: Vec<_> = studio.catalog.read(|all| {
         let waiting = all.jobs().filter(|job| job.state.phase() == Phase::Waiting);
         waiting.map(|job| job.id).collect()
     });

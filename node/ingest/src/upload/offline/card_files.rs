@@ -35,7 +35,9 @@ pub async fn add_to_card(
     }
     let is_pending = file.video.is_some_and(|video| {
         catalog.pending().get(ItemId::File(video)).is_some()
-            && (catalog.without_local_view()).read(|all| all.video(video).is_none())
+            && catalog
+                .without_local_view()
+                .read(|all| all.video(video).is_none())
     });
     if !is_pending {
         let add = Command::Card(CardCommand::File(file.clone()));
@@ -65,10 +67,10 @@ async fn file_empty(
         at,
         node,
     };
-    if (catalog
+    if catalog
         .pending()
-        .get(Item::CardReport(current.clone()).id()))
-    .is_some()
+        .get(Item::CardReport(current.clone()).id())
+        .is_some()
     {
         current.location.expected = Some(BlobHash::of(b""));
         report(catalog, current.location).await?;
@@ -111,8 +113,12 @@ async fn file_video(
         let video = all.video(id)?.clone();
         let is_there =
             file_at(all, location.card, &location.path).is_some_and(|file| file.id == id);
-        let is_counted = (all.card(location.card)).is_some_and(|card| card.files >= location.files);
-        let open = (video.upload.and_then(|upload| all.upload(upload)))
+        let is_counted = all
+            .card(location.card)
+            .is_some_and(|card| card.files >= location.files);
+        let open = video
+            .upload
+            .and_then(|upload| all.upload(upload))
             .filter(|open| open.node == node)
             .and_then(|open| continued(all, open.id, node));
         Some((video, is_there, is_counted, open))

@@ -21,7 +21,8 @@ async fn a_generated_file_is_completed_in_the_background_or_leaves_nothing() {
         let (sender, receiver) = tokio::sync::oneshot::channel();
         let bytes = futures::stream::once(receiver).map(|it| it.map_err(std::io::Error::other));
         let import =
-            (node.handle).import_generated(Caller::Node, file, bytes.boxed(), Duration::ZERO);
+            node.handle
+                .import_generated(Caller::Node, file, bytes.boxed(), Duration::ZERO);
         let video = Box::pin(import).await.unwrap();
         let blob = || world.catalogue.read(|c| c.video(video).map(|it| it.blob));
         Service::new(node.handle.clone()).reconcile().await.unwrap();

@@ -36,7 +36,8 @@ impl World {
 
     /// The videos in the replica, with their hashes.
     fn videos(&self) -> Vec<(VideoId, Option<BlobHash>)> {
-        (self.catalogue).read(|all| all.videos().map(|video| (video.id, video.blob)).collect())
+        self.catalogue
+            .read(|all| all.videos().map(|video| (video.id, video.blob)).collect())
     }
 
     fn pending_count(&self) -> usize {
@@ -301,7 +302,9 @@ async fn uploading_an_unreachable_original_again_gives_its_video_a_copy() {
 
     assert_eq!(node.upload_to_card(&path, "C1.MP4").await.video, video);
     assert_eq!(world.videos(), [(video, Some(blob))]);
-    let copies = (world.catalogue).read(|all| all.video(video).unwrap().copies.clone());
+    let copies = world
+        .catalogue
+        .read(|all| all.video(video).unwrap().copies.clone());
     assert_eq!(copies, [me, holder]);
     node.stop().await;
 }
@@ -320,7 +323,10 @@ async fn a_file_count_never_becomes_an_empty_file() {
     let filed = node.handle.file(Caller::Node, Some(video), &counted);
     filed.await.unwrap();
     let card = counted.card;
-    let count = (node.handle.catalogue()).read(|all| all.card(card).unwrap().files);
+    let count = node
+        .handle
+        .catalogue()
+        .read(|all| all.card(card).unwrap().files);
     assert_eq!(count, Some(5));
 
     world.catalogue.simulate_outage(false);
@@ -362,7 +368,9 @@ async fn a_folder_matches_the_second_card_that_has_its_recording() {
     };
     let matcher = node.handle.matcher(ProjectId::LIBRARY);
     let found = matcher.identify(&manifest, &CardHistory::default()).await;
-    let name = (world.catalogue).read(|all| all.card(found.id).unwrap().name.clone());
+    let name = world
+        .catalogue
+        .read(|all| all.card(found.id).unwrap().name.clone());
     assert_eq!(name, "A001 (2)");
     node.stop().await;
 }

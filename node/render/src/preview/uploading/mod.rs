@@ -289,7 +289,11 @@ impl Context {
 
     async fn probe(&self, file: &PartialUpload) -> anyhow::Result<Probe> {
         // Whether to keep the recording location is decided when the complete file is probed.
-        let mut probe = (self.workers.probe(&input(file), false).await).map_err(described)?;
+        let mut probe = self
+            .workers
+            .probe(&input(file), false)
+            .await
+            .map_err(described)?;
         let level = self.catalog.read(Catalog::level);
         fit_into_command(&mut probe, level);
         Ok(probe)
@@ -395,7 +399,8 @@ impl Context {
         let folder = early.audio();
         let new = folder.clone();
         blocking(move || fs::create_dir(new)).await?;
-        let output = (self.workers)
+        let output = self
+            .workers
             .run(&input(file), &folder, Task::Audio(task))
             .await;
         output.map(drop).map_err(described)

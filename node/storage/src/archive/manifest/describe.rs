@@ -104,7 +104,9 @@ impl Folder {
 impl File {
     pub fn of(catalog: &Catalog, video: &Video, copy: &ArchiveCopy) -> Self {
         let owner = catalog.archive_folder(copy.folder).map(|it| &it.owner);
-        let slot = (video.slots.iter())
+        let slot = video
+            .slots
+            .iter()
             .find(|it| owner == Some(&Owner::Card(it.card)) && stored_path(&it.path) == copy.path);
         let info = FileInfo {
             path: copy.path.clone(),
@@ -139,7 +141,9 @@ fn newest_folders(video: &Video) -> Vec<String> {
 
 /// Whether a path in a folder collides with the folder's history.
 pub(super) fn is_in_history(path: &str) -> bool {
-    (path.split('/').next()).is_some_and(|first| first.eq_ignore_ascii_case(HISTORY))
+    path.split('/')
+        .next()
+        .is_some_and(|first| first.eq_ignore_ascii_case(HISTORY))
 }
 
 /// The text of the checksum file for an index.
@@ -149,7 +153,10 @@ pub(super) fn generation(number: u32, index: &Index) -> String {
         size_bytes,
         hashes: vec![(Algorithm::Xxh64, hash)],
     };
-    let files = (index.files.iter()).map(|it| entry(it.name(), it.size_bytes, it.xxh64.clone()));
+    let files = index
+        .files
+        .iter()
+        .map(|it| entry(it.name(), it.size_bytes, it.xxh64.clone()));
     let empty = index.empty.iter().filter(|(_, added)| **added == number);
     let nothing = Hasher::new(Algorithm::Xxh64).text();
     let empty = empty.map(|(path, _)| entry(stored_path(path), 0, nothing.clone()));
@@ -177,6 +184,8 @@ fn sequence(catalog: &Catalog, id: VideoId) -> Option<SequenceInfo> {
         expected_frames: expected_frames.map(|set| set.to_string()),
         settings: sequence.settings.clone(),
         grade: video.grade(),
-        source: (sequence.source_folder()).map(|it| (it.folder.clone(), it.frames.clone())),
+        source: sequence
+            .source_folder()
+            .map(|it| (it.folder.clone(), it.frames.clone())),
     })
 }

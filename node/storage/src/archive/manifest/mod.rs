@@ -55,9 +55,13 @@ pub async fn record(
         for key in keys.values().rev().take(RECENT) {
             recent.extend(read_index(store, key).await?);
         }
-        let listed: BTreeSet<String> =
-            (recent.iter().flat_map(|it| &it.files).map(FileInfo::name)).collect();
-        let new: Vec<FileInfo> = (files.iter())
+        let listed: BTreeSet<String> = recent
+            .iter()
+            .flat_map(|it| &it.files)
+            .map(FileInfo::name)
+            .collect();
+        let new: Vec<FileInfo> = files
+            .iter()
             .filter(|(it, _)| !it.is_recorded || keys.is_empty())
             .filter(|(it, _)| !listed.contains(&it.info.name()))
             .map(|(it, xxh64)| FileInfo {
@@ -119,7 +123,10 @@ pub async fn make_way(store: &Origin, folder: &Folder) -> Result<(), Error> {
         return Ok(());
     };
     // Until an index says so, no file of the card's history counts as archived.
-    if (read_index(store, last).await?).is_none_or(|it| it.has_own_history) {
+    if read_index(store, last)
+        .await?
+        .is_none_or(|it| it.has_own_history)
+    {
         return Ok(());
     }
     let (generations, _) = written_files(store, folder, &keys).await?;

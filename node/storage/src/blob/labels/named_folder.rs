@@ -113,7 +113,8 @@ fn add_beside(
     }
     targets.sort();
     targets.dedup();
-    (targets.iter())
+    targets
+        .iter()
         .map(|((folder, name), is_replaced)| add_as(blob, hash, folder, name, *is_replaced, method))
         .collect()
 }

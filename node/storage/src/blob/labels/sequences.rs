@@ -66,7 +66,10 @@ fn add_to_shots(
 ) -> bool {
     let mut is_only_part = !entries.is_empty();
     for entry in entries {
-        let pattern = (entry.sequence.as_ref()).and_then(|it| it.pattern.parse::<Pattern>().ok());
+        let pattern = entry
+            .sequence
+            .as_ref()
+            .and_then(|it| it.pattern.parse::<Pattern>().ok());
         let Some((part, pattern)) = entry.sequence.zip(pattern) else {
             is_only_part = false;
             continue;

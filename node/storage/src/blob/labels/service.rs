@@ -179,7 +179,9 @@ impl Labeller {
     }
 
     fn update(&mut self, hash: &BlobHash) -> Result<(), Error> {
-        let current = (self.view).read(|catalog| entries(catalog, self.cluster, hash));
+        let current = self
+            .view
+            .read(|catalog| entries(catalog, self.cluster, hash));
         let (key, value) = (fingerprint(hash), fingerprint(&current));
         // The label of an unknown original is all that identifies it.
         if current.is_empty() || self.written.get(&key) == Some(&value) || !self.store.stores(hash)

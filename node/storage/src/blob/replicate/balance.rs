@@ -72,7 +72,10 @@ impl Disk {
     }
 
     fn percent(self) -> u64 {
-        let percent = (self.used_bytes.saturating_mul(100)).checked_div(self.size_bytes);
+        let percent = self
+            .used_bytes
+            .saturating_mul(100)
+            .checked_div(self.size_bytes);
         percent.unwrap_or(100)
     }
 
@@ -138,7 +141,8 @@ impl Balancer {
             self.baselines.clear();
             self.ends_at = view.now + ROUND_ENDS_AFTER;
         }
-        let disks: BTreeMap<NodeId, Disk> = (catalog.permanent_members())
+        let disks: BTreeMap<NodeId, Disk> = catalog
+            .permanent_members()
             .filter(|node| node.role != Role::Worker && !node.draining)
             .filter_map(|node| Some((node.id, Disk::reported(view, node.id)?)))
             .collect();
@@ -174,7 +178,9 @@ impl Balancer {
             let (recorded_bytes, surplus_bytes) = totals.get(node).copied().unwrap_or_default();
             let current = (disk.used_bytes, recorded_bytes);
             let (used_then, recorded_then) = *self.baselines.entry(*node).or_insert(current);
-            let expected = (used_then.saturating_add(recorded_bytes)).saturating_sub(recorded_then);
+            let expected = used_then
+                .saturating_add(recorded_bytes)
+                .saturating_sub(recorded_then);
             disk.used_bytes = if self.donors.contains(node) {
                 expected.min(disk.used_bytes).saturating_sub(surplus_bytes)
             } else {
@@ -194,7 +200,10 @@ impl Balancer {
         };
         let is_candidate = |holding: &Holding| {
             !holding.intact.contains(&view.me)
-                && (holding.intact.iter()).any(|node| is_useful(*node, view.me, 0))
+                && holding
+                    .intact
+                    .iter()
+                    .any(|node| is_useful(*node, view.me, 0))
                 && catalog.policy(holding).is_settled(&holding.intact)
         };
         let (page, _) = catalog.page_of_originals(is_candidate, self.cursor, PAGE);

@@ -71,7 +71,8 @@ impl Fetcher {
         let mut result = CopyResult::Intact;
         if !self.is_intact(blob).await {
             let is_recorded = catalog.read(|all| {
-                (all.originals_of_blob(&blob)).any(|video| video.copies.contains(&node))
+                all.originals_of_blob(&blob)
+                    .any(|video| video.copies.contains(&node))
             });
             if !is_recorded && !catalog.pending().holds_blob(&blob) {
                 return CopyResult::NotRead;

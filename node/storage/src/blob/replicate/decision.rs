@@ -201,7 +201,9 @@ impl Original<'_> {
                 ahead => if_stuck(awaited, ahead),
             });
         }
-        let fallbacks = (self.policy).fallbacks(&self.seed, &self.holders, &target, &presence);
+        let fallbacks = self
+            .policy
+            .fallbacks(&self.seed, &self.holders, &target, &presence);
         let rank = fallbacks.iter().position(|node| *node == me)?;
         let slow = awaited
             .iter()
@@ -220,7 +222,9 @@ impl Original<'_> {
         if self.sources.iter().min() != Some(&self.view.me) {
             return 0;
         }
-        let target = (self.policy).target(&self.seed, &self.holders, &|_| Presence::Ready);
+        let target = self
+            .policy
+            .target(&self.seed, &self.holders, &|_| Presence::Ready);
         let mut sites: BTreeSet<&str> = target.iter().map(|node| self.site(*node)).collect();
         for node in self.holders.iter().chain(&self.sources) {
             sites.remove(self.site(*node));

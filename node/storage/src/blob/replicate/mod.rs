@@ -206,7 +206,8 @@ impl Options {
         recording: &RwLock<()>,
     ) -> anyhow::Result<()> {
         let (video, blob) = (task.video, task.blob);
-        let requests = (keepers.iter())
+        let requests = keepers
+            .iter()
             .map(|keeper| verify::request(&self.verifier, *keeper, blob, task.size_bytes));
         let are_intact = try_join_all(requests).await?;
         ensure!(!are_intact.contains(&false), "another copy is damaged");

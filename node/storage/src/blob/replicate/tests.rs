@@ -130,14 +130,19 @@ impl Cluster {
     fn recorded(&self, size_bytes: u64) -> BTreeMap<u64, Capacity> {
         let catalog = &self.world.catalog;
         let capacity = |node: NodeId| {
-            let own = (catalog.holdings_with_sizes()).filter(|it| it.0.intact.contains(&node));
+            let own = catalog
+                .holdings_with_sizes()
+                .filter(|it| it.0.intact.contains(&node));
             let used_bytes = own.map(|(_, _, bytes)| bytes).sum();
             Capacity {
                 size_bytes,
                 used_bytes,
             }
         };
-        (catalog.nodes().map(|it| (it.id.0, capacity(it.id)))).collect()
+        catalog
+            .nodes()
+            .map(|it| (it.id.0, capacity(it.id)))
+            .collect()
     }
 
     fn finish(&mut self, me: u64, task: Task, secs: i64) {
@@ -221,7 +226,11 @@ fn nothing_moves_unless_a_node_is_nearly_full_and_another_is_much_emptier() {
         let missing = cluster.upload(9, 1, &[2]);
         assert_eq!(cluster.started(3, 0), [missing]);
         cluster.copy(missing, 3);
-        (cluster.trackers.get_mut(&3).unwrap()).finished(missing, true, at_ms(0));
+        cluster
+            .trackers
+            .get_mut(&3)
+            .unwrap()
+            .finished(missing, true, at_ms(0));
         assert_eq!(!cluster.started(3, 3).is_empty(), moves, "{fills:?}");
     }
 }

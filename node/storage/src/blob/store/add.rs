@@ -41,7 +41,8 @@ impl Store {
         let mut written = Vec::new();
         for (hash, bytes) in files {
             let mut file = self.temporary_file()?;
-            (file.write_all(bytes)).map_err(Error::io("cannot write", file.path()))?;
+            file.write_all(bytes)
+                .map_err(Error::io("cannot write", file.path()))?;
             // This starts the writeback, so that the syncs don't wait for one file after another.
             let _ = rustix::fs::fadvise(&file, 0, None, Advice::DontNeed);
             written.push((file, hash));

@@ -62,7 +62,9 @@ impl Limit {
         let stored_bytes = *self.stored_bytes.lock().expect("no holder panics");
         Capacity {
             size_bytes: self.size_bytes,
-            used_bytes: (stored_bytes.saturating_add(upload_bytes)).saturating_add(claimed_bytes),
+            used_bytes: stored_bytes
+                .saturating_add(upload_bytes)
+                .saturating_add(claimed_bytes),
         }
     }
 }

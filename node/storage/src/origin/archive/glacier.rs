@@ -65,14 +65,19 @@ impl Response {
         let missing = || Error::Described {
             text: format!("the store's response to a copy has no {name}"),
         };
-        (element(&self.body, name).map(str::to_owned)).ok_or_else(missing)
+        element(&self.body, name)
+            .map(str::to_owned)
+            .ok_or_else(missing)
     }
 }
 
 impl Origin {
     /// Whether files must be moved to a cold storage class after they are verified.
     pub fn freezes(&self) -> bool {
-        (self.inner.archive.as_ref()).is_some_and(config::Archive::has_cold_class)
+        self.inner
+            .archive
+            .as_ref()
+            .is_some_and(config::Archive::has_cold_class)
     }
 
     /// Moves an object to the archive's cold class by copying it onto itself, unless it is in a cold
@@ -249,7 +254,8 @@ impl Origin {
         }
         let url = signer.signed_url_opts(request.method.clone(), &path, SIGNED_FOR, &options);
         let url = url.await?;
-        let call = (client.request(request.method, url))
+        let call = client
+            .request(request.method, url)
             .headers(options.signed_headers)
             // S3 requires it even for an empty body.
             .header("content-length", request.body.len())

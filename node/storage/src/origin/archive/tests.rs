@@ -35,7 +35,9 @@ async fn put(origin: &Origin, text: &'static str, replaces: bool) -> Result<bool
     } else {
         None
     };
-    (origin.put_stream(KEY, text.len() as u64, bytes(text), standing.as_ref())).await
+    origin
+        .put_stream(KEY, text.len() as u64, bytes(text), standing.as_ref())
+        .await
 }
 
 #[tokio::test]

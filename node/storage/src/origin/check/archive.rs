@@ -111,7 +111,7 @@ async fn shares_file_system(origin: &Origin, data_dir: &Path) -> bool {
         };
         device(&paths[0]) == device(&paths[1])
     };
-    (mount.run(folder::TIMEOUT, compare).await).unwrap_or(false)
+    mount.run(folder::TIMEOUT, compare).await.unwrap_or(false)
 }
 
 #[cfg(test)]

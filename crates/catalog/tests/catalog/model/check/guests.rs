@@ -106,8 +106,10 @@ impl Step<'_> {
                     self.command,
                     Some(Command::OpenUpload(_) | Command::Access(AccessCommand::OpenUpload(_)))
                 );
-                let mut added =
-                    (self.after.videos()).filter(|it| self.before.video(it.id).is_none());
+                let mut added = self
+                    .after
+                    .videos()
+                    .filter(|it| self.before.video(it.id).is_none());
                 let is_inside = is_upload && added.all(|it| it.pack.is_none());
                 (is_inside, Broken::GuestWroteOutsideLink)
             }
@@ -142,8 +144,9 @@ impl Step<'_> {
                 || subclips.any(|it| link.items.contains(&ShareItem::Clip(it.id)))
         };
         let mut written = after.markers().filter(is_written);
-        let mut approved =
-            (before.videos()).filter(|it| before.approvals(it.id) != after.approvals(it.id));
+        let mut approved = before
+            .videos()
+            .filter(|it| before.approvals(it.id) != after.approvals(it.id));
         written.all(|it| link.comments && it.is_shared && is_shown(it))
             && approved.all(|it| link.approvals && can_approve(it.id))
     }
@@ -213,9 +216,15 @@ fn media_facts(catalog: &Catalog, video: &Video) -> Vec<Fact> {
     facts.push(Fact::AudioChoice(video.audio_choice()));
     let recording = audio.and_then(|it| catalog.video(it.recording));
     facts.extend(recording.map(|it| Fact::AudioChoice(it.audio_choice())));
-    facts.extend((catalog.colour_transform(video)).map(|(it, _)| Fact::ColourTransform(it)));
     facts.extend(
-        (video.sequence()).map(|it| Fact::SequenceSettings(it.settings.clone(), it.applied())),
+        catalog
+            .colour_transform(video)
+            .map(|(it, _)| Fact::ColourTransform(it)),
+    );
+    facts.extend(
+        video
+            .sequence()
+            .map(|it| Fact::SequenceSettings(it.settings.clone(), it.applied())),
     );
     facts
 }

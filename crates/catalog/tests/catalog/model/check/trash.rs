@@ -63,8 +63,9 @@ impl Step<'_> {
             let project = self.before.project(old.project);
             let locks = old.video.and_then(|id| self.ledger.locks.get(&id).copied());
             let lock = locks.max(project.and_then(|it| it.locked_until));
-            let is_logged =
-                (entries.iter()).any(|it| (it.project, it.video) == (old.project, old.video));
+            let is_logged = entries
+                .iter()
+                .any(|it| (it.project, it.video) == (old.project, old.video));
             rules.push((
                 lock.is_none_or(|until| until <= now),
                 Broken::PurgedUnderLock,
@@ -100,7 +101,11 @@ impl Step<'_> {
         }
         let is_edited = old.id.is_some_and(|id| {
             let reply = self.after.comment(CommentId::from_uuid(*id.as_uuid()));
-            reply.is_some() || (self.after.marker(id)).is_some_and(|it| it.text != WITHDRAWN_TEXT)
+            reply.is_some()
+                || self
+                    .after
+                    .marker(id)
+                    .is_some_and(|it| it.text != WITHDRAWN_TEXT)
         });
         // The comments and subclips of a video in the trash can be read only by restoring it.
         let trashed = old.video.filter(|id| self.after.trashed(*id).is_some());
@@ -136,9 +141,11 @@ fn inventory(catalog: &Catalog) -> BTreeMap<Key<'_>, Item> {
         add(Key::Media(file.id), Sort::Media, owner(file), None, None);
     }
     let live = catalog.clips().map(|it| (&**it, None));
-    for (clip, until) in
-        live.chain((catalog.trashed_clips()).map(|it| (&it.clip, Some(it.kept_until))))
-    {
+    for (clip, until) in live.chain(
+        catalog
+            .trashed_clips()
+            .map(|it| (&it.clip, Some(it.kept_until))),
+    ) {
         add(
             Key::Subclip(clip.id),
             Sort::Subclip,
@@ -155,7 +162,9 @@ fn inventory(catalog: &Catalog) -> BTreeMap<Key<'_>, Item> {
             .chain([&it.marker.text]);
         texts.map(|text| (it.marker.video, text, None, Some(it.kept_until)))
     });
-    let comments = (catalog.markers()).map(|it| (it.video, &it.text, Some(it.id), None));
+    let comments = catalog
+        .markers()
+        .map(|it| (it.video, &it.text, Some(it.id), None));
     let replies = catalog.comments().map(|it| {
         let id = MarkerId::from_uuid(*it.id.as_uuid());
         (it.video, &it.text, Some(id), None)

@@ -104,7 +104,10 @@ impl Generator<'_> {
                 is_sealed: self.rng.flag(),
                 is_closed: self.rng.maybe(2, |rng| rng.one_in(6)),
                 locked_until: self.rng.maybe(4, |rng| now + days(1 + rng.below(60))),
-                pools: (self.rng.pick(self.catalog.pools())).map(|pool| [pool.name.clone()].into()),
+                pools: self
+                    .rng
+                    .pick(self.catalog.pools())
+                    .map(|pool| [pool.name.clone()].into()),
                 ..ChangeProject::default()
             }),
             UserCommand::SetMember(_) => {

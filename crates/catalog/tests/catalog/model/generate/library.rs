@@ -28,7 +28,6 @@ use super::*;
 use crate::model::studio::{PROJECTS, location};
 
 impl Generator<'_> {
-    #[expect(clippy::too_many_lines, reason = "one arm for each command")]
     pub(super) fn review(&mut self, sample: &ReviewCommand) -> Option<ReviewCommand> {
         Some(match sample {
             ReviewCommand::Label(_) => ReviewCommand::Label(SetLabels {
@@ -227,7 +226,7 @@ impl Generator<'_> {
             }
             StringoutCommand::Edit(id, edit) => {
                 *id = self.stringout_in(false)?;
-                *edit = (self.rng.maybe(4, |_| Edit::Remove(vec![1]))).unwrap_or(add);
+                *edit = self.rng.maybe(4, |_| Edit::Remove(vec![1])).unwrap_or(add);
             }
             StringoutCommand::Render(id) | StringoutCommand::Trash(id) => {
                 *id = self.stringout_in(false)?;
@@ -236,7 +235,9 @@ impl Generator<'_> {
                 *id = self.stringout_in(true)?;
             }
             StringoutCommand::Advance(id) => {
-                *id = (self.rng).pick(self.catalog.needed_timelines(self.catalog.at()))?;
+                *id = self
+                    .rng
+                    .pick(self.catalog.needed_timelines(self.catalog.at()))?;
             }
             StringoutCommand::Prune(all) => *all = self.catalog.recipe_generations().collect(),
         }

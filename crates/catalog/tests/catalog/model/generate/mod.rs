@@ -63,7 +63,6 @@ impl<'a> Generator<'a> {
         is_supported.then_some(command)
     }
 
-    #[expect(clippy::too_many_lines, reason = "one arm for each command")]
     fn retarget(&mut self, command: &mut Command) -> Option<()> {
         match command {
             Command::AnnounceNode { node } => **node = testkit::world::node(2 + self.rng.below(2)),

@@ -281,7 +281,9 @@ impl Generator<'_> {
             }
             DeliveryCommand::SetAudioChoice(video, choice) => {
                 let has_audio = |probe: &Probe| !probe.audio.is_empty();
-                *video = (self.file(|it| it.probe.as_deref().is_some_and(has_audio)))?.id;
+                *video = self
+                    .file(|it| it.probe.as_deref().is_some_and(has_audio))?
+                    .id;
                 // The tracks have two channels, so one in three choices is invalid.
                 *choice = channel(self.rng.pick(0..3)?);
             }
@@ -378,7 +380,8 @@ impl Generator<'_> {
     }
 
     pub(super) fn open_upload(&mut self) -> Option<(UploadId, NodeId)> {
-        (self.rng).pick(self.catalog.uploads().map(|it| (it.id, it.node)))
+        self.rng
+            .pick(self.catalog.uploads().map(|it| (it.id, it.node)))
     }
 
     /// Picks a running job, and returns it with its epoch and its node.
@@ -393,7 +396,8 @@ impl Generator<'_> {
     pub(super) fn rendered_unit(&mut self) -> Option<(GenerationId, Unit, u32)> {
         let nodes = self.catalog.members();
         let units = nodes.flat_map(|node| self.catalog.rendered_units_on(node.id));
-        (self.rng).pick(units.map(|(generation, unit, epoch)| (generation.id, unit, epoch)))
+        self.rng
+            .pick(units.map(|(generation, unit, epoch)| (generation.id, unit, epoch)))
     }
 
     pub(super) fn generation_in(&mut self, stage: Stage) -> Option<GenerationId> {

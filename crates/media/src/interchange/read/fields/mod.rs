@@ -73,7 +73,7 @@ pub fn plan(bytes: &[u8], videos: &[Video], options: &Options) -> Result<Plan, E
     if table.rows.len() > FIELD_ROWS_MAX {
         return Err(Error::TooMany);
     }
-    let mut warnings: Vec<String> = (table.guessed_encoding.iter())
+    let mut warnings: Vec<String> = table.guessed_encoding.iter()
         .map(|name| format!("The file isn't Unicode, and was read as {name}. If accented letters are wrong, save it as UTF-8."))
         .collect();
     let is_used = |column: &usize| table.rows.iter().any(|row| row.cell(*column).is_some());
@@ -123,7 +123,8 @@ pub fn plan(bytes: &[u8], videos: &[Video], options: &Options) -> Result<Plan, E
     for own in rows_of.values() {
         skip_contradictions(&mut rows, own);
     }
-    let changes: BTreeMap<VideoId, Changes> = (rows_of.iter())
+    let changes: BTreeMap<VideoId, Changes> = rows_of
+        .iter()
         .map(|(video, own)| (videos[*video].id, changes(&videos[*video], &mut rows, own)))
         .filter(|(_, changes)| !changes.is_empty())
         .collect();
@@ -242,7 +243,9 @@ fn changes(video: &Video, rows: &mut [FieldImportRow], own: &[usize]) -> Changes
     let mut changes = Changes::new();
     for index in own {
         let row = &mut rows[*index];
-        let new: Changes = (row.values.iter())
+        let new: Changes = row
+            .values
+            .iter()
             .filter(|(name, value)| video.fields.get(*name) != Some(*value))
             .map(|(name, value)| (name.clone(), Some(value.clone())))
             .collect();

@@ -157,9 +157,10 @@ fn key(name: &str) -> String {
 
 /// The grade in the values of `ASC_SOP` and `ASC_SAT`.
 pub(super) fn of_columns(values: &[Option<String>; 2]) -> Option<Result<Cdl, grade::Error>> {
-    let [sop, saturation] =
-        (values.each_ref()).map(|it| Some(it.as_ref()?.trim_start_matches(':')));
-    (sop.or(saturation)).map(|_| Cdl::parse(sop, saturation))
+    let [sop, saturation] = values
+        .each_ref()
+        .map(|it| Some(it.as_ref()?.trim_start_matches(':')));
+    sop.or(saturation).map(|_| Cdl::parse(sop, saturation))
 }
 
 /// Reads all `ColorCorrection` elements, and the references to them.

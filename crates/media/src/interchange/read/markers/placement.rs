@@ -98,7 +98,9 @@ impl List {
         });
         Ok(Placed {
             start,
-            timeline_frames: (self.timeline.filter(|_| start.is_some()))
+            timeline_frames: self
+                .timeline
+                .filter(|_| start.is_some())
                 .map(|timeline| converted(timeline.frames.len(), timeline.rate, rate)),
             frames: frames.collect(),
         })

@@ -204,7 +204,10 @@ fn check_grids(files: impl IntoIterator<Item = PathBuf>, filter: &str, expected:
         .collect();
     for (file, frames) in files.iter().zip(convert_all(&jobs)) {
         let found = &frames[frames.len() - columns * rows..];
-        let is_near = (found.iter().zip(expected.concat())).all(|(a, b)| a.abs_diff(b) <= 8);
+        let is_near = found
+            .iter()
+            .zip(expected.concat())
+            .all(|(a, b)| a.abs_diff(b) <= 8);
         assert!(
             is_near,
             "{}: {found:?} instead of {expected:?}",
