@@ -2,10 +2,10 @@
 
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
-.PHONY: help run cluster test lint browser-test system-test long-test bench screenshots package release fix setup clean
+.PHONY: help run cluster test lint browser-test system-test long-test bench screenshots package release-check release fix setup clean
 
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),target)
-BUILD_QUICK := cargo build --profile quick --locked -p reelmesh --no-default-features --features server
+WITH_TOOLS := PATH="$(CURDIR)/target/tools/bin:$$PATH"
 RUNNER := node tests/run.mjs --only '$(ONLY)' --args '$(ARGS)'
 
 help: ## List the targets
@@ -14,16 +14,16 @@ help: ## List the targets
 	@echo "  ONLY=name selects a test or benchmark; an unknown name lists the valid ones."
 	@echo "  For browser tests, system tests, long tests and benchmarks, ARGS=\"...\" passes arguments"
 	@echo "  and REELMESH=path uses an existing binary."
+	@echo "  For long tests, CHANGED=REV selects those that the changes since a Git revision affect,"
+	@echo "  SIZE=short or SIZE=full sets their size, and LIST=1 only lists them."
 
 run: ## Build and start a node at http://127.0.0.1:8080, with a sample video
 	@scripts/setup.sh run
-	$(BUILD_QUICK)
-	@scripts/run.sh $(TARGET_DIR)/quick/reelmesh
+	@binary=$$(scripts/build.sh debug) && exec scripts/run.sh "$$binary"
 
 cluster: ## Build and start three nodes in two sites on this machine
 	@scripts/setup.sh run
-	$(BUILD_QUICK)
-	@scripts/cluster.sh $(TARGET_DIR)/quick/reelmesh
+	@binary=$$(scripts/build.sh debug) && exec scripts/cluster.sh "$$binary"
 
 test: ## Run the Rust and web UI tests (ONLY=web, rust, openapi, runner or a crate)
 	@scripts/test.sh $(ONLY)
@@ -35,10 +35,11 @@ browser-test: ## Test the web UI in a browser against real nodes (web/e2e)
 	@scripts/browser-test.sh $(ONLY) $(ARGS)
 
 system-test: ## Test the binary with real clusters, proxies and clients (tests/system)
-	@PATH="$(CURDIR)/target/tools/bin:$$PATH" $(RUNNER) tests/system --jobs 2 --minutes 15
+	@$(WITH_TOOLS) $(RUNNER) tests/system --jobs 2 --minutes 15
 
 long-test: ## Run the tests that are too slow for CI; all of them take hours (tests/system/long)
-	@REELMESH_TEST_SHARED_MACHINE=0 $(RUNNER) tests/system/long --recursive --minutes 180
+	@$(WITH_TOOLS) $(RUNNER) tests/system/long --recursive --minutes 180 --speed-limits \
+		--changed '$(CHANGED)' --size '$(SIZE)' $(if $(LIST),--list)
 
 bench: ## Measure the figures in docs/internals/performance.md (bench/scripts)
 	@REELMESH_TEST_SHARED_MACHINE=0 $(RUNNER) bench/scripts --minutes 120
@@ -54,7 +55,10 @@ package: ## Build the .deb and .rpm packages in target/package
 	@rm -rf target/package
 	@scripts/package.sh $(TARGET_DIR)/release/reelmesh "$$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)"
 
-release: ## Build and tag a release: make release VERSION=0.2.0 [DRY_RUN=1]
+release-check: ## Run every long test at its short size with one binary; resumes, and takes up to two hours
+	@$(WITH_TOOLS) node tests/run-release-check.mjs $(if $(LIST),--status,--only '$(ONLY)')
+
+release: ## Build and tag a release after its check: make release VERSION=1.2.0 [DRY_RUN=1]
 	@scripts/release.sh $(if $(DRY_RUN),--dry-run) "$(VERSION)"
 
 fix: ## Format all code

@@ -53,7 +53,7 @@ for purpose in "$@"; do
     whisper) wanted+=("${packages_whisper[@]}") ;;
     moto) wanted+=("${packages_python[@]}") ;;
     footage | footage-sources | quality-clips | takes | clip) wanted+=(ffmpeg) ;;
-    web | nextest | linters | monitoring | slurm | s3s | azurite | seaweedfs | rclone | older | older-debug) ;;
+    web | nextest | linters | monitoring | slurm | s3s | azurite | seaweedfs | rclone | older | older-debug | rust-tests) ;;
     python | ascmhl | colour | oiio | otio) wanted+=("${packages_python[@]}") ;;
     references) wanted+=("${packages_references[@]}") ;;
     package) wanted+=("${packages_package[@]}") ;;
@@ -306,5 +306,7 @@ for group in "$@"; do
       ;;
     older) [ -n "${OLDER:-}" ] || build_previous_release release ;;
     older-debug) [ -n "${OLDER:-}" ] || build_previous_release debug ;;
+    # The build of `make test`.
+    rust-tests) cargo test --locked --no-run --tests --workspace --no-default-features --features reelmesh/server ;;
   esac
 done

@@ -8,7 +8,7 @@
 
 import { readFile, readdir, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
+import { basename, extname, join } from "node:path";
 import { fetchJson, uploadRequest } from "./api.mjs";
 import { readArguments } from "./arguments.mjs";
 import { seeded } from "./chance.mjs";
@@ -34,6 +34,8 @@ for (const entry of (await readdir(folder, { recursive: true })).sort()) {
   if (fits && !entry.endsWith(".tmp")) sources.push({ name, bytes });
 }
 if (sources.length === 0) throw new Error(`there is no file to damage in ${folder}`);
+// Even a short run damages a file with each extension.
+const untried = [...new Map(sources.map((source) => [extname(source.name), source])).values()];
 
 const settings = '[render]\nstall_timeout = "20s"\nmax_attempts = 1\n[limits]\ndisk_reserve = "64MiB"';
 const node = await TestNode.create(program, "fuzz", { settings });
@@ -42,7 +44,7 @@ await node.start();
 
 /** Truncates a file, flips or overwrites bytes, duplicates a part, or writes a wrong length. */
 const damaged = () => {
-  const { name, bytes } = sources[below(sources.length)];
+  const { name, bytes } = untried.pop() ?? sources[below(sources.length)];
   let copy = Buffer.from(bytes);
   const kind = below(5);
   if (kind === 0) copy = copy.subarray(0, 1 + below(copy.length - 1));

@@ -24,7 +24,7 @@ for (const name of ["CONFIG", "DATA_DIR", "NODE", "JOIN_TOKEN"]) delete process.
 
 // Renders at the product's idle priority would starve behind other tests.
 process.env.REELMESH_TEST_SHARED_MACHINE ??= process.argv[1]?.includes("/bench/") ? "0" : "1";
-/** Benchmarks and long tests have the machine to themselves and measure times, so their nodes get no shortcuts. */
+/** Benchmarks, and long tests of a release build, measure times, so their nodes get no shortcuts. */
 export const measuresTimes = process.env.REELMESH_TEST_SHARED_MACHINE === "0";
 
 const REGISTRY = join(import.meta.dirname, "../../target/gstreamer.registry");

@@ -460,5 +460,5 @@ if (names.includes("keepalived") && quick !== "yes") {
   } else if (process.getuid() === 0) {
     const words = [process.argv[1], program, "--only", "keepalived", "--network", "own"];
     await step("unshare", ["--net", process.execPath, ...words]);
-  } else say("keepalived: skipped, since network namespaces need root");
+  } else say("SKIPPED: keepalived needs root for its network namespaces");
 }

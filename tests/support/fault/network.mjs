@@ -3,7 +3,8 @@
 import { pause } from "../wait.mjs";
 
 export const partitions = async ({ cluster, writers, rounds, random }) => {
-  for (let round = 0; round < Math.ceil(rounds / 4); round += 1) {
+  // Each of the four kinds happens at least once.
+  for (let round = 0; round < Math.max(4, Math.ceil(rounds / 4)); round += 1) {
     const head = await cluster.leader();
     const other = cluster.nodes.find((node) => node !== head);
     const since = performance.now();
@@ -23,7 +24,7 @@ export const partitions = async ({ cluster, writers, rounds, random }) => {
 export const badNetwork = async ({ cluster, writers, rounds, complain, figures }) => {
   Object.assign(cluster.net, { loss: 0.05, delayMs: 5, jitterMs: 30 });
   const before = writers.acks.length;
-  await pause(1000 * Math.min(15, rounds));
+  await pause(1000 * Math.min(15, Math.max(5, rounds)));
   cluster.net.heal();
   const count = writers.acks.length - before;
   if (count < 10) complain(`only ${count} writes over a bad network`);

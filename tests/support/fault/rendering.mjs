@@ -1,5 +1,6 @@
 // Kills nodes while they render: other nodes must take over, and every frame must exist in the end.
 
+import { measuresTimes } from "../node.mjs";
 import { eventually, pause } from "../wait.mjs";
 
 /** Number of samples in the fragments of a segment (`trun` of ISO/IEC 14496-12). */
@@ -15,8 +16,8 @@ const samplesOf = (bytes, from = 0, to = bytes.length) => {
   return samples;
 };
 
-export const killRendering = async ({ cluster, random, complain, quantiles, figures, clip }) => {
-  if (!clip) return console.log("  killRendering: passed over, since no --clip was given");
+export const killRendering = async ({ cluster, rounds, random, complain, quantiles, figures, clip }) => {
+  if (!clip) return console.log("SKIPPED: killRendering needs --clip");
   const [first] = cluster.nodes;
   const upload = await cluster.run("upload", "--json", "--to", first.url, clip);
   const id = upload.match(/"video":"([0-9a-f-]{36})"/)[1];
@@ -29,7 +30,7 @@ export const killRendering = async ({ cluster, random, complain, quantiles, figu
     return undefined;
   };
   const took = [];
-  for (let kills = 0; kills < 3; kills += 1) {
+  for (let kills = 0; kills < 3 && took.length < rounds / 2; kills += 1) {
     const victim = await eventually(running, 60, 200);
     if (!victim) break;
     await pause(1000 + random() * 2000);
@@ -49,7 +50,7 @@ export const killRendering = async ({ cluster, random, complain, quantiles, figu
   }
   if (took.length === 0) complain("no node was killed while it rendered");
   else quantiles("work of a killed node is taken from it", took, " (wanted: 20000)");
-  if (took.some((ms) => ms > 20_000))
+  if (measuresTimes && took.some((ms) => ms > 20_000))
     complain(`reassigning the jobs of a killed node took more than 20 s: ${took.map(Math.round).join(", ")} ms`);
   let video;
   const hasEnded = async () => {

@@ -19,7 +19,7 @@ const sentences = async (cluster, node) => {
 export const wrongClock = async ({ cluster, writers, complain, figures }) => {
   const triple = `${process.arch === "arm64" ? "aarch64" : "x86_64"}-linux-gnu`;
   const library = `/usr/lib/${triple}/faketime/libfaketimeMT.so.1`;
-  if (!existsSync(library)) return console.log("  wrongClock: passed over, since libfaketime is not installed");
+  if (!existsSync(library)) return console.log("SKIPPED: wrongClock needs libfaketime");
   const [first, wrong] = cluster.nodes;
   await wrong.stop();
   await wrong.start({

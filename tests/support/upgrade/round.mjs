@@ -52,7 +52,7 @@ export class Round {
     const traffic = [this.writers, this.uploads, this.player, this.events];
     for (const part of traffic) part.begin();
     await pause(1000);
-    if (!this.isShort) await this.#backUp();
+    await this.#backUp();
 
     const since = performance.now();
     await this.#replace(await this.restarts.order(), this.program, "forth");
@@ -63,15 +63,13 @@ export class Round {
     const level = await this.#forthWithKills();
     const levels = level === undefined ? undefined : await this.#raise();
     if (levels && this.asksByOlder) await this.writers.quiet(() => this.#olderCommands());
-    if (!this.isShort) {
-      await this.#restore(this.program, this.older);
-      await this.#restore(this.older, this.program);
-      this.say("each program restores the older one's backup, and sends the other a snapshot");
-      if (levels?.[0] > 1) {
-        await this.#backUp();
-        await this.#restore(this.program, this.program);
-        this.say(`the older CLI's backup at format level ${levels[1]} is complete`);
-      }
+    await this.#restore(this.program, this.older);
+    await this.#restore(this.older, this.program);
+    this.say("each program restores the older one's backup, and sends the other a snapshot");
+    if (levels?.[0] > 1) {
+      await this.#backUp();
+      await this.#restore(this.program, this.program);
+      this.say(`the older CLI's backup at format level ${levels[1]} is complete`);
     }
 
     for (const part of traffic) if (part !== this.events) await part.end();

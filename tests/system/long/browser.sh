@@ -3,6 +3,18 @@
 #
 # @setup test browsers
 # @build release
+# @short --short
+# @seconds 540
+# @covers web/src web/e2e web/package-lock.json web/playwright.config.ts
 set -euo pipefail
 
+if [ "${1:-}" = --short ]; then
+  shift
+  # CI checks each page's accessibility at one width and in one theme, and this size adds the opposite ones.
+  set -- --workers 2 --grep-invert '1440 px, light|360 px, dark' "$@"
+  export REELMESH_TEST_SHARED_MACHINE=1
+fi
+
+# Playwright gives each of its workers a range of ports.
+unset TEST_SLOT
 LONG=1 exec scripts/browser-test.sh "$@"

@@ -3,9 +3,14 @@
 # Checks each target whose standard library is installed: `rustup target add TARGET`.
 #
 # @build none
+# @short --short
+# @seconds 150
+# @covers Cargo.lock node/cli/Cargo.toml node/base/Cargo.toml node/base/src/platform.rs node/base/src/local_socket.rs
+# @covers node/cli/src/output crates/durable/src
 set -euo pipefail
 
-targets=(aarch64-apple-darwin x86_64-pc-windows-msvc x86_64-pc-windows-gnu)
+targets=(aarch64-apple-darwin x86_64-pc-windows-msvc)
+[ "${1:-}" = --short ] || targets+=(x86_64-pc-windows-gnu)
 
 # A check needs no C objects, and compiling them would need each system's SDK. So the build script
 # of ring is overridden by its `links` name, and blake3 uses its Rust implementation.
@@ -18,13 +23,10 @@ for target in "${targets[@]}"; do
     echo "Checking $target"
     options+=(--target "$target" --config "target.$target.ring_core_${ring//./_}_.rustc-link-lib=[]")
   else
-    echo "Not checking $target: its standard library is not installed"
+    echo "SKIPPED: needs \`rustup target add $target\`"
   fi
 done
 
-if ((${#options[@]} == 0)); then
-  echo "SKIPPED: no standard library for macOS or Windows; run \`rustup target add ${targets[0]}\`"
-  exit 3
-fi
+((${#options[@]} > 0)) || exit 3
 
 cargo clippy --locked --keep-going --package reelmesh --no-default-features "${options[@]}" -- -D warnings

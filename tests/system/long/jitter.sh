@@ -5,6 +5,9 @@
 #
 # @setup test gpu python nextest
 # @build none
+# @short rust 1 --partition count:1/4
+# @seconds 60
+# @covers crates/durable/src crates/transport/src node/base/src/runtime.rs crates/testkit crates/testkit-base
 set -euo pipefail
 source scripts/steps.sh
 suite=${1:-rust} rounds=${2:-3}
@@ -17,7 +20,9 @@ library=$PWD/target/jitter.so
 case $suite in
   rust)
     # The other crates' tests are synchronous, simulated or mostly media processing.
-    [ $# -gt 0 ] || set -- --filterset 'package(/^node-/) | package(transport) | package(durable)'
+    if [ $# -eq 0 ] || [ "$1" = --partition ]; then
+      set -- --filterset 'package(/^node-/) | package(transport) | package(durable)' "$@"
+    fi
     # The tests mostly sleep, so many can run at once.
     command=(cargo nextest run --locked --tests --workspace "${server[@]}" --test-threads 16
       --config "target.'cfg(unix)'.runner = ['env', 'LD_PRELOAD=$library']")

@@ -3,6 +3,9 @@
 //     node tests/system/long/openapi-client.mjs target/debug/reelmesh
 //
 // @setup test python
+// @seconds 25
+// @covers web/openapi.json node/api/src/openapi tests/support/python/use_generated_client.py
+// @covers tests/support/python/openapi-client.yml tests/support/python/requirements.txt
 
 import { join } from "node:path";
 import { readArguments } from "../../support/arguments.mjs";

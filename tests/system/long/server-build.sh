@@ -3,7 +3,12 @@
 #
 # @setup web
 # @build none
+# @seconds 120
+# @covers Cargo.toml Cargo.lock node/Cargo.toml node/cli/Cargo.toml node/base/Cargo.toml crates/workspace-features
 set -euo pipefail
 
-cargo check --locked --package reelmesh --no-default-features --features server
+# In the release check, the release binary already shows that the server builds.
+if [ "${TEST_HAS_RELEASE_BUILD:-}" != 1 ]; then
+  cargo check --locked --package reelmesh --no-default-features --features server
+fi
 cargo check --locked --package reelmesh --no-default-features

@@ -4,6 +4,11 @@
 //   node tests/system/long/cluster/archive.mjs PROGRAM
 //
 // @setup test seaweedfs rclone ascmhl
+// @required
+// @seconds 70
+// @covers node/storage/src/archive node/storage/src/origin node/storage/src/policies.rs crates/catalog/src/archive
+// @covers crates/media/src/archive node/api/src/storage node/cli/src/storage node/src/app/archives.rs
+// @covers tests/support/python/ascmhl-requirements.txt
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";

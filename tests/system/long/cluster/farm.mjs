@@ -1,10 +1,14 @@
 // Renders on a farm of workers that have no copy of the catalogue, and loses the leader meanwhile.
 //
-//   node tests/system/long/cluster/farm.mjs PROGRAM [--workers 6] [--films 4]
+//   node tests/system/long/cluster/farm.mjs PROGRAM [--workers 6] [--films 4] [--seconds 40]
 //
 // Says how long an urgent film waits for its first place behind the others, before and after the loss of the leader.
 //
 // @setup test
+// @short --workers 2 --films 2 --seconds 12
+// @seconds 50
+// @covers coordinator/src/raft/thin_worker coordinator/src/raft/scheduling.rs coordinator/src/raft/worker_commands.rs
+// @covers node/api/src/server/thin_worker.rs node/cluster/src/membership crates/catalog/src/render
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
@@ -15,7 +19,7 @@ import { TestCluster, TestNode } from "../../../support/node.mjs";
 import { run } from "../../../support/process.mjs";
 import { until } from "../../../support/wait.mjs";
 
-const [given, program] = readArguments("farm.mjs PROGRAM [--workers N] [--films N]", { workers: 6, films: 4 });
+const [given, program] = readArguments("farm.mjs PROGRAM [--workers N] [--films N] [--seconds N]", { workers: 6, films: 4, seconds: 40 });
 
 // The voters render at another time of the day, so that all work is left to the workers.
 const hour = (later) => `${String((new Date().getUTCHours() + later) % 24).padStart(2, "0")}:00`;
@@ -82,7 +86,7 @@ const placed = async () => {
 };
 
 const films = [];
-while (films.length < given.films) films.push(await upload(40));
+while (films.length < given.films) films.push(await upload(given.seconds));
 const before = await placed();
 const leader = (await nodes()).find((node) => node.leader).name;
 const lost = voters.find(({ name }) => name === leader);

@@ -6,6 +6,11 @@
 // refer to an object that is missing or has another size.
 //
 // @build release
+// @required
+// @short --kills 10
+// @seconds 25
+// @covers coordinator/src/raft/storage crates/durable/src node/ingest/src/upload node/storage/src/blob
+// @covers node/render/src/runner node/render/src/outbox.rs node/publish/src node/src/app/start
 
 import { appendFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -63,7 +68,7 @@ try {
     if (file && !clients.has(file)) clients.set(file, null);
     tendClients();
     await pause(between(20, 2500));
-    if (random() < 0.25) {
+    if (random() < 0.25 || round === 0) {
       for (const client of clients.values()) client?.kill?.("SIGKILL");
     }
     await node.kill();

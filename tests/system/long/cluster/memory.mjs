@@ -1,23 +1,28 @@
 // Uploads, renders, watches and deletes short films for an hour, and looks whether the memory of the node levels off.
 //
-//     node tests/system/long/cluster/memory.mjs PROGRAM [--minutes 60] [--at-once 3]
+//     node tests/system/long/cluster/memory.mjs PROGRAM [--minutes 60] [--at-once 3] [--growth 6]
 //
 // @setup test
 // @build release
+// @required
+// @short --minutes 1 --growth 15
+// @seconds 70
+// @covers node/src/main.rs node/base/src/runtime.rs node/storage/src/edge node/render/src/runner
+// @covers coordinator/src/raft/storage
 
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fetchJson, uploadRequest } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
-import { TestNode } from "../../../support/node.mjs";
+import { measuresTimes, TestNode } from "../../../support/node.mjs";
 import { run } from "../../../support/process.mjs";
 import { pause, until } from "../../../support/wait.mjs";
 
-const usage = "memory.mjs PROGRAM [--minutes 60] [--at-once 3]";
-const [options, program] = readArguments(usage, { minutes: 60, "at-once": 3 });
+const usage = "memory.mjs PROGRAM [--minutes 60] [--at-once 3] [--growth 6]";
+const [options, program] = readArguments(usage, { minutes: 60, "at-once": 3, growth: 6 });
 /** Most growth from the third quarter to the last one, in percent: the Raft log is in memory until the next snapshot. */
-const GROWTH_MAX = 6;
+const GROWTH_MAX = options.growth;
 
 // A cache that is still being filled would look like a leak.
 const node = await TestNode.create(program, "memory", { settings: '[delivery]\ncache_memory = "16MiB"\n' });
@@ -84,8 +89,8 @@ for (let minute = 1; minute <= options.minutes; minute += 1) {
     await pause(5000);
     within.push(memory());
   }
-  seen.push(mean(within));
-  console.log(`minute ${minute}: ${seen.at(-1).toFixed(1)} MiB, ${films} films, ${films - begun} in this minute`);
+  seen.push(...within);
+  console.log(`minute ${minute}: ${mean(within).toFixed(1)} MiB, ${films} films, ${films - begun} in this minute`);
 }
 isOver.now = true;
 await working;
@@ -94,4 +99,5 @@ const [before, last] = [seen.slice(-2 * quarter, -quarter), seen.slice(-quarter)
 const growth = (last / before - 1) * 100;
 console.log(`${films} films; the last quarter needed ${growth.toFixed(1)} % more memory than the one before`);
 await node.stop();
-process.exit(growth > GROWTH_MAX ? 1 : 0);
+// A debug build has another allocator.
+process.exit(measuresTimes && growth > GROWTH_MAX ? 1 : 0);

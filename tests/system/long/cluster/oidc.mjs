@@ -4,6 +4,9 @@
 //     node tests/system/long/cluster/oidc.mjs target/debug/reelmesh
 //
 // @setup test
+// @seconds 20
+// @covers node/auth/src/oidc node/api/src/access/sso.rs node/api/src/access/session node/api/src/access/sign_in.rs
+// @covers node/base/src/config/oidc.rs web/src/access
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";

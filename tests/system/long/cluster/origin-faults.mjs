@@ -5,6 +5,10 @@
 //
 // @root
 // @setup test fuse
+// @required
+// @seconds 150
+// @covers node/storage/src/origin node/storage/src/mount.rs node/publish/src node/render/src/outbox.rs
+// @covers node/render/src/handover node/api/src/cluster/health.rs coordinator/src/raft/storage
 
 import assert from "node:assert/strict";
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";

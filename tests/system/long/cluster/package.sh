@@ -1,12 +1,21 @@
 #!/usr/bin/env bash
-# Packages the release build, then installs, starts, upgrades and removes the package in an empty Debian 12 and 13.
+# Packages the binary, then installs, starts, upgrades and removes the package in an empty Debian 12 and 13.
 #
 # @setup package
 # @build release
+# @required
+# @short --short
+# @seconds 270
+# @covers packaging node/cli/src/man_pages.rs node/src/app/binary_upgrade.rs node/src/app/data_folder.rs
+# @covers node/render/src/sandbox
 set -euo pipefail
+
+if [ "${1:-}" = --short ]; then
+  shift
+  export PACKAGE_XZ_LEVEL=0
+fi
 
 packages=$(mktemp -d)
 trap 'rm -rf "$packages"' EXIT
-export PACKAGE_XZ_LEVEL=${PACKAGE_XZ_LEVEL:-6}
 scripts/package.sh "$REELMESH" "$(sed -n 's/^version = "\(.*\)"/\1/p' Cargo.toml)" "$packages"
 tests/support/package-test.sh "$packages"/*.deb "$@"

@@ -6,6 +6,9 @@
 // which contain the hashes of their contents.
 //
 // @setup test
+// @short --seconds 30
+// @seconds 60
+// @covers node/storage/src/blob node/render/src/task crates/worker/src/input
 
 import assert from "node:assert/strict";
 import { readFileSync, readdirSync, statSync, symlinkSync } from "node:fs";

@@ -4,6 +4,10 @@
 //
 // @root
 // @setup test
+// @short --starts 12
+// @seconds 50
+// @covers node/src/app/pool_worker crates/catalog/src/cluster/pool coordinator/src/raft/thin_worker
+// @covers node/render/src/handover
 
 import assert from "node:assert/strict";
 import { chmodSync, readdirSync } from "node:fs";

@@ -5,6 +5,10 @@
 //
 // @root
 // @setup test
+// @seconds 70
+// @covers node/src/app/pool_worker node/src/app/pause.rs node/src/commands/work.rs crates/catalog/src/cluster/pool
+// @covers coordinator/src/raft/thin_worker node/render/src/handover node/api/src/cluster/pool.rs
+// @covers node/cli/src/cluster/pools.rs
 
 import assert from "node:assert/strict";
 import { chmodSync, readdirSync } from "node:fs";

@@ -6,6 +6,9 @@
 // @setup clip
 // @build release
 // @args "${CLIP:-target/clip.mp4}"
+// @required
+// @seconds 110
+// @covers node/src/app/binary_upgrade.rs node/cluster/src/rolling_upgrade.rs coordinator/src/raft/restart.rs
 
 import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, renameSync, writeFileSync } from "node:fs";

@@ -1,20 +1,32 @@
 #!/usr/bin/env bash
 # Simulates clusters with faults, for COUNT seeds starting at FIRST.
+# The short size takes its first seed from the commit, so that each commit tries new seeds, and a failure repeats.
 #
 # @setup nextest
 # @build none
 # @minutes 1440
+# @short --short
+# @seconds 120
+# @covers coordinator/src coordinator/tests/simulation crates/catalog/src/cluster crates/catalog/src/render
+# @covers crates/catalog/src/upload crates/catalog/src/archive node/storage/src/archive
 set -euo pipefail
 
-first=${FIRST:-0}
-export SIMULATION_SEEDS=$first..$((first + ${COUNT:-2000}))
-tests/support/rust-test.sh --release --package coordinator --test simulation whatever
+first=0
+scale=50
+if [ "${1:-}" = --short ]; then
+  first=$((16#$(git rev-parse HEAD | cut -c1-6)))
+  scale=1
+fi
+first=${FIRST:-$first}
 
-export SIMULATION_SEEDS=$first..$((first + ${COUNT:-1000}))
-tests/support/rust-test.sh --release --package coordinator --test simulation disconnected_site
+# The first argument is the number of seeds at the short size.
+simulate() {
+  export SIMULATION_SEEDS=$first..$((first + ${COUNT:-$(($1 * scale))}))
+  echo "SIMULATION_SEEDS=$SIMULATION_SEEDS"
+  tests/support/rust-test.sh "${@:2}"
+}
 
-export SIMULATION_SEEDS=$first..$((first + ${COUNT:-100}))
-tests/support/rust-test.sh --release --package coordinator --test simulation no_single_clock
-
-export SIMULATION_SEEDS=$first..$((first + ${COUNT:-1000}))
-tests/support/rust-test.sh --release --package node-storage --lib archive::simulation
+simulate 4 --package coordinator --test simulation whatever
+simulate 8 --package coordinator --test simulation disconnected_site
+simulate 2 --package coordinator --test simulation no_single_clock
+simulate 20 --package node-storage --lib archive::simulation

@@ -5,6 +5,8 @@
 //
 // @root
 // @setup test slurm
+// @seconds 90
+// @covers packaging/slurm node/src/app/pool_worker node/src/commands/work.rs node/cli/src/cluster/pools.rs
 
 import assert from "node:assert/strict";
 import { chmodSync, copyFileSync, readdirSync, readFileSync, writeFileSync } from "node:fs";

@@ -2,14 +2,22 @@
 // level. All the time it is edited, uploaded to, watched and followed. Nothing acknowledged may be lost, and the
 // catalogues of all nodes must stay equal.
 //
-//     node tests/system/long/cluster/upgrade-short.mjs PROGRAM OLDER CLIP [--short] [--rounds 1] [--seed 1]
+//     node tests/system/long/cluster/upgrade.mjs PROGRAM OLDER CLIP [--short] [--rounds 1] [--seed 1]
 //
 // Each round has new folders. The seed determines which nodes are killed, and when. With --short, there is less
-// traffic, only one node goes back and forth again, and no restored node is started.
+// traffic, and only one node goes back and forth again.
 // OLDER can be the binary of any release.
 //
 // @setup clip older-debug
-// @args "${OLDER:-target/older/debug}" "${CLIP:-target/clip.mp4}" --short
+// @args "${OLDER:-target/older/debug}" "${CLIP:-target/clip.mp4}"
+// @build release
+// @records
+// @required
+// @short --short
+// @seconds 70
+// @covers protocol/src crates/record-derive crates/transport/src crates/catalog/src coordinator/src node/cluster/src
+// @covers node/ingest/src/upload node/base/src/upload_client node/storage/src/blob node/storage/src/offline
+// @covers node/render/src/handover node/api/src/upload node/src/backups node/src/app/net.rs tests/released
 
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";

@@ -4,6 +4,10 @@
 //     node tests/system/long/ingest/bucket.mjs PROGRAM
 //
 // @setup test moto
+// @required
+// @seconds 30
+// @covers node/ingest/src/in_place node/src/app/in_place.rs node/base/src/config/bucket.rs
+// @covers node/base/src/config/in_place.rs
 
 import assert from "node:assert/strict";
 import { createServer, request } from "node:http";

@@ -6,6 +6,9 @@
 // With `--released`, a released version uploads the first card, and tries to displace its recording. Needs ffmpeg.
 //
 // @setup test
+// @seconds 45
+// @covers node/cli/src/upload node/api/src/upload crates/catalog/src/upload node/ingest/src/in_place
+// @covers node/base/src/card_manifest.rs node/base/src/listing crates/worker/src/span
 
 import { cp, mkdir, symlink, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";

@@ -3,6 +3,8 @@
 //   node tests/system/long/ingest/clients.mjs [PROGRAM]
 //
 // @setup test clients
+// @seconds 20
+// @covers node/api/src/upload/tus node/api/src/server/cors.rs node/ingest/src/upload
 
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";

@@ -1,9 +1,12 @@
 // Lets a node take the files of a large storage where they lie. Measures how long it takes until all are listed, what the
 // node reads after a restart, and whether a moved tree keeps its videos without being read.
 //
-//     node tests/system/long/ingest/in-place.mjs PROGRAM [--files 100000] [--moved 10000]
+//     node tests/system/long/ingest/in-place.mjs PROGRAM [--files 100000] [--moved 10000] [--idle 60]
 //
 // @setup test
+// @short --files 2000 --moved 1000 --idle 10
+// @seconds 45
+// @covers node/ingest/src/in_place node/src/app/in_place.rs node/base/src/listing
 
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -15,9 +18,9 @@ import { run, temporaryFolder } from "../../../support/process.mjs";
 import { pause, until } from "../../../support/wait.mjs";
 
 const PER_FOLDER = 100;
-const defaults = { files: 100_000, moved: 10_000 };
-const [{ files, moved }, program] = readArguments(
-  "in-place.mjs PROGRAM [--files N] [--moved N]",
+const defaults = { files: 100_000, moved: 10_000, idle: 60 };
+const [{ files, moved, idle }, program] = readArguments(
+  "in-place.mjs PROGRAM [--files N] [--moved N] [--idle SECONDS]",
   defaults,
 );
 const seconds = (since) => ((Date.now() - since) / 1000).toFixed(1);
@@ -60,10 +63,10 @@ begun = Date.now();
 const page = async (query) => (await fetchJson(`${node.url}/api/v1/videos?${query}`)).items;
 const [known] = await page("q=C0.mp4&limit=1");
 assert.equal(known.in_place.path, "day-0/A0/C0.mp4");
-await pause(60_000);
+await pause(idle * 1000);
 assert.equal(await total(), files, "a restart adds nothing");
 const size = film.length * files;
-say(`in the first minute after a restart, the node read ${(readBytes() - before) >> 20} MiB; the files have ${size >> 20} MiB`);
+say(`in the first ${idle} s after a restart, the node read ${(readBytes() - before) >> 20} MiB; the files have ${size >> 20} MiB`);
 
 const days = Math.ceil(moved / PER_FOLDER / 10);
 mkdirSync(join(media, "archive"));

@@ -8,6 +8,10 @@
 // @setup test
 // @build release
 // @root
+// @required
+// @short --seconds 35 --mib 256
+// @seconds 55
+// @covers crates/transport/src node/base/src/upload_client node/api/src/upload/quic.rs node/cli/src/upload/send.rs
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";

@@ -3,6 +3,10 @@
 //   node tests/system/long/ingest/show.mjs PROGRAM [--seeds 5]
 //
 // @setup test
+// @short --seeds 1
+// @seconds 40
+// @covers node/ingest/src/sequence node/ingest/src/render_folder crates/catalog/src/sequence
+// @covers node/cli/src/upload/sequence node/cli/src/upload/source_folder.rs node/api/src/library/sequence
 
 import { readArguments } from "../../../support/arguments.mjs";
 import { FarmCluster, ONE_RENDITION } from "../../../support/farm/cluster.mjs";

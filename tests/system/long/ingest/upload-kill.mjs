@@ -6,6 +6,11 @@
 // again, and at most one chunk of each stream may be in flight at a kill.
 //
 // @build release
+// @required
+// @short --kills 30
+// @seconds 25
+// @covers node/ingest/src/upload node/base/src/upload_client node/api/src/upload/quic.rs node/cli/src/upload/send.rs
+// @covers node/storage/src/blob crates/durable/src
 
 import { readFile, rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
@@ -112,7 +117,7 @@ try {
       startClient();
       await pause(between(5, 250));
     }
-    const who = ["client", "node", "both"][Math.floor(random() * 3)];
+    const who = ["client", "node", "both"][round < 3 ? round : Math.floor(random() * 3)];
     totals.kills[who] += 1;
     if (who !== "node") await killClient();
     if (who !== "client") {

@@ -5,7 +5,13 @@
 # @setup colour
 # @build none
 # @minutes 30
+# @short --short
+# @seconds 40
+# @covers crates/colour crates/media/src/colour_transforms crates/media/examples
+# @covers tests/support/python/colour-requirements.txt
 set -euo pipefail
+
+[ "${1:-}" != --short ] || PIXELS=${PIXELS:-500}
 
 python=target/colour/bin/python
 script=tests/support/python/colour_reference.py

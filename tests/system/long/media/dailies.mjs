@@ -7,6 +7,10 @@
 // Needs root for the full disk, which is a small file system in memory; without it that part is left out.
 //
 // @setup test
+// @short --clips 6
+// @seconds 70
+// @covers node/publish/src/folder_delivery crates/catalog/src/editing/proxy_rule coordinator/src/raft/proxy_rules.rs
+// @covers node/src/app/deliveries.rs node/base/src/delivery_journal crates/worker/src/proxy
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
@@ -40,9 +44,9 @@ const mount = (...words) => run("mount", [...words, disk]);
 const isRoot = process.getuid() === 0;
 if (isRoot) {
   // Room for a few proxies.
-  await mount("-t", "tmpfs", "-o", "size=12m", "tmpfs");
+  await mount("-t", "tmpfs", "-o", `size=${clips * 300}k`, "tmpfs");
   atExit(() => execFileSync("umount", ["-l", disk]));
-}
+} else console.log("SKIPPED: the full disk needs root");
 mkdirSync(folders.south);
 const deliver = Object.entries(folders).map(
   ([site, path]) => `[[deliver]]\nsite = "${site}"\npath = "${path}"\nfiles = ["proxies"]`,

@@ -1,11 +1,16 @@
 // Tests damaged videos and a damaged original: the node must continue all other work, and never serve damaged
 // data as an original.
 //
-//   node tests/system/long/media/damage.mjs PROGRAM
+//   node tests/system/long/media/damage.mjs PROGRAM [--videos 4]
 //
 // Needs ffmpeg.
 //
 // @setup test
+// @required
+// @short --videos 1
+// @seconds 25
+// @covers node/storage/src/blob node/api/src/library/original.rs node/render/src/runner crates/worker/src/probe
+// @covers crates/worker/src/video
 
 import { chmod, open, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
@@ -16,7 +21,7 @@ import { TestNode } from "../../../support/node.mjs";
 import { run } from "../../../support/process.mjs";
 import { eventually } from "../../../support/wait.mjs";
 
-const [, program] = readArguments("damage.mjs PROGRAM");
+const [options, program] = readArguments("damage.mjs PROGRAM [--videos N]", { videos: 4 });
 const settings = '[render]\nladder = [{ height = 360, video_kbps = 800 }]\n[limits]\ndisk_reserve = "64MiB"';
 const node = await TestNode.create(program, "damage-test", { settings });
 const film = (name) => join(node.folder, name);
@@ -66,7 +71,7 @@ const makeBroken = async () => {
   return names;
 };
 
-const FILMS = 4;
+const FILMS = options.videos;
 
 /** Uploads `others` and then good films, and returns the time until all good ones are rendered, in ms. */
 const render = async (round, others = []) => {

@@ -5,6 +5,8 @@
 # @setup test nextest
 # @build none
 # @minutes 480
+# @seconds 210
+# @covers crates/worker/src crates/prores/src crates/pixels/src crates/worker/tests/media/formats
 set -euo pipefail
 
 media_test() { tests/support/rust-test.sh --package worker --test media --run-ignored all "$1"; }

@@ -5,6 +5,8 @@
 #
 # @setup oiio
 # @build none
+# @seconds 30
+# @covers crates/frames tests/support/python/oiio-requirements.txt
 set -euo pipefail
 
 cargo build --locked --package frames --package workspace-features --example decode

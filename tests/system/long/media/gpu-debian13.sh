@@ -3,6 +3,8 @@
 #
 # @setup package
 # @minutes 30
+# @seconds 210
+# @covers crates/worker/src/gpu node/render/src/gpu node/render/src/sandbox tests/support/gpu
 set -euo pipefail
 
 [ "$(id -u)" = 0 ] || { echo "SKIPPED: a Debian 13 root needs root"; exit 3; }
@@ -12,11 +14,11 @@ chmod 755 "$root"
 
 read -ra for_drivers < <(sed -n 's/^packages_gpu=(\(.*\))$/\1/p' scripts/setup.sh)
 packages=("${for_drivers[@]}" ffmpeg fonts-dejavu-core nodejs procps gstreamer1.0-{plugins-{base,good,bad,ugly},libav})
-mmdebstrap --quiet --variant=apt --include="${packages[*]}" trixie "$root" || {
+mmdebstrap --quiet --dpkgopt=force-unsafe-io --variant=apt --include="${packages[*]}" trixie "$root" || {
   echo "SKIPPED: the packages of Debian 13 cannot be installed"
   exit 3
 }
-mkdir -p "$root/reelmesh/tests/system/long/media"
+mkdir -p "$root"/reelmesh/{target,tests/system/long/media}
 cp -a scripts "$root/reelmesh/"
 cp -a tests/support "$root/reelmesh/tests/"
 cp tests/system/long/media/gpu.mjs "$root/reelmesh/tests/system/long/media/"

@@ -3,6 +3,8 @@
 #
 # @setup test gpu nextest
 # @build none
+# @seconds 45
+# @covers crates/worker/src/gpu crates/worker/tests/media/gpu tests/support/gpu
 set -euo pipefail
 
 tests/support/rust-test.sh --package worker --test media --run-ignored only the_report_finds

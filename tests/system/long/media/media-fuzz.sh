@@ -3,6 +3,10 @@
 #
 # @setup test nextest
 # @build release
+# @short --files 80
+# @seconds 90
+# @covers crates/worker/src/container crates/worker/src/probe crates/worker/src/input node/render/src/process
+# @covers node/render/src/runner
 set -euo pipefail
 
 # These tests generate the intact files.

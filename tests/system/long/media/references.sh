@@ -4,6 +4,9 @@
 #
 # @setup references
 # @build none
+# @seconds 20
+# @covers crates/media/src/interchange crates/media/src/checksum crates/media/src/colour_transforms
+# @covers crates/media/examples
 set -euo pipefail
 
 packages=(

@@ -2,7 +2,10 @@
 // failed attempt.
 //
 // @setup test
+// @required
 // @seconds 120
+// @covers node/render/src/cpu_policy.rs node/render/src/process crates/worker/src/cpu_wait.rs
+// @covers node/api/src/render/stalled.rs
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

@@ -3,6 +3,8 @@
 #
 # @setup test nextest takes
 # @build none
+# @seconds 120
+# @covers crates/audio-sync tests/support/takes.sh
 set -euo pipefail
 
 tests/support/rust-test.sh --package audio-sync --test takes --run-ignored only

@@ -5,12 +5,17 @@
 // WHISPER is the path of another `whisper-cli`. conda-forge's needs about a minute for the one sentence.
 //
 // @setup whisper
+// @seconds 90
+// @covers crates/speech/src node/transcripts/src node/render/src/speech_engine.rs node/base/src/whisper.rs
+// @covers node/api/src/transcript node/cli/src/transcripts crates/catalog/src/transcript
 
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fetchJson } from "../../../support/api.mjs";
 import { readArguments } from "../../../support/arguments.mjs";
+import { skip } from "../../../support/farm/namespaces.mjs";
 import { TestNode } from "../../../support/node.mjs";
 import { failsWith, jsonLines, run, temporaryFolder } from "../../../support/process.mjs";
 import { setUpSpeech, useEngine } from "../../../support/speech.mjs";
@@ -29,6 +34,8 @@ await run("ffmpeg", [
 ]);
 
 useEngine(process.env.WHISPER ?? join(import.meta.dirname, "../../../../target/tools/bin/whisper-cli"));
+if (spawnSync("whisper-cli", ["--help"]).error) skip("whisper-cli is missing; install micromamba, or set WHISPER");
+
 const node = await TestNode.create(program, "transcripts");
 await node.start();
 const cli = async (...words) => (await run(node.program, [...words, "--to", node.url])).stdout;

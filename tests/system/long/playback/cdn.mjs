@@ -3,9 +3,14 @@
 // same video is played from a folder, an S3 server (moto) and the Azure emulator (Azurite), with and without
 // signed paths, and decoded completely by ffmpeg.
 //
-//     node tests/system/long/playback/cdn.mjs target/release/reelmesh [folder,growing,keys,tls,s3,azure]
+//     node tests/system/long/playback/cdn.mjs target/release/reelmesh [folder,growing,keys,tls,s3,azure] [--viewers 1000]
 //
 // @setup cdn azurite moto
+// @required
+// @short --viewers 50
+// @seconds 220
+// @covers docs/cdn node/api/src/playback node/auth/src/signed_url node/storage/src/edge node/storage/src/origin
+// @covers crates/media/src/hls node/cli/src/playback/signing_keys.rs
 
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -23,12 +28,12 @@ import { createCertificate, nginxCacheConfig, startNginx } from "../../../suppor
 import { pause, until } from "../../../support/wait.mjs";
 import { lint } from "../../../../scripts/hls/rules.mjs";
 
-const [, given = "target/release/reelmesh", only = "folder,growing,keys,tls,s3,azure"] = readArguments("cdn.mjs");
+const [options, given = "target/release/reelmesh", only = "folder,growing,keys,tls,s3,azure"] = readArguments("cdn.mjs", { viewers: 1000 });
 const program = resolve(given);
 const wanted = only.split(",");
 const work = temporaryFolder("cdn");
 const agent = new Agent({ keepAlive: true, maxSockets: 64 });
-const VIEWERS = 1000;
+const VIEWERS = options.viewers;
 const say = (text) => console.log(`cdn: ${text}`);
 
 function fetchRaw(url, headers = {}) {
@@ -453,7 +458,7 @@ async function elsewhere(open, reel) {
     if (isPrivate) master = path((await firstGrant(node)).hls_url);
     for (const cache of [nginx, varnish]) {
       const front = await cache(node, isPrivate);
-      await common(front, node, master, mode === "public" ? VIEWERS : 100);
+      await common(front, node, master, mode === "public" ? VIEWERS : VIEWERS / 10);
       if (isPrivate) assert.equal((await fetchRaw(front.base + node.video.hls_url)).status, 403, "without a grant");
       say(`${front.name} in front of ${store.name}, ${mode}: it plays`);
       await stop(front.child);

@@ -1,10 +1,10 @@
 // Checks every second, during many faults, that no published playlist refers to a missing segment.
 //
-//   node tests/system/long/playback/crawl.mjs PROGRAM [--minutes 5] [--seed 1] [--origin s3|folder]
+//   node tests/system/long/playback/crawl.mjs PROGRAM [--minutes 5] [--outage 60] [--seed 1] [--origin s3|folder]
 //
 // A node publishes to an S3 server (s3s-fs, whose bucket is a folder) or to a folder, while files are
 // uploaded and videos deleted continuously. Node and server are killed (SIGKILL) and restarted at random
-// moments; once, the server is down for a minute. The crawler reads the playlists directly from the bucket,
+// moments; once, the server is down for `outage` seconds. The crawler reads the playlists directly from the bucket,
 // so it sees what a player or a CDN would, even while everything else is down. In the end every remaining
 // video must be ready, and all its files must exist. Full playlists, whose segments are rendered on demand,
 // must never reach the bucket.
@@ -12,6 +12,10 @@
 // @setup s3s
 // @build release
 // @args --minutes "${MINUTES:-5}"
+// @required
+// @short --minutes 1 --outage 40
+// @seconds 80
+// @covers node/publish/src node/storage/src/origin node/storage/src/edge node/storage/src/playlists
 
 import { existsSync } from "node:fs";
 import { mkdir, readFile, readdir, rm, stat, writeFile } from "node:fs/promises";
@@ -24,8 +28,8 @@ import { TestNode } from "../../../support/node.mjs";
 import { freePort, killNow, run, start, temporaryFolder } from "../../../support/process.mjs";
 import { pause } from "../../../support/wait.mjs";
 
-const usage = "crawl.mjs PROGRAM [--minutes N] [--seed N] [--origin s3|folder]";
-const [{ minutes, seed, origin: kind }, program] = readArguments(usage, { minutes: 5, seed: 1, origin: "s3" });
+const usage = "crawl.mjs PROGRAM [--minutes N] [--outage SECONDS] [--seed N] [--origin s3|folder]";
+const [{ minutes, outage: outageSeconds, seed, origin: kind }, program] = readArguments(usage, { minutes: 5, outage: 60, seed: 1, origin: "s3" });
 // The times of the faults depend on the seed.
 const { random, between } = seeded(seed);
 
@@ -151,10 +155,12 @@ try {
   })();
   const end = Date.now() + minutes * 60_000;
   let outage = kind === "s3" ? began + (minutes * 60_000) / 2 : Infinity;
-  while (Date.now() < end) {
+  // However short the run is, it kills the node and the server, deletes a video, and has the outage.
+  const firstDice = [0, 0.5, 0.9];
+  while (Date.now() < end || firstDice.length > 0 || outage !== Infinity) {
     await pause(between(1500, 9000));
     if (Date.now() > outage) {
-      // Stop the server for a minute: cached videos must stay available, and nothing may be lost.
+      // Stop the server for longer: cached videos must stay available, and nothing may be lost.
       outage = Infinity;
       let film = null;
       let before = null;
@@ -168,7 +174,7 @@ try {
       }
       if (!before?.ok) complain(`no video could be watched before the outage: ${before?.why ?? "none is ready"}`);
       await killNow(store);
-      const until = Date.now() + 60_000;
+      const until = Date.now() + outageSeconds * 1000;
       let looks = 0;
       while (Date.now() < until) {
         if (before?.ok) {
@@ -182,11 +188,11 @@ try {
       if (!health.ready || !health.warnings?.[0]?.includes("origin")) complain(`/readyz does not tell of the outage: ${JSON.stringify(health)}`);
       startStore();
       faults.outage += 1;
-      say(`the store was away for a minute; a cached video of ${before?.count ?? 0} objects was watched ${looks} times meanwhile`);
+      say(`the store was away for ${outageSeconds} s; a cached video of ${before?.count ?? 0} objects was watched ${looks} times meanwhile`);
       say(`  ${health.warnings?.[0]}`);
       continue;
     }
-    const dice = random();
+    const dice = firstDice.shift() ?? random();
     if (dice < 0.45) {
       await node.kill();
       await node.start();
@@ -198,7 +204,7 @@ try {
       faults.store += 1;
     } else {
       const all = await videos().catch(() => []);
-      const victim = all.filter((video) => !deleted.has(video.id))[between(0, all.length)];
+      const victim = all.filter((video) => !deleted.has(video.id))[between(0, all.length - 1)];
       if (victim) {
         const gone = await fetch(`${url}/api/v1/videos/${victim.id}`, { method: "DELETE", signal: AbortSignal.timeout(10_000) }).then((r) => r.ok, () => false);
         if (gone) deleted.add(victim.id);

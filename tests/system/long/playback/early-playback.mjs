@@ -6,6 +6,11 @@
 // command lacks some frames, as those of phones do. `whole` is a video without random access, which plays while it renders.
 //
 // @setup test
+// @short --seconds 30 --upload 15
+// @seconds 110
+// @covers node/api/src/playback/early_playback.rs node/api/src/playback/preview_uploading.rs
+// @covers node/api/src/playback/preview_rendering.rs node/render/src/preview node/src/app/preview.rs
+// @covers node/publish/src/growing_playlists.rs
 
 import assert from "node:assert/strict";
 import { once } from "node:events";

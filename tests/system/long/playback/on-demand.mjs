@@ -1,6 +1,9 @@
 // Plays videos whose background render can't start, and lazy videos, through a node that doesn't render.
 //
 // @setup test
+// @seconds 80
+// @covers node/api/src/playback/on_demand crates/catalog/src/render/on_demand node/storage/src/playlists
+// @covers node/storage/src/edge crates/media/src/hls docs/cdn/nginx.conf
 
 import assert from "node:assert/strict";
 import { setMaxListeners } from "node:events";

@@ -2,13 +2,17 @@
 // both HLS demuxers of GStreamer, and ffmpeg. Each frame of the videos has its number drawn into it, so the
 // test can check which frame is shown.
 //
-//     node tests/system/long/playback/players.mjs target/release/reelmesh [quic,hlsjs,shaka,gstreamer,ffmpeg,subtitles]
+//     node tests/system/long/playback/players.mjs target/release/reelmesh [quic,hlsjs,shaka,gstreamer,ffmpeg,subtitles] [--growing-frames 2400]
 //
 // Each player plays a whole video with every frame counted, seeks, changes the rendition during playback, and
 // plays two videos that are still being rendered: one on demand, and one from growing playlists.
 //
 // @setup players
 // @build release
+// @short --growing-frames 1200
+// @seconds 200
+// @covers crates/media/src/hls node/api/src/playback node/api/src/server/h3.rs node/publish/src/growing_playlists.rs
+// @covers crates/worker/src/ladder crates/worker/src/subtitles
 
 import assert from "node:assert/strict";
 import { createHash, createPublicKey } from "node:crypto";
@@ -19,6 +23,7 @@ import { join } from "node:path";
 import { openBrowser } from "../../../../web/e2e/support/browser.mjs";
 import { HEIGHT, makeNumbered, paintedNumber, SHAPE, WIDTH } from "../../../../web/e2e/support/numbered.mjs";
 import { fetchJson } from "../../../support/api.mjs";
+import { readArguments } from "../../../support/arguments.mjs";
 import { TestNode } from "../../../support/node.mjs";
 import { installPackages } from "../../../support/packages.mjs";
 import { run, temporaryFolder } from "../../../support/process.mjs";
@@ -26,12 +31,13 @@ import { createCertificate } from "../../../support/proxy.mjs";
 import { until } from "../../../support/wait.mjs";
 import { lint } from "../../../../scripts/hls/rules.mjs";
 
-const [program = "target/release/reelmesh", only = "quic,hlsjs,shaka,gstreamer,ffmpeg,subtitles"] = process.argv.slice(2);
+const [options, program = "target/release/reelmesh", only = "quic,hlsjs,shaka,gstreamer,ffmpeg,subtitles"] =
+  readArguments("players.mjs", { "growing-frames": 2400 });
 const wanted = only.split(",");
 const work = temporaryFolder("players");
 const RATE = { num: 30000, den: 1001 };
 const FRAMES = 900;
-const GROWING_FRAMES = 2400;
+const GROWING_FRAMES = options["growing-frames"];
 const PYTHON = existsSync("/usr/bin/python3") ? "/usr/bin/python3" : "python3";
 /** A player that hangs must not block the test. */
 const LIMIT = { timeout: 180_000, killSignal: "SIGKILL" };

@@ -3,6 +3,9 @@
 #
 # @setup test proxy
 # @build release
+# @seconds 170
+# @covers docs/proxy node/cli/src/cluster/address node/base/src/config/address node/api/src/server
+# @covers node/api/src/cluster/health.rs
 set -euo pipefail
 
 exec node tests/system/proxy.mjs "$REELMESH" "$@"

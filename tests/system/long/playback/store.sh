@@ -3,6 +3,9 @@
 #
 # @setup nextest s3s azurite moto
 # @build none
+# @required
+# @seconds 60
+# @covers node/publish/src node/storage/src/origin node/base/src/config/store
 set -euo pipefail
 
 tools=$PWD/target/tools
