@@ -4,7 +4,8 @@
 #
 #     scripts/release.sh [--dry-run] VERSION
 #
-# A dry run makes the same files, and neither commits nor tags.
+# `make release-check` must have passed on HEAD. A dry run only warns about that; it makes the same files, and neither
+# commits nor tags.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -12,13 +13,19 @@ stop() { echo "release.sh: $*" >&2; exit 1; }
 dry_run=
 if [ "${1:-}" = --dry-run ]; then dry_run=yes; shift; fi
 version=${1:-}
-[[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-[a-z0-9.]+)?$ ]] || stop "the version must be like 1.2.0 or 1.2.0-rc1"
+[[ $version =~ ^[0-9]+\.[0-9]+\.[0-9]+(-(alpha|beta|rc|dev)\.?[0-9]+)?$ ]] ||
+  stop "the version must be like 1.2.0 or 1.2.0-rc1, with alpha, beta, rc or dev, so that pip accepts it too"
 [ -z "$(git status --porcelain)" ] || stop "the tree has changes that are not committed; see git status"
 if git rev-parse --quiet --verify "refs/tags/v$version" >/dev/null; then stop "the tag v$version exists"; fi
 entry=$(awk -v heading="## $version" '/^## /{inside = ($0 == heading || index($0, heading " ") == 1)} inside' CHANGELOG.md)
 [ -n "$entry" ] || stop "CHANGELOG.md has no entry \"## $version\""
 awk '/^##/{inside = /^### Upgrading/; next} inside && NF{found = 1} END{exit !found}' <<<"$entry" ||
   stop "the entry of $version in CHANGELOG.md has no steps below \"### Upgrading\""
+
+if ! node tests/run-release-check.mjs --status; then
+  [ -n "$dry_run" ] || stop "this commit hasn't passed the long tests; run \`make release-check\` first"
+  echo "release.sh: this commit hasn't passed \`make release-check\`, which would stop a real release" >&2
+fi
 
 scripts/setup.sh run web package
 if ! scripts/lint.sh advisories; then
@@ -29,10 +36,10 @@ fi
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct)
 export SOURCE_DATE_EPOCH LC_ALL=C TZ=UTC
 work=$(mktemp -d)
-versioned=(Cargo.toml Cargo.lock web/openapi.json web/src/api/generated.ts)
+versioned=(Cargo.toml Cargo.lock web/openapi.json web/src/api/generated.ts clients/python/pyproject.toml)
 trap 'rm -rf "$work"; git checkout --quiet -- "${versioned[@]}"' EXIT
 
-sed -i "0,/^version = .*/s//version = \"$version\"/" Cargo.toml
+sed -i "0,/^version = .*/s//version = \"$version\"/" Cargo.toml clients/python/pyproject.toml
 sed -i "0,/^    \"version\": .*/s//    \"version\": \"$version\"/" web/openapi.json
 cargo update --quiet --workspace
 (cd web && npm run --silent types)
@@ -43,13 +50,10 @@ tree=$(export GIT_INDEX_FILE=$work/index && git read-tree HEAD && git add -- "${
 commit=$(git commit-tree -p HEAD -m "Release $version" "$tree")
 export REELMESH_COMMIT=${commit:0:8}
 cargo_home=${CARGO_HOME:-$HOME/.cargo}
-# Optimised as a whole, and with identical functions once, the program is a sixth smaller. It takes twice as long to build.
-CARGO_PROFILE_RELEASE_STRIP=false CARGO_PROFILE_RELEASE_DEBUG=line-tables-only \
-  CARGO_PROFILE_RELEASE_LTO=fat CARGO_PROFILE_RELEASE_CODEGEN_UNITS=1 \
-  CFLAGS="-ffile-prefix-map=$cargo_home=/cargo -ffile-prefix-map=$PWD=/reelmesh" \
-  cargo build --release --locked --package reelmesh --config \
+CFLAGS="-ffile-prefix-map=$cargo_home=/cargo -ffile-prefix-map=$PWD=/reelmesh" \
+  cargo build --profile dist --locked --package reelmesh --config \
   "build.rustflags = ['--remap-path-prefix=$cargo_home=/cargo', '--remap-path-prefix=$PWD=/reelmesh', '-Clink-arg=-Wl,--icf=all']"
-program=${CARGO_TARGET_DIR:-target}/release/reelmesh
+program=${CARGO_TARGET_DIR:-target}/dist/reelmesh
 [[ "$("$program" --version) " == "reelmesh $version "* ]] || stop "$program is not version $version"
 
 out=$PWD/target/release-$version
