@@ -1,13 +1,14 @@
 // Opens data of released versions and compares the API's responses with those of the release: a data folder
-// with unfinished uploads, a backup of the catalogue, and a cluster with offline uploads.
+// with unfinished uploads, a backup of the catalogue, archives, and a cluster with offline uploads.
+// It also checks that the release's commands, configuration keys and metrics still exist.
 //
 //     node tests/system/released.mjs target/debug/reelmesh [FOLDER] [--short]
 //
 // FOLDER has `data.tar.xz` and `data.toml` of a release; by default, all folders in tests/released are
 // tested. With --short, the newest format level is compared only after a restart, and not before it too.
 //
-// @setup test
-// @seconds 120
+// @setup test faults
+// @seconds 180
 // @args --short
 
 import assert from "node:assert/strict";
@@ -16,7 +17,9 @@ import { basename, join } from "node:path";
 import { readArguments } from "../support/arguments.mjs";
 import { enterNamespaces, hasNamespaces } from "../support/farm/namespaces.mjs";
 import { run } from "../support/process.mjs";
+import { limitClock } from "../support/released/clock.mjs";
 import { nodeOver, restoredNode, unpack, withoutCatalogue } from "../support/released/fixture.mjs";
+import { checkCommands, checkConfigKeys } from "../support/released/names.mjs";
 import { Reader, holds } from "../support/released/reader.mjs";
 import { finishUploads } from "../support/released/uploads.mjs";
 import { checkWithUsers } from "../support/released/users.mjs";
@@ -29,6 +32,8 @@ const releases = "tests/released";
 
 async function check(release) {
   const name = basename(release);
+  checkConfigKeys(release);
+  await checkCommands(program, release);
   const { work, json } = await unpack(release);
   const notes = await json("notes.json");
   if (notes.passwords) return checkWithUsers(program, release, work, json, short);
@@ -73,5 +78,6 @@ async function check(release) {
   await second.remove();
 }
 
+limitClock();
 const folders = given ? [given] : (await readdir(releases)).map((name) => join(releases, name));
 for (const folder of folders) await check(folder);

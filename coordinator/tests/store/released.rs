@@ -24,6 +24,11 @@ async fn the_log_of_aa2fe677_gives_the_same_catalogue() {
     replay("aa2fe677").await;
 }
 
+#[tokio::test]
+async fn the_log_of_edd2b89d_gives_the_same_catalogue() {
+    replay("edd2b89d").await;
+}
+
 async fn replay(commit: &str) {
     let dir = TempDir::new().expect("a folder");
     let releases = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/released");

@@ -34,19 +34,27 @@ export async function nodeOver(program, release, work) {
   const name = /^name = "(.*)"$/m.exec(section)[1];
   const rest = section.replace(/^(name|http|quic) = .*$/gm, "");
   const node = await TestNode.create(program, name, { settings, section: rest });
-  await rename(join(work, "data"), node.data);
+  if (existsSync(join(work, "data"))) await rename(join(work, "data"), node.data);
   return node;
 }
 
 /** Returns a new folder like `work` whose catalogue is lost: it has only the media and the delivered files. */
 export async function withoutCatalogue(work) {
   const copy = temporaryFolder("restored");
-  const parts = ["data/blobs", "data/origin", "storage", "delivered", "catalogue.backup"];
+  const parts = ["data/blobs", "data/origin", "storage", "delivered", "archives", "catalogue.backup"];
   const present = parts.filter((part) => existsSync(join(work, part)));
   // Node's `cp` rounds modification times, and in-place frames would then count as changed.
   await run("cp", ["--archive", "--parents", ...present, copy], { cwd: work });
   await mkdir(join(copy, "watched"));
   await rm(join(copy, "delivered/.reelmesh/cluster"), { force: true });
+  return copy;
+}
+
+/** Returns a new folder like `work` in which only the archives have files. */
+export async function onlyArchives(work) {
+  const copy = temporaryFolder("archives");
+  await run("cp", ["--archive", join(work, "archives"), copy]);
+  for (const folder of ["watched", "storage", "delivered"]) await mkdir(join(copy, folder));
   return copy;
 }
 

@@ -101,6 +101,12 @@ export class Reader {
     return Buffer.isBuffer(bytes) ? sha256(bytes) : bytes;
   }
 
+  /** Hashes the files of a ZIP download that are keys of `then`. */
+  async zip(path, then) {
+    const zip = await this.bytes(path);
+    return mapEntries(then, (name) => (zip.refused ? zip : hashInZip(zip, name)));
+  }
+
   /** The files in a playlist, by their hashes. */
   async playlist(path, then) {
     const text = (await this.bytes(path)).toString();
@@ -159,10 +165,8 @@ export class Reader {
     for (const part of parts) {
       if (part in then) found[part] = await this.json(`${at}/${part}`);
     }
-    if (then.original instanceof Object) {
-      const zip = await this.bytes(`${at}/original`);
-      found.original = await mapEntries(then.original, (name) => (zip.refused ? zip : hashInZip(zip, name)));
-    } else if (then.original) found.original = await this.hash(`${at}/original`);
+    if (then.original instanceof Object) found.original = await this.zip(`${at}/original`, then.original);
+    else if (then.original) found.original = await this.hash(`${at}/original`);
     if (String(then.original).startsWith("status ")) found.original = `status ${found.original.refused}`;
     if (then.exports) found.exports = await this.exports(at, then.exports);
     if (then.hls) found.hls = await this.playlists(then.hls);

@@ -9,6 +9,8 @@ import { poolTokenFor } from "./level3.mjs";
 
 const FUTURE = "2040-01-01T00:00:00Z";
 
+const subclipOf = ({ clips }, video) => clips.items.find(({ clip }) => clip.video_id === video).clip.id;
+
 async function fields({ max, eve, video }) {
   const [pier, stream, locked] = [video("pier.mov"), video("stream.ts"), video("C0007.mov")];
   await eve("PATCH", `videos/${pier}/fields`, { shot: "sh040", scene: "12" });
@@ -49,7 +51,7 @@ async function sequences({ node, work, notes, ana, max, video, project }) {
 async function stringouts({ level3, max, eve, video, project }) {
   const [gif, spanned] = [video("animation.gif"), video("GX010042.MP4")];
   const items = [
-    { clip: level3.clips.items[0].clip.id },
+    { clip: subclipOf(level3, video("pier.mov")) },
     { video: gif, follow_newest: true },
     { video: spanned, in_frame: 5, out_frame: 45 },
     { video: video("by link.mp4") },
@@ -72,7 +74,7 @@ async function stringouts({ level3, max, eve, video, project }) {
 }
 
 async function reviewLinks({ notes, level3, max, eve, guest, video }, stringout) {
-  const clip = level3.clips.items[0].clip.id;
+  const clip = subclipOf(level3, video("pier.mov"));
   const options = { restrict_subclips: true, watermark: true, download_mp4: true, welcome: "Hello", ends_at: FUTURE };
   const link = await max("POST", "shares", { title: "Options", items: [{ clip }], ...options });
   await max("PATCH", `shares/${link.id}`, { download: ["original"] });

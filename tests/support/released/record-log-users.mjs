@@ -1,6 +1,6 @@
 // Records the Raft log of a release whose data folder has users and projects. The log of that folder is extended with
 // requests whose rules are likely to change: moves, locks, sealed projects, the trash, cards and comments. For a
-// release with format level 3, the requests in record-level3.mjs come first.
+// release with format level 3 or 4, the requests in record-level3.mjs and record-level4.mjs come first.
 //
 //     node tests/support/released/record-log-users.mjs PROGRAM FOLDER
 //
@@ -14,13 +14,14 @@ import { run } from "../process.mjs";
 import { until } from "../wait.mjs";
 import { bearer, nodeOver, send, signIn, unpack } from "./fixture.mjs";
 import { requestLevel3 } from "./record-level3.mjs";
+import { requestLevel4 } from "./record-level4.mjs";
 import { indexOfBackup } from "../upgrade/catalogues.mjs";
 import { lastEntry } from "../upgrade/journal.mjs";
 
 const [, program, folder] = readArguments("record-log-users.mjs PROGRAM FOLDER");
 const { work, json } = await unpack(folder);
 const [notes, hidden] = [await json("notes.json"), await json("hidden.json")];
-const { admin, level3 } = await json("snapshot.json");
+const { admin, level3, level4 } = await json("snapshot.json");
 const snapshots = await readdir(join(work, "data", "snap"));
 const node = await nodeOver(program, folder, work);
 await node.start();
@@ -41,7 +42,9 @@ const person = (name) => admin.people.items.find((each) => each.name === `${name
 const [library, coast, sealed] = [project("Library"), project("Coast"), hidden.video.sealed.video.project];
 const [older, newer] = [video("cut_v1.mov"), video("cut_v2.mov")];
 
-if (level3) await requestLevel3({ node, work, notes, level3, ana, max, eve, guest, video, project });
+const fixture = { node, work, notes, level3, level4, ana, max, eve, guest, video, project };
+if (level4) await requestLevel4(fixture);
+if (level3) await requestLevel3(fixture);
 
 // Comments of guests and API tokens, and large drawings.
 const note = await guest("POST", `${notes.link.path}/videos/${newer}/notes`, {
@@ -76,7 +79,7 @@ await ana("DELETE", `videos/${video("interview.mov")}`);
 await ana("POST", `videos/${video("interview.mov")}/restore`);
 await ana("POST", `videos/${hidden.video.deleted.video.id}/restore`);
 await ana("PATCH", `projects/${library}`, { locked_until: "2040-01-01T00:00:00Z" });
-await ana("DELETE", `cards/${admin.cards[0].id}`);
+await ana("DELETE", `cards/${admin.cards.find(({ id }) => id !== notes.level4?.card).id}`);
 
 // Closed and sealed projects, and settings for all projects.
 await ana("POST", "rules", { name: "For all", filter: { tags: "unused" }, preset: "dailies" });

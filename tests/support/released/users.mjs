@@ -7,8 +7,10 @@ import { basename, join } from "node:path";
 import { sha256 } from "../files.mjs";
 import { run } from "../process.mjs";
 import { until } from "../wait.mjs";
-import { bearer, nodeOver, restoredNode, send, signIn, withoutCatalogue } from "./fixture.mjs";
+import { bearer, nodeOver, onlyArchives, restoredNode, send, signIn, withoutCatalogue } from "./fixture.mjs";
 import { checkLevel3, checkPending, readLevel3, undoExpectedChanges } from "./level3.mjs";
+import { checkImport, checkLevel4, readLevel4 } from "./level4.mjs";
+import { checkMetrics } from "./names.mjs";
 import { Reader, holds, mapEntries } from "./reader.mjs";
 import { finishUploads } from "./uploads.mjs";
 
@@ -65,6 +67,7 @@ async function everything(node, notes, work, [admin, viewer, manager, editor], t
       }
     }
   }
+  if (then.level4) found.level4 = await readLevel4(admin, editor, notes, work, then.level4);
   return found;
 }
 
@@ -72,12 +75,12 @@ async function everything(node, notes, work, [admin, viewer, manager, editor], t
 async function compare(what, node, notes, work, snapshot) {
   const sessions = await checkCredentials(node, notes);
   const readers = ["ana", "vic", "max", "eve"].map((user) => new Reader(node.url, sessions[user]));
-  const { admin, viewer, history, delivered, guest, level3 } = snapshot;
+  const { admin, viewer, history, delivered, guest, level3, level4 } = snapshot;
   withoutRawProbes(admin.video);
   // This is much cheaper to poll than the whole snapshot.
   const isDone = ({ state }) => state !== "waiting" && state !== "running";
   await until("all jobs are done", async () => (await readers[0].json("/api/v1/jobs")).items.every(isDone), 120, 200);
-  await holds(what, { admin, viewer, history, delivered, guest, level3 }, (then) =>
+  await holds(what, { admin, viewer, history, delivered, guest, level3, level4 }, (then) =>
     everything(node, notes, work, readers, then),
   );
   return sessions;
@@ -125,7 +128,7 @@ async function checkHidden(node, { ana, max }, hidden) {
   }));
 }
 
-async function checkDataFolder(node, work, json, say, isShort) {
+async function checkDataFolder(node, release, work, json, say, isShort) {
   const [notes, snapshot] = [await json("notes.json"), await json("snapshot.json")];
   const check = async (when) => {
     const sessions = await compare(`the data folder ${when}`, node, notes, work, snapshot);
@@ -134,6 +137,7 @@ async function checkDataFolder(node, work, json, say, isShort) {
   };
   await node.start();
   const { ana } = await check("at its own format level");
+  await checkMetrics(new Reader(node.url, ana), release);
   // Directly after a release, its data is already at the newest format level.
   if ((await new Reader(node.url, ana).json("/api/v1/cluster/level")).next !== null) {
     const { stdout } = await run(node.program, ["cluster", "raise", "--json", "--to", node.url]);
@@ -160,6 +164,10 @@ async function checkDataFolder(node, work, json, say, isShort) {
     await checkLevel3(node, notes, sessions.ana);
     say("upload links, pool tokens, the trash and rendering on demand work");
   }
+  if (snapshot.level4) {
+    await checkLevel4(node, notes, sessions.ana);
+    say("subclips, replies and subtitles come back from the trash, and originals from the archives");
+  }
   await node.remove();
 }
 
@@ -171,9 +179,15 @@ async function checkBackup(node, work, json, say) {
 
 export async function checkWithUsers(program, release, work, json, isShort) {
   const say = (text) => console.log(`released: ${basename(release)}: ${text}`);
-  const { pending } = await json("notes.json");
+  const notes = await json("notes.json");
+  const { pending, level4 } = notes;
   const lost = await withoutCatalogue(work);
-  await checkDataFolder(await nodeOver(program, release, work), work, json, say, isShort);
+  if (level4) {
+    const archives = await onlyArchives(work);
+    await checkImport(await nodeOver(program, release, archives), archives, notes, await json("snapshot.json"));
+    say("a new cluster imports the archives");
+  }
+  await checkDataFolder(await nodeOver(program, release, work), release, work, json, say, isShort);
   await checkBackup(await restoredNode(program, release, lost), lost, json, say);
   if (!pending) return;
   await checkPending(program, work, pending);
